@@ -100,6 +100,10 @@ func (c *cluster) wantNoDeadLetters() {
 		local, err := c.status(name)
 		check(c.t, err)
 		wantEqual(c.t, "local dead letters", local.LocalMessages, 0)
+		if c.t.Failed() { // a dead letter also explains a missing or overtaken message
+			found, _ := c.client(0, name).receive(c.t.Context(), 10)
+			c.t.Logf("%s holds %v", name, deliveries(found))
+		}
 	}
 }
 

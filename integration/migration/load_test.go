@@ -137,6 +137,10 @@ func (l *load) processBatch(ctx context.Context) error {
 	l.ledger.Received(batch, until)
 	l.ledger.Deleting(batch)
 	deleted, err := deleteBatch(l.t.Context(), l.queue, out.Messages)
+	for err != nil && ctx.Err() == nil && time.Now().Before(until) { // giving up would use up a receive
+		l.fail(err)
+		deleted, err = deleteBatch(l.t.Context(), l.queue, out.Messages)
+	}
 	if err != nil {
 		return err
 	}

@@ -44,7 +44,7 @@ const switchTestMaxReceiveCount = 3
 
 // killTestMaxReceiveCount allows for a message that several kills hit. A kill uses up a receive of every message in flight,
 // and the test's kills are aimed at such messages and can follow each other within one visibility timeout. Three kills in
-// ten seconds have led to five receives of one message.
+// ten seconds have led to five receives of one message. On a busy machine, the shortened claim of 2 s also expires before some commits.
 const killTestMaxReceiveCount = 8
 
 // switchTestBehavior also hides messages from long polls, and shortens the lag of the counts like the waits.
@@ -109,18 +109,30 @@ func (t *switchTest) consume(working context.Context) {
 	for working.Err() == nil {
 		until := time.Now().Add(visibility)
 		messages, err := t.anyClient().receive(t.t.Context(), 1+rand.IntN(10))
-		batch := deliveries(messages)
-		t.ledger.Received(batch, until)
-		for i := 0; i < len(batch) && err == nil; i++ {
-			t.ledger.Deleting(batch[i : i+1])
-			if err = t.anyClient().delete(t.t.Context(), messages[i].Handle); err == nil {
-				t.ledger.Deleted(batch[i], until)
-			}
-		}
-		hasExpired := len(batch) > 0 && time.Now().After(until)
-		if err != nil && !hasExpired {
+		if err != nil {
 			t.fail(err)
 		}
+		batch := deliveries(messages)
+		t.ledger.Received(batch, until)
+		for i := range batch {
+			t.ledger.Deleting(batch[i : i+1])
+			if !t.delete(messages[i].Handle, until) {
+				break
+			}
+			t.ledger.Deleted(batch[i], until)
+		}
+	}
+}
+
+// delete repeats a delete until it succeeds or the message's visibility timeout ends. Giving up earlier would
+// use up a receive of the rest of the batch, which the test would blame on the server.
+func (t *switchTest) delete(handle string, until time.Time) (isDeleted bool) {
+	for {
+		err := t.anyClient().delete(t.t.Context(), handle)
+		if err == nil || time.Now().After(until) {
+			return err == nil
+		}
+		t.fail(err)
 	}
 }
 
