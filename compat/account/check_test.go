@@ -185,6 +185,7 @@ func TestKMSKeyNeedsEncryptionOrForce(t *testing.T) {
 		w.wantText(w.switchQueue("jobs", upstream.Pull), "plain text")
 		_, err := w.SwitchQueue(w.Context(), operator, jobs, upstream.SwitchParams{To: upstream.Pull, Force: true})
 		w.must(err)
+		w.wantText(w.status().Queues, "plain text")
 	})
 }
 

@@ -176,9 +176,10 @@ func (b *statusBuilder) addQueues(ctx context.Context, space engine.Namespace) e
 
 // queueFacts are the stored facts on which the advice for a queue depends.
 type queueFacts struct {
-	// localMessages and risks are set only in Proxy.
+	// localMessages is set only in Proxy.
 	localMessages int64
-	risks         []string
+	// risks are the risks of leaving Proxy or, in a later stage, the risks that remain.
+	risks []string
 	// senders is set only in Local.
 	senders []string
 }
@@ -187,16 +188,18 @@ func (b *statusBuilder) queueFactsOf(ctx context.Context, q *engine.Queue, u ups
 	if u.Stage == upstream.Local && !b.status.Account.Exists() {
 		facts.senders, err = b.o.Upstreams.RemainingSenders(ctx, q, compat.PolicyOf(q))
 	}
+	encrypts, _ := b.engine.Encrypts(q) // CannotPull reports an error
+	facts.risks = upstream.EncryptionRisks(q, encrypts)
 	if u.Stage != upstream.Proxy {
 		return facts, err
 	}
 	counts, err := b.engine.Local(q).Counts(ctx)
 	facts.localMessages = counts.Visible + counts.InFlight + counts.Delayed
 	if err == nil {
-		facts.risks, err = b.o.Upstreams.SwitchRisks(ctx, q)
+		var risks []string
+		risks, err = b.o.Upstreams.SwitchRisks(ctx, q)
+		facts.risks = append(risks, facts.risks...)
 	}
-	encrypts, _ := b.engine.Encrypts(q) // CannotPull reports an error
-	facts.risks = append(facts.risks, upstream.EncryptionRisks(q, encrypts)...)
 	if engine.HasCode(err, engine.QueueNotFound) { // deleted just now
 		return facts, nil
 	}
@@ -214,6 +217,9 @@ func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, facts qu
 	block := func(text string) { advice.Blockers = append(advice.Blockers, text) }
 	if isAttached {
 		advice.Blockers = append(advice.Blockers, b.access.queueDenials(q)...)
+	}
+	if u.Stage != upstream.Proxy { // a queue can get a KMS key after its switch
+		advice.Blockers = append(advice.Blockers, facts.risks...)
 	}
 	if u.Failure != nil {
 		block("Calls to its upstream fail: " + u.Failure.Text + ".")

@@ -145,7 +145,7 @@ func EncryptionRisks(remote *engine.Queue, encrypts bool) []string {
 	if encrypts || key == "" || key == engine.ServerKey {
 		return nil
 	}
-	const text = "AWS encrypts its messages under the KMS key %s, but this server would store them in plain text. Start the server with --encryption-keys and a key of that name."
+	const text = "AWS encrypts its messages under the KMS key %s, but this server stores the queue in plain text. Start the server with --encryption-keys and a key of that name."
 	return []string{fmt.Sprintf(text, key)}
 }
 

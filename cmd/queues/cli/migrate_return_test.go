@@ -1,9 +1,14 @@
 package cli_test
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
+
+	"queues/cmd/queues/server"
 )
 
 func TestReturnMovesMessagesAndDeadLettersToAWS(t *testing.T) {
@@ -44,4 +49,32 @@ func TestRollbackWarnsThatAPushSubscriptionStops(t *testing.T) {
 	m.run(typed(""), "consumer create jobs --url http://127.0.0.1:1/jobs").ends(0)
 	m.run(typed(""), "migrate switch jobs --to proxy").ends(0, "gets no new messages")
 	m.run(typed(""), "migrate check jobs").ends(0, "gets no new messages")
+}
+
+func TestRollbackContinuesPastAQueueThatFails(t *testing.T) {
+	m := newMoveWithKeys(t)
+	m.aws.applyConfig("queues: {denied: , jobs: }").ends(0)
+	attach := "migrate attach --profile work --endpoint http://" + m.aws.app.Load().Addr()
+	m.run(typed(""), attach).ends(0)
+	m.run(typed(""), "migrate switch --queue * --to local --yes --force").ends(0)
+	m.aws.sqs("SetQueueAttributes", `{"QueueUrl":"denied","Attributes":{"Policy":%q}}`, `{"Statement":{"Effect":"Deny","Principal":"*","Action":"sqs:*","Condition":{"StringNotEquals":{"aws:SourceVpce":"vpce-1"}}}}`)
+	m.clock.Advance(2 * time.Minute) // a sync does not overwrite a recent change
+	m.run(typed(""), attach).ends(0)
+	m.run(typed(""), "migrate switch --queue * --to proxy").ends(1, "denied: ", "replace the policy")
+	m.run(typed(""), "migrate status").ends(0).wantRow("jobs proxy")
+}
+
+func TestReturnRechecksAQueueThatARedriveHasRefilled(t *testing.T) {
+	responses := map[string][]string{
+		"/api/migration":                   {`{"queues": [{"queue": "jobs", "stage": "proxy"}, {"queue": "dead", "stage": "proxy"}]}`},
+		"/api/queues/jobs/upstream/return": {`{"done": true}`, `{"moved": 2, "done": true}`, `{"done": true}`},
+		"/api/queues/dead/upstream/return": {`{"moved": 1, "done": true}`, `{"done": true}`, `{"done": true}`},
+	}
+	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		io.WriteString(w, responses[r.URL.Path][0])
+		responses[r.URL.Path] = responses[r.URL.Path][1:]
+	}))
+	defer admin.Close()
+	newFixture(t, server.Config{}).run(typed(""), "migrate return --yes", "--server", admin.URL).ends(0, "jobs: returned 2 messages.")
 }

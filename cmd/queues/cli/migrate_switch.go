@@ -62,22 +62,34 @@ func (c *migrateSwitchCommand) Run(ctx context.Context, s *session) error {
 	if err != nil {
 		return err
 	}
-	// All checks come before the first switch.
+	// All checks come before the first switch. A rollback is urgent, so a queue that fails does not hold back the others.
 	before := map[string]apitypes.Upstream{}
+	var passed []string
+	var failures []error
 	for _, name := range names {
 		trial, err := c.post(ctx, s, name, true)
 		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+			failures = append(failures, fmt.Errorf("%s: %w", name, err))
+			if c.To != string(upstream.Proxy) {
+				return failures[0]
+			}
+			continue
 		}
+		passed = append(passed, name)
 		before[name] = trial.Upstream
 		s.printFindings(s.narration(), findingsOf(name, trial.Findings))
 		if c.DryRun {
 			s.done(trial, "%s would switch from %s to %s%s.", name, trial.Upstream.Stage, c.To, deadLetterClause(trial))
 		}
 	}
-	if c.DryRun {
-		return nil
+	if !c.DryRun {
+		failures = append(failures, c.switchQueues(ctx, s, passed, before))
 	}
+	return errors.Join(failures...)
+}
+
+// switchQueues switches the queues that have passed their checks, and follows each switch to its end.
+func (c *migrateSwitchCommand) switchQueues(ctx context.Context, s *session, names []string, before map[string]apitypes.Upstream) error {
 	if err := c.confirm(ctx, s, names, before); err != nil {
 		return err
 	}

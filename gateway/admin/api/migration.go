@@ -76,7 +76,8 @@ func currentMigration(r *request) (any, error) {
 
 // denialRemedy is for an operator whom the policy of a migrating queue or topic denies.
 const denialRemedy = `Meet the policy's condition, by using TLS or by stating its key under the operator's "facts:" in the keys file. ` +
-	`Or change the policy. If the account is attached, do that on AWS, and then repeat "queues migrate attach".`
+	`Or replace the policy, because this server keeps a policy that AWS has only removed. ` +
+	`If the account is attached, do that on AWS, and then repeat "queues migrate attach".`
 
 // noteDenial adds a blocker if the caller is an operator who may not switch a queue or topic.
 func (r *request) noteDenial(advice *apitypes.Advice, maySwitch bool) {
