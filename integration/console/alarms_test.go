@@ -41,7 +41,7 @@ func TestCreateSilenceAndDeleteAlarm(t *testing.T) {
 	p.picture("dialog")
 	p.click("button", "Create alarm")
 	p.see("The test notification reached the webhook")
-	p.see("1 alarm is firing", "Any queue: ApproximateNumberOfMessagesVisible above 1. Notifies webhook", "payments since .*: 2 messages are available", "webhook OK "+webhook.URL)
+	p.see("1 alarm is firing", "Any queue: Messages available above 1. Notifies webhook", "payments since .*: 2 messages are available", "webhook OK "+webhook.URL)
 	p.seeNo("T0K3N")
 	<-fired
 
@@ -63,10 +63,10 @@ func TestCreateSilenceAndDeleteAlarm(t *testing.T) {
 	p.has("checkbox", "webhook .*")
 	p.selectByLabel("Metric", "Age of oldest message")
 	p.click("button", "Create alarm")
-	p.see("oldest OK .*ApproximateAgeOfOldestMessage above 10 min. Notifies webhook")
+	p.see("oldest OK .*Age of oldest message above 10 min. Notifies webhook")
 	p.seeNoDialog()
 	s.admin("DELETE", "/alarms/oldest", "", nil)
-	p.seeNo("queue: ApproximateAgeOfOldestMessage above")
+	p.seeNo("queue: Age of oldest message above")
 	s.admin("PUT", "/alarms/visible", `{"queues":"*","metric":"ApproximateNumberOfMessagesVisible","above":1}`, &struct{}{})
 	s.admin("DELETE", "/channels/webhook", "", nil)
 	p.see("A channel is a webhook")

@@ -49,6 +49,16 @@ func TestNavigationReachesEveryView(t *testing.T) {
 	p.seeNo("Recent messages")
 }
 
+func TestPhoneShowsConsumerNames(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.create("jobs")
+	consumeOne(s.client, "jobs")
+	p := open(t, s.console, "/consumers")
+	p.resize(375, 640, 1)
+	p.see("jobs poller")
+	p.evalOnElement("combobox", "Region and account", `() => { if (this.offsetWidth > innerWidth / 3) throw 'it takes over a third of the header' }`)
+}
+
 func TestLongNamesFitOnOneLine(t *testing.T) {
 	s := start(t, t.TempDir(), "--recent=on")
 	const name = "production-checkout-order-fulfilment-events-a"

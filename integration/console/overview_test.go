@@ -12,7 +12,7 @@ import (
 	"queues/engine/testbench/clock"
 )
 
-func TestOverviewShowsIncidentsWithoutScrolling(t *testing.T) {
+func TestOverviewShowsProblemsWithoutScrolling(t *testing.T) {
 	testClock := clock.NewFrozen(time.Date(2026, 6, 12, 18, 0, 0, 0, time.UTC))
 	s, err := server.New(server.Config{Listen: anyPort, Admin: anyPort, Dev: true, Clock: testClock})
 	check(t, err)
@@ -53,17 +53,17 @@ func TestOverviewShowsIncidentsWithoutScrolling(t *testing.T) {
 	p := open(t, c.console, "/")
 	p.resize(1280, 720, 1)
 	p.see("2 queues need attention", "151 others are healthy")
-	p.seeRowWithoutScrolling(`^outage Resolved .* after \d+ min Alarm problems`)
+	p.see(`archive-.*Recently resolved outage Resolved .* after \d+ min Alarm problems`)
 	p.seeRowWithoutScrolling(`^poison .* received 60 times`)
 	p.seeRowWithoutScrolling(`^failing .* Messages are failing`)
 	p.picture("overview")
 }
 
-// seeRowWithoutScrolling waits until a list item, or a table row with its notice, matches the pattern
+// seeRowWithoutScrolling waits until a table row with its notice matches the pattern
 // and lies entirely within the first screen of the page.
 func (p *page) seeRowWithoutScrolling(pattern string) {
 	p.t.Helper()
-	p.waitUntil(pattern+" on the first screen", `pattern => [...document.querySelectorAll('main li, main tbody')].some(row =>
+	p.waitUntil(pattern+" on the first screen", `pattern => [...document.querySelectorAll('main tbody')].some(row =>
 		row.checkVisibility() && row.getBoundingClientRect().bottom + scrollY <= innerHeight &&
 		RegExp(pattern).test(row.innerText.replace(/\s+/g, ' ').trim()))`, pattern)
 }

@@ -58,8 +58,8 @@ func TestShop(t *testing.T) {
 		})
 	}
 	repair("FailingConsumer", func(p *page, c client) {
-		p.see(`(failing|/min) \d+ \d+ 405 Messages are failing: \d+ of the last \d+ receives timed out`)
-		p.click("link", "Triage 412")
+		p.see(`(failing|/min) 405 Messages are failing: \d+ of the last \d+ receives timed out`)
+		p.click("link", "Triage dead letters")
 		p.see("405 share provider stripe-eu")
 		p.click("checkbox", "stripe-eu 405")
 		p.see("payments is still failing")

@@ -97,6 +97,20 @@ func TestDeselectingRowKeepsOtherPagesSelected(t *testing.T) {
 	p.see("119 of 119 redriven", `\b1 dead letter in`)
 }
 
+func TestRedriveButtonPreviewsTheMatchingMessages(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.deadLetter("jobs", "red", "red", "blue")
+	p := open(t, s.console, "/q/jobs-dlq?find=red")
+	p.resize(375, 640, 1)
+	p.see("Select all 2")
+	p.click("button", "Redrive…")
+	p.hasFocus("complementary", "Redrive")
+	p.see("2 selected", "2 messages will be sent back to jobs")
+	if n := s.count("jobs"); n != 0 {
+		t.Errorf("the preview moved %d messages", n)
+	}
+}
+
 func TestPurgeRequiresQueueName(t *testing.T) {
 	s := start(t, t.TempDir())
 	s.create("jobs")

@@ -18,11 +18,11 @@ var views = []struct {
 	// text shows that the view is complete.
 	text string
 }{
-	{"Queues", "/", nil, "3 queues need attention.*Recently resolved invoices.*In alarm: old-messages"},
-	{"Queue", "/q/payments", nil, "have provider stripe-eu.*per minute returned.*order A-.*payments-worker"},
+	{"Queues", "/", nil, "3 queues need attention.*In alarm: old-messages.*Recently resolved invoices.*Age of oldest message above"},
+	{"Queue", "/q/payments", nil, "have provider stripe-eu.*per minute returned.*State.*(available|in flight) order A-.*payments-worker"},
 	{"QueuePaused", "/q/newsletter?find=reader4001", nil, "This queue is paused.*reader40019"},
 	{"History", "/q/payments?as=history", nil, "Period: 1 min.*Messages sent.*Messages returned"},
-	{"Incident", "/", []string{"link invoices"}, "Age of oldest message.*An alarm was resolved.*An alarm fired"},
+	{"Incident", "/alarms", []string{"link invoices"}, "Age of oldest message.*An alarm was resolved.*An alarm fired"},
 	{"Problems", "/q/image-resize", nil, "Restart resize-worker.*old-messages.*View alarm"},
 	{"NoQueue", "/q/nothing", nil, "Queue nothing not found"},
 	{"Message", "/", []string{"link View message"}, "Timeline.*Received, 4 of 5"},

@@ -5,6 +5,7 @@ import {
   defaultRule,
   suggestAlarmName,
   isSum,
+  labelCondition,
   METRIC_LABELS,
   type Metric,
   type Rule,
@@ -72,7 +73,7 @@ function Form({ queue, metric, alarm, list }: Props & { list: Schema['AlarmList'
       throw new Error(
         `The alarm was saved, but the test notification did not reach the webhook: ${test.error}.`,
       )
-    const outcome = saved.warning ?? `Saved the alarm ${name}. Condition: ${saved.condition}.`
+    const outcome = saved.warning ?? `Saved the alarm ${name}. Condition: ${labelCondition(saved.condition)}.`
     return test ? `${outcome} The test notification reached the webhook.` : outcome
   }
   const choose = (channel: string, chosen: boolean) =>

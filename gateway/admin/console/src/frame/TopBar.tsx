@@ -1,5 +1,6 @@
 import type { Schema } from '../api/client'
 import { GlobalSearch } from '../dialogs/GlobalSearch'
+import { GuideLink } from '../pages/guide/GuideLink'
 import { Select } from '../parts/controls'
 import { Icon, Logo } from '../parts/Icon'
 import { dialog, status } from '../state/frame'
@@ -10,6 +11,8 @@ import { useStore } from '../state/store'
 import { formatCompact } from '../text/format'
 import { Account } from '../dialogs/SignIn'
 import { currentView, destinationOf, DESTINATIONS, offeredViews } from './navigation'
+
+const DEFAULT_ACCOUNT = '000000000000'
 
 export function TopBar({ server }: { server?: Schema['Server'] }) {
   const { summary, queue } = useStore(status) ?? {}
@@ -39,7 +42,9 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
               <Icon name="warning" tone="dead" label="in alarm" />
             )}
             {path === '/dead' && !!summary?.deadLetters && (
-              <span class="dead not-phone">{formatCompact(summary.deadLetters)}</span>
+              <span class="dead not-phone" title="In all dead-letter queues">
+                {formatCompact(summary.deadLetters)} total
+              </span>
             )}
           </a>
         ))}
@@ -70,7 +75,11 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
           label="Region and account"
           value={`${server.region},${server.account}`}
           options={server.namespaces.map(
-            ({ region, account }) => [`${region},${account}`, `${region}, ${account}`] as const,
+            ({ region, account }) =>
+              [
+                `${region},${account}`,
+                account === DEFAULT_ACCOUNT ? region : `${region}, ${account}`,
+              ] as const,
           )}
           set={namespace => navigate(href(current, { in: namespace }))}
         />
@@ -86,6 +95,7 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
       <button class="plain" aria-label="Switch between light and dark themes" onClick={toggleTheme}>
         <Icon name="theme" />
       </button>
+      <GuideLink />
       <button
         class="plain not-phone"
         data-key="?"

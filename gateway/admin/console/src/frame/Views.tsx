@@ -9,9 +9,18 @@ export function Views({ server }: { server?: Schema['Server'] }) {
   const views = destination ? offeredViews(destination, server) : []
   if (views.length < 2) return null
   return (
-    <nav class="views" aria-label="Views">
-      {views.map(({ path, name }) => (
-        <a key={path} href={href(path)} aria-current={path === current ? 'page' : undefined}>
+    <ViewLinks
+      views={views.map(({ path, name }) => ({ name, url: href(path), isCurrent: path === current }))}
+    />
+  )
+}
+
+/** The tabs above a page's heading, which switch between the views of a destination or of a queue. */
+export function ViewLinks({ views }: { views: { name: string; url: string; isCurrent: boolean }[] }) {
+  return (
+    <nav class="tabs views" aria-label="Views">
+      {views.map(({ name, url, isCurrent }) => (
+        <a key={name} href={url} aria-current={isCurrent ? 'page' : undefined}>
           {name}
         </a>
       ))}

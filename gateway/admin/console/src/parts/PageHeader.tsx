@@ -1,6 +1,5 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
-import { GuideLink } from '../pages/guide/GuideLink'
 import { route } from '../state/route'
 import { rowLinks } from './focus'
 
@@ -34,7 +33,6 @@ export function PageHeader({ title, about, up, children }: Props) {
         {up ? <a href={up}>{title}</a> : title}
       </h1>
       {about && <p class="soft">{about}</p>}
-      <GuideLink />
       {children && <div class="actions">{children}</div>}
     </div>
   )

@@ -67,7 +67,7 @@ export function Sparkline({ values, label, bars, minScale = 10, tone = '', shows
 }
 
 /** The header of a sparkline column. It shows the time under the cursor, if there is a cursor. */
-export function HistoryColumn() {
+export function HistoryColumn({ label = 'Last hour' }) {
   const at = useStore(cursorIndex)
-  return <th class="history desktop-only">{at === undefined ? 'Last hour' : `at ${minuteAt(at)}`}</th>
+  return <th class="history desktop-only">{at === undefined ? label : `at ${minuteAt(at)}`}</th>
 }

@@ -13,6 +13,7 @@ import { dialog } from '../../state/frame'
 import { pluralize, formatInteger } from '../../text/format'
 import { Channels } from './Channels'
 import { Incidents } from './Incidents'
+import { labelCondition } from './rule'
 import { Silence } from './Silence'
 
 type Alarm = Schema['Alarm']
@@ -95,7 +96,7 @@ function Row({ alarm, canEdit }: { alarm: Alarm; canEdit: boolean }) {
       </p>
       <div>
         <p>
-          {queues === '*' ? 'Any queue' : (queues ?? 'Any resource')}: {alarm.condition}.{' '}
+          {queues === '*' ? 'Any queue' : (queues ?? 'Any resource')}: {labelCondition(alarm.condition)}.{' '}
           <span class="soft">
             Notifies {notify?.join(', ') ?? 'no channels'}. {owner && `Declared in ${owner}.`}
           </span>

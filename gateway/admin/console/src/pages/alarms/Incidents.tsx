@@ -5,6 +5,7 @@ import { now } from '../../state/live'
 import { href, queuePath } from '../../state/route'
 import { formatAge, MINUTE } from '../../text/format'
 import { rangeParams } from '../history/range'
+import { labelCondition } from './rule'
 
 type Incident = Schema['Incident']
 
@@ -52,7 +53,7 @@ export const Incidents = ({ incidents }: { incidents: Incident[] }) => (
         <Status {...incident} />
         <span class="soft">
           Alarm {incident.alarm}
-          <span class="not-phone">: {incident.condition}</span>
+          <span class="not-phone">: {labelCondition(incident.condition)}</span>
         </span>
       </li>
     ))}

@@ -19,6 +19,13 @@ export const METRIC_LABELS: Record<Metric | 'notices', string> = {
   SentMessageSize: 'Bytes sent',
 }
 
+/** Replaces the metric's name at the start of an alarm's condition with the label that its chart has. */
+export const labelCondition = (condition: string) =>
+  condition.replace(
+    /^any notice|^\w+/,
+    name => METRIC_LABELS[name === 'any notice' ? 'notices' : (name as Metric)] ?? name,
+  )
+
 /** The metric for each series of a queue's history. */
 export const METRIC_OF = {
   visible: 'ApproximateNumberOfMessagesVisible',

@@ -16,9 +16,9 @@ import { consumerHref, State, targetOf } from './parts'
 const Columns = () => (
   <>
     <th>Queue</th>
-    <th class="num">Available</th>
+    <th class="num not-phone">Available</th>
     <th class="num not-phone">Oldest</th>
-    <th class="target not-phone">Consumer</th>
+    <th class="target">Consumer</th>
     <th class="state">State</th>
     <th class="num desktop-only">Workers</th>
     <th class="num desktop-only">
@@ -110,11 +110,11 @@ function Row({ consumer }: { consumer: Schema['Consumer'] }) {
             {queue}
           </a>
         </td>
-        <td class="num">
+        <td class="num not-phone">
           <Count n={consumer.visible} />
         </td>
         <td class="num not-phone">{oldest ? <Age at={oldest} /> : <None />}</td>
-        <td class="target not-phone">{targetOf(consumer)}</td>
+        <td class="target">{targetOf(consumer)}</td>
         <td class="state">
           <State consumer={consumer} />
         </td>

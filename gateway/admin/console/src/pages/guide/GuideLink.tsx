@@ -1,4 +1,3 @@
-import { signedOut } from '../../state/frame'
 import { href, param, route, shownQueue, shownTopic } from '../../state/route'
 
 const GUIDES: Record<string, string> = {
@@ -21,10 +20,9 @@ function guideOfPage() {
 
 /** Links to the documentation for the current page. */
 export function GuideLink() {
-  if (signedOut.get() || /^\/(guide|signin)\//.test(route.get().path)) return null
   const [name, anchor] = guideOfPage().split('#')
   return (
-    <a class="button link soft" href={href(`/guide/${name}`) + (anchor ? `#${anchor}` : '')}>
+    <a class="button plain" href={href(`/guide/${name}`) + (anchor ? `#${anchor}` : '')}>
       Guide
     </a>
   )

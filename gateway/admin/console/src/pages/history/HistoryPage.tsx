@@ -35,10 +35,9 @@ export function HistoryPage({ queue }: { queue: Queue }) {
   )
   return (
     <>
-      <PageHeader title={name} about={data && `Period: ${formatPeriod(data.stepSeconds)}`}>
-        <ViewTabs queue={queue} current="history" />
-      </PageHeader>
-      <Problems queue={queue} />
+      <ViewTabs queue={queue} current="history" />
+      <PageHeader title={name} about={data && `Period: ${formatPeriod(data.stepSeconds)}`} />
+      <Problems queue={queue} hasMainButton />
       <div class="bar above-4">
         <nav class="tabs grow" aria-label="Range">
           {Object.entries(RANGES).map(([from, text]) => (

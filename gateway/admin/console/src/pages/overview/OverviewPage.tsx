@@ -102,12 +102,6 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
       />
       <ErrorMessage error={error} />
       <TopicNotices notices={topicNotices} />
-      {incidents.length > 0 && (
-        <section class="above-2">
-          <h2 class="minor">Recently resolved</h2>
-          <Incidents incidents={incidents} />
-        </section>
-      )}
       <Tasks version={data.rev} />
       <div class="bar above-4">
         <Tabs name="show" options={[['', `All ${formatInteger(summary.main)}`], ...tabs]} />
@@ -126,6 +120,12 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
         </p>
       )}
       <Pager next={data.next} pageURL={pageURL} />
+      {incidents.length > 0 && (
+        <section class="above-12">
+          <h2>Recently resolved</h2>
+          <Incidents incidents={incidents} />
+        </section>
+      )}
     </div>
   )
 }

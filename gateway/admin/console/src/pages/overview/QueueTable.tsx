@@ -39,24 +39,17 @@ function Columns() {
         Sent <br />
         per minute
       </th>
-      <th class="num desktop-only" title={AWS_NAMES.delayed}>
-        Delayed
-      </th>
       <th class="num" title={AWS_NAMES.visible}>
         Available
       </th>
-      <HistoryColumn />
-      <th class="num" title={AWS_NAMES.oldest}>
-        Oldest
-      </th>
-      <th class="trend not-phone">Trend</th>
       <th class="num not-phone" title={AWS_NAMES.inFlight}>
         In flight
       </th>
-      <th class="num not-phone" title={AWS_NAMES.deleted}>
-        Deleted <br />
-        per minute
+      <th class="num oldest" title={AWS_NAMES.oldest}>
+        Oldest
       </th>
+      <HistoryColumn label="Available, last&nbsp;hour" />
+      <th class="trend not-phone">Trend</th>
       <th class="num">
         Dead letters, <br />
         last hour
@@ -82,12 +75,13 @@ function Row({ queue }: { queue: Queue }) {
         <td class="num not-phone">
           <Count n={queue.sent} />
         </td>
-        <td class="num desktop-only">
-          <Count n={queue.delayed} />
-        </td>
         <td class="num">
           <Count n={queue.visible} />
         </td>
+        <td class="num not-phone">
+          <Count n={queue.inFlight} />
+        </td>
+        <td class="num oldest">{queue.oldest ? <Age at={queue.oldest} /> : <None />}</td>
         <td class="history desktop-only">
           <Sparkline
             showsValue
@@ -97,20 +91,18 @@ function Row({ queue }: { queue: Queue }) {
             tone={tone === 'soft' && !notice ? 'quiet' : ''}
           />
         </td>
-        <td class="num">{queue.oldest ? <Age at={queue.oldest} /> : <None />}</td>
-        <td class={`trend not-phone ${tone}`}>{trend.text}</td>
-        <td class="num not-phone">
-          <Count n={queue.inFlight} />
-        </td>
-        <td class="num not-phone">
-          <Count n={queue.deleted} />
+        <td class={`trend not-phone ${tone}`}>
+          {trend.text}
+          {queue.delayed > 0 && (
+            <span class="soft desktop-only">, {formatCompact(queue.delayed)} delayed</span>
+          )}
         </td>
         <td class="num">
           <DeadLettered queue={queue} />
         </td>
       </tr>
       {notice && (
-        <NoticeRow of={name} text={notice.text} columns={10}>
+        <NoticeRow of={name} text={notice.text} columns={8}>
           {alarms.length > 0 && (
             <a class="button link dead" href={href('/alarms')}>
               In alarm: {summarizeNames(alarms)}
@@ -132,7 +124,7 @@ function DeadLettered({ queue: { deadLetters, deadLetteredHour } }: { queue: Que
     <a
       class="dead"
       href={href(queuePath(deadLetters.queue))}
-      title={`${pluralize(deadLetteredHour, 'dead letter')} in ${deadLetters.queue}`}
+      title={`${pluralize(deadLetteredHour, 'message')} moved to ${deadLetters.queue} in the last hour`}
     >
       {formatCompact(deadLetteredHour)}
     </a>

@@ -39,6 +39,7 @@ export function Flow({ queue }: { queue: Queue }) {
       <Stage queue={queue} name="dead">
         {target ? (
           <>
+            {!target.missing && 'in '}
             <QueueLink name={target.queue} />
             {target.missing && ' is missing'}
           </>

@@ -20,8 +20,8 @@ interface Props {
   hold?: boolean
   growsAtEnd?: boolean
   link(row: Row): string
-  /** The accessible name of the narrow first column, whose cells `mark` renders. */
-  markName: string
+  /** The header of the narrow first column, whose cells `mark` renders. */
+  markName: ComponentChildren
   mark(row: Row, shown: Row[]): ComponentChildren
   /** The columns after the body. */
   columns: ComponentChildren
@@ -54,9 +54,7 @@ export function MessageTable({ list, rows, current, ...props }: Props) {
     const same = [...sameIn(shown)].map(field => field.join(' ')).join(', ')
     return (
       <>
-        <th class="mark">
-          <span class="sr-only">{props.markName}</span>
-        </th>
+        <th class="mark">{props.markName}</th>
         <th class="cut" title={same || undefined}>
           Body
           {same && (

@@ -2,7 +2,6 @@ import { useEffect, useMemo } from 'preact/hooks'
 import { openSend } from '../../dialogs/Dialog'
 import { Input, Search, Select } from '../../parts/controls'
 import { Receives, Time } from '../../parts/values'
-import { Icon } from '../../parts/Icon'
 import { now } from '../../state/live'
 import { filterHref, navigate, currentHref, oneOf, param, queuePath } from '../../state/route'
 import { formatInteger } from '../../text/format'
@@ -119,9 +118,9 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
         markName="State"
         mark={row =>
           row.gone ? (
-            <Icon name="gone" label={`gone ${row.gone}`} />
+            <span title={`gone ${row.gone}`}>gone</span>
           ) : (
-            <Icon name={row.state} tone={TONES[row.state]} label={STATES[row.state].toLowerCase()} />
+            <span class={TONES[row.state]}>{STATES[row.state].toLowerCase()}</span>
           )
         }
         columns={
@@ -143,7 +142,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
           <>
             {hasGroups && <td class="not-phone soft cut">{row.groupId}</td>}
             <td class="received">
-              {row.gone ? 'gone' : <Receives n={row.receiveCount} max={queue.deadLetters?.maxReceiveCount} />}
+              {!row.gone && <Receives n={row.receiveCount} max={queue.deadLetters?.maxReceiveCount} />}
             </td>
             <td class="num soft">
               <Time short at={row.sentAt} />

@@ -10,16 +10,19 @@ import { formatInteger, formatPeriod, summarizeNames } from '../../text/format'
 import { dominantValue, useCommonValues } from '../triage/CommonValues'
 import { noticeLink, MAX_RETENTION, messageCount, type Queue } from './queue'
 
-/** All problems of a queue, worst first, each with the actions that can fix it. */
-export const Problems = ({ queue }: { queue: Queue }) => (
+/**
+ * All problems of a queue, worst first, each with the actions that can fix it. With `hasMainButton`, the
+ * link to the cause of the worst problem is the page's main button.
+ */
+export const Problems = ({ queue, hasMainButton }: { queue: Queue; hasMainButton?: boolean }) => (
   <>
-    {queue.problems?.map(notice => (
-      <Problem queue={queue} notice={notice} />
+    {queue.problems?.map((notice, i) => (
+      <Problem queue={queue} notice={notice} isMain={hasMainButton && i === 0} />
     ))}
   </>
 )
 
-function Problem({ queue, notice }: { queue: Queue; notice: Schema['Notice'] }) {
+function Problem({ queue, notice, isMain }: { queue: Queue; notice: Schema['Notice']; isMain?: boolean }) {
   const { name, can, settings, deadLetters } = queue
   const canConfigure = useOwnsConfiguration() && can.configure
   const cause = noticeLink(queue, notice)
@@ -45,7 +48,7 @@ function Problem({ queue, notice }: { queue: Queue; notice: Schema['Notice'] }) 
         {notice.code === 'upstream_idle' && <code>queues migrate detach {name}</code>}
       </p>
       {cause && (
-        <a class="button" href={href(cause.path)}>
+        <a class={isMain ? 'button main' : 'button'} href={href(cause.path)}>
           {cause.label}
         </a>
       )}

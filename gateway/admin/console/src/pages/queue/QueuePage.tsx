@@ -81,13 +81,13 @@ function QueueHeader({ queue }: { queue: Queue }) {
     })
   return (
     <>
+      <ViewTabs queue={queue} current="queue" />
       <PageHeader
         title={name}
         about={`${stagePrefix(queue)}${queue.type === 'fifo' ? 'FIFO' : 'Standard'} queue, created ${formatDate(queue.createdAt, 'long')}`}
       >
-        <ViewTabs queue={queue} current="queue" />
         {can.send && (
-          <button class="main" onClick={openSend}>
+          <button class={paused || queue.problems?.length ? '' : 'main'} onClick={openSend}>
             Send message
           </button>
         )}
@@ -105,7 +105,7 @@ function QueueHeader({ queue }: { queue: Queue }) {
           expire.
         </p>
       )}
-      <Problems queue={queue} />
+      <Problems queue={queue} hasMainButton />
       <Tasks queue={name} version={queue} />
       <Flow queue={queue} />
     </>

@@ -2,7 +2,7 @@
 
 import type { Schema } from '../../api/client'
 import { queuePath } from '../../state/route'
-import { DAY, formatCompact, formatPeriod } from '../../text/format'
+import { DAY, formatPeriod } from '../../text/format'
 
 export type Queue = Schema['QueueDetail']
 
@@ -13,7 +13,6 @@ export const DEFAULT_MAX_RECEIVES = 5
 /** AWS's names, for tooltips. */
 export const AWS_NAMES = {
   sent: 'NumberOfMessagesSent',
-  delayed: 'ApproximateNumberOfMessagesDelayed',
   visible: 'ApproximateNumberOfMessages',
   oldest: 'ApproximateAgeOfOldestMessage',
   inFlight: 'ApproximateNumberOfMessagesNotVisible',
@@ -57,15 +56,10 @@ export const messageNoun = (queue: Schema['Queue']) => (queue.isDeadLetterQueue 
  * Returns a link to the alarm, consumer, message or dead-letter queue that a notice refers to. Returns
  * undefined if the notice refers to none of these.
  */
-export function noticeLink({ name, deadLetters }: Schema['Queue'], notice?: Schema['Notice']) {
+export function noticeLink({ name }: Schema['Queue'], notice?: Schema['Notice']) {
   const path = notice?.link
   if (path === '/alarms') return { path, label: 'View alarm' }
   if (!path?.startsWith('/q/') || path === queuePath(name)) return
   if (path.startsWith(`${queuePath(name)}/c/`)) return { path, label: 'View consumer' }
-  return {
-    path,
-    label: path.startsWith(`${queuePath(name)}/m/`)
-      ? 'View message'
-      : `Triage ${formatCompact(deadLetters?.count ?? 0)}`,
-  }
+  return { path, label: path.startsWith(`${queuePath(name)}/m/`) ? 'View message' : 'Triage dead letters' }
 }

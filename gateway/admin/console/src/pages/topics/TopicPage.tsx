@@ -37,7 +37,11 @@ export function TopicPage({ name }: { name: string }) {
         about={`${topic.type === 'fifo' ? 'FIFO' : 'Standard'} topic, created ${formatDate(topic.createdAt, 'long')}`}
       >
         {can.publish && (
-          <button class="main" data-key="s" onClick={() => dialog.set(<Publish topic={topic} />)}>
+          <button
+            class={topic.notice ? '' : 'main'}
+            data-key="s"
+            onClick={() => dialog.set(<Publish topic={topic} />)}
+          >
             Publish message
           </button>
         )}

@@ -1,10 +1,7 @@
 import { api, type Schema } from '../../api/client'
 import { useLoad, type Loaded } from '../../api/useLoad'
-import { cursorIndex } from '../../parts/cursor'
-import { Sparkline, minuteAt } from '../../parts/Sparkline'
 import { ErrorMessage, Loading } from '../../parts/states'
 import { filterHref, navigate, route } from '../../state/route'
-import { useStore } from '../../state/store'
 import { formatInteger } from '../../text/format'
 import type { Queue } from '../queue/queue'
 import type { MessageSelection } from './useDryRun'
@@ -58,7 +55,6 @@ export function CommonValues({
   return (
     <aside aria-label="Common values" class={queue.isDeadLetterQueue ? 'letters' : ''}>
       <h2>Common values</h2>
-      <LastHour queue={queue} />
       {data?.fields.map(field => (
         <fieldset key={field.kind + field.path}>
           <legend class="cut">{labelOf(field)}</legend>
@@ -81,29 +77,6 @@ export function CommonValues({
       )}
       <ErrorMessage error={error} />
     </aside>
-  )
-}
-
-/** A sparkline of the messages that arrived in the last hour. It renders nothing if none arrived. */
-function LastHour({ queue }: { queue: Queue }) {
-  const at = useStore(cursorIndex)
-  const arrivals = queue.isDeadLetterQueue ? queue.history.arrived : queue.history.sent
-  if (!arrivals?.some(Boolean)) return null
-  return (
-    <>
-      <Sparkline
-        bars
-        values={arrivals}
-        minScale={1}
-        tone={queue.isDeadLetterQueue ? 'dead' : ''}
-        label="Arrivals per minute in the last hour"
-      />
-      <p class="soft">
-        {at === undefined
-          ? 'Arrivals in the last hour'
-          : `${formatInteger(arrivals[at] ?? 0)} arrived at ${minuteAt(at)}`}
-      </p>
-    </>
   )
 }
 

@@ -1,6 +1,5 @@
 import { useRef, useState } from 'preact/hooks'
 import type { Schema } from '../../api/client'
-import { openSend } from '../../dialogs/Dialog'
 import { Export } from '../../dialogs/Export'
 import { Search } from '../../parts/controls'
 import { Age, Time } from '../../parts/values'
@@ -31,6 +30,7 @@ export function Triage({ queue }: { queue: Queue }) {
   const shared = useCommonValues(name, {}, queue)
   const selection = useSelection(filter, list.isWhole)
   const [planned, setPlanned] = useState<number>()
+  const panel = useRef<HTMLElement>(null)
 
   const total = messageCount(queue)
   const noun = messageNoun(queue)
@@ -53,6 +53,12 @@ export function Triage({ queue }: { queue: Queue }) {
     selection.setAll(!chosen)
     closeLetter()
   }
+  /** Shows the preview of a redrive. If nothing is selected, it selects all messages that match. */
+  function openRedrive() {
+    if (!chosen) selection.setAll(true)
+    closeLetter()
+    requestAnimationFrame(() => panel.current?.focus()) // a phone hides the panel until the next render
+  }
   function finish() {
     selection.setAll(false)
     navigate(filterHref(NO_FILTER), 'replace')
@@ -69,6 +75,7 @@ export function Triage({ queue }: { queue: Queue }) {
 
   return (
     <>
+      <ViewTabs queue={queue} current="triage" />
       <PageHeader
         title={total ? pluralize(total, noun) : `No ${noun}s`}
         about={
@@ -83,7 +90,11 @@ export function Triage({ queue }: { queue: Queue }) {
           </>
         }
       >
-        <ViewTabs queue={queue} current="triage" />
+        {can.edit && total > 0 && (
+          <button class={chosen ? '' : 'main'} data-key={chosen ? undefined : 'r'} onClick={openRedrive}>
+            Redrive…
+          </button>
+        )}
         {can.bodies && total > 0 && (
           <button
             onClick={() =>
@@ -91,11 +102,6 @@ export function Triage({ queue }: { queue: Queue }) {
             }
           >
             Export
-          </button>
-        )}
-        {can.send && (
-          <button class="not-phone" onClick={openSend}>
-            Send message
           </button>
         )}
       </PageHeader>
@@ -144,7 +150,7 @@ export function Triage({ queue }: { queue: Queue }) {
               caption={`The ${noun}s, newest first`}
               current={letter}
               link={row => currentHref({ letter: row.sequence })}
-              markName="Selected"
+              markName={<span class="sr-only">Selected</span>}
               mark={(row, shown) =>
                 can.edit &&
                 !row.gone && (
@@ -172,6 +178,8 @@ export function Triage({ queue }: { queue: Queue }) {
             />
           </section>
           <aside
+            ref={panel}
+            tabIndex={-1}
             class={opened || chosen ? 'panel' : 'panel unasked'}
             aria-label={letter ? 'Message details' : 'Redrive'}
           >
