@@ -54,6 +54,8 @@ type Status struct {
 
 	State  State
 	Reason string
+	// Problem says why the workers on this node cannot start their function. It is empty if one of them can.
+	Problem string
 	// Since is when it last became active, failing or paused.
 	Since time.Time
 	// LastError describes the last failure. Nodes that do not run the consumer see the error
@@ -171,7 +173,12 @@ func firstSequences(b *Batch) (sequences [keptSequences]uint64) {
 }
 
 func (c *consumer) status() Status {
-	workers, _, usesWorkers := workersOf(c.spec.Load().Target)
+	target := c.spec.Load().Target
+	workers, _, usesWorkers := workersOf(target)
+	problem := ""
+	if t, ok := target.(WorkerTarget); ok {
+		problem = t.pool().problem()
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.stats
@@ -191,6 +198,7 @@ func (c *consumer) status() Status {
 	slices.Reverse(s.Recent)
 	s.RunsHere = c.runsHere
 	s.Workers = workers
+	s.Problem = problem
 	s.Busy = c.delivering
 	s.State = h.State
 	s.Reason = h.Reason
@@ -214,7 +222,7 @@ func (c *consumer) status() Status {
 		return s
 	}
 	switch {
-	case usesWorkers && workers == 0:
+	case usesWorkers && workers == 0, problem != "":
 		s.State = Standby
 		s.Reason = ReasonNoWorkers
 	case c.standbyReason != "":

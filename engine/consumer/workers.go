@@ -54,6 +54,8 @@ type Worker struct {
 	left chan struct{}
 	// calls counts its running calls, under the pool's lock.
 	calls int
+	// problem is the text passed to SetProblem, under the pool's lock.
+	problem string
 }
 
 // Call is one batch assigned to a worker.
@@ -111,6 +113,23 @@ func (p *Workers) Join(client, address string) *Worker {
 		closeAndRenew(&p.changed)
 	}
 	return w
+}
+
+// SetProblem records a sentence that says why the worker cannot start its function, or "" if it can.
+func (w *Worker) SetProblem(text string) {
+	w.pool.mu.Lock()
+	defer w.pool.mu.Unlock()
+	w.problem = text
+}
+
+// problem returns the oldest worker's problem if every worker has a problem, and otherwise "".
+func (p *Workers) problem() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.joined) == 0 || slices.ContainsFunc(p.joined, func(w *Worker) bool { return w.problem == "" }) {
+		return ""
+	}
+	return p.joined[0].problem
 }
 
 // CountWorkers returns the number of workers in the pool, and a channel that is closed when the first

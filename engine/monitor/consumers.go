@@ -41,7 +41,7 @@ func (c Consumer) Batches() (sum int64) {
 // compares only Filtered, because the other totals change only with the newest delivery.
 func (c Consumer) same(o Consumer) bool {
 	sameState := c.State == o.State && c.Reason == o.Reason && c.Since.Equal(o.Since) && c.LastErrorAt.Equal(o.LastErrorAt)
-	sameLoad := c.RunsHere == o.RunsHere && c.Busy == o.Busy && c.Workers == o.Workers
+	sameLoad := c.RunsHere == o.RunsHere && c.Busy == o.Busy && c.Workers == o.Workers && c.Problem == o.Problem
 	sameLastDelivery := slices.Equal(c.Recent[:min(1, len(c.Recent))], o.Recent[:min(1, len(o.Recent))])
 	sameProgress := sameLastDelivery && c.Totals.Filtered == o.Totals.Filtered && slices.Equal(c.StoppedGroups, o.StoppedGroups)
 	return c.ID == o.ID && c.Stuck == o.Stuck && sameState && sameLoad && sameProgress && c.sameConfig(o)
@@ -112,7 +112,7 @@ func (v *View) Orphaned() (orphaned []Consumer) {
 func (mon *Monitor) ConsumerStates(q *Queue) (facts []diagnose.Consumer) {
 	for _, c := range q.Consumers {
 		f := diagnose.Consumer{
-			Name: c.Label(), Title: "The " + string(c.Kind), Condition: c.condition(), Since: c.Since, BatchTimeout: c.Settings.BatchTimeout,
+			Name: c.Label(), Title: "The " + string(c.Kind), Condition: c.condition(), Problem: c.Problem, Since: c.Since, BatchTimeout: c.Settings.BatchTimeout,
 			Delivered: c.Batches() > 0 || c.Busy > 0, Succeeds: c.succeeds(), StuckMessage: c.Stuck.Sequence, StuckSince: c.Stuck.Since,
 		}
 		if c.Kind != consumer.KindSubscription {

@@ -115,7 +115,6 @@ func TestBridge(t *testing.T) {
 		"could not deliver an event to arn:aws:sqs:eu-west-1:000000000000:missing-for-bucket",
 		"could not deliver an event to arn:aws:sqs:eu-west-1:000000000000:missing-for-rule",
 		"'short', is not a UUID",
-		"the function worker will not receive",
 		"the update did not change Tags")
 }
 

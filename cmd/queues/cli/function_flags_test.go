@@ -42,6 +42,17 @@ func TestFunctionFilters(t *testing.T) {
 	}
 }
 
+func TestFunctionIgnoresItemFailuresIfTheyAreOff(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
+	w.sendAll("jobs", "a")
+	p := w.function(h, "jobs --item-failures off")
+	h.next().answer(200, `{"batchItemFailures":[{"itemIdentifier":FIRST}]}`)
+	p.says("1 processed").stop("deleted because of item-failures=off")
+	w.wantLeft("jobs", "")
+}
+
 func TestFunctionTakesFIFOSettings(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{})

@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"sync"
@@ -32,6 +34,7 @@ const (
 type functionProcess struct {
 	program  handler.Program
 	env      []string
+	worker   *worker
 	log      *deliveryLog
 	pool     *consumer.Workers
 	server   *lambda.Server
@@ -52,13 +55,13 @@ func (f *function) newProcess(ctx context.Context) (*functionProcess, error) {
 		return nil, err
 	}
 	w := f.worker
-	i := &functionProcess{program: f.program, env: f.environment(l.Addr().String()), log: w.log, pool: consumer.NewWorkers(engine.NewSystemClock()), listener: l}
+	i := &functionProcess{program: f.program, env: f.environment(l.Addr().String()), worker: w, log: w.log, pool: consumer.NewWorkers(engine.NewSystemClock()), listener: l}
 	response := w.joined.ResponseOptions()
 	if f.program.IsQueueModule() {
 		response.ItemFailures = eventsource.ItemFailuresOn // that is how its retry() reports
 	}
 	i.server = lambda.New(lambda.Options{
-		Name: w.request.Name, Workers: i.pool, Response: response, Log: slog.New(slog.NewTextHandler(w.log, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Name: cmp.Or(f.name, w.request.Name), Workers: i.pool, Response: response, Log: slog.New(slog.NewTextHandler(w.log, &slog.HandlerOptions{Level: slog.LevelWarn})),
 	})
 	return i, nil
 }
@@ -89,8 +92,11 @@ func (i *functionProcess) keepRunning(ctx context.Context) error {
 		}
 		if ctx.Err() == nil {
 			i.log.say(terminal.Warn, "The function exited (%v). Restarting in %v.", end, wait)
-			if i.program.Handler == "" && !i.hasRequested.Load() {
-				explainOnce()
+			if !i.hasRequested.Load() {
+				i.worker.problem.Store(fmt.Sprintf("The function %s exits while it starts. Its output has the reason.", i.worker.request.Target))
+				if i.program.Handler == "" {
+					explainOnce()
+				}
 			}
 			sleep(ctx, wait)
 		}
@@ -121,6 +127,7 @@ func (i *functionProcess) Reserve(ctx context.Context) (consumer.Slot, error) {
 	slot, err := i.pool.Reserve(ctx)
 	if err == nil {
 		i.hasRequested.Store(true)
+		i.worker.problem.Store("")
 	}
 	return functionSlot{slot, i}, err
 }

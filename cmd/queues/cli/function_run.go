@@ -15,6 +15,8 @@ import (
 // function runs a Lambda function's processes and feeds them a worker's batches. Both "queues run" and
 // "queues dev --run-functions" use it.
 type function struct {
+	// name is the name in the function's ARN. If it is empty, the worker's name is used.
+	name    string
 	program handler.Program
 	// variables holds NAME=VALUE entries. Later entries take precedence.
 	variables []string

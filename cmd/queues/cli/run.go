@@ -20,6 +20,7 @@ type runCommand struct {
 	URL            string   `placeholder:"URL" help:"HTTP endpoint to post messages to, such as http://localhost:3000/jobs."`
 	Runtime        *string  `group:"Functions" enum:"node,esbuild,python" placeholder:"RUNTIME" help:"Runtime for the handler: node, esbuild or python (default: detected from the file)."`
 	Topics         bool     `group:"Functions" help:"Treat the name as a function that is subscribed to SNS topics. Batch and filter settings do not apply."`
+	ItemFailures   string   `group:"Functions" placeholder:"MODE" help:"Whether to retry the batchItemFailures of a response: \"on\" and \"off\" match AWS with and without ReportBatchItemFailures, and \"auto\" also accepts responses that are not JSON objects (default: auto)."`
 	Watch          bool     `group:"Functions" help:"Restart the function between batches when a source file in the working directory changes."`
 	MaxConcurrency int      `group:"Batches" default:"1" placeholder:"N" help:"Number of batches to process at once. A function gets one process for each (default: ${default})."`
 	RetryDelay     *Seconds `group:"Batches" placeholder:"DURATION" help:"Delay before retrying a failed message (default: the queue's visibility timeout, or 5s with --url)."`
@@ -106,6 +107,10 @@ func (c *runCommand) runFunction(ctx context.Context, s *session) error {
 	}
 	log := &deliveryLog{s: s, bodies: c.Bodies}
 	request := relay.Join{Name: c.Name, Topics: c.Topics, Format: relay.Function, Target: program.String(), MaxConcurrency: c.MaxConcurrency, Options: c.options(c.RetryDelay), Settings: c.settings()}
+	name := os.Getenv("AWS_LAMBDA_FUNCTION_NAME")
+	if name != "" {
+		request.Target = name + " (" + request.Target + ")"
+	}
 	w, err := s.startWorker(ctx, log, &c.workerFlags, request)
 	if err != nil {
 		return unlessStopped(ctx, err)
@@ -124,7 +129,7 @@ func (c *runCommand) runFunction(ctx context.Context, s *session) error {
 		w.leave(ctx)
 		return unlessStopped(ctx, err)
 	}
-	f := &function{program: program, variables: variables, module: module, watch: c.Watch, worker: w}
+	f := &function{name: name, program: program, variables: variables, module: module, watch: c.Watch, worker: w}
 	return f.run(ctx)
 }
 
@@ -148,8 +153,8 @@ func (c *runCommand) program() (p handler.Program, err error) {
 	return p, nil
 }
 
-// settings returns the given --filter, --filtered, --keep-order and --stop-group-after flags as name-value
-// pairs for the server to parse.
+// settings returns the given --filter, --filtered, --item-failures, --keep-order and --stop-group-after flags
+// as name-value pairs for the server to parse.
 func (c *runCommand) settings() (all []relay.Setting) {
 	for _, pattern := range c.Filter {
 		all = append(all, relay.Setting{Name: "filter", Value: pattern})
@@ -160,6 +165,7 @@ func (c *runCommand) settings() (all []relay.Setting) {
 		}
 	}
 	addIfGiven("filtered", c.Filtered)
+	addIfGiven("item-failures", c.ItemFailures)
 	addIfGiven("keep-order", c.KeepOrder)
 	addIfGiven("stop-group-after", c.StopGroupAfter)
 	return all

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"queues/cmd/queues/cli/internal/adminclient"
@@ -51,6 +52,8 @@ type worker struct {
 	create  bool
 	// joined is the server's first response.
 	joined relay.Joined
+	// problem holds the [relay.Join].Problem of the next heartbeat, as a string.
+	problem atomic.Value
 }
 
 // startWorker registers this process with the server as a message consumer, retrying until the server is
@@ -76,7 +79,9 @@ func (w *worker) joinWithRetry(ctx context.Context) (j relay.Joined, err error) 
 // join registers the worker or sends its heartbeat. With --create it creates a missing queue
 // on every call, because "queues dev" loses its queues when it restarts.
 func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
-	err = w.api.Send(ctx, http.MethodPut, w.path, w.request, &j)
+	request := w.request
+	request.Problem, _ = w.problem.Load().(string)
+	err = w.api.Send(ctx, http.MethodPut, w.path, request, &j)
 	missing := adminclient.CodeOf(err) == "queue_not_found"
 	wasFunction := w.joined.Consumer != "" && !w.joined.Temporary
 	if wasFunction && (j.Temporary || missing) { // do not fall back to an unrelated queue of the same name
@@ -88,7 +93,7 @@ func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
 	if err := w.createQueue(ctx); err != nil {
 		return j, err
 	}
-	err = w.api.Send(ctx, http.MethodPut, w.path, w.request, &j)
+	err = w.api.Send(ctx, http.MethodPut, w.path, request, &j)
 	return j, err
 }
 

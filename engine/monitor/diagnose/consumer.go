@@ -12,6 +12,8 @@ type Consumer struct {
 	// function resize".
 	Name, Title string
 	Condition   Condition
+	// Problem is a sentence from the workers that says why they cannot start the function, or empty.
+	Problem string
 	// Since is when the condition began.
 	Since time.Time
 	// BatchTimeout is how long a message may wait for its batch to fill.
@@ -71,6 +73,8 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return paused("its endpoint had been failing for too long")
 	case c.Condition == PausedAsStopped:
 		return paused("too many message groups have stopped")
+	case c.Problem != "" && !slices.ContainsFunc(q.Consumers, func(other Consumer) bool { return other.Condition == Delivering }):
+		return &Notice{Code: NoWorkers, Consumer: c.Name, Text: c.Problem}
 	case c.Condition == Probing:
 		return say(ConsumerFailing, c.Since, "has been failing since %s, so it delivers one message at a time until a delivery succeeds. %s.", timestamp(c.Since, q.ClockAhead), availableClause(q.Visible))
 	case len(c.Stopped) > 0:

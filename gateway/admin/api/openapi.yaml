@@ -1456,6 +1456,7 @@ components:
         topics: {type: boolean, description: "Treats `name` as a function even if the server has no such function. In that case the worker receives only topic events, and requestTimeoutSeconds is the only valid option."}
         format: {type: string, enum: [queues, lambda, sqsd, function]}
         target: {type: string, description: The destination to display.}
+        problem: {type: string, description: "Why the worker cannot start its function. The queue shows the first 500 characters as a notice, until a heartbeat leaves it out."}
         maxConcurrency: {type: integer}
         batchSize: {type: integer}
         batchTimeoutSeconds: {type: integer}
@@ -1467,7 +1468,7 @@ components:
       additionalProperties: false
       required: [name, value]
       properties:
-        name: {type: string, enum: [filter, filtered, keep-order, stop-group-after]}
+        name: {type: string, enum: [filter, filtered, item-failures, keep-order, stop-group-after]}
         value: {type: string, description: As in the flags of `queues run`.}
     WorkerJoined:
       type: object

@@ -111,6 +111,7 @@ func putWorker(r *request) (any, error) {
 		return nil, err
 	}
 	w.heartbeatTimer.Reset(relay.HeartbeatTimeout)
+	w.SetProblem(fmt.Sprintf("%.500s", in.Problem))
 	c, _ := r.api.o.Consumers.Status(w.consumerID)
 	j := relay.Joined{
 		Queue: w.queue.Name, Region: w.queue.Region, Consumer: c.Name, Temporary: w.temporary, State: string(c.State), Reason: c.Reason,
@@ -122,7 +123,7 @@ func putWorker(r *request) (any, error) {
 		j.BatchSize = 1
 		j.RequestTimeoutSeconds = int(w.pool.Limits().RequestTimeout.Seconds())
 	}
-	if w.function.Response.IgnoreOrder {
+	if w.function.Response != (eventsource.ResponseOptions{}) {
 		j.SetResponseOptions(w.function.Response)
 	}
 	if w.temporary {

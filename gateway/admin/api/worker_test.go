@@ -69,6 +69,25 @@ func TestSilentWorkerLeavesNothingBehind(t *testing.T) {
 	})
 }
 
+func TestWorkerThatCannotStartItsFunctionRaisesANotice(t *testing.T) {
+	if *overPostgres {
+		return // a bubble cannot wait for sockets
+	}
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		e.create("q")
+		queueAfter := func(worker, join string) response {
+			e.do("PUT", "/api/workers/"+worker, join).status(200)
+			e.letConsume(relay.Heartbeat)
+			return e.get("/api/queues/q")
+		}
+		const broken = `{"name":"q","format":"function","problem":"It has no runtime."}`
+		queueAfter("w", broken).has("notice.code", "no_workers", "notice.text", "It has no runtime.", "consumers.0.state", "standby")
+		queueAfter("w", joinQ).has("notice", nil, "consumers.0.state", "active")
+		queueAfter("other", broken).has("notice", nil)
+	})
+}
+
 func TestWorkersAreBounded(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)

@@ -50,6 +50,9 @@ type Join struct {
 	// Target is the destination, for display. It contains no secrets.
 	Target         string `json:"target,omitempty"`
 	MaxConcurrency int    `json:"maxConcurrency,omitempty"`
+	// Problem is a sentence that says why the worker cannot start its function, or empty if it can. The queue
+	// shows the first 500 characters as a notice. It is the only field that a heartbeat can change.
+	Problem string `json:"problem,omitempty"`
 	Options
 	// Settings configure a function's temporary consumer, and are named like the flags of "queues run".
 	// Only "filter" may be repeated.
@@ -63,7 +66,7 @@ type Setting struct {
 }
 
 // settingNames are the settings of a function that [Options] lack.
-var settingNames = []string{"filter", "filtered", "keep-order", "stop-group-after"}
+var settingNames = []string{"filter", "filtered", "item-failures", "keep-order", "stop-group-after"}
 
 // Function returns a function definition for the queue with j.Settings applied, or an error if a setting
 // is invalid.

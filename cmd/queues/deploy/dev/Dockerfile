@@ -25,9 +25,12 @@ RUN apt-get update && apt-get install -y --no-install-recommends binutils jq
 # Init scripts for LocalStack expect version 1 of the AWS CLI. The bridge replaces internal
 # functions of moto, so run "make check STEP=docker" after you change these versions.
 RUN micromamba create -q -y -p /usr/local/lib/queues/python --override-channels -c conda-forge \
-	python=3.13 pip awscli=1.44.62 boto3=1.42.72 moto=5.1.22 docker-py=7.1.0 jsonpath-ng=1.8.0
+	python=3.13 pip awscli=1.44.62 boto3=1.42.72 moto=5.1.22 docker-py=7.1.0 jsonpath-ng=1.8.0 \
+	aws-sam-translator=1.108.0 nodejs=22.22.3
 COPY cmd/queues/deploy/dev/prepare-python /
 RUN bash /prepare-python /usr/local/lib/queues/python /licenses
+COPY cmd/queues/deploy/dev/prepare-node /
+RUN PATH=$PATH:/usr/local/lib/queues/python/bin bash /prepare-node /sdk
 
 FROM debian:trixie-slim
 RUN apt-get update \
@@ -35,17 +38,22 @@ RUN apt-get update \
 	&& rm -rf /var/lib/apt/lists/* /var/cache/apt/*
 COPY --from=python /usr/local/lib/queues/python /usr/local/lib/queues/python
 COPY --from=python /licenses /usr/share/doc/queues/python
+# Node looks in every parent directory of a function, for both require and import.
+COPY --from=python /sdk/node_modules /node_modules
 COPY cmd/queues/deploy/dev/bin /usr/local/bin
 COPY cmd/queues/deploy/dev/bridge /usr/local/lib/queues/bridge
 COPY cmd/queues/deploy/dev/localstack_client /usr/local/lib/queues/python/lib/python3.13/site-packages/localstack_client
 # The credentials are in boto.cfg because every other source, such as "aws configure", overrides it.
+# Functions run in the group nogroup. They may not write to the working directory, because a hook or
+# health check that runs "python -c" as root imports modules from there.
 RUN cd /usr/local/bin \
 	&& chmod -R a+rX . ../lib/queues/bridge ../lib/queues/python/lib/python3.13/site-packages/localstack_client \
 	&& ln -s aws awslocal \
 	&& for name in python python3 pip pip3; do ln -s ../lib/queues/python/bin/$name; done \
 	&& ln -s /usr/local/bin/python3 /usr/bin/python3 \
 	&& printf '[Credentials]\naws_access_key_id = test\naws_secret_access_key = test\n' >/etc/boto.cfg \
-	&& install -d -m 1777 /run/queues /opt/code/localstack /var/lib/localstack /tmp/localstack /app/data /data
+	&& install -d -m 1777 /run/queues /var/lib/localstack /tmp/localstack /app/data /data /var/task \
+	&& install -d -m 1757 -g nogroup /opt/code/localstack
 COPY --from=server /LICENSE /NOTICES /usr/share/doc/queues/
 COPY --from=server /queues /usr/local/bin/queues
 

@@ -28,6 +28,11 @@ serve)
 	;;
 esac
 
+# Functions and hooks call this name, which otherwise needs public DNS.
+if [ -w /etc/hosts ] && ! grep -q localhost.localstack.cloud /etc/hosts; then
+	echo '127.0.0.1 localhost.localstack.cloud s3.localhost.localstack.cloud' >>/etc/hosts || true
+fi
+
 # Floci's hooks resolve relative paths from /app.
 if [ -d /etc/floci/init ] && [ "$PWD" = /opt/code/localstack ]; then
 	cd /app

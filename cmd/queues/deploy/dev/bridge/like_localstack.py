@@ -4,7 +4,6 @@ import logging
 import re
 import urllib.parse
 
-from moto.awslambda.models import EventSourceMapping, LambdaBackend, LambdaStorage
 from moto.kms.models import KmsBackend
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from moto.s3 import responses as s3_responses
@@ -13,8 +12,6 @@ from moto.s3.models import FakeAcl
 log = logging.getLogger("bridge")
 moto_dispatch = DomainDispatcherApplication.__call__
 moto_create_key = KmsBackend.create_key
-moto_put_function = LambdaStorage.put_function
-moto_create_mapping = LambdaBackend.create_event_source_mapping
 
 
 def bucket_in_host(url):
@@ -32,42 +29,6 @@ def dispatch(application, environ, start_response):
     if is_form and environ["REQUEST_METHOD"] == "PUT":
         environ["CONTENT_TYPE"] = "application/octet-stream"
     return moto_dispatch(application, environ, start_response)
-
-
-def put_function(storage, function):
-    """Stores a function even if its role does not exist, by lending it a role while moto checks it."""
-    from moto.iam.models import iam_backends
-
-    iam = iam_backends[storage.account_id][storage.partition]
-    placeholder = iam.create_role(f"placeholder-{id(function)}", "{}", "/", None, "", [], None)
-    role = function.role
-    function.role = placeholder.arn
-    try:
-        moto_put_function(storage, function)
-    finally:
-        function.role = role
-        iam.delete_role(placeholder.name)
-
-
-def create_event_source_mapping(backend, spec):
-    """Records a queue's mapping, which moto would reject because it does not have the queue.
-
-    An error would stop the hook or stack before it creates its remaining queues.
-    """
-    source = spec.get("EventSourceArn", "")
-    if ":sqs:" not in source:
-        return moto_create_mapping(backend, spec)
-    function = backend.get_function(spec["FunctionName"])
-    log.warning(
-        'the function %s will not receive the messages of %s; run it on the host with "queues run"',
-        function.function_name,
-        source,
-    )
-    mapping = EventSourceMapping(
-        {**spec, "FunctionArn": function.function_arn, "RegionName": backend.region_name, "AccountId": backend.account_id}
-    )
-    backend._event_source_mappings[mapping.uuid] = mapping
-    return mapping
 
 
 def create_key(backend, policy, key_usage, key_spec, description, tags, *args, **kwargs):
@@ -95,5 +56,3 @@ def install():
     DomainDispatcherApplication.__call__ = dispatch
     # moto would read an object key such as "user_files/a" as a service and a region.
     DomainDispatcherApplication.get_service_from_path = lambda self, path: (None, None)
-    LambdaStorage.put_function = put_function
-    LambdaBackend.create_event_source_mapping = create_event_source_mapping

@@ -39,7 +39,8 @@ def main():
         os.environ.pop(name, None)
     os.environ.setdefault("MOTO_IAM_LOAD_MANAGED_POLICIES", "true")
     os.environ.setdefault("MOTO_ALLOW_NONEXISTENT_REGION", "true")
-    if os.environ.get("MOTO_ALLOW_DOCKER") not in ("1", "true"):
+    allows_docker = os.environ.get("MOTO_ALLOW_DOCKER") in ("1", "true")
+    if not allows_docker:
         deny_docker()
 
     # moto reads the environment while it is imported.
@@ -47,10 +48,12 @@ def main():
     from werkzeug.serving import make_server
 
     import bridge
+    import functions
     import like_localstack
 
     bridge.install()
     like_localstack.install()
+    functions.install(allows_docker)
 
     def create_service(name):
         # CloudFormation imports most of moto, which takes seconds, so it is loaded on first use.
@@ -58,7 +61,10 @@ def main():
             import stacks
 
             stacks.install()
-        return create_backend_app(name)
+        app = create_backend_app(name)
+        if name in ("awslambda", "lambda", "cloudformation"):
+            functions.watch_deployments(app, name)
+        return app
 
     make_server("127.0.0.1", 0, DomainDispatcherApplication(create_service), threaded=True, fd=3).serve_forever()
 

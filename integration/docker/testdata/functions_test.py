@@ -1,0 +1,304 @@
+"""Tests how the development image runs deployed functions. It runs inside the image, and every origin is allowed."""
+
+import base64
+import io
+import json
+import os
+import stat
+import time
+import unittest
+import uuid
+import zipfile
+
+import boto3
+import requests
+from botocore.exceptions import ClientError
+
+ENDPOINT = "http://localhost:4566"
+REGION = "eu-west-1"  # not the server's default
+ROLE = "arn:aws:iam::123456789012:role/missing"
+SIGNATURE = f"AWS4-HMAC-SHA256 Credential=test/20260101/{REGION}/%s/aws4_request, SignedHeaders=host, Signature=0"
+
+sqs, sns, functions = (boto3.client(service, endpoint_url=ENDPOINT, region_name=REGION) for service in ("sqs", "sns", "lambda"))
+
+# Reports each invocation to the queue NAME-out, and fails the messages whose body is "fail".
+REPORTER = """
+import boto3, json, os, time
+def handler(event, context):
+    bodies = [record.get("body") or record["Sns"]["Message"] for record in event["Records"]]
+    def report(**more):
+        facts = {"bodies": bodies, "release": RELEASE, "env": dict(os.environ), "uid": os.getuid(), "pid": os.getpid(), "arn": context.invoked_function_arn}
+        boto3.client("sqs", endpoint_url="http://localhost.localstack.cloud:4566").send_message(QueueUrl=context.function_name + "-out", MessageBody=json.dumps(facts | more))
+    report(may_write=os.access("/opt/code/localstack", os.W_OK))
+    while bodies == ["slow"] and not os.path.exists("/tmp/" + context.function_name):
+        time.sleep(0.05)
+    return {"batchItemFailures": [{"itemIdentifier": record["messageId"]} for record in event["Records"] if record.get("body") == "fail"]}
+"""
+
+
+def archive(files, links=None):
+    content = io.BytesIO()
+    with zipfile.ZipFile(content, "w", zipfile.ZIP_DEFLATED) as zipped:
+        for name, target in (links or {}).items():
+            entry = zipfile.ZipInfo(name)
+            entry.external_attr = stat.S_IFLNK << 16
+            zipped.writestr(entry, target)
+        for name, text in files.items():
+            zipped.writestr(name, text)
+    return content.getvalue()
+
+
+def reporter(release=1):
+    return archive({"index.py": f"RELEASE = {release}" + REPORTER})
+
+
+def eventually(condition):
+    deadline = time.monotonic() + 90
+    while not (result := condition()):
+        assert time.monotonic() < deadline, "timed out"
+        time.sleep(0.1)
+    return result
+
+
+def is_running(pid):
+    return os.path.exists(f"/proc/{pid}")
+
+
+class Case(unittest.TestCase):
+    """Gives each test the name of a function, and a queue for that function."""
+
+    def setUp(self):
+        self.name = "t" + uuid.uuid4().hex[:10]
+        self.queue = self.name + "-in"
+        self.source = f"arn:aws:sqs:{REGION}:000000000000:{self.queue}"
+        sqs.create_queue(QueueName=self.queue, Attributes={"VisibilityTimeout": "600"})
+        sqs.create_queue(QueueName=self.name + "-out")
+
+    def create(self, code=None, **options):
+        defaults = {"Runtime": "python3.12", "Handler": "index.handler", "Timeout": 60, "Code": {"ZipFile": code or reporter()}}
+        self.addCleanup(self.delete)
+        return functions.create_function(FunctionName=self.name, Role=ROLE, **defaults | options)["FunctionArn"]
+
+    def delete(self):
+        for mapping in functions.list_event_source_mappings(EventSourceArn=self.source)["EventSourceMappings"]:
+            functions.delete_event_source_mapping(UUID=mapping["UUID"])
+        if self.name in [function["FunctionName"] for function in functions.list_functions()["Functions"]]:
+            functions.delete_function(FunctionName=self.name)
+
+    def map(self, **options):
+        return functions.create_event_source_mapping(**{"FunctionName": self.name, "EventSourceArn": self.source} | options)["UUID"]
+
+    def send(self, *bodies):
+        for body in bodies:
+            sqs.send_message(QueueUrl=self.queue, MessageBody=body)
+
+    def invocation(self):
+        out = self.name + "-out"
+        message = eventually(lambda: sqs.receive_message(QueueUrl=out, WaitTimeSeconds=5).get("Messages"))[0]
+        sqs.delete_message(QueueUrl=out, ReceiptHandle=message["ReceiptHandle"])
+        return json.loads(message["Body"])
+
+    def process(self, body="hello"):
+        self.send(body)
+        return self.invocation()
+
+    def state(self):
+        return requests.get(f"http://localhost:9325/api/queues/{self.queue}", params={"in": REGION}).json()
+
+    def wait_for_counts(self, visible, in_flight):
+        eventually(lambda: [self.state()[name] for name in ("visible", "inFlight")] == [visible, in_flight])
+
+    def assert_fails(self, code, call, **parameters):
+        with self.assertRaises(ClientError) as raised:
+            call(**parameters)
+        self.assertEqual(raised.exception.response["Error"]["Code"], code)
+
+
+class Mappings(Case):
+    def test_environment(self):
+        variables = {"URL": "http://host.docker.internal:4566/a", "QUEUES_SERVER": "other:1", "PATH": "/opt/bin"}
+        arn = self.create(Environment={"Variables": variables}, Layers=[f"arn:aws:lambda:{REGION}:017000801446:layer:tools:1"])
+        self.map()
+        seen = self.process()
+        self.assertEqual((seen["uid"], seen["may_write"], seen["arn"]), (65534, False, arn))
+        self.assertEqual([seen["env"].get(name) for name in ("URL", "AWS_REGION", "SECRET")], ["http://127.0.0.1:4566/a", REGION, None])
+
+    def test_batch_size_window_and_filter(self):
+        self.create()
+        self.map(BatchSize=3, MaximumBatchingWindowInSeconds=300, FilterCriteria={"Filters": [{"Pattern": '{"body": ["a", "b"]}'}]})
+        self.send("a")
+        self.assertNotIn("Messages", sqs.receive_message(QueueUrl=self.name + "-out", WaitTimeSeconds=5))
+        self.send("other", "b")
+        self.assertEqual(self.invocation()["bodies"], ["a", "b"])
+        self.wait_for_counts(0, 0)
+
+    def test_item_failures_count_only_if_the_mapping_reports_them(self):
+        self.create()
+        mapping = self.map()
+        self.process("fail")
+        self.wait_for_counts(0, 0)
+        functions.update_event_source_mapping(UUID=mapping, FunctionResponseTypes=["ReportBatchItemFailures"])
+        self.process("fail")
+        self.process()
+        self.wait_for_counts(0, 1)
+
+    def test_changes_apply_to_the_next_message(self):
+        self.create()
+        self.map()
+        first = self.process()
+        functions.update_function_code(FunctionName=self.name, ZipFile=reporter(2))
+        self.assertEqual(self.process()["release"], 2)
+        functions.update_function_configuration(FunctionName=self.name, Environment={"Variables": {"MODE": "new"}})
+        self.assertEqual(self.process()["env"]["MODE"], "new")
+        eventually(lambda: not is_running(first["pid"]) and not os.path.exists(first["env"]["LAMBDA_TASK_ROOT"]))
+
+    def test_running_batch_finishes_after_a_change(self):
+        self.create()
+        self.map()
+        self.process("slow")
+        functions.update_function_code(FunctionName=self.name, ZipFile=reporter(2))
+        self.assertEqual(self.process()["bodies"], ["hello"])
+        open(f"/tmp/{self.name}", "w").close()
+        self.wait_for_counts(0, 0)
+        self.assertEqual(self.process("last")["bodies"], ["last"])
+
+    def test_stops(self):
+        self.create()
+        mapping = self.map()
+        self.send("waiting")
+        for stop, resume in [
+            (lambda: functions.update_event_source_mapping(UUID=mapping, Enabled=False), lambda: functions.update_event_source_mapping(UUID=mapping, Enabled=True)),
+            (lambda: functions.put_function_concurrency(FunctionName=self.name, ReservedConcurrentExecutions=0), lambda: functions.delete_function_concurrency(FunctionName=self.name)),
+            (lambda: functions.delete_function(FunctionName=self.name), self.create),
+            (lambda: functions.delete_event_source_mapping(UUID=mapping), self.map),
+        ]:
+            pid = self.invocation()["pid"]
+            stop()
+            self.send("waiting")
+            eventually(lambda: not is_running(pid))
+            self.wait_for_counts(1, 0)
+            resume()
+
+    def test_alias(self):
+        self.create(Publish=True)
+        functions.create_alias(FunctionName=self.name, Name="live", FunctionVersion="1")
+        self.map(FunctionName=self.name + ":live")
+        functions.update_function_code(FunctionName=self.name, ZipFile=reporter(2), Publish=True)
+        self.assertEqual(self.process()["release"], 1)
+        functions.update_alias(FunctionName=self.name, Name="live", FunctionVersion="2")
+        self.assertEqual(self.process()["release"], 2)
+
+    def test_invalid_requests(self):
+        arn = self.create()
+        self.assert_fails("InvalidParameterValueException", self.map, FilterCriteria={"Filters": [{"Pattern": "{"}]})
+        self.assert_fails("InvalidParameterValueException", self.map, EventSourceArn=self.source + ".fifo", BatchSize=11)
+        self.assert_fails("ResourceNotFoundException", self.map, FunctionName="missing")
+        self.map(FunctionName=arn, Enabled=False)
+        self.assert_fails("ResourceConflictException", self.map)
+        self.assertEqual(len(functions.list_event_source_mappings(FunctionName=self.name)["EventSourceMappings"]), 1)
+        self.assert_fails("UnsupportedOperation", functions.invoke, FunctionName=self.name)
+        self.assert_fails("UnsupportedOperation", functions.invoke, FunctionName=self.name, InvocationType="Event")
+
+    def test_node_has_version_2_of_the_sdk(self):
+        code = """const sqs = new (require("aws-sdk").SQS)({ endpoint: `http://${process.env.LOCALSTACK_HOSTNAME}:${process.env.EDGE_PORT}` });
+            exports.handler = (event, context) => sqs.sendMessage({ QueueUrl: `${sqs.endpoint.href}000000000000/${context.functionName}-out`, MessageBody: "2" }).promise();"""
+        self.create(archive({"src/real.js": code}, links={"index.js": "src/real.js"}), Runtime="nodejs16.x")
+        self.map()
+        self.assertEqual(self.process(), 2)
+
+
+class Topics(Case):
+    def test_subscription_before_the_function_exists(self):
+        topic = sns.create_topic(Name=self.name)["TopicArn"]
+        endpoint = f"arn:aws:lambda:{REGION}:000000000000:function:{self.name}"
+        subscription = sns.subscribe(TopicArn=topic, Protocol="lambda", Endpoint=endpoint)["SubscriptionArn"]
+        sns.publish(TopicArn=topic, Message="early")
+        self.create()
+        self.assertEqual(self.invocation()["bodies"], ["early"])
+        functions.update_function_code(FunctionName=self.name, ZipFile=reporter(2))
+        sns.publish(TopicArn=topic, Message="slow")
+        seen = self.invocation()
+        self.assertEqual(seen["release"], 2)
+
+        # A message that was published before the subscription ended is still delivered.
+        sns.publish(TopicArn=topic, Message="last")
+        sns.unsubscribe(SubscriptionArn=subscription)
+        time.sleep(3)  # lets the bridge notice
+        open(f"/tmp/{self.name}", "w").close()
+        self.assertEqual(self.invocation()["bodies"], ["last"])
+        functions.delete_function(FunctionName=self.name)
+        eventually(lambda: not is_running(seen["pid"]))
+
+
+class Notices(Case):
+    def assert_notice(self, text):
+        """Checks that the queue explains why its message waits, and that a working deployment ends that."""
+        self.map()
+        self.send("kept")
+        eventually(lambda: text in self.state().get("notice", {}).get("text", ""))
+        functions.update_function_configuration(FunctionName=self.name, Runtime="python3.13")
+        functions.update_function_code(FunctionName=self.name, ZipFile=reporter())
+        self.assertEqual(self.invocation()["bodies"], ["kept"])
+        eventually(lambda: "notice" not in self.state())
+
+    def test_missing_runtime(self):
+        self.create(Runtime="java21")
+        self.assert_notice(f'"queues run {self.queue} --region {REGION} -- COMMAND"')
+
+    def test_hot_reloading(self):
+        self.create(Code={"S3Bucket": "hot-reload", "S3Key": "/home/me/function"})
+        self.assert_notice("hot reloading")
+
+    def test_missing_module(self):
+        self.create(archive({"index.py": "import missing"}))
+        self.assert_notice("it has stopped")
+
+    def test_error_during_start(self):
+        self.create(archive({"index.py": "raise KeyError('TABLE')"}))
+        self.assert_notice("exits while it starts")
+
+    def test_not_an_archive(self):
+        self.create(b"text")
+        self.assert_notice("cannot be unpacked")
+
+    def test_archive_with_a_parent_directory(self):
+        self.create(archive({f"../../../tmp/{self.name}": ""}))
+        self.assert_notice("outside the function's directory")
+        self.assertFalse(os.path.exists(f"/tmp/{self.name}"))
+
+    def test_archive_that_writes_through_a_link(self):
+        self.create(archive({f"out/{self.name}": ""}, links={"out": "/tmp"}))
+        self.assert_notice("outside the function's directory")
+        self.assertFalse(os.path.exists(f"/tmp/{self.name}"))
+
+    def test_archive_that_is_too_large(self):
+        self.create(archive({"zeros": bytes(251 << 20)}))
+        self.assert_notice("unzipped size")
+
+
+class WebPages(Case):
+    def function(self):
+        return {"FunctionName": self.name, "Role": ROLE, "Runtime": "python3.12", "Handler": "index.handler", "Code": {"ZipFile": base64.b64encode(reporter()).decode()}}
+
+    def test_lambda(self):
+        def status(**headers):
+            return requests.post(f"{ENDPOINT}/2015-03-31/functions", json=self.function(), headers={"Authorization": SIGNATURE % "lambda", **headers}).status_code
+
+        self.assertEqual([status(Origin="https://example.com"), status(Origin=ENDPOINT), status()], [403, 403, 201])
+
+    def test_cloudformation(self):
+        query = {"Action": "CreateStack", "StackName": self.name, "TemplateBody": '{"Resources": {}}'}
+        headers = {"Authorization": SIGNATURE % "cloudformation"}
+        self.assertEqual(requests.post(ENDPOINT, data=query, headers={**headers, "Origin": "https://example.com"}).status_code, 403)
+        self.assertEqual(requests.get(ENDPOINT, params=query, headers=headers).status_code, 403)
+
+    def test_request_that_moto_sends(self):
+        request = {"method": "POST", "url": f"{ENDPOINT}/2015-03-31/functions", "headers": {"Authorization": SIGNATURE % "lambda"}, "body": json.dumps(self.function())}
+        for action, body in [("upload-recording", json.dumps(request)), ("replay-recording", "")]:
+            headers = {"Origin": "https://example.com", "Content-Type": "text/plain"}
+            requests.post(f"{ENDPOINT}/moto-api/recorder/{action}", data=body, headers=headers).raise_for_status()
+        self.assert_fails("ResourceNotFoundException", functions.get_function, FunctionName=self.name)
+
+
+if __name__ == "__main__":
+    unittest.main()
