@@ -19,6 +19,7 @@ type ServerStatus struct {
 	// MissingKey is not nil if the store is encrypted and this node lacks the key.
 	MissingKey error
 	Audit      audit.Status
+	Backup     BackupStatus
 	// Each of these is the reason why the latest version of a watched file is not in use.
 	// It is nil if the file is in use or is not configured.
 	KeysFile, EncryptionKeysFile, CertificateFile, QueuesFile error
@@ -32,6 +33,20 @@ type ServerStatus struct {
 	Limits []engine.Limit
 	// TestBench describes how the test bench alters the server. It is empty if it does not.
 	TestBench string
+}
+
+// BackupStatus describes the scheduled backups. It is zero if there is no schedule.
+type BackupStatus struct {
+	Interval time.Duration
+	// Newest is when the newest verified backup began, or zero if there is none.
+	Newest time.Time
+	// Failures counts the attempts that failed since the last success, and Err is the latest cause.
+	Failures int
+	Err      error
+	// Overdue is true if no backup was verified for two intervals.
+	Overdue bool
+	// SharesDisk is true if the backups are on the same disk as the data.
+	SharesDisk bool
 }
 
 // CertificateStatus describes the TLS certificate in use. It is zero without TLS.
@@ -113,6 +128,12 @@ func (s ServerStatus) Notices() []ServerNotice {
 			add(ServerNotice{Code: file.code, Text: file.text, Detail: firstLine(file.Err)})
 		}
 	}
+	if s.Backup.Err != nil {
+		add(ServerNotice{Code: diagnose.Backup, Text: "The last scheduled backup failed, and will be retried.", Detail: "The cause: " + firstLine(s.Backup.Err) + "."})
+	} else if s.Backup.Overdue {
+		const text = "The scheduled backup is overdue. If this lasts, check that the backup disk responds, or raise --backup-interval."
+		add(ServerNotice{Code: diagnose.Backup, Text: text})
+	}
 	var capacity, quotas []string
 	for _, limit := range s.Limits {
 		if limit.IsQuota() {
@@ -164,6 +185,10 @@ func (s ServerStatus) Notices() []ServerNotice {
 	if s.Audit.Lost > 0 && s.Audit.Err == nil {
 		const text = `The audit log works, but has gaps. Lines lost since this node started: %d. The event "lost" marks each gap.`
 		add(ServerNotice{Code: diagnose.AuditLog, Text: fmt.Sprintf(text, s.Audit.Lost), Informational: true})
+	}
+	if s.Backup.SharesDisk {
+		const text = "The backups are on the same disk as the data, and would be lost with it. Mount another disk, or copy them elsewhere."
+		add(ServerNotice{Code: diagnose.Backup, Text: text, Informational: true})
 	}
 	if quotas != nil {
 		add(ServerNotice{Code: diagnose.ServerLimit, Text: strings.Join(quotas, " "), Informational: true})

@@ -19,11 +19,15 @@ func TestValuesAreRendered(t *testing.T) {
 	}{
 		"Defaults": {
 			present: []string{"kind: ServiceAccount", `serviceAccountName: "queues"`},
-			absent:  []string{"QUEUES_PUBLIC_URL", "kind: NetworkPolicy"},
+			absent:  []string{"QUEUES_PUBLIC_URL", "backups", "kind: NetworkPolicy"},
 		},
 		"PublicURL": {
 			values:  "publicURL=https://example.com",
 			present: []string{`{name: QUEUES_PUBLIC_URL, value: "https://example.com"}`},
+		},
+		"Backups": {
+			values:  "backups.claimName=b",
+			present: []string{"{name: QUEUES_BACKUPS, value: /backups}", "{name: backups, mountPath: /backups}", `{claimName: "b"}`},
 		},
 		"NamedServiceAccount": {
 			values:  "serviceAccount.name=other,serviceAccount.annotations.role=arn",
@@ -78,6 +82,7 @@ func TestWrongValuesAreRejected(t *testing.T) {
 
 		"networkPolicy.apiFrom[0].podSelector.app=worker":                             "'app' not allowed",
 		requiredValues + "networkPolicy.apiFrom[0].ipBlock.cidr=10.0.0.0/8":           "need networkPolicy.enabled",
+		requiredValues + "backups.claimName=b,secrets.database=d":                     "Remove backups.claimName",
 		requiredValues + "serviceAccount.create=false,serviceAccount.annotations.a=b": "need serviceAccount.create",
 	} {
 		out, err := o.command(`helm template queues "$CHART" --set ` + values).CombinedOutput()

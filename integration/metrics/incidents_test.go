@@ -85,8 +85,8 @@ var troubles = map[string]incident{
 	"QuotaReached": {cause: func(*testServer) {}, series: map[string]float64{`queues_limit_reached{limit="key_rate"}`: 1}},
 	"BackupFails":  {alerts: []string{"QueuesBackupFailing"}, cause: func(*testServer) {}, series: map[string]float64{"queues_backup_consecutive_failures": 1}},
 	// The time of a replay starts at 0, which is that of the last copy.
-	"BackupOld":   {alerts: []string{"QueuesBackupOld"}, cause: func(*testServer) {}, series: backupScrape(time.Minute).values()},
-	"BackupFresh": {cause: func(*testServer) {}, series: backupScrape(time.Hour).values()},
+	"BackupOld":   {alerts: []string{"QueuesBackupOld"}, cause: func(*testServer) {}, series: map[string]float64{"queues_backup_last_verified_timestamp_seconds": 0, "queues_backup_interval_seconds": 60}},
+	"BackupFresh": {cause: func(*testServer) {}, series: map[string]float64{"queues_backup_last_verified_timestamp_seconds": 0, "queues_backup_interval_seconds": 3600}},
 	"ManyQueues": {alerts: []string{"QueuesLeftOut"}, cause: func(s *testServer) {
 		s.create("second")
 		s.create("third")

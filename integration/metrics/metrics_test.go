@@ -244,14 +244,14 @@ func TestAScrapeAndTheWriterDoNotWaitForEachOther(t *testing.T) {
 
 func TestDocumentedMetricsMatchTheServer(t *testing.T) {
 	t.Parallel()
-	s := start(t, withFunction("idle"))
+	s := start(t, withFunction("idle"), func(c *server.Config) { c.Backups = t.TempDir() })
 	s.withConsumers()
 	s.withUpstream()
 	s.withAlarm()
 	s.dropCopy("news")
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")
-	got := s.scrape() + backupScrape(0)
+	got := s.scrape()
 	guide := shipped("docs/reference/metrics.md")
 	metrics := all(`^# TYPE (queues_\w+) (\w+)`, got)
 	if runtime.GOOS != "linux" {

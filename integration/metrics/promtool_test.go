@@ -106,13 +106,13 @@ func TestPromtoolFiresEachAlertOnlyForItsIncident(t *testing.T) {
 
 func TestPromtoolAcceptsMetricsRulesAndGuide(t *testing.T) {
 	t.Parallel()
-	s := start(t, withFunction("idle"))
+	s := start(t, withFunction("idle"), func(c *server.Config) { c.Backups = t.TempDir() })
 	s.withConsumers()
 	s.withUpstream()
 	s.dropCopy("news")
 	s.abandon("orders")
 	s.try("ReceiveMessage", "none")
-	promtool(t, string(s.scrape()+backupScrape(0)), "check", "metrics")
+	promtool(t, string(s.scrape()), "check", "metrics")
 	promtool(t, "", "check", "rules", "--lint-fatal", "alerts.yml")
 	promtool(t, strings.Join(all("(?s)^```yaml\n(.*?)^```", shipped("docs/reference/metrics.md")), ""), "check", "config", "input")
 }

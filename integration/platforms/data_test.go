@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"queues/integration/internal/harness"
 	"queues/integration/internal/request"
@@ -71,17 +72,21 @@ func TestMessagesOutliveAKill(t *testing.T) {
 
 func TestBackupAndRestore(t *testing.T) {
 	data := folder(t)
-	server := serve(t, "serve", "--data", data)
-	bodies := fill(t, server)
-	admin := "--server=" + server.Addresses().Admin
-
 	series := folder(t)
-	for range 2 {
-		succeed(t, "backup", "create", admin, "--keep=1", series+"/")
+	check(t, os.Mkdir(series, 0o700))
+	server := serve(t, "serve", "--data", data, "--backups", series, "--backup-interval=1s", "--backup-keep=1")
+	bodies := fill(t, server)
+	for start := time.Now(); strings.Count(server.Log(), "a backup is verified") < 2; time.Sleep(10 * time.Millisecond) {
+		if time.Since(start) > time.Minute {
+			t.Fatalf("no second backup:\n%s", server.Log())
+		}
 	}
-	if copies := namesIn(t, series, "queues-"); len(copies) != 1 {
-		t.Errorf("--keep=1 has left %q", copies)
-	}
+	check(t, server.LoggedError())
+	server.Kill()
+	succeed(t, "backup", "verify", series)
+
+	server = serve(t, "serve", "--data", data)
+	admin := "--server=" + server.Addresses().Admin
 	file := filepath.Join(series, "single.db")
 	succeed(t, "backup", "create", admin, file)
 	fail(t, "already exists", "backup", "create", admin, file)

@@ -7,19 +7,23 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
+	"testing/iotest"
 	"testing/synctest"
 	"time"
 
 	"queues/engine"
+	"queues/engine/base/system"
 	"queues/engine/store/sqlite"
 )
+
+const series = "1111111122222222"
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -37,122 +41,262 @@ func newBackup(t *testing.T) []byte {
 	return must(io.ReadAll(c))
 }
 
-func fakeDownload(data []byte, failure error) func(context.Context, io.Writer) error {
-	return func(_ context.Context, w io.Writer) error {
-		_, err := w.Write(data)
-		return errors.Join(err, failure)
-	}
+// fixture is an hourly schedule that keeps two backups. It must be used in a synctest bubble.
+type fixture struct {
+	*Schedule
+	t    *testing.T
+	data []byte
+	stop func()
+
+	sourceMu sync.Mutex
+	source   func() (io.Reader, error)
 }
 
-// checkDirectory checks that the folder has exactly these paths, and its lock.
-func checkDirectory(t *testing.T, f Series, want ...string) {
-	t.Helper()
-	want = append(want, filepath.Join(f.Dir, lockName))
-	slices.Sort(want)
-	if got := must(filepath.Glob(filepath.Join(f.Dir, "*"))); !slices.Equal(got, want) {
-		t.Errorf("the folder holds %q, want %q", got, want)
-	}
-}
-
-func TestRetentionIgnoresTheClock(t *testing.T) {
-	t.Parallel()
-	f := Series{Dir: t.TempDir(), Keep: 2, Download: fakeDownload(newBackup(t), nil)}
-	last := must(f.Add(t.Context(), time.Now()))
-	for _, years := range []int{50, -30, 0} {
-		next := must(f.Add(t.Context(), time.Now().AddDate(years, 0, 0)))
-		checkDirectory(t, f, last.Path, next.Path)
-		last = next
-	}
-}
-
-func TestFailureKeepsExistingBackups(t *testing.T) {
+func withFixture(t *testing.T, test func(*testing.T, *fixture)) {
 	t.Parallel()
 	data := newBackup(t)
-	f := Series{Dir: t.TempDir(), Keep: 1, Download: fakeDownload(data, nil)}
-	good := must(f.Add(t.Context(), time.Now()))
-	damaged := bytes.Clone(data)
-	clear(damaged[len(data)/2:])
-	for name, download := range map[string]func(context.Context, io.Writer) error{
-		"damaged":   fakeDownload(damaged, nil),
-		"empty":     fakeDownload(nil, nil),
-		"cut":       fakeDownload(data[:len(data)-4096], nil),
-		"disk full": fakeDownload(data, syscall.ENOSPC),
-	} {
-		f.Download = download
-		if _, err := f.Add(t.Context(), time.Now()); err == nil {
-			t.Errorf("%s: the copy counts", name)
+	synctest.Test(t, func(t *testing.T) {
+		f := &fixture{t: t, data: data, Schedule: &Schedule{Dir: t.TempDir(), Keep: 2}, stop: func() {}}
+		f.setSource(f.intact)
+		defer func() { f.stop() }()
+		test(t, f)
+	})
+}
+
+func (f *fixture) intact() (io.Reader, error) { return bytes.NewReader(f.data), nil }
+
+func (f *fixture) setSource(source func() (io.Reader, error)) {
+	f.sourceMu.Lock()
+	defer f.sourceMu.Unlock()
+	f.source = source
+}
+
+func (f *fixture) snapshot(context.Context) (io.ReadCloser, int64, error) {
+	f.sourceMu.Lock()
+	defer f.sourceMu.Unlock()
+	r, err := f.source()
+	if closer, ok := r.(io.ReadCloser); ok {
+		return closer, int64(len(f.data)), err
+	}
+	return io.NopCloser(r), int64(len(f.data)), err
+}
+
+// restart starts a schedule that knows nothing of the previous one, and waits until it is idle.
+func (f *fixture) restart() {
+	f.stop()
+	s := &Schedule{Dir: f.Dir, DataDir: f.DataDir, Series: series, Interval: time.Hour, Keep: f.Keep, Snapshot: f.snapshot, Log: slog.New(slog.DiscardHandler)}
+	f.Schedule = s
+	ctx, cancel := context.WithCancel(f.t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { s.Run(ctx) })
+	f.stop = func() {
+		cancel()
+		running.Wait()
+	}
+	synctest.Wait()
+}
+
+func (f *fixture) advance(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
+}
+
+// put writes a backup of the given age.
+func (f *fixture) put(series string, number int, age time.Duration) string {
+	path := filepath.Join(f.Dir, fmt.Sprintf("queues-%s-%06d-%s.db", series, number, time.Now().Add(-age).UTC().Format(timeLayout)))
+	must(0, os.WriteFile(path, f.data, 0o600))
+	return path
+}
+
+// want checks the numbers of the schedule's backups, and a part of its error, which is empty for none.
+func (f *fixture) want(failure string, numbers ...int64) {
+	f.t.Helper()
+	var got []int64
+	files, _ := List(f.Dir)
+	for _, file := range files {
+		if file.series == series {
+			got = append(got, file.number)
 		}
-		checkDirectory(t, f, good.Path)
 	}
-	if !bytes.Equal(must(os.ReadFile(good.Path)), data) {
-		t.Error("the verification changed the copy")
+	err := f.Status().Err
+	if !slices.Equal(got, numbers) || (err == nil) != (failure == "") || !strings.Contains(fmt.Sprint(err), failure) {
+		f.t.Fatalf("got backups %v and the error %v, want %v and %q", got, err, numbers, failure)
 	}
+	if _, err := os.Stat(filepath.Join(f.Dir, workName)); err == nil {
+		f.t.Fatal("the work directory is left")
+	}
+}
+
+func TestRestartsNeitherAddNorSkipBackups(t *testing.T) {
+	withFixture(t, func(_ *testing.T, f *fixture) {
+		for range 8 {
+			f.restart()
+			f.advance(7 * time.Minute)
+			f.want("", 1)
+		}
+		must(0, os.MkdirAll(filepath.Join(f.Dir, workName, "left by a kill"), 0o700))
+		f.restart()
+		f.want("", 1)
+		f.advance(4 * time.Minute)
+		f.want("", 2, 1)
+		f.advance(time.Hour)
+		f.want("", 3, 2)
+	})
+}
+
+func TestWrongClockNeitherDelaysNorRemovesBackups(t *testing.T) {
+	for _, age := range []time.Duration{1e5 * time.Hour, -1e5 * time.Hour} {
+		t.Run(age.String(), func(t *testing.T) {
+			withFixture(t, func(_ *testing.T, f *fixture) {
+				f.put(series, 1, 2*age)
+				f.put(series, 2, age)
+				f.restart()
+				f.want("", 3, 2)
+				f.advance(time.Hour)
+				f.want("", 4, 3)
+			})
+		})
+	}
+}
+
+func TestFailureKeepsBackupsAndIsRetried(t *testing.T) {
+	withFixture(t, func(t *testing.T, f *fixture) {
+		f.Keep = 1
+		f.put(series, 1, 0)
+		f.put(series, 2, 0)
+		f.restart()
+		damaged := bytes.Clone(f.data)
+		clear(damaged[len(damaged)/2:])
+		for i, step := range []struct {
+			after  time.Duration
+			source io.Reader
+			want   string
+		}{
+			{time.Hour, bytes.NewReader(damaged), "failed its verification"},
+			{10 * time.Second, bytes.NewReader(f.data[:4096]), "EOF"},
+			{20 * time.Second, iotest.ErrReader(syscall.ENOSPC), "lower --backup-keep"},
+		} {
+			f.setSource(func() (io.Reader, error) { return step.source, nil })
+			f.advance(step.after)
+			f.want(step.want, 2)
+			if status := f.Status(); status.Failures != i+1 || status.Overdue {
+				t.Errorf("step %d: got %+v", i, status)
+			}
+		}
+		f.setSource(f.intact)
+		f.advance(40 * time.Second)
+		f.want("", 3)
+	})
+}
+
+func TestSingleBackupDelaysTheSchedule(t *testing.T) {
+	withFixture(t, func(t *testing.T, f *fixture) {
+		f.setSource(func() (io.Reader, error) { return nil, &engine.Error{Code: engine.Overloaded} })
+		f.put(series, 1, 2*time.Hour-time.Minute)
+		f.restart()
+		f.advance(2 * time.Minute)
+		f.want("", 1)
+		if !f.Status().Overdue {
+			t.Error("the backup is not overdue")
+		}
+		f.setSource(f.intact)
+		f.advance(firstRetry)
+		f.want("", 2, 1)
+		if f.Status().Overdue {
+			t.Error("the backup is still overdue")
+		}
+	})
+}
+
+func TestStalledBackupReleasesItsSnapshot(t *testing.T) {
+	withFixture(t, func(_ *testing.T, f *fixture) {
+		stalled, _ := io.Pipe()
+		f.setSource(func() (io.Reader, error) { return stalled, nil })
+		f.restart()
+		f.advance(maxStall)
+		f.want("closed pipe")
+	})
+}
+
+func TestMissingOrLockedDirectory(t *testing.T) {
+	withFixture(t, func(_ *testing.T, f *fixture) {
+		f.Dir = filepath.Join(f.Dir, "unmounted")
+		f.restart()
+		f.want("is mounted")
+		must(0, os.Mkdir(f.Dir, 0o700))
+		lock := must(os.Create(filepath.Join(f.Dir, lockName)))
+		must(0, system.TryLock(lock))
+		f.advance(firstRetry)
+		f.want("another process")
+		must(0, errors.Join(system.Unlock(lock), lock.Close()))
+		f.advance(2 * firstRetry)
+		f.want("", 1)
+	})
 }
 
 func TestRetentionIgnoresOtherFiles(t *testing.T) {
-	t.Parallel()
-	f := Series{Dir: t.TempDir(), Keep: 1, Download: fakeDownload(newBackup(t), nil)}
-	otherStore := must(f.Add(t.Context(), time.Now()))
-	f.Download = fakeDownload(newBackup(t), nil)
-	old := must(f.Add(t.Context(), time.Now())).Path
-	link := strings.Replace(old, "-000002-", "-000000-", 1)
-	must(0, os.Symlink(otherStore.Path, link))
-	files := []string{old + ".gz", filepath.Join(f.Dir, "queues-20200101T000000.000Z.db"), filepath.Join(f.Dir, "keep-"+filepath.Base(old))}
-	for _, path := range files {
-		must(0, os.WriteFile(path, []byte("x"), 0o600))
-	}
-	checkDirectory(t, f, append(files, link, otherStore.Path, must(f.Add(t.Context(), time.Now())).Path)...)
-}
-
-func TestAddLocksDirectoryAndRemovesPartialFiles(t *testing.T) {
-	t.Parallel()
-	f := Series{Dir: t.TempDir(), Keep: 1, Download: fakeDownload(newBackup(t), nil)}
-	must(0, os.MkdirAll(filepath.Join(f.Dir, workName, "data", sqlite.DataName), 0o700))
-	second := f
-	f.Download = func(ctx context.Context, w io.Writer) error {
-		if _, err := second.Add(ctx, time.Now()); !errors.Is(err, syscall.EWOULDBLOCK) {
-			t.Errorf("a second run got %v, want the lock to be taken", err)
+	withFixture(t, func(t *testing.T, f *fixture) {
+		f.Keep = 1
+		old := f.put(series, 2, 2*time.Hour)
+		link := strings.Replace(old, "-000002-", "-000001-", 1)
+		others := []string{old + ".gz", filepath.Join(f.Dir, "queues-20200101T000000.000Z.db"), filepath.Join(f.Dir, "keep-"+filepath.Base(old))}
+		for _, path := range others {
+			must(0, os.WriteFile(path, []byte("x"), 0o600))
 		}
-		return second.Download(ctx, w)
-	}
-	checkDirectory(t, f, must(f.Add(t.Context(), time.Now())).Path)
+		must(0, os.Symlink(others[0], link))
+		others = append(others, link, f.put(series[:8], 3, 0), f.put(series[:8]+"33333333", 4, 0))
+		f.restart()
+		f.want("", 5)
+		for _, path := range others {
+			if _, err := os.Lstat(path); err != nil {
+				t.Error(err)
+			}
+		}
+	})
 }
 
-func TestScheduleResumesRetriesAndReports(t *testing.T) {
+func TestSecondWriterOfTheSeriesStopsRetention(t *testing.T) {
+	withFixture(t, func(_ *testing.T, f *fixture) {
+		f.restart()
+		f.advance(time.Minute)
+		f.put(series, 2, 0)
+		f.advance(time.Hour)
+		f.want("another server", 3, 2, 1)
+		f.advance(time.Hour)
+		f.want("", 4, 3)
+	})
+}
+
+func TestNewest(t *testing.T) {
 	t.Parallel()
-	data := newBackup(t)
-	for age, first := range map[time.Duration]time.Duration{20 * time.Minute: 40 * time.Minute, 1000 * time.Hour: 0, -1000 * time.Hour: 0} {
-		synctest.Test(t, func(t *testing.T) {
-			s := &Schedule{Series: Series{Dir: t.TempDir(), Keep: 1}, Every: time.Hour, Log: slog.New(slog.DiscardHandler)}
-			old := time.Now().Add(-age)
-			due := time.Now().Add(first)
-			must(0, os.WriteFile(filepath.Join(s.Series.Dir, "queues-00000000-000001-"+old.UTC().Format(timeLayout)+".db"), data, 0o600))
-			steps := []struct {
-				at       time.Duration
-				verified time.Time
-				failures int
-				result   error
-			}{
-				{0, old, 0, io.ErrUnexpectedEOF},
-				{10 * time.Second, old, 1, syscall.ENOTSUP},
-				{30 * time.Second, old, 2, nil},
-				{30*time.Second + time.Hour, due.Add(30 * time.Second), 0, ErrUnsupported},
-			}
-			s.Series.Download = func(ctx context.Context, w io.Writer) error {
-				step := steps[0]
-				scrape := httptest.NewRecorder()
-				steps = steps[1:]
-				s.ServeHTTP(scrape, nil)
-				got := scrape.Body.String()
-				if time.Since(due) != step.at || !strings.Contains(got, fmt.Sprintln("timestamp_seconds", step.verified.Unix())) ||
-					!strings.Contains(got, fmt.Sprintln("failures", step.failures)) {
-					t.Errorf("age %v: an attempt at %v, want %+v:\n%s", age, time.Since(due), step, got)
-				}
-				return fakeDownload(data, step.result)(ctx, w)
-			}
-			if err := s.Run(t.Context()); !errors.Is(err, ErrUnsupported) || len(steps) > 0 {
-				t.Errorf("Run = %v with %d steps left", err, len(steps))
-			}
-		})
+	const (
+		single    = "queues-20260102T000000.123Z.db"
+		candidate = "queues-11111111-000001-20260101T000000Z.db"
+		current   = "queues-1111111122222222-000002-20260103T000000Z.db"
+		setBack   = "queues-1111111122222222-000003-19700101T000000Z.db"
+		restored  = "queues-1111111133333333-000003-20260104T000000Z.db"
+		empty     = "queues-4444444422222222-000003-20260104T000000Z.db"
+	)
+	for _, c := range []struct {
+		files []string
+		want  string
+	}{
+		{[]string{"today.db"}, "no scheduled backups"},
+		{[]string{"queues-20250102T000000.000Z.db", single}, single},
+		{[]string{candidate}, candidate},
+		{[]string{candidate, single}, single},
+		{[]string{candidate, single, current}, current},
+		{[]string{current, setBack}, setBack},
+		{[]string{candidate, current, restored}, "several data directories"},
+		{[]string{candidate, empty}, "several data directories"},
+	} {
+		dir := t.TempDir()
+		for _, name := range c.files {
+			must(0, os.WriteFile(filepath.Join(dir, name), []byte("x"), 0o600))
+		}
+		path, err := Newest(dir)
+		if filepath.Base(path) != c.want && (err == nil || strings.HasSuffix(c.want, ".db") || !strings.Contains(err.Error(), c.want)) {
+			t.Errorf("%q: got %q, %v, want %s", c.files, path, err, c.want)
+		}
 	}
 }

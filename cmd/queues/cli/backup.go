@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -26,14 +25,14 @@ import (
 
 // backupCommand is "queues backup".
 type backupCommand struct {
-	Create  backupCreateCommand  `cmd:"" help:"Back up a running server, once or on a schedule."`
+	Create  backupCreateCommand  `cmd:"" help:"Write one backup of a running server to a file or a pipe."`
 	Verify  backupVerifyCommand  `cmd:"" suggest:"check" help:"Check backups, a data directory or a PostgreSQL database for corruption."`
 	Restore backupRestoreCommand `cmd:"" help:"Restore a backup into a new data directory."`
 }
 
 func (backupCommand) Help() string {
 	return "These commands back up a server that uses a data directory. For PostgreSQL, use the database's own backup tools. " +
-		`See "queues help backups".`
+		`To schedule backups, run "queues serve --backups DIR". See "queues help backups".`
 }
 
 // backupStall is how long a download may make no progress before it is canceled.
@@ -43,99 +42,49 @@ const backupStall = time.Minute
 type backupCreateCommand struct {
 	serverFlag
 	jsonFlag
-	To      string         `arg:"" name:"file" default:"." help:"File or directory to write to, or - for standard output. A trailing slash creates the directory. Existing files are never overwritten (default: the working directory)."`
-	Keep    *int           `placeholder:"N" help:"Verify the backup with a test restore, add it to the directory, and keep only the newest N backups."`
-	Every   *time.Duration `placeholder:"DURATION" help:"Keep running, and create a verified backup at this interval, such as 1h. Requires --keep."`
-	Metrics string         `placeholder:"HOST:PORT" help:"With --every, serve Prometheus metrics about the backups at this address."`
-	// Store exists only to be rejected with advice.
-	Store string `hidden:""`
+	To string `arg:"" optional:"" name:"file" help:"File to write, or - for standard output. An existing file is never overwritten."`
+	// These flags exist only to be rejected with advice.
+	Store, Keep, Every, Metrics string `hidden:""`
 }
 
 func (backupCreateCommand) Help() string {
 	return "Backing up a remote server requires a token with the operator role." +
-		examples("queues backup create today.db", "queues backup create --every 1h --keep 24 /var/backups/queues")
+		examples("queues backup create today.db", "queues backup create - | gzip > today.db.gz")
 }
 
 func (c backupCreateCommand) AfterApply() error {
 	if c.Store != "" || server.IsDatabaseURL(c.To) {
 		return server.ErrNoBackups
 	}
+	if c.Keep+c.Every+c.Metrics != "" {
+		return errors.New("--every, --keep and --metrics were removed, because the server now schedules its own backups: " +
+			`start it with "--backups DIR --backup-interval 1h --backup-keep 24" or QUEUES_BACKUPS=DIR, ` +
+			`and remove the unit or cron job that runs this command. See "queues help backups"`)
+	}
+	info, statErr := os.Stat(c.To)
+	isDirectory := c.To == "" || strings.HasSuffix(filepath.ToSlash(c.To), "/") || (statErr == nil && info.IsDir())
 	_, err := adminclient.New(c.Server, "")
-	return errors.Join(err, require(c.To != "", "the destination is empty; specify a file or a directory"),
-		require(c.Keep == nil || *c.Keep > 0, "--keep must be at least 1"),
-		require(c.Keep == nil || c.To != standardStream, "--keep requires a directory, not standard output"),
-		require(c.Every == nil || *c.Every >= time.Second, "--every must be at least 1s"),
-		require(c.Every == nil || c.Keep != nil, "--every requires --keep, the number of backups to keep"),
-		require(!c.JSON || c.To != standardStream, "--json cannot be used while the backup is written to standard output"),
-		require(c.Metrics == "" || c.Every != nil, "--metrics requires --every"))
+	return errors.Join(err,
+		require(!isDirectory || c.To == standardStream, `specify a file name, such as %s; to keep regular backups in a directory, start the server with "--backups DIR"`, filepath.Join(c.To, "today.db")),
+		require(!c.JSON || c.To != standardStream, "--json cannot be used while the backup is written to standard output"))
 }
 
+// Run writes one backup. It does not verify the backup, so it can also rescue corrupt data.
 func (c backupCreateCommand) Run(ctx context.Context, env Env) error {
-	switch {
-	case c.Keep != nil:
-		return c.series(ctx, env.Out, env.Err)
-	case c.To == standardStream:
+	if c.To == standardStream {
 		return c.pipe(ctx, env.Out, env.Err)
 	}
-	return c.single(ctx, env.Out, env.Err)
-}
-
-// single writes one backup to a file. It does not verify the backup, so it can also rescue corrupt data.
-func (c backupCreateCommand) single(ctx context.Context, stdout, stderr io.Writer) (err error) {
-	if strings.HasSuffix(filepath.ToSlash(c.To), "/") {
-		made, e := ensureDirectory(c.To)
-		if e != nil {
-			return e
-		}
-		defer func() {
-			if err != nil && made {
-				err = errors.Join(err, os.Remove(c.To)) // it is empty
-			}
-		}()
-	}
-	path, err := c.destination(time.Now())
-	if err != nil {
-		return err
+	if _, err := os.Lstat(c.To); err == nil {
+		return fmt.Errorf("%s already exists and was not overwritten; choose another name", c.To)
 	}
 	start := time.Now()
-	size, err := c.fetch(ctx, path, stderr)
+	size, err := c.fetch(ctx, c.To, env.Err)
 	if err != nil {
 		return err
 	}
 	took := time.Since(start)
-	return c.report(stdout, map[string]any{"file": path, "sizeBytes": size, "verified": false},
-		"%s: %s in %s, %s/s\n", path, megabytes(size), took.Round(time.Millisecond), megabytes(rate(size, took)))
-}
-
-// ensureDirectory creates a directory with mode 0700 unless it exists, and reports whether it created it.
-func ensureDirectory(path string) (made bool, err error) {
-	err = os.Mkdir(path, 0o700)
-	info, e := os.Stat(path)
-	if err != nil && e == nil && info.IsDir() {
-		return false, nil
-	}
-	if err != nil {
-		return false, fmt.Errorf("cannot create the directory %s; check that its parent exists and is writable: %w", path, err)
-	}
-	return true, nil
-}
-
-// destination returns the path of the new backup, with a generated name if the argument is a directory. It
-// fails if the file already exists.
-func (c backupCreateCommand) destination(now time.Time) (string, error) {
-	path := c.To
-	info, err := os.Stat(path)
-	if err == nil && info.IsDir() {
-		path = filepath.Join(path, backup.UnverifiedName(now))
-		_, err = os.Lstat(path)
-	}
-	switch {
-	case err == nil:
-		return "", fmt.Errorf("%s already exists and was not overwritten; choose another name", path)
-	case !errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("cannot create %s: %w", path, err)
-	}
-	return path, nil
+	return c.report(env.Out, map[string]any{"file": c.To, "sizeBytes": size, "verified": false},
+		"%s: %s in %s, %s/s\n", c.To, megabytes(size), took.Round(time.Millisecond), megabytes(rate(size, took)))
 }
 
 // fetch downloads a backup to path and returns its size in bytes. The file appears only when it is
@@ -166,9 +115,6 @@ func (c backupCreateCommand) download(ctx context.Context, w, stderr io.Writer) 
 	defer cancel(nil)
 	_, _ = fmt.Fprintf(stderr, "waiting for the server at %s to take a backup\n", c.Server)
 	resp, err := adminclient.CallOnce(ctx, c.Server, os.Getenv(tokenVariable), http.MethodPost, admin.BackupPath, "could not create a backup")
-	if adminclient.StatusOf(err) == http.StatusNotImplemented {
-		return 0, "", fmt.Errorf("%s: %w: %w", c.Server, backup.ErrUnsupported, cmp.Or(errors.Unwrap(err), err))
-	}
 	if err != nil {
 		return 0, "", err
 	}

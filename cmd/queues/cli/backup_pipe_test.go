@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -81,41 +80,12 @@ func TestBackupStopsWhileItsReaderIsStuck(t *testing.T) {
 	}
 }
 
-func TestBackupSeries(t *testing.T) {
+func TestRemovedBackupFormsSayWhatToDo(t *testing.T) {
 	t.Parallel()
-	r := run(t, onFreePorts(t))
-	dir := filepath.Join(t.TempDir(), "new")
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	in, out := io.Pipe()
-	code := -1
-	go func() {
-		defer out.Close()
-		code = Execute(ctx, []string{"backup", "create", "--server", r.AdminAddr(), "--every=1h", "--keep=1", "--metrics=127.0.0.1:0", dir}, out, out)
-	}()
-	var scrape []byte
-	for lines := bufio.NewScanner(in); lines.Scan(); {
-		if url, ok := strings.CutPrefix(lines.Text(), "metrics "); ok {
-			resp, err := http.Get(url)
-			if err != nil {
-				t.Fatal(err)
-			}
-			scrape, _ = io.ReadAll(resp.Body)
-			resp.Body.Close()
-		} else if !strings.Contains(lines.Text(), "are scheduled") {
-			cancel() // the first attempt has ended
-		}
+	dir := t.TempDir()
+	for _, args := range [][]string{
+		{"--every", "1h", "--keep", "24", "--metrics", "127.0.0.1:9326", dir}, {"--keep=1", dir}, {dir}, {dir + "/new/"}, {},
+	} {
+		wantExit(t, exitUsage, "--backups DIR", append([]string{"backup", "create"}, args...)...)
 	}
-	if code != 0 || !strings.Contains(string(scrape), "interval_seconds 3600") {
-		t.Errorf("exit %d, metrics %q", code, scrape)
-	}
-	wantExit(t, 0, "-000002-", "backup", "create", "--server", r.AdminAddr(), "--keep=1", dir)
-	if copies, _ := filepath.Glob(dir + "/*.db"); len(copies) != 1 {
-		t.Errorf("got %q, want one copy", copies)
-	}
-	wantExit(t, 2, "requires --keep", "backup", "create", "--every=1h", dir)
-	wantExit(t, 2, "at least 1", "backup", "create", "--keep=0", dir)
-	wantExit(t, 2, "at least 1s", "backup", "create", "--keep=1", "--every=0", dir)
-	wantExit(t, 2, "requires --every", "backup", "create", "--metrics=:1", dir)
-	wantExit(t, 2, "requires a directory", "backup", "create", "--keep=1", "-")
 }

@@ -30,17 +30,6 @@ func TestBackupCheckRestore(t *testing.T) {
 	wantExit(t, 0, "copy.db: ", "backup", "create", "--server", r.AdminAddr(), file)
 	wantExit(t, 1, "not overwritten", "backup", "create", "--server", r.AdminAddr(), file)
 	r.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"too late"}`, 200, "")
-	wantExit(t, 0, "queues-2", "backup", "create", "--server", r.AdminAddr(), dir)
-	wantExit(t, 0, "queues-2", "backup", "create", "--server", r.AdminAddr(), dir) // within the same second
-	entries, err := os.ReadDir(dir)
-	if err != nil || len(entries) != 3 {
-		t.Errorf("the folder has %v, %v, want three copies", entries, err)
-	}
-	made := filepath.Join(dir, "made")
-	wantExit(t, 0, made+"/queues-2", "backup", "create", "--server", r.AdminAddr(), made+"/")
-	if info, err := os.Stat(made); err != nil || info.Mode().Perm() != 0o700 {
-		t.Errorf("the folder is %v, %v", info, err)
-	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the copy has mode %v, %v", info.Mode(), err)
 	}
@@ -72,6 +61,10 @@ func TestTruncatedBackupFails(t *testing.T) {
 		want  string
 	}{
 		"NotOurs": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(404) }, "not an admin port of this version"},
+		"OtherVersion": {func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(404)
+			w.Write([]byte(`{"error":{"code":"not_found","message":"There is no such path. /api/openapi.yaml lists them all."}}`))
+		}, "binary of the server's version"},
 		"NoCopy": {func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(503)
 			w.Write([]byte(`{"status":"unavailable","reason":"the disk has no room"}`))
@@ -113,15 +106,9 @@ func TestTruncatedBackupFails(t *testing.T) {
 			}
 		})
 	}
-	none := filepath.Join(t.TempDir(), "none")
-	wantExit(t, 1, "cannot reach the server", "backup", "create", "--server", nobody, none+"/")
-	if _, err := os.Stat(none); !os.IsNotExist(err) {
-		t.Errorf("the folder that was made is left: %v", err)
-	}
-	wantExit(t, 1, "cannot create the directory "+none+"/in/", "backup", "create", "--server", nobody, none+"/in/")
-	wantExit(t, 2, "is empty", "backup", "create", "")
-	wantExit(t, 1, "cannot reach the server", "backup", "create", "--server", nobody, t.TempDir())
-	wantExit(t, 2, "invalid address", "backup", "create", "--server", "nowhere", t.TempDir())
+	file := filepath.Join(t.TempDir(), "copy.db")
+	wantExit(t, 1, "cannot reach the server", "backup", "create", "--server", nobody, file)
+	wantExit(t, 2, "invalid address", "backup", "create", "--server", "nowhere", file)
 	wantExit(t, 1, "cannot create", "backup", "create", "--server", nobody, filepath.Join(t.TempDir(), "none", "copy.db"))
 }
 
@@ -134,13 +121,13 @@ func TestBackupInterrupted(t *testing.T) {
 	cancel()
 	dir := t.TempDir()
 	var out bytes.Buffer
-	if code := Execute(ctx, []string{"backup", "create", "--server", r.AdminAddr(), dir}, &out, &out); code != 1 {
+	if code := Execute(ctx, []string{"backup", "create", "--server", r.AdminAddr(), filepath.Join(dir, "copy.db")}, &out, &out); code != 1 {
 		t.Errorf("exit %d: %s", code, out.String())
 	}
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 {
 		t.Errorf("%v, %v are left", entries, err)
 	}
-	wantExit(t, 0, "", "backup", "create", "--server", r.AdminAddr(), dir)
+	wantExit(t, 0, "", "backup", "create", "--server", r.AdminAddr(), filepath.Join(dir, "copy.db"))
 	if left, err := filepath.Glob(filepath.Join(c.Data, "*.tmp*")); err != nil || len(left) > 0 {
 		t.Errorf("%v, %v are left", left, err)
 	}
@@ -169,7 +156,7 @@ func TestBackupFromElsewhere(t *testing.T) {
 	c.AdminListener = fromElsewhere{l}
 	r := run(t, c)
 	dir := t.TempDir()
-	wantExit(t, 1, `Run the command on the machine of the server`, "backup", "create", "--server", r.AdminAddr(), dir)
+	wantExit(t, 1, `Run the command on the machine of the server`, "backup", "create", "--server", r.AdminAddr(), filepath.Join(dir, "copy.db"))
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 		t.Errorf("%v is left behind, %v", left, err)
 	}

@@ -86,7 +86,7 @@ func (c backupVerifyCommand) verifyBackupsIn(ctx context.Context, env Env, dir s
 		return notChecked(err)
 	}
 	if len(copies) == 0 {
-		return notChecked(fmt.Errorf("there is no data in %s, and no automatically named backup; specify a backup file", dir))
+		return notChecked(fmt.Errorf("there is no data in %s, and no scheduled backup; specify a backup file", dir))
 	}
 	var failures error
 	code := exitNotChecked

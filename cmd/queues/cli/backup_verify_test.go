@@ -136,8 +136,8 @@ func TestVerifyAndRestoreDirectoryOfBackups(t *testing.T) {
 	r := run(t, onFreePorts(t))
 	dir := t.TempDir()
 	wantExit(t, exitFailed, "specify the backup file", "backup", "restore", dir, "--data", t.TempDir())
-	for range 2 {
-		wantExit(t, exitOK, "", "backup", "create", "--server", r.AdminAddr(), "--keep=2", dir)
+	for _, name := range []string{"queues-11111111-000001-20260101T000000Z.db", "queues-11111111-000002-20260102T000000Z.db"} {
+		wantExit(t, exitOK, "", "backup", "create", "--server", r.AdminAddr(), filepath.Join(dir, name))
 	}
 	copies, err := backup.List(dir)
 	noErrors(t, err)
@@ -147,5 +147,5 @@ func TestVerifyAndRestoreDirectoryOfBackups(t *testing.T) {
 	wantExit(t, exitOK, "-000002-", "backup", "restore", dir, "--data", t.TempDir())
 
 	noErrors(t, os.Link(copies[0].Path, filepath.Join(dir, "queues-00000000-000003-20300101T000000Z.db")))
-	wantExit(t, exitFailed, "several series", "backup", "restore", dir, "--data", t.TempDir())
+	wantExit(t, exitFailed, "several data directories", "backup", "restore", dir, "--data", t.TempDir())
 }

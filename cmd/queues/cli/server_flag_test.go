@@ -12,7 +12,7 @@ func TestAdminVariableDoesNotSilentlySelectTheDefaultServer(t *testing.T) {
 		rejected            bool
 	}{
 		{"10.1.1.1:9325", "", "purge jobs --yes", true},
-		{"https://queues.example.com:9325", "", "backup create", true},
+		{"https://queues.example.com:9325", "", "backup create today.db", true},
 		{"10.1.1.1:9325", "", "purge jobs --server 127.0.0.1:9325", false},
 		{"10.1.1.1:9325", "127.0.0.1:9325", "purge jobs", false},
 		{"10.1.1.1:9325", "", "status --pid 1", false},

@@ -21,9 +21,9 @@ func TestFileCommandsPrintJSON(t *testing.T) {
 		{"admin encryption list", `"versions":[1,2]`},
 		{"config convert queues.yaml", `"jobs":`},
 		{"config export", `"tags":{"2":"3"}`},
-		{"backup create single/", `"verified":false`},
-		{"backup verify single", `"valid":true`},
-		{"backup restore single", `"data":"data"`},
+		{"backup create single.db", `"verified":false`},
+		{"backup verify single.db", `"valid":true`},
+		{"backup restore single.db", `"data":"data"`},
 	} {
 		code, stdout, stderr := execute(t, strings.Fields(step.line+" --json")...)
 		if code != exitOK || !json.Valid([]byte(stdout)) || !strings.Contains(stdout, step.want) {

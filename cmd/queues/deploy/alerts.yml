@@ -147,7 +147,7 @@ groups:
           summary: "{{ $value }} topics of {{ $labels.instance }} have no metrics."
           description: "Sums over topics lack them. Raise --metrics-queues, or delete topics that nobody uses."
 
-  # These come from "queues backup create --every … --metrics …"; see ../docs/operate/backups.md.
+  # These metrics exist only on a server with --backups.
   - name: queues-backup
     rules:
       - alert: QueuesBackupFailing
@@ -155,8 +155,8 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Backups by {{ $labels.instance }} fail."
-          description: "The log of queues backup create says why. The older copies are kept."
+          summary: "The scheduled backups of {{ $labels.instance }} fail."
+          description: "queues status shows the cause. The older backups are kept."
 
       - alert: QueuesBackupOld
         expr: abs(time() - queues_backup_last_verified_timestamp_seconds) > 2 * queues_backup_interval_seconds
@@ -164,7 +164,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has verified no backup for two intervals."
-          description: "Read the log of queues backup create, and check its clock."
+          description: "Run queues status, and check the server's backup disk and clock."
 
   # These alerts mirror the notices in the console. A queue reports only its most severe notice, and notices
   # do not expire with age.

@@ -46,6 +46,10 @@ type Config struct {
 	StoreWorkers   int      `group:"Storage" env:"QUEUES_STORE_WORKERS" placeholder:"N" help:"Maximum concurrent PostgreSQL transactions for messages, each using one connection. Must be a power of two up to 64 (default: 8)."`
 	EncryptionKeys string   `group:"Storage" env:"QUEUES_ENCRYPTION_KEYS" placeholder:"FILE" help:"Encrypt messages at rest with the keys in this file, which is reloaded when it changes. Create it with \"queues admin encryption create\"."`
 
+	Backups        string         `group:"Backups" env:"QUEUES_BACKUPS" placeholder:"DIR" help:"Write verified backups to this directory on a schedule. It must exist, and should be on another disk than the data. Not for PostgreSQL."`
+	BackupInterval *time.Duration `group:"Backups" env:"QUEUES_BACKUP_INTERVAL" placeholder:"DURATION" help:"Time between scheduled backups (default: 1h)."`
+	BackupKeep     *int           `group:"Backups" env:"QUEUES_BACKUP_KEEP" placeholder:"N" help:"Number of scheduled backups to keep (default: 24)."`
+
 	Strict         bool     `group:"Access" env:"QUEUES_STRICT" help:"Harden the server: require TLS, access keys, encryption at rest and a verified database certificate, reject public or unencrypted queues and topics, and require a token on loopback."`
 	Keys           string   `group:"Access" env:"QUEUES_KEYS" placeholder:"FILE" help:"Require clients to authenticate with the access keys and tokens in this file. Create it with \"queues key create\"."`
 	Insecure       bool     `group:"Access" env:"QUEUES_INSECURE" help:"Allow listening on a non-loopback address without access keys. Anyone who can connect has full access."`
@@ -154,6 +158,10 @@ func (c Config) WithDefaults() Config {
 	setDefault(&c.MaxConnections, thisMachine().connections())
 	setDefault(&c.PushAutoPause, new(24*time.Hour))
 	setDefault(&c.MaxQueues, 100_000)
+	if c.Backups != "" {
+		setDefault(&c.BackupInterval, new(time.Hour))
+		setDefault(&c.BackupKeep, new(24))
+	}
 	if c.Output == nil {
 		c.Output = io.Discard
 	}

@@ -85,8 +85,7 @@ func TestPostgresFromMigrateToCheck(t *testing.T) {
 	} {
 		b.wantPage(t, page[0], http.StatusOK, page[1])
 	}
-	wantExit(t, exitFailed, "pg_dump", "backup", "create", "--server", b.AdminAddr(), t.TempDir())
-	wantExit(t, exitFailed, "pg_dump", "backup", "create", "--server", b.AdminAddr(), "--every=1h", "--keep=1", t.TempDir())
+	wantExit(t, exitFailed, "pg_dump", "backup", "create", "--server", b.AdminAddr(), t.TempDir()+"/copy.db")
 	wantExit(t, exitFailed, "pg_dump", "backup", "create", "--server", b.AdminAddr(), "-")
 	wantExit(t, exitOK, "marked as restored", owner.args("admin", "postgres", "renew")...)
 	b.want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, http.StatusOK, "hello")

@@ -33,6 +33,7 @@ func (s *Server) Run(ctx context.Context) error {
 	s.warnIfExposed()
 	s.printBanner()
 	s.output.flush()
+	stopBackups := s.startBackups(ctx)
 	stopHook := func() {}
 	if s.config.Hooks.Started != nil {
 		stopHook = s.config.Hooks.Started(ctx)
@@ -59,6 +60,7 @@ func (s *Server) Run(ctx context.Context) error {
 	stopRecording()
 	stopFollowing()
 	stopFollowingIdentity()
+	stopBackups()
 	noteStop()
 	err = errors.Join(err, stopped, s.Close())
 	for range running {

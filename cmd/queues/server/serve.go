@@ -58,7 +58,7 @@ func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
 	functions, notes, badFile := c.checkSource()
 	logEmulatorWarnings(log, c.Emulation.Warnings)
 	logConfigWarnings(log, notes)
-	badSettings := errors.Join(c.missingForStrict(functions), c.checkAuditLog())
+	badSettings := errors.Join(c.missingForStrict(functions), c.checkAuditLog(), c.checkBackups())
 	if err := errors.Join(badFile, badSettings, files.openKeys(), files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
 		return err
 	}

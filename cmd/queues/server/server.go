@@ -7,6 +7,7 @@ import (
 	"net"
 	"sync"
 
+	"queues/cmd/queues/backup"
 	"queues/compat/account"
 	"queues/compat/queuefile/reconcile"
 	"queues/compat/topics"
@@ -58,6 +59,8 @@ type Server struct {
 	tempDir   string
 	store     store
 	encrypted *encryption.Store
+	// backups is nil without --backups.
+	backups *backup.Schedule
 	// nodes counts the servers that share the store. It is nil for SQLite.
 	nodes      engine.NodeCount
 	rateShares engine.RateShares

@@ -13,6 +13,7 @@ func (s *Server) status() monitor.ServerStatus {
 		Store:         s.store.Status(),
 		MissingKey:    s.encrypted.Status().Missing,
 		Audit:         s.audit.Status(),
+		Backup:        s.backups.Status(),
 		Migration:     s.account.Problems(),
 		DeletedTopics: s.topics.DeletedTopics(),
 		Limits:        s.engine.LimitLog().Reached(),

@@ -104,6 +104,7 @@ func (s *Server) openSQLite(ctx context.Context, report engine.ReportFunc) error
 	}
 	s.store = opened
 	s.onClose(opened.Close)
+	s.backups = s.newBackups(opened)
 	return nil
 }
 

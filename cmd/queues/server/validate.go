@@ -45,6 +45,7 @@ func (c Config) Validate() error {
 		require(gateway.IsRegion(c.Region), "--region: invalid region %q; use lowercase letters, digits and hyphens, such as eu-west-1", c.Region),
 		require(engine.IsAccount(c.Account), "--account must be 12 digits, but got %q", c.Account),
 		c.validateStore(),
+		c.validateBackups(),
 		requireOnOrOff("--cooldowns", c.Cooldowns),
 		requireOnOrOff("--recent", c.Recent),
 		require(has(logLevels, c.LogLevel), "--log-level must be debug, info, warn or error, but got %q", c.LogLevel),

@@ -51,6 +51,7 @@ const (
 // These notices apply only to the server itself. They have no rank.
 const (
 	AuditLog            Code = "audit_log"
+	Backup              Code = "backup"
 	Clock               Code = "clock"
 	KeysFile            Code = "keys_file"
 	EncryptionKeysFile  Code = "encryption_keys_file"

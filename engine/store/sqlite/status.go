@@ -3,7 +3,9 @@ package sqlite
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
+	"path/filepath"
 
 	"queues/engine"
 	"queues/engine/base/system"
@@ -13,6 +15,13 @@ import (
 // cannot tell them apart reliably. A volume snapshot has the identity of its original. The error is always nil.
 func (s *Store) Identity(context.Context) (string, error) {
 	return system.FileIdentity(s.file.Path()), nil
+}
+
+// Location returns a text that is the same at every start, and changes when the data is restored, copied or
+// moved. It does not change for a volume snapshot that is mounted at the same path.
+func (s *Store) Location() string {
+	path, _ := filepath.Abs(s.file.Path()) // empty if the working directory was deleted
+	return fmt.Sprintln(path, s.file.Renewed, system.FileIdentity(s.file.Path()))
 }
 
 // Status returns the store's sizes and any known error. Unlike Health it writes nothing

@@ -179,6 +179,9 @@ var serverMetrics = Group{Metrics: []Definition{
 		Name: "queues_store_vacuum_blocked_seconds", Type: "gauge", Labels: []string{"kind", "who"},
 		Help: "How long PostgreSQL has been unable to reclaim space, or 0 if less than a minute. The labels identify the cause.",
 	},
+	{Name: "queues_backup_last_verified_timestamp_seconds", Type: "gauge", Help: "Unix time of the newest scheduled backup, or 0 if there is none (only with --backups)."},
+	{Name: "queues_backup_consecutive_failures", Type: "gauge", Help: "Scheduled backups that failed since the last success (only with --backups)."},
+	{Name: "queues_backup_interval_seconds", Type: "gauge", Help: "Time between scheduled backups (only with --backups)."},
 	{Name: "queues_encryption_key_missing", Type: "gauge", Help: "1 while the store is encrypted and this node does not have its key."},
 	{Name: "queues_encryption_damaged_total", Type: "counter", Help: "Times that a receive found a corrupt encrypted message."},
 	{

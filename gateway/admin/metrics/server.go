@@ -38,6 +38,11 @@ func (o *Options) server(s sink) {
 	for limit := engine.LimitConnections; limit < engine.LimitEnd; limit++ {
 		reached(oneIf(slices.Contains(node.Limits, limit)), limit.String())
 	}
+	if backup := node.Backup; backup.Interval > 0 {
+		s.metric("queues_backup_last_verified_timestamp_seconds")(float64(max(backup.Newest.Unix(), 0)))
+		s.metric("queues_backup_consecutive_failures")(float64(backup.Failures))
+		s.metric("queues_backup_interval_seconds")(backup.Interval.Seconds())
+	}
 	audited := node.Audit
 	s.metric("queues_audit_log_failing")(oneIf(audited.Err != nil))
 	s.metric("queues_audit_lines_lost_total")(float64(audited.Lost))

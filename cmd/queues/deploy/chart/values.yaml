@@ -40,6 +40,10 @@ storage:
   # Use ReadWriteOnce if the storage class does not support this mode.
   accessMode: ReadWriteOncePod
 
+backups:
+  # The name of a PersistentVolumeClaim that you create. If set, the server writes hourly backups to it.
+  claimName: ""
+
 # The content of the configuration file; see "queues help queues-file". Changes apply without a restart.
 queuesFile: ""
 

@@ -7,6 +7,8 @@ services:
     pull_policy: never # see "queues help install"
     environment:
       QUEUES_KEYS: /keys/keys.yaml
+      # To take hourly backups, add the next line, and put that volume on another disk.
+      # QUEUES_BACKUPS: /backups
       # To encrypt messages, add the next line, and "run --rm queues admin encryption create" once.
       # QUEUES_ENCRYPTION_KEYS: /keys/encryption.yaml
     # Add TLS before you open these to other machines: see "queues help network".

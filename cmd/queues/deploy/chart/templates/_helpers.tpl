@@ -40,6 +40,9 @@ labels:
 {{- if and (gt (int .Values.replicas) 1) (not $secrets.database) }}
   {{- $missing = append $missing "secrets.database (or replicas=1)" }}
 {{- end }}
+{{- if and (.Values.backups).claimName $secrets.database }}
+  {{- fail "Remove backups.claimName, and back up PostgreSQL with its own tools. See \"queues help postgres\"." }}
+{{- end }}
 {{- if $missing }}
   {{- fail (printf "Set %s. See \"queues help kubernetes\"." (join ", " $missing)) }}
 {{- end }}

@@ -2,6 +2,7 @@
 {{- define "queues.pod" -}}
 {{- $secrets := .Values.secrets }}
 {{- $env := .Values.env | default dict }}
+{{- $backups := (.Values.backups).claimName }}
 {{- $folders := omit $secrets "metrics" -}}
 metadata:
   labels:
@@ -73,6 +74,9 @@ spec:
         {{- if .Values.queuesFile }}
         - {name: QUEUES_CONFIG, value: /etc/queues/queues/queues.yaml}
         {{- end }}
+        {{- if $backups }}
+        - {name: QUEUES_BACKUPS, value: /backups}
+        {{- end }}
         {{- if $secrets.database }}
         - name: QUEUES_STORE
           valueFrom:
@@ -109,6 +113,9 @@ spec:
       volumeMounts:
         - {name: data, mountPath: /data}
         - {name: tmp, mountPath: /tmp}
+        {{- if $backups }}
+        - {name: backups, mountPath: /backups}
+        {{- end }}
         {{- range $folder, $secret := $folders }}
         {{- if $secret }}
         - {name: {{ $folder }}, mountPath: /etc/queues/{{ $folder }}, readOnly: true}
@@ -119,6 +126,9 @@ spec:
         {{- end }}
   volumes:
     - {name: tmp, emptyDir: {}}
+    {{- if $backups }}
+    - {name: backups, persistentVolumeClaim: {claimName: {{ quote $backups }}}}
+    {{- end }}
     {{- if $secrets.database }}
     # Unused, but the image declares a volume there.
     - {name: data, emptyDir: {}}

@@ -48,7 +48,7 @@ func generate() (map[string]string, error) {
 	}
 	all, err := template.New("").Funcs(template.FuncMap{
 		"commands": commands, "commonFlags": commonFlags, "serverFlags": serverFlags, "commandVariables": commandVariables,
-		"fileKeys": fileKeys, "metrics": serverMetrics, "backupMetrics": backupMetrics,
+		"fileKeys": fileKeys, "metrics": serverMetrics,
 	}).ParseFS(templates, "*.tmpl")
 	if err != nil {
 		return nil, err

@@ -191,7 +191,7 @@ func writeFile(ctx context.Context, in io.Reader, to string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
-	w := system.NewSyncingWriter(out) // scheduled backups are test-restored beside a running server
+	w := system.NewSyncingWriter(out) // a server may be running on the same disk
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
