@@ -115,7 +115,14 @@ func TestBridge(t *testing.T) {
 		"could not deliver an event to arn:aws:sqs:eu-west-1:000000000000:missing-for-bucket",
 		"could not deliver an event to arn:aws:sqs:eu-west-1:000000000000:missing-for-rule",
 		"'short', is not a UUID",
-		"the update did not change Tags")
+		"PutRule of events will not work as on AWS: schedules never fire",
+		"PutTargets of events will not work as on AWS: only queues and topics invoke",
+		"not sent to the dead-letter queue",
+		"WorkerTimer (AWS::Events::Rule) in the stack",
+		"CreateSchedule of scheduler will not", "CreatePipe of pipes will not", "state machines never run",
+		"an HTTP API will not", "PutMetricAlarm of cloudwatch will not", "CreateTrail of cloudtrail will not",
+		"SES publishes only", "moto: WARNING the bucket t")
+	checkEvents(t, c.shell("cat /tmp/events.jsonl"))
 }
 
 // TestReportFootprint logs figures without asserting them, because they depend on the machine.

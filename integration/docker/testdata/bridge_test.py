@@ -13,6 +13,7 @@ from botocore.exceptions import ClientError
 
 ENDPOINT = "http://localhost:4566"
 REGION = "eu-west-1"  # not the server's default, so a delivery to the wrong region is noticed
+EVENTS = "/tmp/events.jsonl"  # every received body, which TestBridge decodes with aws-lambda-go
 QUEUE_ARN = f"arn:aws:sqs:{REGION}:000000000000:"
 
 sqs, sns, s3, events, cloudformation, sts, functions = (
@@ -27,6 +28,8 @@ def receive(queue):
         messages = sqs.receive_message(QueueUrl=queue, WaitTimeSeconds=10).get("Messages")
         assert messages, f"no message arrived in {queue}"
         sqs.delete_message(QueueUrl=queue, ReceiptHandle=messages[0]["ReceiptHandle"])
+        with open(EVENTS, "a") as file:
+            print(json.dumps(messages[0]["Body"]), file=file)
         if "s3:TestEvent" not in messages[0]["Body"]:
             return json.loads(messages[0]["Body"])
 
@@ -68,12 +71,35 @@ class BucketEvents(Case):
         self.assertEqual(receive(self.name)["Records"][0]["s3"]["bucket"]["name"], self.name)
 
     def test_rule(self):
-        self.rule({"Arn": self.queue_arn}, EventPattern=json.dumps({"source": ["aws.s3"]}))
+        self.rule({"Arn": self.queue_arn}, EventPattern=json.dumps({"source": ["aws.s3"], "resources": ["arn:aws:s3:::" + self.name]}))
         self.upload(EventBridgeConfiguration={})
         self.upload(EventBridgeConfiguration={})
         first, second = receive(self.name), receive(self.name)
         self.assertEqual(first["detail-type"], "Object Created")
         self.assertNotEqual(first["id"], second["id"])
+
+    def test_each_change_has_one_event(self):
+        self.rule({"Arn": self.queue_arn}, EventPattern=json.dumps({"detail": {"bucket": {"name": [self.name]}}}))
+        s3.put_bucket_versioning(Bucket=self.name, VersioningConfiguration={"Status": "Enabled"})
+        self.upload(
+            QueueConfigurations=[{"QueueArn": self.queue_arn, "Events": ["s3:ObjectCreated:*", "s3:ObjectRemoved:*", "s3:ObjectTagging:*"]}],
+            EventBridgeConfiguration={},
+        )
+        s3.upload_fileobj(io.BytesIO(bytes(9 << 20)), self.name, "large")
+        s3.copy_object(Bucket=self.name, Key="copy", CopySource=f"{self.name}/large")
+        s3.put_object_tagging(Bucket=self.name, Key="copy", Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
+        marker = s3.delete_object(Bucket=self.name, Key="copy")["VersionId"]
+        s3.delete_objects(Bucket=self.name, Delete={"Objects": [{"Key": "copy", "VersionId": marker}]})
+        received = [receive(self.name) for _ in range(12)]
+        self.assertCountEqual(
+            [event["Records"][0]["eventName"].split(":")[1] for event in received if "Records" in event],
+            ["Put", "CompleteMultipartUpload", "Copy", "Put", "DeleteMarkerCreated", "Delete"],
+        )
+        self.assertCountEqual(
+            [event["detail"].get("reason", event["detail-type"]) for event in received if "detail" in event],
+            ["PutObject", "CompleteMultipartUpload", "CopyObject", "Object Tags Added", "DeleteObject", "DeleteObject"],
+        )
+        self.assertEqual(attribute(self.name, "ApproximateNumberOfMessages"), "0")
 
     def test_upload_succeeds_without_the_queue(self):
         self.upload(QueueConfigurations=[{"QueueArn": QUEUE_ARN + "missing-for-bucket", "Events": ["s3:ObjectCreated:*"]}])
@@ -223,6 +249,206 @@ Outputs:
         code = "Metadata: !!python/object/apply:os.mkdir [/tmp/exploited]"
         cloudformation.create_stack(StackName=self.name, TemplateBody=self.template + code)
         self.assertFalse(os.path.exists("/tmp/exploited"))
+
+
+class Redeployment(Case):
+    """Deploys as "aws cloudformation deploy" and the CDK do."""
+
+    worker = """
+Transform: AWS::Serverless-2016-10-31
+Parameters:
+  Suffix: {Type: String, Default: a}
+Resources:
+  Jobs: {Type: "AWS::SQS::Queue", Properties: {QueueName: !Sub "${AWS::StackName}-${Suffix}"}}
+  Worker:
+    Type: AWS::Serverless::Function
+    Properties:
+      FunctionName: !Ref AWS::StackName
+      Runtime: python3.13
+      Handler: index.handler
+      InlineCode: "def handler(event, context): pass"
+      AutoPublishAlias: live
+      Policies: [AmazonS3FullAccess, SQSPollerPolicy: {QueueName: !GetAtt Jobs.QueueName}]
+      Events:
+        Jobs: {Type: SQS, Properties: {Queue: !GetAtt [Jobs, Arn], BatchSize: 3}}
+        Web: {Type: Api, Properties: {Path: /, Method: get}}
+        Timer: {Type: Schedule, Properties: {Schedule: rate(1 day)}}
+Outputs:
+  Url: {Value: !Sub "https://${ServerlessRestApi}.example.com"}
+"""
+
+    def setUp(self):
+        super().setUp()
+        self.deployed = set()
+
+    def deploy(self, template, stack=None, **parameters):
+        """Returns the stack's outputs, or None if nothing has changed."""
+        names = {"StackName": stack or self.name, "ChangeSetName": "deploy"}
+        exists = names["StackName"] in self.deployed
+        given = [{"ParameterKey": key, "ParameterValue": value} for key, value in parameters.items()]
+        if exists:
+            declared = cloudformation.get_template_summary(StackName=names["StackName"])["Parameters"]
+            given += [{"ParameterKey": p["ParameterKey"], "UsePreviousValue": True} for p in declared if p["ParameterKey"] not in parameters]
+        cloudformation.delete_change_set(**names)
+        with self.assertRaises(cloudformation.exceptions.ChangeSetNotFoundException):
+            cloudformation.describe_change_set(**names)
+        cloudformation.create_change_set(**names, TemplateBody=template, Parameters=given, ChangeSetType="UPDATE" if exists else "CREATE")
+        if cloudformation.describe_change_set(**names)["Status"] == "FAILED":
+            return None
+        cloudformation.execute_change_set(**names)
+        self.deployed.add(names["StackName"])
+        outputs = cloudformation.describe_stacks(StackName=names["StackName"])["Stacks"][0].get("Outputs", [])
+        return {output["OutputKey"]: output["OutputValue"] for output in outputs}
+
+    def queues(self):
+        return [url.split("-")[-1] for url in sqs.list_queues(QueueNamePrefix=self.name + "-").get("QueueUrls", [])]
+
+    def mappings(self):
+        mappings = functions.list_event_source_mappings()["EventSourceMappings"]
+        return [(m["EventSourceArn"].split("-")[-1], m["BatchSize"]) for m in mappings if self.name in m["FunctionArn"]]
+
+    def test_outputs_and_exports(self):
+        first = self.deploy("Resources: {T: {Type: AWS::SNS::Topic}}\nOutputs: {T: {Value: !Ref T, Export: {Name: !Ref AWS::StackName}}}")
+        second = f"Resources: {{Q: {{Type: AWS::SQS::Queue}}}}\nOutputs: {{T: {{Value: !ImportValue {self.name}}}}}"
+        self.assertEqual(self.deploy(second, self.name + "-2"), first)
+        self.assertIn(first["T"], str(sns.list_topics()))
+
+    def test_values_from_ssm(self):
+        self.deploy("Resources: {P: {Type: AWS::SSM::Parameter, Properties: {Name: !Ref AWS::StackName, Type: String, Value: '7'}}}")
+        template = """
+Parameters: {Delay: {Type: "AWS::SSM::Parameter::Value<String>", Default: NAME}}
+Resources: {Q: {Type: AWS::SQS::Queue, Properties: {DelaySeconds: !Ref Delay, VisibilityTimeout: "{{resolve:ssm:NAME}}"}}}
+Outputs: {Q: {Value: !Ref Q}}
+""".replace("NAME", self.name)
+        for description in ("", "Description: changed"):
+            queue = self.deploy(template + description, self.name + "-2")["Q"]
+            self.assertEqual((attribute(queue, "DelaySeconds"), attribute(queue, "VisibilityTimeout")), ("7", "7"))
+
+    def test_unchanged(self):
+        self.deploy(Stacks.template)
+        self.assertIsNone(self.deploy(Stacks.template))
+
+    def test_removed_properties_are_reset(self):
+        template = """
+Resources:
+  Q: {Type: AWS::SQS::Queue, Properties: {%s}}
+  T: {Type: AWS::SNS::Topic, Properties: {%s}}
+  S: {Type: AWS::SNS::Subscription, Properties: {TopicArn: !Ref T, Protocol: sqs, Endpoint: !GetAtt Q.Arn, %s}}
+Outputs: {Q: {Value: !Ref Q}, T: {Value: !Ref T}, S: {Value: !Ref S}}
+"""
+        plain = template % ("", "", "")
+        outputs = self.deploy(plain)
+
+        def state():
+            queue = sqs.get_queue_attributes(QueueUrl=outputs["Q"], AttributeNames=["DelaySeconds", "RedrivePolicy"])["Attributes"]
+            subscription = sns.get_subscription_attributes(SubscriptionArn=outputs["S"])["Attributes"]
+            count = len(sns.list_subscriptions_by_topic(TopicArn=outputs["T"])["Subscriptions"])
+            return queue, sqs.list_queue_tags(QueueUrl=outputs["Q"]).get("Tags"), subscription["RawMessageDelivery"], subscription.get("FilterPolicy"), count
+
+        before = state()
+        changed = template % (
+            f"DelaySeconds: 5, Tags: [{{Key: a, Value: b}}], RedrivePolicy: {{deadLetterTargetArn: '{self.queue_arn}', maxReceiveCount: 1}}",
+            f"DisplayName: news, Subscription: [{{Protocol: sqs, Endpoint: '{self.queue_arn}'}}]",
+            "RawMessageDelivery: true, FilterPolicyScope: MessageBody, FilterPolicy: {a: {b: [c]}}",
+        )
+        self.assertEqual(self.deploy(changed), outputs)
+        for old, new in zip(before, state()):
+            self.assertNotEqual(old, new)
+        self.deploy(plain)
+        self.assertEqual(state(), before)
+
+    def test_sam_function_follows_its_queue(self):
+        self.deploy(self.worker)
+        self.assertEqual(self.mappings(), [("a", 3)])
+        self.deploy(self.worker.replace(', BatchSize: 3', "").replace("pass", "return 1"))
+        self.assertEqual(self.mappings(), [("a", 10)])
+        self.assertEqual(functions.get_alias(FunctionName=self.name, Name="live")["FunctionVersion"], "2")
+        self.deploy(self.worker, Suffix="b")
+        self.assertEqual((self.mappings(), self.queues()), ([("b", 3)], ["b"]))
+        cloudformation.delete_stack(StackName=self.name)
+        self.assertEqual((self.mappings(), self.queues()), ([], []))
+        self.assertNotIn(self.name, str(functions.list_functions()["Functions"]))
+
+    def test_failure_is_rolled_back(self):
+        template = "Resources:\n  Q: {Type: AWS::SQS::Queue, Properties: {QueueName: %s}}\n"
+        bad = "  Bad: {Type: AWS::SQS::Queue, Properties: {QueueName: a/b}}"
+        sqs.send_message(QueueUrl=self.name, MessageBody="1")
+        for name in (self.name, self.name + "-a"):
+            self.assertRaisesRegex(ClientError, "Bad .* failed", self.deploy, template % name + bad)
+        self.assertEqual((self.queues(), receive(self.name)), ([], 1))
+        self.deploy(template % (self.name + "-a"))
+        sqs.send_message(QueueUrl=self.name + "-a", MessageBody="2")
+        self.assertRaises(ClientError, self.deploy, template % (self.name + "-b") + bad)
+        self.assertEqual((self.queues(), receive(self.name + "-a")), (["a"], 2))
+
+    def test_condition_and_retention(self):
+        template = """
+Parameters: {Wanted: {Type: String}}
+Conditions: {Wanted: !Equals [!Ref Wanted, "yes"]}
+Resources:
+  A: {Type: AWS::SQS::Queue, Condition: Wanted, Properties: {QueueName: !Sub "${AWS::StackName}-a"}}
+  B: {Type: AWS::SQS::Queue, Condition: Wanted, DeletionPolicy: Retain, Properties: {QueueName: !Sub "${AWS::StackName}-b"}}
+"""
+        for wanted, queues in [("no", []), ("yes", ["a", "b"]), ("no", ["b"])]:
+            self.deploy(template, Wanted=wanted)
+            self.assertEqual(self.queues(), queues)
+
+    def test_nested_stack_keeps_messages(self):
+        parent = f"""
+Parameters: {{Timeout: {{Type: Number}}}}
+Resources:
+  Child: {{Type: AWS::CloudFormation::Stack, Properties: {{TemplateURL: '{ENDPOINT}/{self.name}/t', Parameters: {{Timeout: !Ref Timeout}}}}}}
+Outputs: {{Dead: {{Value: !GetAtt Child.Outputs.Dead}}}}
+"""
+        s3.put_object(Bucket=self.name, Key="t", Body=Stacks.template)
+        queue = self.deploy(parent, Timeout="1")["Dead"]
+        self.assertEqual(self.deploy(parent, Timeout="2")["Dead"], queue)
+        self.assertEqual(attribute(queue, "ApproximateNumberOfMessages"), "1")  # the bucket's test event
+
+    def test_notifications_of_the_cdk(self):
+        target = {"QueueArn": self.queue_arn, "Events": ["s3:ObjectCreated:*"], "Filter": {"Key": {"FilterRules": [{"Name": "prefix", "Value": "b"}]}}}
+        properties = {"ServiceToken": "unused", "BucketName": self.name, "NotificationConfiguration": {"QueueConfigurations": [target]}}
+        for stack in (self.name, self.name + "-2"):
+            self.deploy(json.dumps({"Resources": {"N": {"Type": "Custom::S3BucketNotifications", "Properties": properties}}}), stack)
+        cloudformation.delete_stack(StackName=self.name)
+        for key in "ab":
+            s3.put_object(Bucket=self.name, Key=key)
+        self.assertEqual(receive(self.name)["Records"][0]["s3"]["object"]["key"], "b")
+
+
+class Limits(Case):
+    def test_requests_that_have_no_effect(self):
+        """TestBridge looks for the warnings."""
+
+        def client(service):
+            return boto3.client(service, endpoint_url=ENDPOINT, region_name=REGION)
+
+        role, topic = "arn:aws:iam::000000000000:role/app", self.subscribed_topic()
+        function = f"arn:aws:lambda:{REGION}:000000000000:function:f"
+        self.rule({"Arn": self.queue_arn, "DeadLetterConfig": {"Arn": self.queue_arn}}, ScheduleExpression="rate(1 day)")
+        client("scheduler").create_schedule(
+            Name=self.name, ScheduleExpression="rate(1 day)", FlexibleTimeWindow={"Mode": "OFF"}, Target={"Arn": self.queue_arn, "RoleArn": role}
+        )
+        client("pipes").create_pipe(Name=self.name, Source=self.queue_arn, Target=topic, RoleArn=role)
+        client("stepfunctions").create_state_machine(name=self.name, definition="{}", roleArn=role)
+        client("apigateway").create_rest_api(name=self.name)
+        client("cloudwatch").put_metric_alarm(AlarmName=self.name, AlarmActions=[topic], EvaluationPeriods=1, ComparisonOperator="LessThanThreshold")
+        client("cloudtrail").create_trail(Name=self.name, S3BucketName=self.name, SnsTopicName=self.name)
+        client("ses").set_identity_notification_topic(Identity="example.com", NotificationType="Bounce", SnsTopic=topic)
+        configuration = {"LambdaFunctionConfigurations": [{"LambdaFunctionArn": function, "Events": ["s3:ObjectCreated:*"]}]}
+        s3.put_bucket_notification_configuration(Bucket=self.name, NotificationConfiguration=configuration)
+
+    def test_errors_name_the_limit(self):
+        for path, host, text in [
+            ("/restapis/a/dev/_user_request_/orders", "localhost", "API Gateway"),
+            ("/dev/orders", "a.execute-api.localhost.localstack.cloud", "API Gateway"),
+            ("/_aws/ses", "localhost", "only sqs/messages"),
+        ]:
+            response = requests.get(ENDPOINT + path, headers={"Host": host + ":4566"})
+            self.assertEqual(response.status_code, 501)
+            self.assertIn(text, response.text)
+        self.assertRaisesRegex(ClientError, "NotImplemented.*moto does not support", cloudformation.describe_account_limits)
+        self.assertRaisesRegex(ClientError, "NotImplemented.*moto does not support", events.list_endpoints)
 
 
 class LikeLocalStack(Case):

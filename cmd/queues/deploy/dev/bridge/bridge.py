@@ -1,4 +1,4 @@
-"""Delivers the events of moto's services, such as S3 and EventBridge, to Queues.
+"""Delivers the events of moto's services, such as EventBridge, to Queues.
 
 moto would deliver them to its own SQS and SNS, which no client can reach. This module replaces
 internal functions of moto, so the Dockerfile pins moto's version. The tests are in
@@ -13,16 +13,12 @@ import logging
 import os
 import re
 import time
-import urllib.parse
-import uuid
 
 import boto3
 import jsonpath_ng
 from botocore.config import Config
 from moto.events.models import Rule
-from moto.s3 import notifications
 from moto.sns.models import SNSBackend
-from moto.sqs.models import SQSBackend
 
 log = logging.getLogger("bridge")
 moto_send_to_targets = Rule.send_to_targets
@@ -55,12 +51,6 @@ def deliver(arn, body, **options):
         queues.send_message(QueueUrl=f"{queues.meta.endpoint_url}/{account}/{name}", MessageBody=body, **options)
 
 
-def send_message(backend, queue_name, message_body):
-    arn = f"arn:{backend.partition}:sqs:{backend.region_name}:{backend.account_id}:{queue_name}"
-    with logging_failure(arn):
-        deliver(arn, message_body)
-
-
 def publish(backend, message, arn, subject=None):
     with logging_failure(arn):
         deliver(arn, message if isinstance(message, str) else json.dumps(message), Subject=subject)
@@ -72,14 +62,12 @@ def send_to_targets(rule, event, transform_input=True):
         return
     if not rule.event_pattern.matches_event(event):
         return
-    if event["source"] == "aws.s3":
-        event = {**event, "id": str(uuid.uuid4())}  # moto gives all S3 events the same ID
     for target in rule.targets:
         arn = target["Arn"]
         with logging_failure(arn):
             if arn.split(":")[2] in ("sqs", "sns"):
                 group = target.get("SqsParameters", {}).get("MessageGroupId")
-                deliver(arn, target_input(target, event), MessageGroupId=group)
+                deliver(arn, target_input(rule, target, event), MessageGroupId=group)
             else:
                 single = copy.copy(rule)
                 single.targets = [target]
@@ -89,7 +77,7 @@ def send_to_targets(rule, event, transform_input=True):
                     raise NotImplementedError("moto does not support this kind of target") from None
 
 
-def target_input(target, event):
+def target_input(rule, target, event):
     """Returns the message body for a rule's target, after its Input, InputPath or InputTransformer."""
     event = {key: value for key, value in event.items() if key != "ingestion-time"}
     event["time"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(float(event["time"])))
@@ -104,7 +92,14 @@ def target_input(target, event):
     if "InputTransformer" in target:
         transformer = target["InputTransformer"]
         values = {name: select(path) for name, path in transformer.get("InputPathsMap", {}).items()}
-        return fill_template(transformer["InputTemplate"], {**values, "aws.events.event.json": event})
+        predefined = {
+            "event": {key: value for key, value in event.items() if key != "detail"},
+            "event.json": event,
+            "event.ingestion-time": event["time"],
+            "rule-arn": rule.arn,
+            "rule-name": rule.name,
+        }
+        return fill_template(transformer["InputTemplate"], values | {"aws.events." + key: value for key, value in predefined.items()})
     return json.dumps(event)
 
 
@@ -124,8 +119,5 @@ def fill_template(template, values):
 
 
 def install():
-    SQSBackend.send_message = send_message
     SNSBackend.publish = publish
     Rule.send_to_targets = send_to_targets
-    # AWS does not escape the slashes of an object's key in events.
-    notifications.quote_plus = functools.partial(urllib.parse.quote_plus, safe="/")

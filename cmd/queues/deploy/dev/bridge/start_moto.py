@@ -48,12 +48,16 @@ def main():
     from werkzeug.serving import make_server
 
     import bridge
+    import bucket_events
     import functions
     import like_localstack
+    import limits
 
     bridge.install()
+    bucket_events.install()
     like_localstack.install()
     functions.install(allows_docker)
+    limits.install()
 
     def create_service(name):
         # CloudFormation imports most of moto, which takes seconds, so it is loaded on first use.
@@ -61,7 +65,7 @@ def main():
             import stacks
 
             stacks.install()
-        app = create_backend_app(name)
+        app = limits.explain_errors(create_backend_app(name))
         if name in ("awslambda", "lambda", "cloudformation"):
             functions.watch_deployments(app, name)
         return app
