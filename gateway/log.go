@@ -121,7 +121,7 @@ func (x *Exchange) logLevel(failed, slow bool) slog.Level {
 		return slog.LevelInfo
 	case x.status >= 500 && x.status != http.StatusServiceUnavailable:
 		return slog.LevelError
-	case x.status >= 500, slow:
+	case x.status >= 500, slow, !failed && x.Entry.Cause != nil: // the cause of a success is a warning
 		return slog.LevelWarn
 	case failed:
 		return slog.LevelInfo

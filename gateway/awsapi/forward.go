@@ -216,7 +216,7 @@ func (f *Forwarder) fail(w http.ResponseWriter, r *http.Request, service string,
 
 // ownPath matches the paths that we serve without an action: the welcome page, probes, the listing,
 // the Queues API, certificates, and queue URLs for their preflights.
-var ownPath = regexp.MustCompile(`^/($|favicon\.ico$|health$|_localstack/|_floci/|_aws/sqs/|(live/)?v1/|SimpleNotificationService-|queue/|[0-9]{12}/)`)
+var ownPath = regexp.MustCompile(`^/($|favicon\.ico$|health$|_localstack/|_floci/|_ministack/|_aws/sqs/|(live/)?v1/|SimpleNotificationService-|queue/|[0-9]{12}/)`)
 
 // serviceToForward returns the signing name of the service that a request is for, or "" if it is for this
 // server. An unrecognized request without a version 4 signature is assumed to be for S3, which has old

@@ -15,18 +15,19 @@ import (
 const (
 	localStackPrefix = "/_localstack/"
 	flociPrefix      = "/_floci/"
+	miniStackPrefix  = "/_ministack/"
 	// readyPath is our own addition. It is the only probe that fails until the init hooks have
 	// finished. The other probes must succeed earlier, because hooks poll them.
 	readyPath = localStackPrefix + "ready"
 )
 
-// Probes serves the health checks of LocalStack, Floci and ElasticMQ.
+// Probes serves the health checks of LocalStack, Floci, MiniStack and ElasticMQ.
 //
 // Scripts match the responses with grep, so the JSON has LocalStack's order of keys and
 // its space after each colon. It names only the services that work here: a project that
 // waits for S3 must not be told that S3 is there.
 type Probes struct {
-	// LocalStack turns on the paths under /_localstack/ and /_floci/.
+	// LocalStack turns on the paths under /_localstack/, /_floci/ and /_ministack/.
 	LocalStack bool
 	// Health enables /health under any context path, as in ElasticMQ and in LocalStack before version 2.
 	Health bool
@@ -50,7 +51,7 @@ func (p *Probes) isProbe(r *http.Request) bool {
 	if p.Health && strings.HasSuffix(path, "/health") {
 		return true
 	}
-	hasPrefix := strings.HasPrefix(path, localStackPrefix) || strings.HasPrefix(path, flociPrefix)
+	hasPrefix := strings.HasPrefix(path, localStackPrefix) || strings.HasPrefix(path, flociPrefix) || strings.HasPrefix(path, miniStackPrefix)
 	return p.LocalStack && hasPrefix
 }
 
@@ -72,7 +73,7 @@ func (p *Probes) initStatus() InitStatus {
 // server is unhealthy. Successful requests are not logged.
 func (p *Probes) Serve(x *gateway.Exchange) {
 	r := x.Request
-	path := strings.TrimSuffix(r.URL.Path, "/")
+	path := strings.Replace(strings.TrimSuffix(r.URL.Path, "/"), miniStackPrefix, localStackPrefix, 1)
 	body := p.body(r.Context(), path)
 	switch {
 	case body == "":

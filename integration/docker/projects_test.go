@@ -55,6 +55,11 @@ patch.enable_local_endpoints()
 print(explicit.meta.endpoint_url, boto3.client("s3").meta.endpoint_url)`}}, "python3 /endpoints.py", "http://localhost:4566 http://localhost:4566"},
 	{"OlderHookDirectory", service{files: map[string]string{"/docker-entrypoint-initaws.d/init.sh": createJobs}}, queueNames, "jobs"},
 	{"HookPollsHealth", service{hook: "curl -fsS localhost:4566/_localstack/health"}, hookStates, "SUCCESSFUL"},
+	{"HTTPSInHook", service{
+		hook:  "aws --endpoint-url https://localhost.localstack.cloud:4566 sqs create-queue --queue-name a\ncurl -fsS https://localhost:4566/_localstack/health",
+		files: map[string]string{readyHooks + "init.py": "import boto3\nboto3.client('sqs', endpoint_url='https://localhost:4566').list_queues()"},
+	}, hookStates + "; " + queueNames, "SUCCESSFUL SUCCESSFUL\na"},
+	{"MissingTemporaryDirectory", service{options: "-e TMPDIR=/var/folders/T/", hook: "mktemp && " + createJobs}, queueNames, "jobs"},
 	{"Secret", service{
 		hook: "awslocal secretsmanager create-secret --name a --secret-string b",
 	}, "awslocal secretsmanager get-secret-value --secret-id a | jq -r .SecretString", "b"},

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/gateway"
 	"queues/gateway/awsapi"
 )
 
@@ -40,6 +41,10 @@ func (v variables) list(names ...string) []string {
 // https://github.com/floci-io/floci/blob/main/docs/configuration/environment-variables.md
 func (c *Config) adoptLocalStack(v variables) {
 	c.adoptURLs(v)
+	if region := c.WithDefaults().Region; c.Region == "" && !gateway.IsRegion(region) {
+		c.Region = "us-east-1"
+		c.warn("the default region is %s because %q is not a valid region", c.Region, region)
+	}
 	if account := v.get("FLOCI_DEFAULT_ACCOUNT_ID", "TEST_AWS_ACCOUNT_ID"); engine.IsAccount(account) {
 		c.Account = cmp.Or(c.Account, account)
 	} else if account != "" {
@@ -60,8 +65,10 @@ func (c *Config) adoptLocalStack(v variables) {
 
 // adoptURLs applies the variables that determine queue URLs and the links in SNS messages.
 func (c *Config) adoptURLs(v variables) {
-	if host := v.get("SNS_CERT_URL_HOST"); host != "" {
+	if host := v.get("SNS_CERT_URL_HOST"); gateway.IsHost(host) {
 		c.TopicCertificateURL = cmp.Or(c.TopicCertificateURL, "https://"+host)
+	} else if host != "" {
+		c.warn("SNS_CERT_URL_HOST is not used because %q is not a host", host)
 	}
 	var address awsapi.ExternalAddress
 	strategy := "off"

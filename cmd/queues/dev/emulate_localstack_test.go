@@ -64,6 +64,15 @@ func TestHostVariableDeterminesLinks(t *testing.T) {
 	transcribe(t, c).expect(">http://public:1/000000000000/jobs<", "GET /?Action=CreateQueue&QueueName=jobs")
 }
 
+func TestInvalidVariablesDoNotStopTheServer(t *testing.T) {
+	setVariables(t, `AWS_DEFAULT_REGION="eu-west-1" SNS_CERT_URL_HOST=a?b`)
+	c := devLike(t, awsapi.LocalStack)
+	c.Region = ""
+	s := transcribe(t, c)
+	s.waitOutput(t, "is not a valid region")
+	s.waitOutput(t, "SNS_CERT_URL_HOST is not used")
+}
+
 func TestCooldownAndOriginVariables(t *testing.T) {
 	setVariables(t, "SQS_DELAY_PURGE_RETRY=1 EXTRA_CORS_ALLOWED_ORIGINS=app://.,http://localhost:3000")
 	s := transcribe(t, devLike(t, awsapi.LocalStack))

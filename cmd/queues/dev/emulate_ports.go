@@ -107,11 +107,12 @@ func (m *mergedListener) Close() (err error) {
 	return err
 }
 
+var selfSigned = sync.OnceValues(func() (*tls.Certificate, error) {
+	return certificate.SelfSigned("localhost", "localhost.localstack.cloud", "*.localhost.localstack.cloud", "*.s3.localhost.localstack.cloud")
+})
+
 // certificate returns the certificate with which the API port also accepts HTTPS.
 func (e *emulated) certificate() gateway.Certificate {
-	selfSigned := sync.OnceValues(func() (*tls.Certificate, error) {
-		return certificate.SelfSigned("localhost", "localhost.localstack.cloud", "*.localhost.localstack.cloud")
-	})
 	return func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		if e.certificateFile == "" {
 			return selfSigned()

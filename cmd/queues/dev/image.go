@@ -3,6 +3,7 @@ package dev
 import (
 	"cmp"
 	"context"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -23,6 +24,8 @@ import (
 const (
 	// imageEnvFile tells the image's "aws" wrapper and health check where the server is.
 	imageEnvFile = "/run/queues/env"
+	// imageCAFile has the system's certificate authorities and the server's self-signed certificate.
+	imageCAFile = "/run/queues/ca.pem"
 	// shutdownHooksTimeout leaves time to close the store before Docker kills the container after 10 s.
 	shutdownHooksTimeout = 8 * time.Second
 )
@@ -65,7 +68,7 @@ func (s *session) openImage() (err error) {
 	if err := os.WriteFile(filepath.Join(c.Root, imageEnvFile), settings, 0o644); err != nil {
 		s.Log.Warn("the image's tools will assume the default port and region", slog.Any("error", err))
 	}
-	env := environmentWithoutPrefix()
+	env := append(c.trustOwnCertificate(), environmentWithoutPrefix()...)
 	if s.AdminAddr() != "" {
 		env = append(env, "QUEUES_SERVER="+server.Reachable(s.AdminAddr(), "127.0.0.1"))
 	}
@@ -87,6 +90,21 @@ func (s *session) openImage() (err error) {
 	ready := s.Probes.Ready
 	s.Probes.Ready = func(ctx context.Context) error { return errors.Join(ready(ctx), s.motoErr()) }
 	return nil
+}
+
+// trustOwnCertificate writes imageCAFile, and returns the variables that make the SDKs, curl and Python use
+// it. Hooks expect HTTPS to work, because LocalStack has a publicly trusted certificate.
+func (c *Config) trustOwnCertificate() []string {
+	own, err := selfSigned()
+	if err != nil {
+		return nil // each handshake reports the error
+	}
+	system, _ := os.ReadFile("/etc/ssl/certs/ca-certificates.crt")
+	path := filepath.Join(c.Root, imageCAFile)
+	if os.WriteFile(path, append(system, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.Certificate[0]})...), 0o644) != nil {
+		return nil // openImage has warned about the directory
+	}
+	return []string{"AWS_CA_BUNDLE=" + path, "REQUESTS_CA_BUNDLE=" + path, "SSL_CERT_FILE=" + path}
 }
 
 // environmentWithoutPrefix returns the environment with each LOCALSTACK_NAME also under NAME, as

@@ -4,6 +4,7 @@ package dev
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -116,16 +117,39 @@ func TestImageServesDuringHooksAndIsReadyAfterThem(t *testing.T) {
 	s.expect(`{"completed": false, "scripts": [{"stage": "READY", "name": "1.sh", "state": "RUNNING"}, {"stage": "READY", "name": "2.sh", "state": "UNKNOWN"}]}`, "GET /_localstack/init/ready")
 	s.expect(`"ready":false`, "GET /_floci/init")
 	s.expect("503 ", "GET /_localstack/ready")
+	s.expect("503 ", "GET /_ministack/ready")
+	s.expect("200 ", "GET /_ministack/health")
 	s.running.ask(t, "GET /health/ready", "", 503, "init hooks")
 	s.want(t, "CreateQueue", `{"QueueName":"from-hook"}`, 200, "")
 
 	noErrors(t, os.WriteFile(pipe, []byte("done\n"), 0o600))
 	s.waitStdout(t, "Ready.")
 	s.expect("200 ", "GET /_localstack/ready")
+	s.expect("200 ", "GET /_ministack/ready")
 	s.running.ask(t, "GET /health/ready", "", 200, "")
 	s.want(t, "CreateQueue", `{"QueueName":"from-test"}`, 200, "")
 	s.running.ask(t, "POST /test/reset", "{}", 204, "")
 	s.want(t, "ListQueues", `{}`, 200, `["http://`+s.Addr()+`/000000000000/from-hook"]`)
+}
+
+func TestImageWarnsOfAnIgnoredAttribute(t *testing.T) {
+	t.Parallel()
+	s := transcribe(t, imageConfig(t))
+	const policy = `{\"deadLetterTargetArn\":\"arn:aws:sqs:us-east-1:000000000000:dead\",\"maxReceiveCount\":1}`
+	s.want(t, "CreateQueue", `{"QueueName":"a.fifo","Attributes":{"FifoQueue":"true","RedrivePolicy":"`+policy+`"}}`, 200, "")
+	s.waitOutput(t, "level=WARN msg=request action=CreateQueue")
+}
+
+func TestImageHooksTrustItsCertificate(t *testing.T) {
+	t.Setenv("AWS_CA_BUNDLE", "")
+	noErrors(t, os.Unsetenv("AWS_CA_BUNDLE"))
+	s := transcribe(t, imageConfig(t, readyHooks+"1.sh", "cat $AWS_CA_BUNDLE"))
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(s.waitStdout(t, "Ready.")))
+	dialer := tls.Dialer{Config: &tls.Config{RootCAs: roots, ServerName: "localhost.localstack.cloud"}}
+	conn, err := dialer.DialContext(t.Context(), "tcp", s.Addr())
+	noErrors(t, err)
+	noErrors(t, conn.Close())
 }
 
 func TestImageStopKillsHooksAndTheirJobs(t *testing.T) {

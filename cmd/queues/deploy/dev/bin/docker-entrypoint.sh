@@ -38,5 +38,11 @@ if [ -d /etc/floci/init ] && [ "$PWD" = /opt/code/localstack ]; then
 	cd /app
 fi
 
+# Projects often pass on the host's TMPDIR, which does not exist in the container.
+if [ -n "${TMPDIR:-}" ]; then
+	[ -e "$TMPDIR" ] || install -d -m 1777 "$TMPDIR" 2>/dev/null || true
+	[ -d "$TMPDIR" ] && [ -w "$TMPDIR" ] || unset TMPDIR
+fi
+
 # tini reaps the background jobs that hooks leave behind.
 exec tini -s -- queues dev "${flags[@]}"
