@@ -77,6 +77,7 @@ class BucketEvents(Case):
         first, second = receive(self.name), receive(self.name)
         self.assertEqual(first["detail-type"], "Object Created")
         self.assertNotEqual(first["id"], second["id"])
+        self.assertIn("EventBridgeConfiguration", s3.get_bucket_notification_configuration(Bucket=self.name))
 
     def test_each_change_has_one_event(self):
         self.rule({"Arn": self.queue_arn}, EventPattern=json.dumps({"detail": {"bucket": {"name": [self.name]}}}))
@@ -418,8 +419,7 @@ Outputs: {{Dead: {{Value: !GetAtt Child.Outputs.Dead}}}}
 
 class Limits(Case):
     def test_requests_that_have_no_effect(self):
-        """TestBridge looks for the warnings."""
-
+        # TestBridge looks for the warnings.
         def client(service):
             return boto3.client(service, endpoint_url=ENDPOINT, region_name=REGION)
 

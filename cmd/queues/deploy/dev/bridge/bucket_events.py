@@ -13,7 +13,7 @@ import uuid
 
 import flask
 from moto.events.models import events_backends
-from moto.s3 import notifications
+from moto.s3 import notifications, responses
 from moto.s3.models import S3Backend
 
 import bridge
@@ -143,3 +143,7 @@ def install():
     notifications.send_event = send_event
     notifications.send_test_event = send_test_event
     S3Backend.delete_object = delete_object
+    # moto leaves this setting out of its response, so Terraform would apply it again and again.
+    end = "</NotificationConfiguration>"
+    setting = "{% if config.event_bridge is not none %}<EventBridgeConfiguration/>{% endif %}"
+    responses.S3_GET_BUCKET_NOTIFICATION_CONFIG = responses.S3_GET_BUCKET_NOTIFICATION_CONFIG.replace(end, setting + end)

@@ -15,7 +15,7 @@ import zipfile
 from moto.awslambda.exceptions import UnknownFunctionException
 from moto.awslambda.models import lambda_backends
 from moto.cloudformation import models, parsing
-from moto.cloudformation.exceptions import UnformattedGetAttTemplateException
+from moto.cloudformation.exceptions import UnformattedGetAttTemplateException, ValidationError
 from moto.s3.models import s3_backends
 from moto.utilities.utils import get_partition
 
@@ -399,6 +399,8 @@ class Function(Resource):
         return properties | {"Environment": {"Variables": {key: as_text(value) for key, value in variables.items()}}, "Tags": tags(properties)}
 
     def code(self):
+        if not isinstance(self.properties.get("Code"), dict):
+            raise ValidationError(message='Code must be inline or in a bucket; upload it with "aws cloudformation package"')
         code = dict(self.properties["Code"])
         if "ZipFile" in code:
             archive = io.BytesIO()
@@ -421,6 +423,13 @@ class Function(Resource):
     def delete(self):
         with contextlib.suppress(UnknownFunctionException):
             self.functions.delete_function(self.physical_resource_id)
+
+
+class Layer(Ignored):
+    """A layer. The function that uses it gets a warning when it starts."""
+
+    def create(self):
+        return f"arn:{get_partition(self.region)}:lambda:{self.region}:{self.account}:layer:{self.logical_resource_id}:1"
 
 
 class Version(Resource):
@@ -455,7 +464,7 @@ class Alias(Resource):
 
 class Mapping(Resource):
     identity = ("EventSourceArn",)
-    removable = ("BatchSize", "FilterCriteria", "FunctionResponseTypes", "MaximumBatchingWindowInSeconds", "ScalingConfig")
+    defaults = {"BatchSize": 10, "Enabled": True, "FilterCriteria": {}, "FunctionResponseTypes": [], "MaximumBatchingWindowInSeconds": 0}
 
     def create(self):
         mapping = self.functions.create_event_source_mapping(typed(self.properties) | {"Tags": tags(self.properties)})
@@ -463,7 +472,7 @@ class Mapping(Resource):
         return mapping.uuid
 
     def update(self, old):
-        self.functions.update_event_source_mapping(self.physical_resource_id, dict.fromkeys(self.removable) | {"Enabled": True} | typed(self.properties))
+        self.functions.update_event_source_mapping(self.physical_resource_id, self.defaults | typed(self.properties))
 
     def delete(self):
         self.functions.delete_event_source_mapping(self.physical_resource_id)
@@ -498,14 +507,17 @@ TYPES = {
     "AWS::Lambda::Alias": Alias,
     "AWS::Lambda::EventSourceMapping": Mapping,
     "AWS::Lambda::Function": Function,
+    "AWS::Lambda::LayerVersion": Layer,
     "AWS::Lambda::Permission": Ignored,
     "AWS::Lambda::Version": Version,
     "AWS::S3::Bucket": Bucket,
     "AWS::S3::BucketPolicy": Ignored,
     "AWS::SNS::Subscription": Subscription,
     "AWS::SNS::Topic": Topic,
+    "AWS::SNS::TopicInlinePolicy": Ignored,
     "AWS::SNS::TopicPolicy": Ignored,
     "AWS::SQS::Queue": Queue,
+    "AWS::SQS::QueueInlinePolicy": Ignored,
     "AWS::SQS::QueuePolicy": Ignored,
     "Custom::S3AutoDeleteObjects": AutoDeleteObjects,
     "Custom::S3BucketNotifications": BucketNotifications,

@@ -289,6 +289,8 @@ def reason(error):
     """Describes an exception. moto's errors keep their text in an attribute."""
     if isinstance(error, (ServiceException, HTTPException)):
         return getattr(error, "message", None) or str(error)
+    if isinstance(error, RecursionError):
+        return "Circular dependency between resources"
     return str(error) if isinstance(error, ClientError) else f"{type(error).__name__}: {error}"
 
 
@@ -356,6 +358,8 @@ def summarize(text):
 
 def read_template(template_url, account_id, partition):
     """Returns a template from S3. moto's own function takes a container's host name for a bucket."""
+    if not template_url.startswith(("http://", "https://")):
+        raise ValidationError(message="TemplateURL must be a supported URL.")
     bucket = bucket_in_host(template_url)
     key = urllib.parse.unquote(urllib.parse.urlparse(template_url).path).lstrip("/")
     if bucket is None:
