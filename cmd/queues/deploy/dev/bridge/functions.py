@@ -225,6 +225,8 @@ def update_event_source_mapping(backend, uuid, spec):
     if mapping is None or not is_queue(mapping.event_source_arn):
         return moto_update_mapping(backend, uuid, spec)
     check_mapping(mapping.event_source_arn, spec)
+    if spec.get("FilterCriteria") == {}:  # Terraform would see an empty filter, and remove it again and again
+        spec = spec | {"FilterCriteria": None}
     with supervisor.lock:  # no process may start with half of the change
         if "FunctionName" in spec:
             mapping.function_arn = qualified_arn(backend, spec["FunctionName"])
