@@ -122,6 +122,9 @@ func TestBridge(t *testing.T) {
 		"CreateSchedule of scheduler will not", "CreatePipe of pipes will not", "state machines never run",
 		"an HTTP API will not", "PutMetricAlarm of cloudwatch will not", "CreateTrail of cloudtrail will not",
 		"SES publishes only", "moto: WARNING the bucket t")
+	if strings.Contains(c.log(), "only S3 sends events") {
+		t.Error("a rule for S3's events caused a warning")
+	}
 	checkEvents(t, c.shell("cat /tmp/events.jsonl"))
 }
 

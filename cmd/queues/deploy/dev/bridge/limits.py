@@ -27,7 +27,7 @@ LIMITS = {
         r'"Arn":\s*"arn:[\w-]+:lambda:': ONLY_QUEUES_INVOKE,
         r'"Arn":\s*"arn:[\w-]+:(?!sqs|sns|lambda|logs|events:[^"]*:event-bus/)': "rules deliver only to queues, topics, buses and log groups",
         r'"DeadLetterConfig":\s*{\s*"': "an event that cannot be delivered is logged, and not sent to the dead-letter queue",
-        r'"aws\.(?!s3\\?"|events\.)|via CloudTrail': "among AWS's services, only S3 sends events, and not through CloudTrail",
+        r'"aws\.(?!s3\b|events\.)|via CloudTrail': "among AWS's services, only S3 sends events, and not through CloudTrail",
     },
     "lambda": {
         r'"EventSourceArn":\s*"arn:[\w-]+:(?!sqs)': ONLY_QUEUES_INVOKE,
