@@ -245,9 +245,11 @@ func milliseconds(key string, d time.Duration) slog.Attr {
 	return slog.Float64(key, float64(d.Microseconds())/1000)
 }
 
-// writeLine writes a log record regardless of the logger's level. It calls the handler directly to avoid
-// the cost of looking up the source line.
+// writeLine is like [slog.Logger.LogAttrs], but avoids the cost of looking up the source line.
 func writeLine(log *slog.Logger, level slog.Level, text string, attrs []slog.Attr) {
+	if !log.Enabled(context.Background(), level) {
+		return
+	}
 	line := slog.NewRecord(time.Now(), level, text, 0)
 	line.AddAttrs(attrs...)
 	_ = log.Handler().Handle(context.Background(), line) // nowhere to report an error

@@ -23,7 +23,7 @@ import (
 func (s *Server) openAdmin(proxies []netip.Prefix) {
 	o := admin.Options{
 		Log:            s.log,
-		ChangeLog:      s.output.changeLog(s.config),
+		ChangeLog:      s.changeLog(),
 		Audit:          s.audit,
 		Hosts:          s.config.adminHosts(),
 		Connections:    thisMachine().adminConnections(),

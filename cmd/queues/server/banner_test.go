@@ -40,7 +40,7 @@ namespaces: [{region: eu-west-1, topics: {news: {}}}]`
     topic  events            1 subscription
     topic  news (eu-west-1)  0 subscriptions
 `
-	if !strings.Contains(text, want) || !strings.Contains(text, "data is discarded on exit") || strings.Contains(text, "level=INFO") {
+	if !strings.Contains(text, want) || !strings.Contains(text, "data is discarded on exit") || strings.Contains(text, "setting=") {
 		t.Errorf("got:\n%s\nwant no routine log lines, the mode, and:\n%s", text, want)
 	}
 	if text, _ := startupOutput(t, Config{Declare: declared}); !strings.Contains(text, "setting=RedrivePolicy") {
@@ -64,7 +64,7 @@ func TestTerminalLogLimitsOnlyNotesAtStartup(t *testing.T) {
 	t.Parallel()
 	var output strings.Builder
 	terminal := &terminalLog{output: &output}
-	log := slog.New(terminalHandler{slog.NewTextHandler(&output, nil), terminal})
+	log := slog.New(terminalHandler{Handler: slog.NewTextHandler(&output, nil), log: terminal})
 	end := terminal.beginLoading()
 	for range maxStartupNotes + 3 {
 		log.Warn("about the file", slog.String("note", "queue \"a\"\x1b[2J"))
@@ -72,9 +72,22 @@ func TestTerminalLogLimitsOnlyNotesAtStartup(t *testing.T) {
 	log.Warn("exposed")
 	end()
 	log.Info("later")
-	for want, count := range map[string]int{"warning: queue \"a\" [2J\n": maxStartupNotes, "3 more not shown": 1, "msg=exposed": 1, "msg=later": 1} {
+	for want, count := range map[string]int{"warning: queue \"a\" [2J\n": maxStartupNotes, "3 more not shown": 1, "  warning: exposed\n": 1, "  later\n": 1} {
 		if got := strings.Count(output.String(), want); got != count {
 			t.Errorf("got %q %d times, want %d:\n%s", want, got, count, &output)
+		}
+	}
+}
+
+func TestDevLogsChangesBrieflyAndOnlyAtItsLevel(t *testing.T) {
+	t.Parallel()
+	for level, wantsLine := range map[string]bool{"info": true, "warn": false} {
+		r := run(t, Config{Dev: true, Terminal: true, LogLevel: level, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0"})
+		r.want(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+		noErrors(t, r.end(t), r.Close())
+		text := r.output.String()
+		if strings.Contains(text, "  CreateQueue  queue=jobs\n") != wantsLine || strings.Contains(text, "request_id") {
+			t.Errorf("at level %s, got:\n%s", level, text)
 		}
 	}
 }

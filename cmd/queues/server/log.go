@@ -23,22 +23,22 @@ func newLog(c Config, to io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(to, options))
 }
 
-// newChangeLog returns a logger for configuration changes, which logs at level info regardless of the
-// configured level.
-func newChangeLog(c Config, to io.Writer) *slog.Logger {
-	c.LogLevel = "info"
-	return newLog(c, to)
-}
-
 // changeLog returns the logger for configuration changes. Its lines have a separate buffer limit, so heavy
-// traffic cannot displace them.
-func (o *logWriter) changeLog(c Config) *slog.Logger { return newChangeLog(c, changeWriter{o}) }
+// traffic cannot displace them. Except on a development server, the log level does not hide them either.
+func (s *Server) changeLog() *slog.Logger {
+	c := s.config
+	if !c.Dev {
+		c.LogLevel = "info"
+	}
+	return s.forTerminal(newLog(c, changeWriter{s.output}))
+}
 
 // droppedLine returns a function that formats the warning about dropped log lines.
 func droppedLine(c Config) func(lines, changes int) []byte {
+	c.LogLevel = "info"
 	return func(lines, changes int) []byte {
 		var line bytes.Buffer
-		newChangeLog(c, &line).Warn("log lines are missing here: the output could not keep up",
+		newLog(c, &line).Warn("log lines are missing here: the output could not keep up",
 			slog.Int("lines", lines), slog.Int("of_changes", changes))
 		return line.Bytes()
 	}

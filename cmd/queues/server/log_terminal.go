@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
+	"time"
 	"unicode"
 )
 
@@ -17,6 +19,8 @@ const maxStartupNotes = 20
 // --log-level debug get every line in the usual format.
 type terminalLog struct {
 	output io.Writer
+	// region and account are the server's defaults, which lines omit.
+	region, account string
 	// loading is true while the configuration is applied for the first time. The banner
 	// summarizes the result, so the lines about each created resource are omitted.
 	loading atomic.Bool
@@ -24,14 +28,14 @@ type terminalLog struct {
 	notes atomic.Int64
 }
 
-// forTerminal wraps log with a handler that makes startup output shorter and easier to read. It returns
+// forTerminal wraps log with a handler that makes its lines shorter and easier to read. It returns
 // log unchanged unless "queues dev" is logging text to a terminal at a level above debug.
 func (s *Server) forTerminal(log *slog.Logger) *slog.Logger {
 	c := &s.config
 	if !c.Dev || !c.Terminal || c.LogFormat != "text" || c.LogLevel == "debug" {
 		return log
 	}
-	return slog.New(terminalHandler{log.Handler(), &s.terminal})
+	return slog.New(terminalHandler{Handler: log.Handler(), log: &s.terminal})
 }
 
 // beginLoading suppresses routine log lines and limits warnings while a project loads. end restores normal
@@ -46,34 +50,66 @@ func (t *terminalLog) beginLoading() (end func()) {
 	}
 }
 
-// terminalHandler applies a [terminalLog] to the records of another handler.
+// terminalHandler writes records to a [terminalLog]. The embedded handler only decides the level.
 type terminalHandler struct {
 	slog.Handler
-	log *terminalLog
+	log   *terminalLog
+	attrs []slog.Attr
 }
 
 func (h terminalHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return terminalHandler{h.Handler.WithAttrs(attrs), h.log}
+	h.attrs = slices.Concat(h.attrs, attrs)
+	return h
 }
 
-func (h terminalHandler) WithGroup(name string) slog.Handler {
-	return terminalHandler{h.Handler.WithGroup(name), h.log}
-}
+func (h terminalHandler) WithGroup(string) slog.Handler { return h }
 
-func (h terminalHandler) Handle(ctx context.Context, r slog.Record) error {
+func (h terminalHandler) Handle(_ context.Context, r slog.Record) error {
 	loading := h.log.loading.Load()
 	if loading && r.Level < slog.LevelWarn {
 		return nil
 	}
 	note := noteOf(r)
 	if note == "" {
-		return h.Handler.Handle(ctx, r)
+		_, err := fmt.Fprintln(h.log.output, strings.Map(printable, h.format(r)))
+		return err
 	}
 	if loading && h.log.notes.Add(1) > maxStartupNotes {
 		return nil
 	}
 	_, err := fmt.Fprintf(h.log.output, "warning: %s\n", strings.Map(printable, note))
 	return err
+}
+
+// requestDetails are the attributes of a request's record that a terminal omits.
+var requestDetails = []string{"protocol", "principal", "remote", "status", "duration_ms", "worked_ms", "request_id"}
+
+// format returns a short line for a record, such as "10:22:13  CreateQueue  queue=jobs".
+func (h terminalHandler) format(r slog.Record) string {
+	title := r.Message
+	var details []string
+	for _, attr := range slices.AppendSeq(slices.Clone(h.attrs), r.Attrs) {
+		value := attr.Value.Resolve().String()
+		isDefault := (attr.Key == "region" && value == h.log.region) || (attr.Key == "account" && value == h.log.account)
+		isDetail := r.Message == "request" && slices.Contains(requestDetails, attr.Key)
+		if value == "" || isDefault || isDetail {
+			continue
+		}
+		switch {
+		case r.Message == "request" && attr.Key == "action":
+			title = value
+		case strings.Contains(value, " "):
+			details = append(details, attr.Key+`="`+value+`"`)
+		default:
+			details = append(details, attr.Key+"="+value)
+		}
+	}
+	if r.Level >= slog.LevelError {
+		title = "error: " + title
+	} else if r.Level >= slog.LevelWarn {
+		title = "warning: " + title
+	}
+	return strings.TrimSpace(r.Time.Format(time.TimeOnly) + "  " + title + "  " + strings.Join(details, " "))
 }
 
 // noteOf returns the text of a warning whose only attribute is "note", and otherwise "".

@@ -102,7 +102,7 @@ func (s *Server) openEngine(wakeups *engine.Wakeups) (err error) {
 	o := engine.Options{
 		Clock:          c.Clock,
 		Log:            s.log,
-		ChangeLog:      s.forTerminal(s.output.changeLog(s.config)),
+		ChangeLog:      s.changeLog(),
 		Audit:          s.audit,
 		Wakeups:        wakeups,
 		Nodes:          s.nodes,
@@ -158,7 +158,7 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 	o := gateway.Options{
 		API:            s.route(c.Like),
 		Log:            s.log,
-		ChangeLog:      s.output.changeLog(s.config),
+		ChangeLog:      s.changeLog(),
 		Audit:          s.audit,
 		Calls:          s.calls,
 		Account:        c.Account,

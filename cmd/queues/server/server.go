@@ -115,6 +115,8 @@ func newServer(ctx context.Context, c Config) (*Server, error) {
 	}
 	s.output.setFormat(c)
 	s.terminal.output = s.output
+	s.terminal.region = c.Region
+	s.terminal.account = c.Account
 	s.log = s.forTerminal(newLog(c, s.output))
 	s.config.fitToMachine(thisMachine(), s.log)
 	s.credentials = &credentials{config: &s.config, log: s.log}
