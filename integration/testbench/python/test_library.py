@@ -10,7 +10,7 @@ import sysconfig
 import boto3
 import pytest
 
-from pytest_queues import Queues, QueuesError
+from pytest_queues import Queues, QueuesError, queues  # noqa: F401 (a fixture)
 
 
 @pytest.fixture(autouse=True)
@@ -59,6 +59,10 @@ def test_every_call():
         queues.reset()
         with pytest.raises(QueuesError, match="QueueDoesNotExist"):
             queues.sqs("GetQueueUrl", QueueName="orders")
+
+
+def test_the_fixture_sets_the_endpoint_variables(queues):
+    assert os.environ["AWS_ENDPOINT_URL_SQS"] == os.environ["AWS_ENDPOINT_URL_SNS"] == queues.endpoint
 
 
 def test_the_log_is_read_to_its_end_and_a_stop_removes_the_data():

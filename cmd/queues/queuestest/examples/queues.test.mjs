@@ -15,7 +15,7 @@ test('an order comes back after a lost delete', async t => {
     await queues.sqs('DeleteMessage', { QueueUrl, ReceiptHandle: Messages[0].ReceiptHandle })
   }
 
-  await queues.inject({ fault: 'lost_delete', queue: 'orders', count: 1 })
+  await queues.inject('lost_delete', { queue: 'orders', count: 1 })
   await consume()
   await queues.advance('31s')
   await consume()

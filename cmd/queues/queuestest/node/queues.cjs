@@ -170,8 +170,8 @@ class Queues {
     return this.call('POST', '/test/reset', Object.fromEntries(parts))
   }
 
-  inject(fault) {
-    return this.call('POST', '/test/faults', fault)
+  inject(fault, rule) {
+    return this.call('POST', '/test/faults', { ...(typeof fault === 'string' ? { fault } : fault), ...rule })
   }
 
   clearFaults() {

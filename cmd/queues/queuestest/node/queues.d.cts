@@ -22,7 +22,7 @@ export interface Queues extends AsyncDisposable {
   readonly region: string
   /** For `new SQSClient(queues.config)`. */
   readonly config: { endpoint: string; region: string; credentials: { accessKeyId: string; secretAccessKey: string } }
-  /** The environment variables that point the SDK of a child process at this server. */
+  /** The environment variables that point an AWS SDK at this server, for `process.env` or a child process. */
   readonly env: Record<string, string>
   /** The last 200 lines of the server's log. */
   readonly log: string
@@ -42,6 +42,7 @@ export interface Queues extends AsyncDisposable {
 
   /** Deletes all queues or those of a namespace. With `queue` or `keepQueues` it empties them. */
   reset(scope?: Namespace & { queue?: string; keepQueues?: boolean }): Promise<unknown>
+  inject(fault: string, rule?: Omit<Fault, 'fault'>): Promise<{ faults: (Fault & { id: number })[] }>
   inject(fault: Fault): Promise<{ faults: (Fault & { id: number })[] }>
   clearFaults(): Promise<unknown>
 

@@ -75,7 +75,7 @@ class Queues:
 
     @property
     def env(self):
-        """The environment variables that point the SDK of a child process at this server."""
+        """The environment variables that point an AWS SDK at this server."""
         others = os.environ.get("no_proxy") or os.environ.get("NO_PROXY")
         direct = ",".join(filter(None, [urllib.parse.urlsplit(self.endpoint).hostname, others]))
         return {
@@ -162,9 +162,14 @@ class Queues:
 if pytest:
 
     @pytest.fixture
-    def queues():
-        """A separate Queues server for each test. Its log appears in the report of a failed test."""
+    def queues(monkeypatch):
+        """A separate Queues server for each test. Its log appears in the report of a failed test.
+
+        During the test, the variables of `Queues.env` point new SQS and SNS clients at the server.
+        """
         with Queues() as server:
+            for name, value in server.env.items():
+                monkeypatch.setenv(name, value)
             yield server
         print(server.log)
 
