@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"os"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -83,6 +85,9 @@ func (c *sendCommand) Run(ctx context.Context, s *session) error {
 	case c.Body != nil && c.Lines:
 		return usage("--lines reads standard input, so it cannot be combined with a body argument")
 	case c.Body != nil:
+		if err := s.checkBodyArgument(*c.Body); err != nil {
+			return err
+		}
 		in = strings.NewReader(*c.Body)
 	case s.interactive:
 		s.errOut.Say(terminal.Dim, "Type the message, then press Ctrl-D.")
@@ -112,6 +117,26 @@ func (c *sendCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 	return out.flush(ctx)
+}
+
+// fileArgument matches the ways in which curl and the AWS CLI take a body from a file.
+var fileArgument = regexp.MustCompile(`^(?:@|fileb?://)(.+)$`)
+
+// checkBodyArgument returns an error if a body argument refers to an existing file, because the message would
+// be the file's name. If the argument only resembles such a reference, it prints a warning.
+func (s *session) checkBodyArgument(body string) error {
+	match := fileArgument.FindStringSubmatch(body)
+	if match == nil {
+		return nil
+	}
+	if info, err := os.Stat(match[1]); err == nil && !info.IsDir() {
+		return usage("the body argument is text, not a file; to send the file's content, replace the argument with \"< %s\"\n"+
+			"to send the text itself, pass it on standard input", quote(match[1]))
+	}
+	if !strings.Contains(body, " ") {
+		s.errOut.Say(terminal.Warn, `The body is the text %q. To send a file's content, replace the argument with "< FILE".`, body)
+	}
+	return nil
 }
 
 // stoppedBy wraps err with the last acknowledged line and the number of messages sent.

@@ -104,3 +104,13 @@ func TestInterruptedSend(t *testing.T) {
 	w.run(piped(""), "send jobs x").ends(1, "may have succeeded")
 	w.wantVisible("jobs", 11)
 }
+
+func TestBodyThatNamesAFileIsNotSent(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	w.run(piped(""), "send jobs @send.go").ends(2, `"< send.go"`)
+	w.run(piped(""), "topic publish news file://send.go").ends(2, `"< send.go"`)
+	w.wantVisible("jobs", 0)
+	w.run(piped(""), "send jobs @here").ends(0, `is the text "@here"`)
+	w.wantVisible("jobs", 1)
+}

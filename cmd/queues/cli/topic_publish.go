@@ -65,6 +65,9 @@ func (c *topicPublishCommand) Run(ctx context.Context, s *session) error {
 func (c *topicPublishCommand) message(s *session) (apitypes.TopicMessage, error) {
 	m := apitypes.TopicMessage{Subject: c.Subject, GroupID: c.Group, DedupID: c.Dedup}
 	m.Content = apitypes.Content{Body: valueOf(c.Body), Attributes: maps.Clone(c.Attribute)}
+	if err := s.checkBodyArgument(m.Body); err != nil {
+		return m, err
+	}
 	for name, value := range c.Number {
 		if _, isRepeated := c.Attribute[name]; isRepeated {
 			return m, usage("--attribute and --number both set the attribute %s", name)

@@ -23,9 +23,10 @@ type Database struct {
 	StoreSchema string `env:"QUEUES_STORE_SCHEMA" placeholder:"NAME" help:"PostgreSQL schema (default: queues)."`
 }
 
-// ErrNoBackups rejects a backup or a restore of PostgreSQL, which has its own tools.
-var ErrNoBackups = fmt.Errorf("%w: the data is in PostgreSQL: back it up and restore it with pg_dump, pg_basebackup or whatever you use "+
-	"for that database, and run \"queues admin postgres renew\" after a restore", errors.ErrUnsupported)
+// ErrNoBackups rejects a backup or a restore of PostgreSQL, which has its own tools. It wraps
+// [errors.ErrUnsupported] without repeating that error's text.
+var ErrNoBackups = fmt.Errorf("the data is in PostgreSQL, so back it up and restore it with pg_dump, pg_basebackup or whatever you use "+
+	"for that database, and run \"queues admin postgres renew\" after a restore%.0w", errors.ErrUnsupported)
 
 var (
 	// The user information ends at the last @, because passwords are often left unescaped.
