@@ -141,6 +141,8 @@ class Mappings(Case):
         self.process("fail")
         self.process()
         self.wait_for_counts(0, 1)
+        consumer = f"http://localhost:9325/api/queues/{self.queue}/consumers/{self.state()['consumers'][0]['name']}"
+        eventually(lambda: "1 of 1 listed in batchItemFailures" in requests.get(consumer, params={"in": REGION}).text)
 
     def test_changes_apply_to_the_next_message(self):
         self.create()
@@ -150,6 +152,8 @@ class Mappings(Case):
         self.assertEqual(self.process()["release"], 2)
         functions.update_function_configuration(FunctionName=self.name, Environment={"Variables": {"MODE": "new"}})
         self.assertEqual(self.process()["env"]["MODE"], "new")
+        functions.update_function_configuration(FunctionName=self.name, Environment={})
+        self.assertNotIn("MODE", self.process()["env"])
         eventually(lambda: not is_running(first["pid"]) and not os.path.exists(first["env"]["LAMBDA_TASK_ROOT"]))
 
     def test_running_batch_finishes_after_a_change(self):
@@ -196,11 +200,15 @@ class Mappings(Case):
         self.map(FunctionName=arn, Enabled=False)
         self.assert_fails("ResourceConflictException", self.map)
         self.assertEqual(len(functions.list_event_source_mappings(FunctionName=self.name)["EventSourceMappings"]), 1)
+        boto3.client("s3", endpoint_url=ENDPOINT, region_name="us-east-1").create_bucket(Bucket=self.name)
+        for bucket in (self.name, "missing"):
+            self.assert_fails("InvalidParameterValueException", functions.update_function_code, FunctionName=self.name, S3Bucket=bucket, S3Key="missing")
         self.assert_fails("UnsupportedOperation", functions.invoke, FunctionName=self.name)
         self.assert_fails("UnsupportedOperation", functions.invoke, FunctionName=self.name, InvocationType="Event")
 
-    def test_node_has_version_2_of_the_sdk(self):
+    def test_node_has_both_versions_of_the_sdk(self):
         code = """const sqs = new (require("aws-sdk").SQS)({ endpoint: `http://${process.env.LOCALSTACK_HOSTNAME}:${process.env.EDGE_PORT}` });
+            require("@aws-sdk/util-dynamodb");
             exports.handler = (event, context) => sqs.sendMessage({ QueueUrl: `${sqs.endpoint.href}000000000000/${context.functionName}-out`, MessageBody: "2" }).promise();"""
         self.create(archive({"src/real.js": code}, links={"index.js": "src/real.js"}), Runtime="nodejs16.x")
         self.map()

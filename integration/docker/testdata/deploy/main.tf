@@ -8,7 +8,9 @@ terraform {
 }
 
 provider "aws" {
-  s3_use_path_style = true
+  s3_use_path_style           = true
+  skip_credentials_validation = true
+  skip_requesting_account_id  = true
 }
 
 locals {

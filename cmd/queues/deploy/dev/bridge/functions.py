@@ -16,7 +16,7 @@ import time
 import flask
 import requests
 from moto.awslambda.exceptions import InvalidParameterValueException, LambdaClientError, UnknownFunctionException
-from moto.awslambda.models import EventSourceMapping, LambdaBackend, LambdaFunction, LambdaStorage, lambda_backends
+from moto.awslambda.models import EventSourceMapping, LambdaBackend, LambdaFunction, LambdaStorage, _validate_s3_bucket_and_key, lambda_backends
 
 from runner import Job, Runner, subscribed_functions
 
@@ -24,6 +24,7 @@ log = logging.getLogger("bridge")
 warn_once = functools.cache(log.warning)
 moto_put_function = LambdaStorage.put_function
 moto_set_code = LambdaFunction._set_function_code
+moto_update_configuration = LambdaFunction.update_configuration
 moto_create_mapping = LambdaBackend.create_event_source_mapping
 moto_update_mapping = LambdaBackend.update_event_source_mapping
 
@@ -259,14 +260,25 @@ def put_function(storage, function):
 
 
 def set_function_code(function, code):
-    """Accepts LocalStack's hot reloading, so that the deployment goes on to create its queues."""
-    if code.get("S3Bucket") in HOT_RELOAD_BUCKETS:
+    """Rejects a missing S3 object, which moto would take for an empty archive."""
+    if code.get("S3Bucket") in HOT_RELOAD_BUCKETS:  # accepted, so that the deployment goes on to create its queues
         moto_set_code(function, {"ZipFile": ""})
         function.code = {key: code.get(key) for key in ("S3Bucket", "S3Key")}
         return
+    if "S3Bucket" in code and "ZipFile" not in code and not _validate_s3_bucket_and_key(function.account_id, function.partition, code):
+        raise InvalidParameterValueException(
+            "Error occurred while GetObject. S3 Error Code: NoSuchKey. S3 Error Message: The specified key does not exist."
+        )
     moto_set_code(function, code)
     if "ZipFile" in code and not code.get("DryRun"):
         function.code.pop("S3Bucket", None)
+
+
+def update_configuration(function, changes):
+    """Accepts an Environment without Variables, which removes the variables."""
+    if "Environment" in changes:
+        changes = changes | {"Environment": {"Variables": {}} | changes["Environment"]}
+    return moto_update_configuration(function, changes)
 
 
 def invoke(function, body, request_headers, response_headers):
@@ -284,6 +296,7 @@ def invoke(function, body, request_headers, response_headers):
 def install(allows_docker):
     LambdaStorage.put_function = put_function
     LambdaFunction._set_function_code = set_function_code
+    LambdaFunction.update_configuration = update_configuration
     # moto rejects layers that it does not have, such as the public layers of AWS.
     LambdaFunction._get_layers_data = lambda function, arns: [{"Arn": arn, "CodeSize": 0} for arn in arns]
     LambdaBackend.create_event_source_mapping = create_event_source_mapping
