@@ -140,12 +140,18 @@ func TestReportFootprint(t *testing.T) {
 			awslocal s3 cp /etc/hostname s3://files/
 			awslocal dynamodb create-table --table-name orders --billing-mode PAY_PER_REQUEST \
 				--key-schema AttributeName=id,KeyType=HASH --attribute-definitions AttributeName=id,AttributeType=S`,
+		"with a Python function": `set -e; cd /tmp; ` + createJobs + `
+			echo 'def handler(event, context): open("/tmp/done", "w")' >index.py; zip code.zip index.py
+			awslocal lambda create-function --function-name f --runtime python3.13 --handler index.handler \
+				--role arn:aws:iam::000000000000:role/any --zip-file fileb://code.zip
+			awslocal lambda create-event-source-mapping --function-name f --event-source-arn arn:aws:sqs:us-east-1:000000000000:jobs
+			queues send jobs hello; until [ -e /tmp/done ]; do sleep 0.1; done`,
 	} {
 		began := time.Now()
 		c := launch(t, service{hook: hook})
 		c.waitForLog("Ready.")
 		elapsed := time.Since(began).Round(10 * time.Millisecond)
-		memory := c.shell(`ps -o rss= --ppid 1,$(pgrep -x queues) | jq -s 'add / 1024 | round'`)
+		memory := c.shell(`ps -o rss= -C queues,python3,start_moto.py | jq -s 'add / 1024 | round'`)
 		t.Logf("%s: ready %v after docker run, with %s MiB resident", name, elapsed, memory)
 		if hook != "" {
 			c.expect(hookStates, "SUCCESSFUL")
