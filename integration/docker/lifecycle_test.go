@@ -90,7 +90,7 @@ func TestDockerSocketNeedsOptIn(t *testing.T) {
 		touch index.py; zip -q code.zip index.py
 		awslocal lambda create-function --function-name f --runtime python3.12 --handler index.handler \
 			--role arn:aws:iam::000000000000:role/any --zip-file fileb://code.zip >/dev/null
-		awslocal lambda invoke --function-name f result >/dev/null`
+		awslocal lambda invoke --function-name f /dev/null &>result`
 	t.Run("Default", func(t *testing.T) {
 		t.Parallel()
 		c := start(t, service{hook: invoke})
