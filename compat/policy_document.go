@@ -62,8 +62,8 @@ func openPolicy(q *engine.Queue) (PolicyDocument, error) {
 	return p, nil
 }
 
-// policyWithTopic returns a queue's policy with a statement that lets a topic send to the queue.
-func policyWithTopic(q *engine.Queue, topicARN string) string {
+// PolicyWithTopic returns a queue's policy with a statement that lets a topic send to the queue.
+func PolicyWithTopic(q *engine.Queue, topicARN string) string {
 	source, _ := json.Marshal(topicARN) // a string always encodes
 	statement := `{"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Action":"sqs:SendMessage","Resource":"` + QueueARN(q.Name) +
 		`","Condition":{"ArnEquals":{"aws:SourceArn":` + string(source) + `}}}`

@@ -118,7 +118,7 @@ func (s *Service) UpdateOpened(ctx context.Context, g engine.Grant, u Update) (b
 		}
 		u.Apply(&q.Settings)
 		if u.AllowTopic != "" {
-			set, err := parsePolicy(reader, policyWithTopic(q, u.AllowTopic))
+			set, err := parsePolicy(reader, PolicyWithTopic(q, u.AllowTopic))
 			if err != nil {
 				return err
 			}

@@ -192,13 +192,29 @@ func (e *Engine) OpenWith(ctx context.Context, a Access) (Grant, error) {
 func (e *Engine) Authorize(ctx context.Context, a Access) error {
 	if auth := e.options.Authorizer; auth != nil {
 		if err := auth.Authorize(ctx, a); err != nil {
+			a.reportDenial()
 			return err
 		}
 	}
 	if a.Quiet {
 		return nil
 	}
+	if a.Topic && a.Action == ActionSend && a.Queue != nil {
+		if o := a.Who.observer(); o != nil {
+			o.OpenedTopic(a.Queue)
+		}
+	}
 	return e.admit(ctx, a)
+}
+
+// reportDenial tells the request's observer that the access was denied, if the queue or topic exists.
+func (a *Access) reportDenial() {
+	if a.Quiet || a.Queue == nil {
+		return
+	}
+	if o := a.Who.observer(); o != nil {
+		o.Denied(a.Action, a.Name, a.Queue)
+	}
 }
 
 // admit runs the test bench's fault injection hook, if it is set.
@@ -225,6 +241,7 @@ func (e *Engine) grant(ctx context.Context, a Access) (Grant, error) {
 			a.Queue = nil
 		}
 		if err := auth.Authorize(ctx, a); err != nil {
+			a.reportDenial()
 			return Grant{}, err
 		}
 	}

@@ -6,6 +6,10 @@ type Observer interface {
 	// Opened reports the queue that the request names. q is nil if there is none, or
 	// if the principal may not use it.
 	Opened(action Action, name QueueName, q *Queue)
+	// OpenedTopic reports that the request may publish to the topic that q holds.
+	OpenedTopic(q *Queue)
+	// Denied reports that the policies deny the action on an existing queue, or on the topic that q holds.
+	Denied(action Action, name QueueName, q *Queue)
 	// Sent reports messages that were accepted.
 	Sent(messages []NewMessage)
 	// Received reports the result of a receive, also an empty one.

@@ -58,6 +58,7 @@ func (s *Server) readEndpointToken(x *Exchange, token string) *Rejection {
 	x.Caller = Caller{Account: s.o.Account, Region: s.o.Region, Principal: anonymous}
 	from := addrOf(s.clientAddress(x.Request))
 	reject := func(reason string) *Rejection {
+		x.reportRefusedToken(token, true)
 		id, _, _ := strings.Cut(token, "_")
 		return &Rejection{
 			Reason: UnknownKey, Status: http.StatusForbidden, Detail: "endpoint token " + id + ": " + reason,

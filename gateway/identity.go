@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/monitor/diagnose"
 	"queues/gateway/requestlog"
 	"queues/gateway/sigv4"
 )
@@ -66,10 +67,12 @@ func (x *Exchange) RequireToken() *Rejection {
 	if x.s.o.Tokens == nil {
 		return nil
 	}
-	if _, sent := x.Token(); !sent {
+	token, sent := x.Token()
+	if !sent {
 		return noToken
 	}
 	if rejection := x.s.readToken(x); rejection != nil {
+		x.reportRefusedToken(token, false)
 		return rejection
 	}
 	id := x.Caller.Identity()
@@ -103,6 +106,7 @@ func (s *Server) readSignature(x *Exchange) *Rejection {
 	claim, err := s.o.Signatures.Claim(x.Request, x.start)
 	switch {
 	case err != nil:
+		x.reportRevokedKey(nil)
 		return badSignature(err, truncate(credentialOf(x.Request).key, maxUnknownKey))
 	case claim.Key == nil:
 		return nil
@@ -136,6 +140,11 @@ func (x *Exchange) verify(body []byte) *Rejection {
 			writeLine(log, slog.LevelDebug, "signature does not match: compare with what the client signed",
 				[]slog.Attr{slog.String("request_id", x.ID), slog.String("canonical_request", claim.Explain(body))})
 		}
+		if err.Code == sigv4.ExpiredToken { // the signature is correct
+			x.reportRefusal(claim.Key.Holder.(*Identity), claim.Region, body, diagnose.SessionExpired, 0)
+		} else {
+			x.reportRevokedKey(body) // the key's secret may have been replaced
+		}
 		return badSignature(err, claim.KeyID)
 	}
 	id := claim.Key.Holder.(*Identity)
@@ -167,6 +176,7 @@ func (x *Exchange) throttle(key string, rate engine.Rate, body []byte) *Rejectio
 		return nil
 	}
 	s.o.LimitLog.Record(engine.LimitKeyRate)
+	x.reportRefusal(x.Caller.Identity(), x.Caller.Region, body, diagnose.OverLimit, engine.LimitKeyRate)
 	return rateLimitExceeded(key, rate.PerSecond, s.keyRates.SharingNote(), wait)
 }
 

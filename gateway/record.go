@@ -31,15 +31,24 @@ func (i *requestInfo) IsFromDownstream() bool { return i.Request.Header.Get(Down
 // requestTrace returns the request's trace. The trace is started on first use, because it needs the
 // authenticated caller.
 func (x *Exchange) requestTrace() *requestlog.Trace {
-	if x.trace.Begun() {
-		return &x.trace
+	if !x.trace.Begun() {
+		x.beginTrace(x.Caller.Identity(), x.Caller.Region)
 	}
+	return &x.trace
+}
+
+// beginTrace starts the request's trace. id is the verified caller, or nil.
+func (x *Exchange) beginTrace(id *Identity, region string) {
 	c := &x.Caller
 	who := requestlog.Who{
-		Name: c.key, ID: c.Principal, Address: x.s.clientAddress(x.Request), Namespace: engine.Namespace{Account: c.Account, Region: c.Region},
+		Name: c.key, ID: c.Principal, Address: x.s.clientAddress(x.Request), Namespace: engine.Namespace{Account: c.Account, Region: region},
 	}
-	if id := c.Identity(); id != nil {
-		arn := cmp.Or(id.Role, id.ARN) // prefer the role, because SDKs put a timestamp into session names
+	var arn, key string
+	if id != nil {
+		who.ID = id.ID
+		who.Account = id.Account
+		key = id.KeyID
+		arn = cmp.Or(id.Role, id.ARN) // prefer the role, because SDKs put a timestamp into session names
 		who.Name = arn[max(strings.LastIndexByte(arn, '/'), strings.LastIndexByte(arn, ':'))+1:]
 	} else if len(c.key) > maxUnknownKey {
 		who.Name = c.Principal
@@ -48,7 +57,8 @@ func (x *Exchange) requestTrace() *requestlog.Trace {
 		who.Client = requestlog.ClientOf(agent[0])
 	}
 	x.trace = x.s.o.Calls.Begin(who)
-	return &x.trace
+	x.trace.ARN = arn
+	x.trace.Key = key
 }
 
 // record adds the finished request to the list of recent calls, [Options.Calls].
@@ -63,6 +73,7 @@ func (x *Exchange) record() {
 	case x.clientGone: // a disconnect is not a server error
 		status = statusGone
 	case e.Code != "":
+		x.reportFailure()
 		failure = &requestlog.Failure{Code: e.Code, Text: e.Text, Mistake: e.Mistake}
 		if e.Cause != nil {
 			failure.Cause = engine.ErrorCode(e.Cause)

@@ -83,6 +83,8 @@ type Options struct {
 	// Settles, if set, reports whether a request deletes received messages or changes their visibility.
 	// Such a request may overdraw its caller's rate limit. body is nil for a caller with a bearer token.
 	Settles func(r *http.Request, body []byte) bool
+	// Refusals is optional.
+	Refusals Refusals
 	// LimitLog, if set, records the limits that requests reach.
 	LimitLog *engine.LimitLog
 	// LockWait is how long a healthy store may make a request wait for a lock, or zero for a store without

@@ -21,6 +21,9 @@ type File struct {
 	// Namespaces declare resources in other accounts and regions. Each inherits a missing account or
 	// region from the top level.
 	Namespaces []Namespace `json:"namespaces,omitempty"`
+	// Imported is true if the file was converted from another tool's format, whose queues must keep
+	// exactly the policies that they would have on AWS.
+	Imported bool `json:"-"`
 }
 
 // Namespace holds the resources of one account and region, which default to the server's account and

@@ -146,3 +146,27 @@ func (s *Subscriber) HasHiddenParts() bool {
 	}
 	return strings.Contains(s.URL.Value, "://"+subscription.Hidden+"@") || strings.HasSuffix(s.URL.Value, "?"+subscription.Hidden)
 }
+
+// ImpliedGrants returns, for each queue, the topics that the queue's policy must be extended to allow. As with
+// the CDK, a subscription implies that permission if the file declares the topic and the queue in one
+// account. A queue is left alone if the file gives it a policy or an upstream, or is imported.
+func (f *File) ImpliedGrants(home engine.Namespace) map[engine.QueueName][]topic.Name {
+	if f.Imported {
+		return nil
+	}
+	eligible := map[engine.QueueName]bool{}
+	for _, e := range f.Entries(home) {
+		eligible[e.Name] = e.Policy == nil && e.Upstream == nil
+	}
+	grants := map[engine.QueueName][]topic.Name{}
+	for _, t := range f.TopicEntries(home) {
+		for _, s := range t.Subscribers {
+			for _, queue := range s.Queues(t.Name) {
+				if eligible[queue] && queue.Account == t.Name.Account && !slices.Contains(grants[queue], t.Name) {
+					grants[queue] = append(grants[queue], t.Name)
+				}
+			}
+		}
+	}
+	return grants
+}

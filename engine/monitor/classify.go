@@ -21,6 +21,7 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 		Returned: q.lastMinute(Returned, now), Dead: q.lastMinute(DeadLettered, now),
 	}
 	facts := diagnose.Queue{
+		Name: q.Queue.Name.Name, Refusals: q.refusals,
 		FIFO: q.Queue.Kind == engine.FIFO, Paused: q.Queue.Paused, IsDeadLetterQueue: len(q.Sources) > 0,
 		Visible: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: mon.engine.InFlightLimit(),
 		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, Delay: q.longestDelay(), LastReceive: q.LastReceive,
@@ -31,8 +32,8 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 	}
 	facts.Corrupt = q.Corrupt
 	facts.ClockAhead = engine.SkewOf(mon.engine.Clock()).Ahead
-	if q.Minute != (diagnose.Activity{}) {
-		facts.ServerLimit = mon.limitOnDeletes()
+	if q.Minute != (diagnose.Activity{}) || q.Counts.Visible > 0 {
+		facts.ServerLimit = mon.limitOnConsumers()
 	}
 	q.upstream.addTo(&facts)
 	q.keys = mon.keyProblems(q.Queue)
@@ -87,10 +88,10 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 	}
 }
 
-// limitOnDeletes describes a limit that this node has reached and that can delay deletes, or returns "".
-func (mon *Monitor) limitOnDeletes() string {
+// limitOnConsumers describes a limit that this node has reached and that can delay consumers, or returns "".
+func (mon *Monitor) limitOnConsumers() string {
 	for _, limit := range mon.engine.LimitLog().Reached() {
-		if limit == engine.LimitConnections || limit == engine.LimitPendingWrites {
+		if !limit.IsQuota() && limit != engine.LimitTopicWork {
 			return limit.Advice()
 		}
 	}

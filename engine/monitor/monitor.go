@@ -24,7 +24,7 @@ import (
 // Step is the interval at which time-dependent values, such as rates, are recomputed.
 const Step = 5 * time.Second
 
-// ReceiveLog provides information about the receives that this node has served.
+// ReceiveLog provides information about the requests that this node has served.
 type ReceiveLog interface {
 	// LastReceive returns the time of the last receive, even an empty one.
 	LastReceive(engine.QueueID) time.Time
@@ -32,6 +32,8 @@ type ReceiveLog interface {
 	FailedWithOneConsumer(engine.QueueID, time.Time) bool
 	// LateDeletes counts the consecutive late deletes of the consumers that were active since a time.
 	LateDeletes(engine.QueueID, time.Time) diagnose.LateDeleteCount
+	// Refusals returns the refused requests of each queue and topic, sorted by [diagnose.Refusal.Compare].
+	Refusals() map[engine.QueueID][]diagnose.Refusal
 }
 
 // Monitor keeps the latest [View]. It is safe for concurrent use.
@@ -100,12 +102,13 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	v.consumers = groupByQueue(mon.consumers())
 	v.keys = mon.keysVersion()
 	v.upstreams = mon.upstreamsAt(v.Now)
+	v.refusals = mon.receiveLog.Refusals()
 	if mon.Alarms != nil {
 		v.alarms = mon.Alarms()
 	}
 	queuesUnchanged := res.Partial && len(res.Queues)+len(res.Deleted) == 0
 	stillValid := queuesUnchanged && v.Now.Before(v.due) && v.keys == old.keys && !v.overview.Outdated()
-	stillValid = stillValid && maps.EqualFunc(v.alarms, old.alarms, sameAlarms)
+	stillValid = stillValid && maps.EqualFunc(v.alarms, old.alarms, sameAlarms) && maps.EqualFunc(v.refusals, old.refusals, slices.Equal)
 	if stillValid && maps.EqualFunc(v.consumers, old.consumers, sameConsumers) && maps.Equal(v.upstreams, old.upstreams) {
 		return &v, nil
 	}
@@ -127,8 +130,11 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	v.due = v.Now.Add(time.Hour)
 	for i, q := range v.Queues {
 		alarms := v.alarms[q.Queue.Name]
-		if !q.due.After(v.Now) || v.targetChanged(q) || q.upstream != v.upstreams[q.Queue.ID] || !sameAlarms(q.alarms, alarms) {
+		refusals := v.refusals[q.Queue.ID]
+		factsChanged := q.upstream != v.upstreams[q.Queue.ID] || !sameAlarms(q.alarms, alarms) || !slices.Equal(q.refusals, refusals)
+		if !q.due.After(v.Now) || v.targetChanged(q) || factsChanged {
 			q = v.mutable(i)
+			q.refusals = refusals
 			q.upstream = v.upstreams[q.Queue.ID]
 			q.alarms = alarms
 			q.dlq = v.dlqStateOf(q)

@@ -3,8 +3,10 @@ package monitor
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"queues/engine"
@@ -40,9 +42,11 @@ type Feed struct {
 }
 
 // NoticeOf returns a notice if topic subscriptions have lost or dead-lettered messages or are not
-// delivering, and nil otherwise.
+// delivering, and nil otherwise. A present failure ranks above a past loss.
 func NoticeOf(h topic.Health) *diagnose.Notice {
 	switch {
+	case h.Failing:
+		return &diagnose.Notice{Code: diagnose.NotDelivering, Text: h.Notice}
 	case h.Lost:
 		return &diagnose.Notice{Code: diagnose.CopiesLost, Text: h.Notice}
 	case h.Dismissible:
@@ -151,4 +155,29 @@ func (v *View) addTopic(t *Topic) {
 	if n := NoticeOf(t.Removed.Health); n.Rank() < t.Worst.Rank() {
 		t.Worst = n
 	}
+	if n := diagnose.OfTopicRefusals(v.refusals[t.ID]); n.Rank() < t.Worst.Rank() {
+		t.Worst = n
+	}
+}
+
+// Overview returns Worst with the names of the other failing subscribers, or nil. It is for places that
+// do not list the subscriptions, such as an alarm, which notifies only once for a topic.
+func (t *Topic) Overview() *diagnose.Notice {
+	const maxNamed = 5
+	var failing []string
+	for i := range t.Subscriptions {
+		if s := &t.Subscriptions[i]; s.Failing && s.Notice != t.Worst.Text {
+			failing = append(failing, s.Subscriber())
+		}
+	}
+	if failing == nil {
+		return t.Worst
+	}
+	slices.Sort(failing)
+	if len(failing) > maxNamed {
+		failing = append(failing[:maxNamed], fmt.Sprintf("and %d more", len(failing)-maxNamed))
+	}
+	n := *t.Worst
+	n.Text += " Messages also do not reach " + strings.Join(failing, ", ") + "."
+	return &n
 }

@@ -30,6 +30,7 @@ type View struct {
 	consumers consumersByQueue
 	alarms    FiringAlarms
 	upstreams map[engine.QueueID]upstreamState
+	refusals  map[engine.QueueID][]diagnose.Refusal
 	// keys is [Keys.KeyErrorsVersion].
 	keys uint64
 	// hidden has the queues that hold topics and their backlogs. They are not in Queues.
@@ -63,6 +64,7 @@ type Queue struct {
 
 	hour        hour
 	alarms      []FiringAlarm
+	refusals    []diagnose.Refusal
 	probed      probeResult
 	deadLetters deadLetterCount
 	account     diagnose.Usage

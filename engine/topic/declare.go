@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"time"
 
 	"queues/engine"
 	"queues/engine/consumer"
@@ -34,8 +35,14 @@ func (s *Service) SecretURL(ctx context.Context, sub *Subscription) (string, err
 // QueueAllows reports whether a queue's policy allows a topic to send to it. Neither the topic nor the queue
 // has to exist.
 func (s *Service) QueueAllows(ctx context.Context, name Name, q *engine.Queue) bool {
-	from := sourceConditions{topic: &Topic{Name: name, ARN: name.ARN()}, now: s.engine.WallTime(s.now())}
-	return s.engine.May(ctx, engine.Principal{ID: senderID, Identity: snsIdentity, Request: from}, engine.ActionSend, q)
+	return s.engine.Authorize(ctx, SendAccess(name, q, s.engine.WallTime(s.now()))) == nil
+}
+
+// SendAccess returns a quiet check of whether a topic may send to a queue at a wall time.
+func SendAccess(name Name, q *engine.Queue, now time.Time) engine.Access {
+	from := sourceConditions{topic: &Topic{Name: name, ARN: name.ARN()}, now: now}
+	who := engine.Principal{ID: senderID, Identity: snsIdentity, Request: from}
+	return engine.Access{Who: who, Action: engine.ActionSend, Name: q.Name, Queue: q, Quiet: true}
 }
 
 // QueueRejection returns a clause that says why a topic cannot send to a queue, or "" if it can.

@@ -217,7 +217,7 @@ func (d *delivery) afterResponse(ctx context.Context, result consumer.Result) {
 	outcome := Outcome{Subscription: d.sub, Result: Delivered}
 	if d.sub.Protocol.IsHTTP() && result.Status >= 300 {
 		outcome.Result = Dropped
-		outcome.Reason = fmt.Sprintf("%s returned %d, and only 429 and 5xx are retried or dead-lettered, as on AWS", d.sub.subscriber(), result.Status)
+		outcome.Reason = fmt.Sprintf("%s returned %d, and only 429 and 5xx are retried or dead-lettered, as on AWS", d.sub.Subscriber(), result.Status)
 	}
 	switch {
 	case !isConfirmation(&d.Message):
@@ -263,7 +263,7 @@ func (d *delivery) afterFailure(ctx context.Context, result consumer.Result) con
 	if result.Quoted {
 		cause = "it reported an error" // its text may quote the message
 	}
-	return d.giveUp(ctx, fmt.Sprintf("%s has failed %d times; the last time %s", d.sub.subscriber(), failures, cause), result.LastError())
+	return d.giveUp(ctx, fmt.Sprintf("%s has failed %d times; the last time %s", d.sub.Subscriber(), failures, cause), result.LastError())
 }
 
 // failuresPrefix precedes the number of failed attempts in the last error of a message in a backlog. The

@@ -187,7 +187,7 @@ func (s *Service) StopDeliveries(ctx context.Context, who engine.Principal, topi
 		return errNoSubscription()
 	}
 	defer s.supervisor.wake()
-	return s.endBacklog(ctx, t, sub, "an operator stopped the deliveries to "+sub.subscriber())
+	return s.endBacklog(ctx, t, sub, "an operator stopped the deliveries to "+sub.Subscriber())
 }
 
 // DeadLetterQueuesOfRemoved returns the dead-letter queues of the removed subscriptions that still have a
@@ -212,7 +212,7 @@ func stopAdvice(removed []*Subscription) (advice string) {
 	const maxNamed = 3
 	for _, sub := range sortedByARN(slices.Clone(removed))[:min(len(removed), maxNamed)] {
 		const format = ` To dead-letter or drop those for %s, run "queues topic unsubscribe %s --id %s".`
-		advice += fmt.Sprintf(format, sub.subscriber(), sub.Topic.ARN(), sub.ID)
+		advice += fmt.Sprintf(format, sub.Subscriber(), sub.Topic.ARN(), sub.ID)
 	}
 	return advice
 }

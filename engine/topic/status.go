@@ -55,6 +55,8 @@ type Health struct {
 	Notice string
 	// Dismissible is true if Notice reports dropped or dead-lettered copies, and Lost if any were dropped.
 	Dismissible, Lost bool
+	// Failing is true if Notice begins with a problem that currently prevents delivery to a subscriber.
+	Failing bool
 }
 
 // Statuses returns the status of each topic, omitting topics that have been deleted. It checks no
@@ -181,6 +183,7 @@ func (r *statusReader) subscription(ctx context.Context, t *Topic, sub *Subscrip
 	}
 	notice, err := s.noticeOf(ctx, t, &status, &backlog)
 	status.Notice = notice
+	status.Failing = notice != ""
 	if expired > 0 { // before the upgrade from a version whose backlogs expired in the store
 		status.addLoss(fmt.Sprintf("%s not delivered within 14 days.", copiesWere(expired)))
 	}
@@ -255,7 +258,7 @@ func (s *Service) publishNotice(ctx context.Context, t *Topic, sub *Subscription
 		return "", err
 	}
 	notice := ""
-	receiver := sub.subscriber()
+	receiver := sub.Subscriber()
 	if s.engine.IsAttached(t.Name.Namespace) && !s.isUsable(to) {
 		reason := cmp.Or(to.rejection, "it cannot use the encryption key of "+receiver)
 		return fmt.Sprintf("Only AWS can deliver messages. This server cannot, because %s.", reason), nil
@@ -300,9 +303,9 @@ func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, ba
 	case c.State == consumer.Paused:
 		return "No messages are delivered because its consumer is paused. Unsubscribe, and subscribe again.", nil
 	case c.Reason == consumer.ReasonNoWorkers && sub.Waiting > 0 && !servedElsewhere:
-		return fmt.Sprintf("Messages are waiting because no worker of %s is connected to this node.", sub.subscriber()), nil
+		return fmt.Sprintf("Messages are waiting because no worker of %s is connected to this node.", sub.Subscriber()), nil
 	case failing:
-		return fmt.Sprintf("Deliveries to %s are failing and will be retried.", sub.subscriber()), nil
+		return fmt.Sprintf("Deliveries to %s are failing and will be retried.", sub.Subscriber()), nil
 	}
 	return "", nil
 }

@@ -144,8 +144,8 @@ func (s *Subscription) canReuse(existing *Subscription) bool {
 	return s.hasEndpointOf(existing) && (s.Owner == existing.Owner || accepted)
 }
 
-// subscriber describes the endpoint for notices, such as "the queue orders".
-func (s *Subscription) subscriber() string {
+// Subscriber describes the endpoint for notices, such as "the queue orders".
+func (s *Subscription) Subscriber() string {
 	switch {
 	case s.Endpoint == "": // it was removed, and this node lacks the key
 		return "the encrypted endpoint"

@@ -182,7 +182,7 @@ func (s *supervisor) maintain(ctx context.Context, e endpoint, b *backlogState) 
 	case now.Before(expiry):
 		b.checkAt = expiry
 	case s.service.engine.Clock().Trusted():
-		found, err = s.service.evict(ctx, t, sub, backlogRetention, fmt.Sprintf("%s did not receive it within 14 days", sub.subscriber()))
+		found, err = s.service.evict(ctx, t, sub, backlogRetention, fmt.Sprintf("%s did not receive it within 14 days", sub.Subscriber()))
 	}
 	if found && err == nil {
 		b.checkAt = now

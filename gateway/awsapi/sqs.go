@@ -76,21 +76,25 @@ type call struct {
 
 // beginSQS creates the state of an SQS request and detects its protocol.
 func beginSQS(x *gateway.Exchange) *call {
-	r := x.Request
-	c := &call{Exchange: x, req: protocol.Request{
-		Method:      r.Method,
-		Path:        r.URL.Path,
-		RawQuery:    r.URL.RawQuery,
-		ContentType: r.Header.Get("Content-Type"),
-		Target:      r.Header.Get("X-Amz-Target"),
-		Accept:      r.Header.Get("Accept"),
-	}}
+	c := &call{Exchange: x, req: sqsRequest(x.Request)}
 	c.codec = sqs.Service.Detect(&c.req)
 	c.detectListing()
 	x.State = c
 	x.Entry.Queue = (*queueName)(c)
 	x.Entry.Protocol = c.codec.Name()
 	return c
+}
+
+// sqsRequest returns the parts of r that the codecs read, without the body.
+func sqsRequest(r *http.Request) protocol.Request {
+	return protocol.Request{
+		Method:      r.Method,
+		Path:        r.URL.Path,
+		RawQuery:    r.URL.RawQuery,
+		ContentType: r.Header.Get("Content-Type"),
+		Target:      r.Header.Get("X-Amz-Target"),
+		Accept:      r.Header.Get("Accept"),
+	}
 }
 
 // respond reads, decodes and executes an SQS call, and returns the response without writing it.

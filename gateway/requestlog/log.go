@@ -19,6 +19,7 @@ type Log struct {
 	clock    engine.Clock
 	callers  callers
 	receives receives
+	refusals refusals
 
 	mu sync.Mutex
 	// ring stores each call at the index ID % Kept.
@@ -53,6 +54,7 @@ func New(clock engine.Clock) *Log {
 		first: first, last: first,
 		clock: clock, ring: make([]slot, MaxCalls), merged: map[mergeKey]*slot{}, actions: map[string]*ActionTotals{},
 		callers:  callers{young: map[engine.QueueID][]caller{}},
+		refusals: refusals{byQueue: map[engine.QueueID][]refusal{}},
 		receives: receives{seed: maphash.MakeSeed(), byRef: map[uint64]int32{}},
 	}
 }

@@ -18,6 +18,8 @@ import (
 type Trace struct {
 	// Injected may be set before End.
 	Injected *Injected
+	// ARN and Key identify a verified caller and its key or token. They are empty for other callers.
+	ARN, Key string
 
 	log *Log
 	who unique.Handle[Who]
@@ -28,6 +30,8 @@ type Trace struct {
 	engineAction engine.Action
 	sns          bool
 	topic        string
+	// publishesTo holds the topic that the request may publish to, or is nil.
+	publishesTo *engine.Queue
 	// askedMS is when a receive began, and atMS when the engine returned, in Unix time.
 	askedMS, atMS    int64
 	messages         int
@@ -53,14 +57,25 @@ func (t *Trace) Opened(action engine.Action, name engine.QueueName, q *engine.Qu
 	}
 	t.queue = q
 	t.engineAction = action
-	switch {
-	case q == nil:
+	if q == nil {
 		t.missed = &engine.QueueName{
 			Namespace: engine.Namespace{Account: sanitize(name.Account), Region: sanitize(name.Region)}, Name: sanitize(name.Name),
 		}
-	case action == engine.ActionReceive: // a consumer counts as active during its long poll
+		return
+	}
+	t.allow(action, q.ID)
+	if action == engine.ActionReceive { // a consumer counts as active during its long poll
 		t.askedMS = t.now()
 		t.log.callers.record(q.ID, t.who, t.askedMS, received, 0)
+	}
+}
+
+// OpenedTopic records that the request may publish to the topic that q holds.
+func (t *Trace) OpenedTopic(q *engine.Queue) {
+	t.publishesTo = q
+	t.allow(engine.ActionSend, q.ID)
+	if t.Key != "" { // only a verified caller can be denied later
+		t.log.callers.record(q.ID, t.who, t.now(), sent, 0)
 	}
 }
 
@@ -202,6 +217,7 @@ func (t *Trace) End(action string, status int, took time.Duration, f *Failure) {
 		succeeded := status < 300
 		if succeeded && t.engineAction == engine.ActionDelete {
 			t.log.callers.forget(t.queue.ID)
+			t.log.refusals.forget(t.queue.ID)
 		} else if succeeded && t.engineAction == engine.ActionReceive && t.messages == 0 && t.Injected == nil {
 			c.Folded = 1
 		}

@@ -162,3 +162,24 @@ func valueOr[T any](given *T, otherwise T) T {
 	}
 	return *given
 }
+
+// trafficActions maps the operations of producers and consumers that need a token to their actions.
+var trafficActions = map[string]engine.Action{
+	"SendMessages": engine.ActionSend, "SendBytes": engine.ActionSend, "ReceiveMessages": engine.ActionReceive,
+	"AcknowledgeMessagesInQueue": engine.ActionAcknowledge, "ChangeVisibilityInQueue": engine.ActionChangeVisibility,
+}
+
+// AccessOf returns the action and the queue of a producer's or consumer's request by who, without executing
+// it. It returns false for any other request.
+func AccessOf(x *gateway.Exchange, e *engine.Engine, who engine.Principal) (engine.Access, bool) {
+	r := &request{x: x, ctx: x.Request.Context(), engine: e, who: who}
+	to, err := r.findRoute()
+	if err != nil || trafficActions[to.action] == "" {
+		return engine.Access{}, false
+	}
+	if r.query, err = to.query.Parse(x.Request.URL.RawQuery); err != nil || r.locate() != nil {
+		return engine.Access{}, false
+	}
+	action := trafficActions[to.action]
+	return engine.Access{Action: action, Name: r.nameFor(action)}, true
+}

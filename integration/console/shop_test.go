@@ -105,7 +105,7 @@ func takeScreenshots(t *testing.T, p *page) {
 		eval[any](p, `async () => { document.activeElement.blur(); scrollTo(0, 0); await document.fonts.ready }`)
 		p.screenshot(filepath.Join(directory, name+".png"))
 	}
-	p.see("3 queues need attention", "17 others are healthy")
+	p.see("[45] queues need attention", "1[56] others are healthy")
 	take("queues", 1024, 588) // narrow, so that it can be read at the size that the README gives it
 	p.visit("/q/payments-dlq?where=provider%3Dstripe-eu")
 	p.fill("textbox", "New value", "stripe-eu-2")
@@ -131,5 +131,5 @@ func TestDemoFlag(t *testing.T) {
 		url, _ = os.ReadFile(browser + ".url")
 		return len(url) > 0
 	})
-	open(t, strings.TrimSuffix(string(url), "/"), "/").see("3 queues need attention", "image-resize")
+	open(t, strings.TrimSuffix(string(url), "/"), "/").see("[45] queues need attention", "image-resize")
 }

@@ -18,7 +18,7 @@ var views = []struct {
 	// text shows that the view is complete.
 	text string
 }{
-	{"Queues", "/", nil, "3 queues need attention.*In alarm: old-messages.*Recently resolved invoices.*Age of oldest message above"},
+	{"Queues", "/", nil, "[45] queues need attention.*In alarm: old-messages.*Recently resolved invoices.*Age of oldest message above"},
 	{"Queue", "/q/payments", nil, "have provider stripe-eu.*per minute returned.*State.*(available|in flight) order A-.*payments-worker"},
 	{"QueuePaused", "/q/newsletter?find=reader4001", nil, "This queue is paused.*reader40019"},
 	{"History", "/q/payments?as=history", nil, "Period: 1 min.*Messages sent.*Messages returned"},

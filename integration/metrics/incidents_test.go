@@ -169,12 +169,14 @@ var troubles = map[string]incident{
 	"MessageDamaged": {alerts: []string{"QueuesMessageDamaged"}, cause: func(*testServer) {}, series: map[string]float64{"queues_encryption_damaged_total": 1}},
 	"FilterDeletes":  {alerts: []string{"QueueFilterDeletes"}, cause: func(*testServer) {}, series: map[string]float64{`queues_notice{code="filter_deletes"}`: 1}},
 	"TopicDamaged":   {alerts: []string{"TopicDamaged"}, cause: func(*testServer) {}, series: map[string]float64{`queues_topic_notice{code="damaged"}`: 1}},
+	"QueueRefuses":   {alerts: []string{"QueueRequestsRefused"}, cause: func(*testServer) {}, series: map[string]float64{`queues_notice{code="refused"}`: 1}},
+	"TopicRefuses":   {alerts: []string{"TopicRequestsRefused"}, cause: func(*testServer) {}, series: map[string]float64{`queues_topic_notice{code="throttled"}`: 1}},
 	"TopicDelivers": {cause: func(s *testServer) {
 		s.topic("news", `"queue":"orders"`)
 		s.publish("news")
 	}},
 	"TopicLacksQueue": {alerts: []string{"TopicNotDelivering"}, cause: func(s *testServer) { s.topic("news", `"queue":"none"`) }},
-	"TopicDrops":      {alerts: []string{"TopicCopiesLost"}, cause: func(s *testServer) { s.dropCopy("news") }},
+	"TopicDrops":      {alerts: []string{"TopicCopiesLost", "TopicNotDelivering"}, cause: func(s *testServer) { s.dropCopy("news") }},
 	"ManyTopics": {alerts: []string{"QueuesTopicsLeftOut"}, cause: func(s *testServer) {
 		for _, name := range []string{"one", "two", "three"} {
 			s.topic(name)

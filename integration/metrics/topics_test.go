@@ -127,5 +127,5 @@ func TestAScrapeDoesNotWaitForTheWriteOfDrops(t *testing.T) {
 	})
 	s.publish("news")
 	<-hangs
-	sameSet(t, "notices", []string{"copies_lost"}, all(`^queues_topic_notice.*code="(\w+)"`, s.scrapeNow()))
+	sameSet(t, "notices", []string{"copies_lost", "not_delivering"}, all(`^queues_topic_notice.*code="(\w+)"`, s.scrapeNow()))
 }

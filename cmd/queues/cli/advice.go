@@ -137,19 +137,24 @@ func otherNamespacesWithTopics(s apitypes.Server) string {
 	return namespacesWith(s, "topics", func(n apitypes.Namespace) int { return n.Topics })
 }
 
+// flagsToReach returns the flags that select n instead of the current namespace of s, or "" if n is current.
+func flagsToReach(n apitypes.Namespace, s apitypes.Server) string {
+	switch {
+	case n.Account != s.Account:
+		return "--region " + n.Region + " --account " + n.Account
+	case n.Region != s.Region:
+		return "--region " + n.Region
+	}
+	return ""
+}
+
 // namespacesWith returns a hint that names up to three other regions or accounts for which countIn is not
 // zero, or "" if there are none. things is the plural noun for the counted resource, such as "topics".
 func namespacesWith(s apitypes.Server, things string, countIn func(apitypes.Namespace) int) string {
 	var others []string
 	for _, n := range s.Namespaces {
-		if countIn(n) == 0 || len(others) == 3 {
-			continue
-		}
-		switch {
-		case n.Account != s.Account:
-			others = append(others, "--region "+n.Region+" --account "+n.Account)
-		case n.Region != s.Region:
-			others = append(others, "--region "+n.Region)
+		if flags := flagsToReach(n, s); flags != "" && countIn(n) > 0 && len(others) < 3 {
+			others = append(others, flags)
 		}
 	}
 	if others == nil {

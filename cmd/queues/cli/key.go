@@ -120,6 +120,8 @@ type keyID struct {
 	ID string `arg:"" name:"id" help:"ID of the key or token, as listed by \"queues key list\"."`
 }
 
+const revokedWarning = `clients that still use it are refused from now on; "queues status" shows the affected queues and topics`
+
 type keyDisableCommand struct {
 	keysFile
 	keyID
@@ -133,6 +135,7 @@ func (c keyDisableCommand) Run(env Env) error {
 	if err := keyring.SetDisabled(c.File, c.ID, true); err != nil {
 		return err
 	}
+	printLines(env.Err, revokedWarning)
 	return c.report(env.Out, map[string]any{"id": c.ID, "state": "disabled", "file": c.File}, "Disabled %s in %s.\n", c.ID, c.File)
 }
 
@@ -169,5 +172,6 @@ func (c keyDeleteCommand) Run(ctx context.Context, env Env) error {
 	if err := keyring.Remove(c.File, c.What); err != nil {
 		return err
 	}
+	printLines(env.Err, revokedWarning)
 	return c.report(env.Out, map[string]any{"id": c.What, "deleted": true, "file": c.File}, "Deleted %s from %s.\n", c.What, c.File)
 }

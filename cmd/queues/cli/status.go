@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,7 +29,8 @@ const healthTimeout = 3 * time.Second
 // statusCommand is "queues status". It starts its own session after the readiness check, so that an
 // invalid token or AWS profile cannot make a healthy server look unhealthy.
 type statusCommand struct {
-	PID    uint  `name:"pid" placeholder:"PID" help:"Check only the readiness of the server with this Linux process ID, at the address that it was started with. Use 1 in a container's health check."`
+	PID    uint  `name:"pid" xor:"pid" placeholder:"PID" help:"Check only the readiness of the server with this Linux process ID, at the address that it was started with. Use 1 in a container's health check."`
+	Check  bool  `xor:"pid" help:"Also exit with status 1 if there are problems in any region or account, or if they cannot be listed."`
 	Client Flags `embed:""`
 }
 
@@ -41,17 +43,20 @@ type serverStatus struct {
 	Incidents []apitypes.Incident `json:"incidents,omitempty"`
 }
 
-// problem is something that needs attention. Kind is "server", "queue", "topic" or "alarm".
+// problem is something that needs attention. Kind is "server", "queue", "topic", "alarm" or, for the
+// problems of another region or account, "region".
 type problem struct {
 	Kind    string `json:"kind"`
 	Name    string `json:"name"`
 	Message string `json:"message"`
+	// Informational is true if no action is required.
+	Informational bool `json:"informational,omitempty"`
 }
 
 func (*statusCommand) Help() string {
-	return "The exit status is 0 if the server is ready and 1 if it is not, regardless of other problems. " +
+	return "The exit status is 0 if the server is ready and 1 if it is not, regardless of other problems unless you pass --check. " +
 		"The readiness check needs no token, but listing problems needs permission to list queues." +
-		examples("queues status", "queues status --server https://queues.example.com:9325")
+		examples("queues status", "queues status --check", "queues status --server https://queues.example.com:9325")
 }
 
 func (c *statusCommand) Run(ctx context.Context, env Env) error {
@@ -65,7 +70,11 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 		out.done(status, "The server is ready.")
 		return out.out.Err()
 	}
-	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
+	timeout := healthTimeout
+	if c.Check { // a slow answer is not a problem of the server
+		timeout = time.Minute
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var times timeFormat
 	err := withSession(ctx, &c.Client, env, func(s *session) error {
@@ -80,20 +89,37 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 		return err
 	})
 	out.done(status, "The server at %s is ready.", c.Client.Server)
-	if err != nil {
+	switch {
+	case err != nil && c.Check:
+		return errors.New("cannot list current problems: " + err.Error())
+	case err != nil:
 		printLines(env.Err, "cannot list current problems: "+err.Error())
-	} else if !out.json {
+	case !out.json:
 		printProblems(out.out, status.Problems)
 		times.printIncidents(out.out, "Recently resolved", status.Incidents)
+	}
+	if c.Check && slices.ContainsFunc(status.Problems, func(p problem) bool { return !p.Informational }) {
+		return errors.New("there are problems")
 	}
 	return out.out.Err()
 }
 
-// problems returns what needs attention in the session's account and region.
+// problems returns what needs attention in the session's account and region, and points to the other
+// accounts and regions that have problems.
 func (s *session) problems(ctx context.Context, list *queueList) ([]problem, error) {
 	found := []problem{}
 	if list.ServerNotice != nil {
-		found = append(found, problem{Kind: "server", Name: s.Address(), Message: s.notice(list.ServerNotice)})
+		found = append(found, problem{Kind: "server", Name: s.Address(), Message: s.notice(list.ServerNotice), Informational: list.ServerNotice.Informational})
+	}
+	var at apitypes.Server
+	if err := s.Get(ctx, "/server", nil, &at); err != nil {
+		return nil, err
+	}
+	for _, n := range at.Namespaces {
+		if flags := flagsToReach(n, at); flags != "" && n.NeedAttention > 0 {
+			text := fmt.Sprintf(`Queues and topics that need attention: %s. Run "queues status %s".`, number(n.NeedAttention), flags)
+			found = append(found, problem{Kind: "region", Name: n.Region, Message: text})
+		}
 	}
 	var alarms apitypes.AlarmList
 	if err := s.Get(ctx, "/alarms", nil, &alarms); err != nil {
@@ -118,7 +144,7 @@ func (s *session) problems(ctx context.Context, list *queueList) ([]problem, err
 
 func printProblems(out *terminal.Screen, problems []problem) {
 	if len(problems) == 0 {
-		out.Say(terminal.Plain, "No problems found in this account and region.")
+		out.Say(terminal.Plain, "No problems found.")
 	}
 	for _, p := range problems[:min(len(problems), terminalRows)] {
 		out.Say(terminal.Warn, "! %s %s: %s", p.Kind, p.Name, p.Message)

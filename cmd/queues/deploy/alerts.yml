@@ -242,6 +242,14 @@ groups:
           summary: "{{ $labels.queue }} has visible messages, and its function has no workers."
           description: "Workers exit when the server restarts, so give them a restart policy. The console has the command."
 
+      - alert: QueueRequestsRefused
+        expr: queues_notice{code=~"refused|throttled"}
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The server refuses or throttles the producers or consumers of {{ $labels.queue }}."
+          description: "queues status, with the address of this node, says whether a key, a policy or a limit is the cause."
+
       - alert: QueueMessagesFailing
         expr: queues_notice{code=~"failing|late_deletes|poison_messages"}
         for: 5m
@@ -324,6 +332,14 @@ groups:
         annotations:
           summary: "The topic {{ $labels.topic }} is damaged or from a newer version, and takes no messages."
           description: "Upgrade the server, or delete the topic and create it again."
+
+      - alert: TopicRequestsRefused
+        expr: queues_topic_notice{code=~"refused|throttled"}
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The server refuses or throttles the publishers of {{ $labels.topic }}."
+          description: "queues status, with the address of this node, says whether a key, a policy or a limit is the cause."
 
       - alert: TopicCopiesLost
         expr: queues_topic_notice{code="copies_lost"}

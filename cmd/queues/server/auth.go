@@ -47,15 +47,21 @@ func (c *credentials) endpointTokens() func(string, netip.Addr) (*gateway.Identi
 		if err != nil {
 			return nil, err
 		}
-		session := *owner
-		session.Who = owner.AsRole("endpoint")
-		id := identityOf(&session)
-		id.Principal.(*auth.Identity).NeverOperates = true
-		id.Role = owner.RoleARN()
+		id := endpointIdentityOf(owner)
 		id.KeyID = strings.Clone(keyring.TokenID(token)) // the rate limiter keeps it
 		id.Rate = c.config.rateOf(&keyring.Key{Credential: keyring.Credential{Owner: owner}})
 		return id, nil
 	}
+}
+
+// endpointIdentityOf returns the identity of a caller who uses an endpoint token of owner.
+func endpointIdentityOf(owner *keyring.Principal) *gateway.Identity {
+	session := *owner
+	session.Who = owner.AsRole("endpoint")
+	id := identityOf(&session)
+	id.Principal.(*auth.Identity).NeverOperates = true
+	id.Role = owner.RoleARN()
+	return id
 }
 
 // mayOperate returns an error unless the caller holds queue:Operate.

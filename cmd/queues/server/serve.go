@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"queues/cmd/queues/internal/activation"
 	"queues/engine/store/postgres"
@@ -57,9 +58,13 @@ func DryRun(ctx context.Context, c Config, stdout io.Writer) error {
 	files := &credentials{config: &c, log: log}
 	functions, notes, badFile := c.checkSource()
 	logEmulatorWarnings(log, c.Emulation.Warnings)
-	logConfigWarnings(log, notes)
 	badSettings := errors.Join(c.missingForStrict(functions), c.checkAuditLog(), c.checkBackups())
-	if err := errors.Join(badFile, badSettings, files.openKeys(), files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
+	badKeys := files.openKeys()
+	if badFile == nil && files.authorizer != nil && c.hasConfigFile() {
+		notes = append(notes, c.source().DeniedTopics(ctx, files.authorizer, time.Now())...)
+	}
+	logConfigWarnings(log, notes)
+	if err := errors.Join(badFile, badSettings, badKeys, files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
 		return err
 	}
 	checked := "the settings, the keys or the certificate"

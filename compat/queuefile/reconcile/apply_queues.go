@@ -26,7 +26,7 @@ func (p *planner) authorizeQueue(ctx context.Context, s *queueStep) error {
 		}
 	}
 	var actions []engine.Action
-	if s.setsRedrive || s.setsSubscription || s.setsUpstream {
+	if s.setsRedrive || s.setsSubscription || s.setsUpstream || s.extendsPolicy {
 		actions = append(actions, engine.ActionConfigure)
 	}
 	if s.seeds {

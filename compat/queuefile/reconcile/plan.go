@@ -29,6 +29,8 @@ type Request struct {
 	DryRun         bool   `json:"dryRun,omitempty"`
 	Prune          bool   `json:"prune,omitempty"`
 	DeleteMessages bool   `json:"deleteMessages,omitempty"`
+	// Imported is the file's Imported field, which Text cannot express.
+	Imported bool `json:"imported,omitempty"`
 
 	// repeated is true if the server has already applied this version of the file. Seed messages are then
 	// not sent.

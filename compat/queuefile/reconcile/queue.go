@@ -3,6 +3,7 @@ package reconcile
 import (
 	"context"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
+	"queues/engine/topic"
 )
 
 // queueStep holds the planned changes for one queue in the file.
@@ -24,6 +26,10 @@ type queueStep struct {
 	setsUpstream, skipsUpstream bool
 	// seeds is true if the file's messages are to be sent.
 	seeds bool
+	// grants are the topics that the queue must allow although the file gives it no policy. extendsPolicy is
+	// true if that takes a new statement.
+	grants        []topic.Name
+	extendsPolicy bool
 }
 
 // displayName returns the name of a queue, or its ARN if it is in another namespace.
@@ -46,8 +52,9 @@ func (p *planner) queueResource(ctx context.Context, name engine.QueueName, q *e
 }
 
 func (p *planner) planQueues(ctx context.Context, f *queuefile.File) error {
+	grants := f.ImpliedGrants(p.caller.Home)
 	for _, e := range f.Entries(p.caller.Home) {
-		s := &queueStep{Entry: e}
+		s := &queueStep{Entry: e, grants: grants[e.Name]}
 		if err := p.loadQueue(ctx, s); err != nil {
 			return err
 		}
@@ -154,6 +161,11 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 		want[keySubscription] = "another secret"
 	}
 	diffs := p.withoutManualChanges(s.resource, differences(keys, have, want), owned)
+	if p.allowTopics(ctx, s) {
+		attributes[keyPolicy] = compat.PolicyOf(s.after)
+		diffs = slices.DeleteFunc(diffs, func(d Difference) bool { return d.Setting == keyPolicy })
+		diffs = append(diffs, Difference{Setting: keyPolicy, Server: have[keyPolicy], File: settingsOf(s.after, nil)[keyPolicy]})
+	}
 	s.setUpdate(diffs, attributes)
 	s.seeds = len(s.Messages) > 0 && !s.exists && p.Seeds && !p.request.repeated
 	if s.seeds {
@@ -169,6 +181,30 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 	p.addChange(s.resource, diffs)
 	p.claim(s.resource, owned, left)
 	return p.checkRetention(ctx, s, owned)
+}
+
+// allowTopics adds a statement to the policy of s.after for each topic of s.grants that the policy does not
+// allow yet, and reports whether it added any. The file does not own the policy, so other statements stay.
+// It leaves alone a queue that mirrors a queue on AWS, and a policy that another file declares.
+func (p *planner) allowTopics(ctx context.Context, s *queueStep) bool {
+	record := p.records[s.id]
+	_, isDeclared := record.Settings[keyPolicy]
+	belongsToOther := isDeclared && record.Owner != p.owner && !record.Dropped
+	if belongsToOther || s.before.HasUpstream || p.Engine.IsAttached(s.Name.Namespace) {
+		return false
+	}
+	for _, from := range s.grants {
+		if p.Topics.QueueAllows(ctx, from, s.after) {
+			continue
+		}
+		extended, rejected := compat.WithAttributes(s.after, map[string]string{keyPolicy: compat.PolicyWithTopic(s.after, from.ARN())}, true)
+		// If the policy is full or denies the topic explicitly, noteRejections reports the drop.
+		if rejected == nil && p.Topics.QueueAllows(ctx, from, extended) {
+			s.after = extended
+			s.extendsPolicy = true
+		}
+	}
+	return s.extendsPolicy
 }
 
 // checkRetention rejects a shorter retention period if it would delete messages immediately, or if an

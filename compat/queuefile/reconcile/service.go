@@ -46,6 +46,7 @@ func (s *Service) Apply(ctx context.Context, c Caller, in Request) (Plan, error)
 		return Plan{}, invalid(`Pruning needs a line such as "owner: shop" in the file, to tell its queues from those of other files. ` +
 			`Convert another tool's file with "queues config convert" first.`)
 	}
+	f.Imported = in.Imported
 	out, err := s.run(ctx, c, in, f)
 	running := map[string]eventsource.Function{}
 	for _, fn := range s.Functions() {

@@ -1,15 +1,19 @@
 package reconcile
 
 import (
+	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/base/configfile"
+	"queues/engine/topic"
 )
 
 // Source describes where a server reads its configuration file.
@@ -39,6 +43,35 @@ type loaded struct {
 func (s Source) Check() ([]eventsource.Function, []configfile.Problem, error) {
 	l, err := s.load(func(string) {})
 	return l.functions, l.notes, err
+}
+
+// DeniedTopics returns a warning for each subscribed queue that may drop a topic's messages because of its
+// policy. It is for a dry run without the store, so it knows only what the file declares. It returns nil
+// for an invalid file, which [Source.Check] reports.
+func (s Source) DeniedTopics(ctx context.Context, authorizer engine.Authorizer, now time.Time) (warnings []configfile.Problem) {
+	f, _, err := s.Read(func(string) {})
+	if err != nil {
+		return nil
+	}
+	policies := map[engine.QueueName]string{}
+	for _, e := range f.Entries(s.Home) {
+		policies[e.Name] = string(e.Policy)
+	}
+	grants := f.ImpliedGrants(s.Home)
+	for _, t := range f.TopicEntries(s.Home) {
+		for _, subscriber := range t.Subscribers {
+			for _, name := range subscriber.Queues(t.Name) {
+				q := &engine.Queue{Name: name, Settings: engine.Settings{Extra: map[string]string{engine.ExtraPolicy: policies[name]}}}
+				if slices.Contains(grants[name], t.Name) || authorizer.Authorize(ctx, topic.SendAccess(t.Name, q, now)) == nil {
+					continue
+				}
+				text := fmt.Sprintf("the queue %s drops the messages of the topic %s, unless its policy allows sqs:SendMessage to the service sns.amazonaws.com for %s",
+					name.Name, t.Name.Name, t.Name.ARN())
+				warnings = append(warnings, configfile.Problem{File: s.Path, Text: text})
+			}
+		}
+	}
+	return warnings
 }
 
 // load reads the file, resolves its secrets and validates its functions. It calls watch with the path of

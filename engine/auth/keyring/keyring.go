@@ -104,6 +104,7 @@ func (k *Keyring) load(files *configfile.Watcher) error {
 			key.Prepared = k.options.Prepare(key)
 		}
 	}
+	next.rememberDeleted(k.snapshot.Load())
 	k.auditChanges(document)
 	k.snapshot.Store(next)
 	if reloaded := k.reloaded.Load(); reloaded != nil {

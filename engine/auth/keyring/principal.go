@@ -115,6 +115,9 @@ type snapshot struct {
 
 	keys   map[string]*Key
 	tokens map[string]*Token
+	// deletedKeys and deletedTokens were in earlier versions. They never authenticate a request.
+	deletedKeys   map[string]deleted[*Key]
+	deletedTokens map[string]deleted[*Token]
 }
 
 func newSnapshot(principals []*Principal) *snapshot {
@@ -173,19 +176,24 @@ func (k *Keyring) findToken(text string, now time.Time) (*Token, error) {
 		return nil, ErrUnknown
 	}
 	token := k.snapshot.Load().tokens[text[:tokenIDLength]]
-	if token == nil {
-		return nil, ErrUnknown
-	}
-	var sent [tokenLength]byte
-	copy(sent[:], text)
-	hash := sha256.Sum256(sent[:])
-	if subtle.ConstantTimeCompare(hash[:], token.hash[:]) == 0 {
+	if !token.matches(text) {
 		return nil, ErrUnknown
 	}
 	if err := token.Check(now); err != nil {
 		return nil, err
 	}
 	return token, nil
+}
+
+// matches reports whether text, which has the length of a token, is the token t. t may be nil.
+func (t *Token) matches(text string) bool {
+	if t == nil {
+		return false
+	}
+	var sent [tokenLength]byte
+	copy(sent[:], text)
+	hash := sha256.Sum256(sent[:])
+	return subtle.ConstantTimeCompare(hash[:], t.hash[:]) == 1
 }
 
 func (k *Keyring) noteUse(t *Token) {

@@ -169,6 +169,8 @@ func (*fixture) LastReceive(engine.QueueID) time.Time                 { return t
 func (*fixture) FailedWithOneConsumer(engine.QueueID, time.Time) bool { return false }
 func (*fixture) CheckEndpoint(string, bool) error                     { return nil }
 
+func (*fixture) Refusals() map[engine.QueueID][]diagnose.Refusal { return nil }
+
 func (*fixture) LateDeletes(engine.QueueID, time.Time) (none diagnose.LateDeleteCount) { return none }
 
 func (w *fixture) Webhook(_, url, _ string) consumer.Target {

@@ -81,7 +81,7 @@ func (s *Service) otherNotices(space engine.Namespace, view *monitor.View) (foun
 		}
 	}
 	for _, t := range view.Topics {
-		add(KindTopic, engine.QueueName(t.Name), t.Worst)
+		add(KindTopic, engine.QueueName(t.Name), t.Overview())
 	}
 	for _, f := range view.Orphaned() {
 		add(KindFunction, engine.QueueName{Namespace: f.Queue.Namespace, Name: f.Name}, f.Notice)

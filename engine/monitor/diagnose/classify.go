@@ -63,10 +63,19 @@ func expiryWarningAt(q Queue) time.Time {
 	return q.Oldest.Add(q.Retention - lead)
 }
 
-// Classify returns a queue's most severe notice, or nil. Pausing a queue suppresses only the notices
-// that consumers are absent or too slow, because it stops receives on purpose.
+// Classify returns a queue's most severe notice, or nil. If the server itself refuses requests or holds
+// messages back, the notice says so instead of blaming the consumers.
 // A notice ends with its cause or by a dismissal, never because it is old.
 func Classify(q Queue, now time.Time) *Notice {
+	n := worstSymptom(q, now)
+	if n.Rank() >= (&Notice{Code: PauseHolds}).Rank() && paused(q, now) != nil {
+		n = nil // so that the pause is reported once
+	}
+	return withCause(withRefusals(q, now, n), paused(q, now))
+}
+
+// worstSymptom returns the most severe notice that a queue's state causes, or nil.
+func worstSymptom(q Queue, now time.Time) *Notice {
 	if n := cmp.Or(corrupt(q), full(q), keyUnavailable(q)); n != nil {
 		return n
 	}
@@ -150,7 +159,7 @@ func failing(q Queue, _ time.Time) *Notice {
 	return &Notice{Code: Failing, Text: withServerLimit(q, text)}
 }
 
-// withServerLimit adds to the text of a notice about missing or late deletes that the server may be the cause.
+// withServerLimit adds to the text of a notice about missing, slow or failing consumers that the server may be the cause.
 func withServerLimit(q Queue, text string) string {
 	if q.ServerLimit == "" {
 		return text
@@ -210,8 +219,8 @@ func noConsumer(q Queue, now time.Time) *Notice {
 		return &Notice{Code: NoConsumer, Since: q.Oldest, Text: fmt.Sprintf(
 			"No active consumer: no message was ever received from this queue. %s.", availableClause(q.Visible))}
 	}
-	return &Notice{Code: NoConsumer, Since: q.LastReceive, Text: fmt.Sprintf(
-		"No active consumer: the last receive was at %s, %s ago. %s.", timestamp(q.LastReceive, q.ClockAhead), Age(now.Sub(q.LastReceive)), availableClause(q.Visible))}
+	return &Notice{Code: NoConsumer, Since: q.LastReceive, Text: withServerLimit(q, fmt.Sprintf(
+		"No active consumer: the last receive was at %s, %s ago. %s.", timestamp(q.LastReceive, q.ClockAhead), Age(now.Sub(q.LastReceive)), availableClause(q.Visible)))}
 }
 
 func groupBlocked(q Queue, now time.Time) *Notice {
@@ -260,6 +269,6 @@ func tooSlow(q Queue, now time.Time) *Notice {
 	if before[1] == 0 || before[growingMinutes] == before[0] || q.Minute.Sent <= q.Minute.Deleted {
 		return nil
 	}
-	return &Notice{Code: TooSlow, Text: fmt.Sprintf(
-		"Consumers are too slow: %s messages are sent per minute, and only %s deleted.", Number(q.Minute.Sent), Number(q.Minute.Deleted))}
+	return &Notice{Code: TooSlow, Text: withServerLimit(q, fmt.Sprintf(
+		"Consumers are too slow: %s messages are sent per minute, and only %s deleted.", Number(q.Minute.Sent), Number(q.Minute.Deleted)))}
 }

@@ -61,6 +61,8 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 		return say(ConsumerPaused, c.Since, "was paused automatically at %s: %s. Nothing is delivered until you resume it. %s.", timestamp(c.Since, q.ClockAhead), why, availableClause(q.Visible))
 	}
 	switch {
+	case c.Condition == PausedManually && allPaused(q) && hasWaitedLong(q, now):
+		return pausedConsumer(q, c)
 	case c.Condition == PausedManually:
 		return nil
 	case c.Condition == PausedAsRestored:

@@ -23,11 +23,13 @@ const (
 	GroupStopped    Code = "group_stopped"
 	NoWorkers       Code = "no_workers"
 	NoQueue         Code = "no_queue"
+	Refused         Code = "refused"
 	LateDeletes     Code = "late_deletes"
 	Failing         Code = "failing"
 	NoConsumer      Code = "no_consumer"
 	GroupBlocked    Code = "group_blocked"
 	InFlightLimit   Code = "in_flight_limit"
+	Throttled       Code = "throttled"
 	TooSlow         Code = "too_slow"
 	PoisonMessages  Code = "poison_messages"
 	UpstreamBehind  Code = "upstream_behind"
@@ -42,6 +44,8 @@ const (
 	// problems.
 	DeadLetters Code = "dead_letters"
 	Expired     Code = "expired"
+	// PauseHolds means that messages are waiting because of an operator's pause.
+	PauseHolds Code = "paused"
 	// UpstreamIdle is only advice.
 	UpstreamIdle Code = "upstream_idle"
 	// ChannelFailing applies to an alarm channel. It has no rank.
@@ -74,6 +78,8 @@ func (c Code) Dismissible() bool { return c == NoConsumer || c == DeadLetters ||
 type Notice struct {
 	Code Code
 	Text string
+	// Detail is an addition to Text that only operators may see, or empty. Alarms do not send it.
+	Detail string
 	// Since is when the problem began, or zero if that is unknown.
 	Since time.Time
 	// Message is the sequence number of the message that is the cause, or zero if there is none.
@@ -88,8 +94,8 @@ type Notice struct {
 func (n *Notice) Rank() int {
 	order := []Code{
 		Store, QueueLocked, VacuumBlocked, Corrupt, Full, KeyUnavailable, UpstreamFailing, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
-		LateDeletes, Failing, NoConsumer, GroupBlocked, InFlightLimit, TooSlow, PoisonMessages, UpstreamBehind, SwitchWaits, FilterDeletes, Alarm,
-		NotDelivering, CopiesLost, DeadLetters, Expired, UpstreamIdle,
+		Refused, LateDeletes, Failing, NoConsumer, GroupBlocked, InFlightLimit, Throttled, TooSlow, PoisonMessages, UpstreamBehind, SwitchWaits, FilterDeletes, Alarm,
+		NotDelivering, CopiesLost, DeadLetters, Expired, PauseHolds, UpstreamIdle,
 	}
 	if n == nil {
 		return len(order)
@@ -115,7 +121,7 @@ func (c Code) Severity() Severity {
 	switch c {
 	case Corrupt, Full, KeyUnavailable, UpstreamFailing, Expiring, ConsumerPaused:
 		return Critical
-	case CopiesLost, DeadLetters, Expired, UpstreamIdle:
+	case CopiesLost, DeadLetters, Expired, PauseHolds, UpstreamIdle:
 		return Minor
 	default:
 		return Degraded

@@ -5,6 +5,8 @@ import (
 	"time"
 )
 
+const pausedText = `The queue is paused, so its messages are waiting. Run "queues resume q" to deliver them.`
+
 var now = time.Date(2026, 3, 4, 3, 12, 31, 0, time.UTC)
 
 func ago(d time.Duration) time.Time { return now.Add(-d) }
@@ -140,28 +142,31 @@ func TestClassify(t *testing.T) {
 		},
 		"no consumer while paused": {
 			func(q *Queue) {
+				q.Name = "q"
 				q.Paused = true
 				q.Oldest = ago(time.Hour)
 				q.LastReceive = ago(time.Hour)
-			}, "", "",
+			}, PauseHolds, pausedText,
 		},
 		"a day before expiry while paused": {
 			func(q *Queue) {
+				q.Name = "q"
 				q.Paused = true
 				q.Oldest = ago(73 * time.Hour)
 			}, Expiring,
-			"Messages will start to expire at 2026-03-05T02:12:31Z. The oldest message has been in the queue for 3 d 1 h.",
+			"Messages will start to expire at 2026-03-05T02:12:31Z. The oldest message has been in the queue for 3 d 1 h. " + pausedText,
 		},
 		"expired while paused": {func(q *Queue) {
 			q.Paused = true
 			q.Expired = 50
 		}, Expired, "Messages were lost: 50 expired before a consumer deleted them."},
 		"a backlog that grows while paused": {func(q *Queue) {
+			q.Name = "q"
 			q.Paused = true
 			q.Oldest = ago(time.Hour)
 			q.VisibleBefore = growth(100, 31)
 			q.Minute = Activity{Sent: 31}
-		}, "", ""},
+		}, PauseHolds, pausedText},
 		"a message that is scheduled for the last day": {func(q *Queue) {
 			q.Delay = 90 * time.Hour
 			q.Oldest = ago(89 * time.Hour)

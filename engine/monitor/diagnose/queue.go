@@ -4,6 +4,7 @@ import "time"
 
 // Queue holds the facts needed to classify a queue.
 type Queue struct {
+	Name string
 	// ClockAhead is subtracted from the times that notices show; see engine.Skew.
 	ClockAhead   time.Duration
 	FIFO, Paused bool
@@ -29,7 +30,7 @@ type Queue struct {
 	Retention, Delay  time.Duration
 	VisibilityTimeout time.Duration
 	LateDeletes       LateDeleteCount
-	// ServerLimit describes a limit that the server has reached and that can delay deletes. It is empty if
+	// ServerLimit describes a limit that the server has reached and that can delay consumers. It is empty if
 	// there is none.
 	ServerLimit string
 	// LastReceive is when a message was last received, zero for never.
@@ -58,6 +59,8 @@ type Queue struct {
 	// Consumers are its subscription and functions.
 	Consumers []Consumer
 	Keys      Keys
+	// Refusals are sorted by [Refusal.Compare].
+	Refusals []Refusal
 }
 
 // PendingDeadLetters counts dead letters that wait in a dead-letter queue.

@@ -116,7 +116,15 @@ func (s *callerView) noticeWithLink(q *monitor.Queue, n *diagnose.Notice) *apity
 			link = "/q/" + target.Queue.Name.Name
 		}
 	}
-	return &apitypes.Notice{Code: n.Code, Text: n.Text, Since: stamp(n.Since), Link: link, Alarm: n.Alarm, Dismissible: n.Code.Dismissible()}
+	return &apitypes.Notice{Code: n.Code, Text: s.textOf(n), Since: stamp(n.Since), Link: link, Alarm: n.Alarm, Dismissible: n.Code.Dismissible()}
+}
+
+// textOf returns the text of a notice, with its details if the caller is an operator.
+func (r *request) textOf(n *diagnose.Notice) string {
+	if r.operator && n.Detail != "" {
+		return n.Text + " " + n.Detail
+	}
+	return n.Text
 }
 
 // serverNotice returns the notice shown on every page, or nil. It is the most severe server
@@ -126,7 +134,7 @@ func serverNotice(r *request) *apitypes.Notice {
 		if !n.Public && !r.operator {
 			continue
 		}
-		notice := &apitypes.Notice{Code: n.Code, Text: n.Text}
+		notice := &apitypes.Notice{Code: n.Code, Text: n.Text, Informational: n.Informational}
 		if r.operator && n.Detail != "" {
 			notice.Text += " " + n.Detail
 		}

@@ -120,7 +120,7 @@ func TestConsumerNotices(t *testing.T) {
 		"PausedByHand": {func(e *env) {
 			e.putFunction("f", "q", consumer.NewWorkers(e.clock), consumer.Settings{})
 			e.do("POST", "/api/queues/q/consumers/f/pause", nil).status(200)
-		}, nil, "The function f is paused"},
+		}, "paused", "The function f is paused"},
 		"Filter": {func(e *env) {
 			e.putFunction("f", "q", endpoints{consumer.Answered}, consumer.Settings{Filter: func(context.Context, *engine.Delivery) (bool, error) { return false, nil }})
 		}, "filter_deletes", ""},

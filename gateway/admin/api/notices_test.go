@@ -71,7 +71,7 @@ func TestEachNoticeIsTriggered(t *testing.T) {
 			e.get(q).has("notice", nil)
 			e.clock.Advance(time.Second)
 			e.get(q).has("notice.text", "No active consumer: the last receive was at 2026-03-04T04:00:12Z, 5 min ago. 3 messages are available.", "notice.link", "/q/q")
-			e.do("PATCH", q, `{"paused":true}`).status(200).has("queue.notice", nil, "queue.trend.text", "paused")
+			e.do("PATCH", q, `{"paused":true}`).status(200).has("queue.notice.code", "paused", "queue.trend.text", "paused")
 		},
 		"GroupBlocked": func(e *env) {
 			e.create("q.fifo")

@@ -1653,17 +1653,19 @@ components:
         account: {type: string}
         queues: {type: integer}
         topics: {type: integer, description: Omitted if zero.}
+        needAttention: {type: integer, description: The queues and topics with problems that the caller may see. Omitted if zero.}
     Notice:
       type: object
       additionalProperties: false
       required: [code, text]
       properties: &notice
-        code: {type: string, enum: [store, queue_locked, vacuum_blocked, clock, keys_file, encryption_keys_file, certificate_file, certificate_expired, certificate_expiring, corrupt_messages, migration, queues_file, audit_log, backup, undelivered, deleted_topic, limit_reached, test_bench, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, late_deletes, failing, no_consumer, group_blocked, in_flight_limit, too_slow, poison_messages, filter_deletes, alarm, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
+        code: {type: string, enum: [store, queue_locked, vacuum_blocked, clock, keys_file, encryption_keys_file, certificate_file, certificate_expired, certificate_expiring, corrupt_messages, migration, queues_file, audit_log, backup, undelivered, deleted_topic, limit_reached, test_bench, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, refused, throttled, paused, late_deletes, failing, no_consumer, group_blocked, in_flight_limit, too_slow, poison_messages, filter_deletes, alarm, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID, /q/NAME/c/CONSUMER, /t/TOPIC or /alarms, without `in`."}
         alarm: {type: string, description: "The name of the firing alarm, if `code` is `alarm`."}
         dismissible: {type: boolean, description: True if dismissNotice or dismissTopicNotice can end it.}
+        informational: {type: boolean, description: True for a notice about the server that requires no action.}
     AlarmRule:
       description: Either `metric` with `queues` and one threshold, or `notices`.
       type: object
@@ -1826,6 +1828,7 @@ components:
         dryRun: {type: boolean}
         prune: {type: boolean, description: Delete what this file declared earlier and no longer names. The file must name its owner.}
         deleteMessages: {type: boolean, description: Also prune queues that have messages. Allow a shorter retention that deletes messages.}
+        imported: {type: boolean, description: "The text was converted from another tool's format, so subscribed queues get no policy statement for their topics."}
     FilePlan:
       type: object
       additionalProperties: false

@@ -18,7 +18,7 @@ const (
 	// silentAfter is how long after its last receive a poller is shown as silent. It is much longer than a
 	// long poll or a typical handler.
 	silentAfter = 5 * time.Minute
-	// forgottenAfter is how long a silent poller stays listed, unless its queue has the no_consumer
+	// forgottenAfter is how long a silent poller stays listed, unless its queue has the no_consumer or refused
 	// notice.
 	forgottenAfter = time.Hour
 )
@@ -26,7 +26,7 @@ const (
 // pollers returns a consumer row for each client, grouped by name, that has recently received from the
 // queue through this node.
 func (s *callerView) pollers(q *monitor.Queue) (rows []apitypes.Consumer) {
-	missed := q.Notice != nil && q.Notice.Code == diagnose.NoConsumer
+	missed := q.Notice != nil && (q.Notice.Code == diagnose.NoConsumer || q.Notice.Code == diagnose.Refused)
 	byName := map[string][]requestlog.Caller{}
 	for _, c := range s.api.o.Calls.Callers(q.Queue.ID) {
 		recent := s.view.Now.Sub(c.LastReceive) < forgottenAfter
@@ -72,7 +72,7 @@ func (s *callerView) poller(q *monitor.Queue, name string, callers []requestlog.
 }
 
 // pollerNotices are the queue notices that are also shown on the queue's pollers.
-var pollerNotices = []diagnose.Code{diagnose.NoConsumer, diagnose.LateDeletes, diagnose.Failing, diagnose.TooSlow}
+var pollerNotices = []diagnose.Code{diagnose.NoConsumer, diagnose.LateDeletes, diagnose.Failing, diagnose.TooSlow, diagnose.Refused, diagnose.Throttled}
 
 // pollerSortKey returns a poller's sort key. Clients choose their own names, so the name is escaped and
 // prefixed to avoid collisions with functions.

@@ -38,7 +38,7 @@ func (s *callerView) hasUpstreams() bool {
 func (s *callerView) namespaces() []apitypes.Namespace {
 	list := []apitypes.Namespace{{Region: s.space.Region, Account: s.space.Account}}
 	index := map[engine.Namespace]int{s.space: 0}
-	count := func(space engine.Namespace, queues, topics int) {
+	count := func(space engine.Namespace, queues, topics, needAttention int) {
 		if _, known := index[space]; !known && len(list) <= maxNamespaces {
 			index[space] = len(list)
 			list = append(list, apitypes.Namespace{Region: space.Region, Account: space.Account})
@@ -46,16 +46,27 @@ func (s *callerView) namespaces() []apitypes.Namespace {
 		if i, known := index[space]; known {
 			list[i].Queues += queues
 			list[i].Topics += topics
+			list[i].NeedAttention += needAttention
 		}
 	}
 	for space, n := range s.view.Namespaces() {
 		if s.api.engine.MayList(s.ctx, s.who, space) == nil {
-			count(space, n, 0)
+			needAttention := 0
+			for _, q := range s.view.In(space) {
+				if q.Worst() != nil && s.sees(q) {
+					needAttention++
+				}
+			}
+			count(space, n, 0, needAttention)
 		}
 	}
 	for _, t := range s.view.Topics {
 		if s.mayListTopics(t.Name.Namespace) == nil {
-			count(t.Name.Namespace, 0, 1)
+			needAttention := 0
+			if t.Worst != nil && s.seesTopic(t.Topic) {
+				needAttention = 1
+			}
+			count(t.Name.Namespace, 0, 1, needAttention)
 		}
 	}
 	return list

@@ -56,7 +56,7 @@ func (s *callerView) topicsWithNotices() []*monitor.Topic {
 
 func (s *callerView) topicNotices() (notices []apitypes.TopicNotice) {
 	for _, t := range truncateList(s.topicsWithNotices()) {
-		notices = append(notices, apitypes.TopicNotice{Topic: t.Name.Name, Notice: *topicNotice(t.Name, t.Worst)})
+		notices = append(notices, apitypes.TopicNotice{Topic: t.Name.Name, Notice: *s.noticeOfTopic(t, t.Overview())})
 	}
 	return notices
 }
@@ -111,7 +111,7 @@ func (s *callerView) topicRow(t *monitor.Topic) apitypes.Topic {
 	row := apitypes.Topic{
 		Name: t.Name.Name, Type: "standard", Published: t.PublishedMinute, PublishedTotal: t.Stats.Totals.Sent, LastPublish: stamp(t.Stats.LastSend),
 		History: make([]int64, engine.KeptMinutes), SubscriptionCount: len(t.Subscriptions), NeedAttention: t.SubscriptionsWithNotices,
-		Subscribers: []apitypes.Subscriber{}, Notice: topicNotice(t.Name, t.Worst),
+		Subscribers: []apitypes.Subscriber{}, Notice: s.noticeOfTopic(t, t.Worst),
 	}
 	if t.Name.FIFO() {
 		row.Type = "fifo"
@@ -138,6 +138,15 @@ func worstFirst(t *monitor.Topic) []*topic.SubscriptionStatus {
 		return cmp.Or(byNotice, strings.Compare(subscriberName(a.Subscription), subscriberName(b.Subscription)))
 	})
 	return all
+}
+
+// noticeOfTopic converts a notice about a whole topic to its API form. It returns nil if n is nil.
+func (s *callerView) noticeOfTopic(t *monitor.Topic, n *diagnose.Notice) *apitypes.Notice {
+	out := topicNotice(t.Name, n)
+	if out != nil {
+		out.Text = s.textOf(n)
+	}
+	return out
 }
 
 func topicNotice(of topic.Name, n *diagnose.Notice) *apitypes.Notice {
@@ -168,7 +177,9 @@ func subscriberOf(sub *topic.Subscription) apitypes.Subscriber {
 
 func subscriberWithNotice(sub *topic.SubscriptionStatus) apitypes.Subscriber {
 	out := subscriberOf(sub.Subscription)
-	out.Notice = topicNotice(sub.Topic, monitor.NoticeOf(sub.Health))
+	if out.Notice = topicNotice(sub.Topic, monitor.NoticeOf(sub.Health)); out.Notice != nil {
+		out.Notice.Dismissible = sub.Dismissible
+	}
 	return out
 }
 

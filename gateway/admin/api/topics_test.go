@@ -78,7 +78,7 @@ func TestTopicShowsItsSubscriptionsWorstFirst(t *testing.T) {
 	e := shop(t)
 	e.publish("orders", fromUS)
 	e.get("/api/topics/orders").has("published", 1, "publishedTotal", 1, "history.59", 1, "subscriptionCount", 4, "needAttention", 2,
-		"subscriptions.*.name", "[gone lost billing europe]", "subscriptions.*.notice.code", "[not_delivering copies_lost <nil> <nil>]",
+		"subscriptions.*.name", "[gone lost billing europe]", "subscriptions.*.notice.code", "[not_delivering not_delivering <nil> <nil>]",
 		"subscriptions.*.counts.deadLettered", "[1 0 0 0]", "subscriptions.*.counts.dropped", "[0 1 0 0]",
 		"subscriptions.*.counts.delivered", "[0 0 1 0]", "subscriptions.*.counts.filtered", "[0 0 0 1]",
 		"notice.text", "Messages go to the dead-letter queue dead, because the queue gone does not exist.",

@@ -26,6 +26,8 @@ type Namespace struct {
 	Account string `json:"account"`
 	Queues  int    `json:"queues"`
 	Topics  int    `json:"topics,omitempty"`
+	// NeedAttention counts the queues and topics that have a problem and that the caller may see.
+	NeedAttention int `json:"needAttention,omitempty"`
 }
 
 // Permissions lists the caller's permissions, so that a client can hide unavailable actions. The engine still
@@ -53,6 +55,8 @@ type Notice struct {
 	Alarm string `json:"alarm,omitempty"`
 	// Dismissible is true if dismissNotice takes its code, or dismissTopicNotice can end it.
 	Dismissible bool `json:"dismissible,omitempty"`
+	// Informational is true for a notice about the server that requires no action.
+	Informational bool `json:"informational,omitempty"`
 }
 
 // RotatedHandles is the response to a rotation of the secret of receipt handles.

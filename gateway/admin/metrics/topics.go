@@ -65,6 +65,9 @@ func noticeCodes(t *monitor.Topic) map[diagnose.Code]bool {
 		if n := monitor.NoticeOf(t.Subscriptions[i].Health); n != nil {
 			codes[n.Code] = true
 		}
+		if t.Subscriptions[i].Lost {
+			codes[diagnose.CopiesLost] = true
+		}
 	}
 	if n := monitor.NoticeOf(t.Removed.Health); n != nil {
 		codes[n.Code] = true

@@ -2,9 +2,10 @@
 // tests. It creates all data through real API calls, while it advances the server's clock from three days
 // ago to the present.
 //
-// Three of the 20 queues need attention. The consumer of payments fails for the provider stripe-eu, which
+// Four of the 20 queues need attention. The consumer of payments fails for the provider stripe-eu, which
 // accounts for 405 of 412 dead letters. image-resize has no consumer, and its alarm is firing. One message
-// group of orders.fifo is blocked. An outage of invoices was resolved a day and a half ago.
+// group of orders.fifo is blocked. newsletter is paused. crm-sync becomes the fifth within five minutes,
+// because its subscription has just been paused. An outage of invoices was resolved a day and a half ago.
 package demo
 
 import (

@@ -159,7 +159,9 @@ func (s source) parse(access *Access) (r Result, err error) {
 		serverless.Read(d, s.path, s.data, s.options.Parameters)
 	}
 	r.Skipped = d.Skipped
-	r.File, r.Notes, err = d.Finish()
+	if r.File, r.Notes, err = d.Finish(); r.File != nil {
+		r.File.Imported = true
+	}
 	return r, err
 }
 

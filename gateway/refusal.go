@@ -1,0 +1,112 @@
+package gateway
+
+import (
+	"cmp"
+
+	"queues/engine"
+	"queues/engine/monitor/diagnose"
+	"queues/gateway/requestlog"
+	"queues/gateway/sigv4"
+)
+
+// Refusals lets the server tell [Options.Calls] which queue or topic a request was for, although it refused
+// the request before any API saw it. Nothing in it can make the server accept a request. If Target is set,
+// Key is required with [Options.Signatures], and Token with either kind of token.
+type Refusals struct {
+	// Key returns an access key that is no longer accepted, and the reason. It returns nil for any other ID.
+	Key func(id string) (*sigv4.Key, diagnose.RefusalReason)
+	// Token returns the owner of a genuine bearer token or endpoint token, or nil. The reason is zero unless
+	// the token is no longer accepted.
+	Token func(token string, inEndpoint bool) (*Identity, diagnose.RefusalReason)
+	// Target returns what the request is for. It returns false unless that exists and the policies allow
+	// who the action. region is the caller's region. body is nil for a caller with a bearer token.
+	Target func(x *Exchange, who engine.Principal, region string, body []byte) (requestlog.Target, bool)
+}
+
+func (s *Server) reportsRefusals() bool { return s.o.Calls != nil && s.o.Refusals.Target != nil }
+
+// reportRevokedKey reports a request whose signature was rejected, if a key that is no longer accepted has
+// signed it. Key IDs are not secret, so it verifies the signature. It reads the body unless body is given.
+func (x *Exchange) reportRevokedKey(body []byte) {
+	s := x.s
+	if !s.reportsRefusals() {
+		return
+	}
+	var reason diagnose.RefusalReason
+	revoked := sigv4.Verifier{Services: s.o.Signatures.Services, IsRegion: s.o.Signatures.IsRegion, Key: func(id string) (key *sigv4.Key) {
+		key, reason = s.o.Refusals.Key(id)
+		return key
+	}}
+	claim, err := revoked.Claim(x.Request, x.start)
+	if err != nil || claim.Key == nil {
+		return
+	}
+	var rejection *Rejection
+	if body == nil {
+		body, rejection = x.readBody()
+	}
+	if rejection == nil && claim.Verify(body, s.signedHosts(x.peer, x.Request.Host)...) == nil {
+		x.reportRefusal(claim.Key.Holder.(*Identity), claim.Region, body, reason, 0)
+	}
+}
+
+// reportRefusedToken reports a request whose bearer token or endpoint token was rejected, if the token is genuine.
+func (x *Exchange) reportRefusedToken(token string, inEndpoint bool) {
+	if !x.s.reportsRefusals() {
+		return
+	}
+	id, reason := x.s.o.Refusals.Token(token, inEndpoint)
+	switch {
+	case id == nil:
+		return
+	case inEndpoint:
+		if body, rejection := x.readBody(); rejection == nil {
+			x.reportRefusal(id, cmp.Or(credentialOf(x.Request).region, x.s.o.Region), body, cmp.Or(reason, diagnose.WrongNetwork), 0)
+		}
+	case reason != 0:
+		x.reportRefusal(id, x.s.o.Region, nil, reason, 0)
+	}
+}
+
+// reportRefusal records on the request's queue or topic that the server has refused id, which must be verified.
+func (x *Exchange) reportRefusal(id *Identity, region string, body []byte, reason diagnose.RefusalReason, limit engine.Limit) {
+	s := x.s
+	if !s.reportsRefusals() || !s.o.Calls.MayExamine(cmp.Or(id.Role, id.KeyID)) {
+		return
+	}
+	if size := int64(len(body)); size > largeBodyBytes { // decoding may copy it
+		if !s.memory.reserve(size) {
+			return
+		}
+		defer s.memory.release(size)
+	}
+	who := engine.Principal{Account: id.Account, ID: id.ID, Identity: id.Principal, Request: x.Info()}
+	target, found := s.o.Refusals.Target(x, who, region, body)
+	if !found {
+		return
+	}
+	if target.Topic {
+		x.Entry.Topic = target.Name.Name
+	}
+	x.beginTrace(id, region)
+	x.trace.RefusedEarly(target, reason, limit)
+}
+
+// reportFailure records on the request's queue or topic that the request failed because of a limit or the store.
+func (x *Exchange) reportFailure() {
+	if x.injected.ExplainsError() {
+		return
+	}
+	cause := x.Entry.Cause
+	limit := engine.LimitOf(cause)
+	switch {
+	case limit == engine.LimitInFlight: // the queue's statistics show it
+		return
+	case limit != 0:
+		x.requestTrace().Refused(diagnose.OverLimit, limit)
+	case x.rejection == noMemory, engine.HasCode(cause, engine.Overloaded):
+		x.requestTrace().Refused(diagnose.OverLimit, engine.LimitMemory)
+	case engine.HasCode(cause, engine.Unavailable):
+		x.requestTrace().Refused(diagnose.StoreFailing, 0)
+	}
+}
