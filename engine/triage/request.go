@@ -2,6 +2,7 @@ package triage
 
 import (
 	"queues/engine"
+	"queues/engine/triage/payload"
 	"queues/engine/triage/search"
 )
 
@@ -34,7 +35,7 @@ type Request struct {
 	TryFirst bool `json:"first,omitempty"`
 }
 
-// Set is a new value for a field; see package jsonfield.
+// Set is a new value for a field; see package payload.
 type Set struct {
 	Path  string `json:"path"`
 	Value string `json:"value"`
@@ -61,6 +62,7 @@ const (
 	InFlight      Reason = "in_flight"
 	NotJSON       Reason = "no_json"
 	NoField       Reason = "no_field"
+	Encoding      Reason = "encoding"
 	Unreadable    Reason = "unreadable"
 	LargeBody     Reason = "large_body"
 	TooLarge      Reason = "too_large"
@@ -75,8 +77,9 @@ const (
 
 var reasonTexts = map[Reason]string{
 	InFlight:      "in flight: a consumer has received them",
-	NotJSON:       "the body is not a JSON object",
+	NotJSON:       "the body is not a JSON object or array",
 	NoField:       "the body lacks the field, or has it twice",
+	Encoding:      payload.ErrEncoding.Error(),
 	Unreadable:    "they cannot be decrypted, and so cannot be changed",
 	LargeBody:     "the body is binary or over 1 MiB, or would be, and such a body cannot be changed",
 	TooLarge:      "too large for the destination queue",

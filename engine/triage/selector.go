@@ -8,7 +8,7 @@ import (
 	"maps"
 
 	"queues/engine"
-	"queues/engine/triage/internal/jsonfield"
+	"queues/engine/triage/payload"
 	"queues/engine/triage/search"
 )
 
@@ -65,7 +65,7 @@ type item struct {
 	target engine.Grant
 	// bytes is the message size. inChunks is the part stored in chunks, which a commit does not rewrite.
 	bytes, inChunks int
-	change          jsonfield.Change
+	change          payload.Change
 	// group is the hash of its group if its order must be kept, else zero.
 	group uint64
 }
@@ -167,10 +167,14 @@ func (s *selector) change(it *item, m *engine.Peeked) Reason {
 	if m.Large != nil {
 		return LargeBody
 	}
-	change, err := jsonfield.Set(m.Body, s.Set.Path, s.Set.Value)
+	change, err := payload.Set(m.Body, s.Set.Path, s.Set.Value)
 	switch {
-	case errors.Is(err, jsonfield.ErrNotJSON):
+	case errors.Is(err, payload.ErrNotJSON):
 		return NotJSON
+	case errors.Is(err, payload.ErrTooLarge):
+		return LargeBody
+	case errors.Is(err, payload.ErrEncoding):
+		return Encoding
 	case err != nil:
 		return NoField
 	case change.Before != change.After:

@@ -23,6 +23,9 @@ type client struct {
 	// tls is true if its server speaks HTTPS. The script finds the certificate in its working
 	// directory, as certificateFile.
 	tls bool
+	// operator is true if the script also runs commands. Its server has an admin port and no keys, and
+	// QUEUES_PROGRAM is the path of the binary.
+	operator bool
 	// permissions is the minimal grant for the client's script.
 	permissions grant
 	// refused is nil unless AWS rejects its signatures. Its script must then stop after the
@@ -144,7 +147,7 @@ func (p *runner) roundTrip(ctx context.Context, c client, home string, r *result
 		once.env = append(slices.Clip(c.env), "QUEUES_ONE_STEP=1")
 		p.runAgainstServer(ctx, once, home, true, r, func(report scriptReport, _ error, log string) []string { return c.refused.verify(report, log) })
 	}
-	keys := c.refused == nil
+	keys := c.refused == nil && !c.operator
 	p.runAgainstServer(ctx, c, home, keys, r, func(report scriptReport, exit error, log string) []string {
 		r.Version = report.version
 		r.Steps = slices.Concat(r.Steps, report.steps)
@@ -168,10 +171,13 @@ func (p *runner) runAgainstServer(ctx context.Context, c client, home string, ke
 		r.fail(err.Error())
 		return
 	}
-	s, err := p.startNodes(work, keysFile, c.tls)
+	s, err := p.startNodes(work, keysFile, c)
 	if err != nil {
 		r.fail(err.Error())
 		return
+	}
+	if c.operator {
+		c.env = append(slices.Clip(c.env), "QUEUES_PROGRAM="+p.server, "QUEUES_SERVER="+s.servers[0].Addresses().Admin)
 	}
 	deadline := cmp.Or(c.deadline, runDeadline)
 	limited, cancel := context.WithTimeoutCause(ctx, deadline, fmt.Errorf("not done within %v", deadline))

@@ -28,12 +28,15 @@ const (
 
 // startNodes starts the servers with their data under dir or in a new schema. keys is the path of a keys
 // file, or empty.
-func (p *runner) startNodes(dir, keys string, tls bool) (*nodes, error) {
+func (p *runner) startNodes(dir, keys string, c client) (*nodes, error) {
 	var flags []string
 	if keys != "" {
 		flags = append(flags, "--keys="+keys, "--log-level=debug")
 	}
-	if !tls {
+	if c.operator {
+		flags = append(flags, "--admin=127.0.0.1:0")
+	}
+	if !c.tls {
 		return p.startWith(dir, "http:", flags)
 	}
 	certificate := filepath.Join(dir, certificateFile)
@@ -87,8 +90,8 @@ func (p *runner) startWith(dir, scheme string, flags []string) (*nodes, error) {
 // startServer starts the server as a user would, and waits until it serves. Its own flags
 // say where it listens and keeps its data. A script may subscribe an endpoint on loopback.
 func startServer(binary string, shared []string, own ...string) (*harness.Process, error) {
-	usual := []string{binary, "serve", "--admin=off", "--log-format=json", "--push-to=127.0.0.1/32"}
-	s := &harness.Process{Args: slices.Concat(usual, shared, own)}
+	usual := []string{binary, "serve", "--log-format=json", "--push-to=127.0.0.1/32"}
+	s := &harness.Process{Args: harness.WithDefaults(slices.Concat(usual, shared, own), "--admin=off")}
 	return s, s.Serve()
 }
 

@@ -78,6 +78,10 @@ var clients = []client{
 		env: []string{"PYTHONPATH=$home/root/usr/lib/python3/dist-packages"},
 	},
 	{
+		name: "celery-repair", protocol: "Query+SNS", operator: true, apt: []string{"python3-celery", "python3-kombu", "python3-pycurl", "python3-boto3"},
+		run: []string{debianPython, "$scripts/python/repair.py"},
+	},
+	{
 		name: "perl-sqs-simple", protocol: "Query", full: true, apt: []string{"libamazon-sqs-simple-perl"},
 		permissions: grant{manage + "SetQueueAttributes PurgeQueue", usualQueues},
 		refused:     &rejection{code: "SignatureDoesNotMatch", text: "Credential should be scoped to correct service", why: "it signs for s3"},

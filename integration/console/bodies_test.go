@@ -65,14 +65,27 @@ func TestBodiesInXMLAndBase64(t *testing.T) {
 				`<way>` + strings.Repeat("Up the stairs, then left. ", 5) + `</way></to><fragile/></label>`,
 			` <label id="7"><to>.*XML, \d+ bytes.*<to> <city>Malmö</city> <note><!\[CDATA\[Ring <twice>]]></note> `,
 		},
-		{"text", encode(`{"task":"resize","args":[17]}`), `JSON in base64.*"task": "resize".*The body is shown decoded`},
-		{"file", encode("\x89PNG\r\n\x1a\n" + strings.Repeat("\x00\xfeIHDR", 20)), `89 50 4e 47.*PNG image, 128 bytes`},
+		{"text", encode(`{"task":"resize","args":[17]}`), `JSON, \d+ bytes.*"task": "resize".*Decoded from base64`},
 	} {
 		s.send("jobs", b.body)
 		p.visit(s.messagePath("jobs", "newest"))
 		p.see(b.want)
 		p.runAuditScript(b.name, `() => [...document.querySelectorAll('pre')].filter(e => e.scrollWidth > e.clientWidth).map(() => 'the body scrolls sideways')`)
 	}
+}
+
+func TestEncodedPayloadIsEditedAndRedriven(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.deadLetter("jobs", base64.StdEncoding.EncodeToString([]byte(`{"currency":"euro"}`)))
+	p := open(t, s.console, "/q/jobs-dlq")
+	p.see("currency euro", "Decoded from base64")
+	p.click("button", "Edit and redrive")
+	p.see("Payload, which is encoded again", "JSON, 19 of")
+	p.click("button", "Format JSON")
+	eval[any](p, `() => document.querySelector('dialog form').requestSubmit()`)
+	p.see("Redrove the message")
+	p.visit(s.messagePath("jobs", "newest"))
+	p.see(`JSON, 32 bytes.*"currency": "euro".*Decoded from base64`)
 }
 
 // Every field that a sender controls must be rendered as text in every view.

@@ -28,7 +28,7 @@ type commands struct {
 	Show   showCommand   `cmd:"" group:"Queues" suggest:"peek" help:"Show a queue and its messages, or a single message, without receiving anything."`
 	Update updateCommand `cmd:"" group:"Queues" help:"Change the settings and tags of a queue."`
 	Delete deleteCommand `cmd:"" group:"Queues" suggest:"delete-queue" help:"Delete a queue and its messages."`
-	Purge  purgeCommand  `cmd:"" group:"Queues" suggest:"clear purge-queue" help:"Delete all messages in a queue."`
+	Purge  purgeCommand  `cmd:"" group:"Queues" suggest:"clear purge-queue" help:"Delete all messages in a queue, or selected messages."`
 	Pause  pauseCommand  `cmd:"" group:"Queues" suggest:"hold" help:"Stop delivering a queue's messages to all of its consumers."`
 	Resume resumeCommand `cmd:"" group:"Queues" suggest:"unpause" help:"Resume delivering the messages of a paused queue."`
 

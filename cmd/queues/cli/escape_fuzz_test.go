@@ -37,9 +37,9 @@ func FuzzAnswers(f *testing.F) {
 		var recent apitypes.RecentRow
 		if json.Unmarshal(answer, &recent) == nil {
 			s.printRecentTable(q.Name, &apitypes.RecentList{Messages: []apitypes.RecentRow{recent}})
-			s.printRecentBodies([]apitypes.RecentRow{recent})
+			s.printRecentBodies([]apitypes.RecentRow{recent}, false)
 		}
-		s.printMessage(&m.v)
+		s.printMessage(&m.v, false)
 		s.printSent(verbatim[apitypes.TailMessage]{v: apitypes.TailMessage{Message: m.v.Message}}, false)
 		if text := out.String(); !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return r != '\n' && unicode.In(r, unicode.Cc, unicode.Cf) }) {
 			t.Errorf("not escaped: %q", text)

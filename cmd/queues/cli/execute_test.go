@@ -69,9 +69,19 @@ func TestExitCodesOfRemoteCommands(t *testing.T) {
 	wantExit(t, 2, "--yes", "purge", "jobs", admin)
 }
 
-func TestRedriveRejectsAnEmptyFilter(t *testing.T) {
+func TestEmptySelectionIsRejected(t *testing.T) {
 	t.Parallel()
-	for _, flag := range []string{"--find", "--source"} {
-		wantExit(t, 2, flag+" is empty", "redrive", "dead", "--yes", flag, "")
+	for command, flags := range map[string][]string{
+		"redrive": {"--id", "--find", "--where", "--source", "--to", "--set"},
+		"purge":   {"--id", "--find", "--where", "--source", "--save"},
+		"delete":  {"--save"},
+	} {
+		for _, flag := range flags {
+			wantExit(t, 2, flag+" is empty", command, "dead", "--yes", flag, "")
+			wantExit(t, 2, flag+" is empty", command, "dead", "--yes", flag+"= ")
+			wantExit(t, 2, flag, command, "dead", flag, "--yes")
+		}
 	}
+	wantExit(t, 2, "--source is empty", "purge", "dead", "--yes", "--source", ",")
+	wantExit(t, 2, "17", "redrive", "dead", "17", "--yes")
 }

@@ -19,11 +19,11 @@ func bodyText(m *apitypes.Message) string {
 	return cmp.Or(m.Body, m.Start, "("+strings.Join(append([]string{count(m.Size, "byte", "bytes")}, m.Fields...), ", ")+")")
 }
 
-// bodyParts splits a body that is a JSON object into "name value" strings, preserving the format of
+// bodyParts splits a body or summary that is a JSON object into "name value" strings, preserving the format of
 // numbers. It returns nil for other bodies, including truncated JSON.
 func bodyParts(m *apitypes.Message) (parts []string) {
 	var compact bytes.Buffer
-	if json.Compact(&compact, []byte(bodyText(m))) != nil || compact.Bytes()[0] != '{' {
+	if json.Compact(&compact, []byte(cmp.Or(m.Summary, bodyText(m)))) != nil || compact.Bytes()[0] != '{' {
 		return nil
 	}
 	d := json.NewDecoder(&compact)
@@ -42,7 +42,7 @@ func bodyParts(m *apitypes.Message) (parts []string) {
 // bodyLine formats the body for a list, omitting the common parts.
 func bodyLine(m *apitypes.Message, common []string) string {
 	own := slices.DeleteFunc(bodyParts(m), func(part string) bool { return slices.Contains(common, part) })
-	return cmp.Or(strings.Join(own, "  "), bodyText(m))
+	return cmp.Or(strings.Join(own, "  "), m.Summary, bodyText(m))
 }
 
 // commonParts returns the parts that all bodies share. Omitting them leaves a narrow

@@ -9,13 +9,15 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/alecthomas/kong"
+
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
 )
 
-// deletion has the flags and steps of the commands that delete all messages of a queue.
+// deletion has the flags and steps of the commands that delete the messages of a queue.
 type deletion struct {
 	Flags
 	Name string `arg:"" queue:"" name:"queue" help:"Name, URL or ARN of the queue."`
@@ -24,7 +26,7 @@ type deletion struct {
 	DryRun bool   `help:"Show what would be deleted, without deleting it."`
 }
 
-// verb holds the words for a deletion in messages, such as "purge" and "purged".
+// verb holds the words for a deletion in messages, such as "purge it" and "purged".
 type verb struct{ present, past string }
 
 // deletionResult is the JSON output of "queues purge", which sets Purged, and of "queues delete", which sets
@@ -42,20 +44,29 @@ type deletionResult struct {
 
 type (
 	// purgeCommand is "queues purge".
-	purgeCommand struct{ deletion }
+	purgeCommand struct {
+		deletion
+		selection
+	}
 	// deleteCommand is "queues delete".
 	deleteCommand struct{ deletion }
 )
 
+func (*deletion) Validate(line *kong.Context) error { return rejectEmptyFlags(line) }
+
 func (*purgeCommand) Help() string {
-	return "The command shows what would be deleted, offers to save the messages to a file, and asks for confirmation." +
-		examples("queues purge jobs", "queues purge jobs --yes --save jobs.jsonl")
+	return "The command shows what would be deleted, offers to save the messages to a file, and asks for confirmation. " +
+		"With --id or a filter, it deletes only the selected messages, and keeps messages that arrive later." +
+		examples("queues purge jobs", "queues purge jobs --yes --save jobs.jsonl", "queues purge orders.fifo --id 17", "queues purge jobs-dlq --where provider=acme")
 }
 
 func (c *purgeCommand) Run(ctx context.Context, s *session) error {
 	var q apitypes.QueueDetail
 	if err := s.Get(ctx, queuePath(c.Name), nil, &q); err != nil {
 		return err
+	}
+	if !c.isAll() {
+		return c.purgeSelected(ctx, s, &q)
 	}
 	if err := s.rejectAttached(ctx, &q); err != nil {
 		return err
@@ -74,7 +85,7 @@ func (c *purgeCommand) Run(ctx context.Context, s *session) error {
 	if !q.Can.Purge {
 		return denied("sqs:PurgeQueue", &q)
 	}
-	if err := c.prepare(ctx, s, &q, verb{"purge", "purged"}, result); err != nil {
+	if err := c.prepare(ctx, s, &q, verb{"purge it", "purged"}, url.Values{}, result); err != nil {
 		return err
 	}
 	if c.Save != "" {
@@ -88,32 +99,82 @@ func (c *purgeCommand) Run(ctx context.Context, s *session) error {
 	return nil
 }
 
-// deleteSaved deletes the messages that were just saved to a file, waits for the deletion to finish, and
-// marks result as purged. Unlike a purge, it keeps the messages that arrived while the file was written.
+// purgeSelected previews and deletes the messages that the flags select.
+func (c *purgeCommand) purgeSelected(ctx context.Context, s *session, q *apitypes.QueueDetail) error {
+	request, err := c.resolve(ctx, s, c.Name)
+	if err != nil {
+		return err
+	}
+	var plan verbatim[apitypes.Plan]
+	if err := s.preview(ctx, queuePath(c.Name)+"/delete", &request, &request, &plan); err != nil {
+		return err
+	}
+	p := &plan.v
+	s.narration().Say(terminal.Bold, "%s of %s in %s on the server at %s would be deleted permanently", number(p.Count), messages(p.Of), q.Name, s.Address())
+	s.printLeftOut(p.LeftOut)
+	s.warnOfSkipped(p.Skipped)
+	result := &deletionResult{Queue: q.Name, Messages: p.Count, Purged: new(false)}
+	if s.json {
+		defer s.out.JSON(result)
+	}
+	switch {
+	case c.DryRun || p.Matched == 0:
+		return nil
+	case p.Count == 0:
+		return errors.New("no messages can be deleted, for the reasons above")
+	}
+	// The export follows the dry run, so it has every message up to request.Until.
+	filter := c.query()
+	filter["sequences"] = request.Sequences
+	if err := c.prepare(ctx, s, q, verb{"delete these messages", "deleted"}, filter, result); err != nil {
+		return err
+	}
+	var leftOut []apitypes.LeftOut
+	if result.Messages, leftOut, err = c.deleteMessages(ctx, s, request); err != nil {
+		return err
+	}
+	*result.Purged = true
+	s.narration().Say(terminal.Plain, "Deleted %s from %s.", messages(result.Messages), q.Name)
+	if result.Messages < p.Count {
+		s.printLeftOut(leftOut)
+		return fmt.Errorf("%s not deleted, because they were received or left the queue after the preview", count(p.Count-result.Messages, "message was", "messages were"))
+	}
+	return nil
+}
+
+// deleteSaved deletes the messages that were just saved to a file, and marks result as purged. Unlike a purge,
+// it keeps the messages that arrived while the file was written.
 func (c *purgeCommand) deleteSaved(ctx context.Context, s *session, result *deletionResult) error {
-	request := apitypes.DeleteRequest{All: true, InFlight: true, Until: &result.savedUntil, Expect: result.Saved, Confirm: c.Name}
-	var done struct {
-		Task *verbatim[apitypes.Task] `json:"task"`
-	}
-	if err := s.Post(ctx, queuePath(c.Name)+"/delete", request, &done); err != nil {
-		return fmt.Errorf("cannot delete the saved messages from %s: %w", c.Name, err)
-	}
-	if done.Task != nil {
-		task := &done.Task.v
-		err := s.followTask(ctx, done.Task, func() bool {
-			s.errOut.Progress(task.Moved, task.ToMove, "%s of %s deleted.", number(task.Moved), number(task.ToMove))
-			return task.Status == "running"
-		})
-		if err != nil {
-			return fmt.Errorf("task %s may still be deleting the saved messages, and the console can stop it: %w", task.ID, err)
-		}
-		if task.Status != "completed" {
-			return fmt.Errorf("%s after deleting %s of %s. %s", task.Status, number(task.Moved), messages(task.ToMove), cmp.Or(task.Text, "The remaining messages were kept."))
-		}
+	request := apitypes.DeleteRequest{All: true, InFlight: true, Until: &result.savedUntil, Expect: result.Saved}
+	if _, _, err := c.deleteMessages(ctx, s, request); err != nil {
+		return err
 	}
 	*result.Purged = true
 	s.narration().Say(terminal.Plain, "Purged %s. Any messages that arrived after saving began were kept.", result.Queue)
 	return nil
+}
+
+// deleteMessages confirms and sends a request, and waits for the deletion to finish.
+func (c *purgeCommand) deleteMessages(ctx context.Context, s *session, request apitypes.DeleteRequest) (deleted int64, leftOut []apitypes.LeftOut, err error) {
+	request.Confirm = c.Name
+	var done executedPlan
+	if err := s.Post(ctx, queuePath(c.Name)+"/delete", request, &done); err != nil {
+		return 0, nil, fmt.Errorf("cannot delete the messages from %s: %w", c.Name, err)
+	}
+	if done.Task == nil {
+		return done.Count, done.LeftOut, nil
+	}
+	task := &done.Task.v
+	err = s.followTask(ctx, done.Task, func() bool {
+		s.errOut.Progress(task.Moved, task.ToMove, "%s of %s deleted.", number(task.Moved), number(task.ToMove))
+		return task.Status == "running"
+	})
+	if err != nil {
+		err = fmt.Errorf("task %s may still be deleting the messages, and the console can stop it: %w", task.ID, err)
+	} else if task.Status != "completed" {
+		err = fmt.Errorf("%s after deleting %s of %s. %s", task.Status, number(task.Moved), messages(task.ToMove), cmp.Or(task.Text, "The remaining messages were kept."))
+	}
+	return task.Moved, task.LeftOut, err
 }
 
 func (*deleteCommand) Help() string {
@@ -149,7 +210,7 @@ func (c *deleteCommand) Run(ctx context.Context, s *session) error {
 	if !q.Can.Delete {
 		return denied("sqs:DeleteQueue", &q)
 	}
-	if err := c.prepare(ctx, s, &q, verb{"delete", "deleted"}, result); err != nil {
+	if err := c.prepare(ctx, s, &q, verb{"delete it", "deleted"}, url.Values{}, result); err != nil {
 		return err
 	}
 	query := url.Values{"confirm": {c.Name}, "until": {result.savedUntil}}
@@ -172,16 +233,16 @@ func denied(permission string, q *apitypes.QueueDetail) error {
 	return &adminclient.Error{Code: "access_denied", Text: "This command requires a token that allows " + permission + " on " + q.ARN + ".", Status: http.StatusForbidden}
 }
 
-// prepare asks the user to confirm purging or deleting q. If requested, it then saves the messages to a
-// file and records that in result. It returns nil if the deletion may proceed.
-func (c *deletion) prepare(ctx context.Context, s *session, q *apitypes.QueueDetail, v verb, result *deletionResult) error {
+// prepare asks the user to confirm purging or deleting q. If requested, it then saves the messages that match
+// filter to a file and records that in result. It returns nil if the deletion may proceed.
+func (c *deletion) prepare(ctx context.Context, s *session, q *apitypes.QueueDetail, v verb, filter url.Values, result *deletionResult) error {
 	if err := c.confirmByName(s, q, v); err != nil {
 		return err
 	}
 	if c.Save == "" {
 		return nil
 	}
-	saved, err := s.save(ctx, q, c.Save)
+	saved, err := s.save(ctx, q, filter, c.Save)
 	if err != nil {
 		return fmt.Errorf("nothing was deleted, because the messages could not be saved: %w", err)
 	}
@@ -210,7 +271,7 @@ func (c *deletion) confirmByName(s *session, q *apitypes.QueueDetail, v verb) (e
 			c.Save = c.Name + s.now().UTC().Format("-20060102T150405Z.jsonl")
 		}
 	}
-	name, err := s.ask("Type the queue's name to %s it, or press Enter to cancel:", v.present)
+	name, err := s.ask("Type the queue's name to %s, or press Enter to cancel:", v.present)
 	if name != c.Name {
 		return cmp.Or(err, errors.New("nothing was "+v.past))
 	}

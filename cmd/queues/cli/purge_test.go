@@ -83,3 +83,44 @@ func TestSaveKeepsMessagesThatArriveMeanwhile(t *testing.T) {
 		})
 	}
 }
+
+func TestPurgeSelectedMessages(t *testing.T) {
+	t.Parallel()
+	w := withDeadLetters(t, engine.MaxEdits+1)
+	const all = engine.MaxEdits + 2
+	w.run(piped(""), "purge dead --where provider=acme").ends(2, "101 of 102 messages", "--yes")
+	w.run(piped(""), "purge dead --where provider=acme --yes --dry-run").ends(0, `"messages":101,"purged":false`)
+	w.run(piped(""), "purge dead --where provider=none --yes").ends(0, `"messages":0,"purged":false`)
+	w.run(piped(""), "purge dead --id 9999 --yes").ends(1, "has no message 9999")
+	w.run(typed("n\n\n"), "purge dead --find acme").ends(1, "nothing was deleted")
+	w.wantVisible("dead", all)
+
+	file := filepath.Join(t.TempDir(), "saved.jsonl")
+	w.modify.Store(new(func(r *http.Response) {
+		if strings.HasSuffix(r.Request.URL.Path, ".jsonl") {
+			w.sqs("SendMessage", `{"QueueUrl":"dead","MessageBody":"late acme"}`)
+		}
+	}))
+	w.run(piped(""), "purge dead --find acme --yes", "--save", file).ends(0, `"messages":101,"purged":true,"saved":101`)
+	w.wantVisible("dead", 2)
+}
+
+func TestMessageThatBlocksItsGroupIsRemovedByID(t *testing.T) {
+	t.Parallel()
+	for _, command := range []string{"purge orders.fifo", "redrive orders.fifo --to parked.fifo"} {
+		w := newFixture(t, server.Config{})
+		for _, name := range []string{"orders.fifo", "parked.fifo"} {
+			w.sqs("CreateQueue", `{"QueueName":%q,"Attributes":{"FifoQueue":"true","ContentBasedDeduplication":"true"}}`, name)
+		}
+		w.run(piped("poison\nnext\n"), "send orders.fifo --lines --group g").ends(0)
+		w.receive("orders.fifo")
+		var view struct{ Messages []struct{ MessageID string } }
+		w.run(piped(""), "show orders.fifo").ends(0).decode(&view)
+
+		w.run(piped(""), command+" --yes --find poison").ends(1, "name it with --id")
+		w.run(piped(""), command+" --yes --id "+view.Messages[0].MessageID).ends(0, "is in flight")
+		if got := w.receive("orders.fifo"); len(got) != 1 || got[0].Body != "next" {
+			t.Errorf("%s: got %v, want the next message of the group", command, got)
+		}
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math"
 	"strings"
 	"time"
@@ -18,11 +17,10 @@ import (
 // redriveCommand is "queues redrive".
 type redriveCommand struct {
 	Flags
-	Name string   `arg:"" queue:"" name:"queue" help:"Name, URL or ARN of the dead-letter queue."`
-	IDs  []string `arg:"" optional:"" name:"id" help:"IDs of the messages to move, as listed by \"queues show\" (default: all messages)."`
-	Filter
+	Name string `arg:"" queue:"" name:"queue" help:"Name, URL or ARN of the dead-letter queue."`
+	selection
 	To     string        `queue:"" placeholder:"QUEUE" help:"Destination queue (default: each message's source queue)."`
-	Set    string        `placeholder:"PATH=VALUE" help:"Set a JSON field in the body of every moved message."`
+	Set    string        `placeholder:"PATH=VALUE" help:"Set a JSON field in the body of every moved message, inside any encoding."`
 	Rate   uint          `placeholder:"N" help:"Maximum messages per second (default: unlimited)."`
 	DryRun bool          `help:"Show what would be moved, without moving it."`
 	First  bool          `help:"Move one message first as a trial. With --yes, the rest follow if a consumer deletes it."`
@@ -33,20 +31,10 @@ type redriveCommand struct {
 func (*redriveCommand) Help() string {
 	return "The command shows what would be moved and asks for confirmation. Messages that arrive later are not moved. " +
 		"The redrive runs on the server and survives a restart; press Ctrl-C to cancel it." +
-		examples("queues redrive jobs-dlq", "queues redrive payments-dlq --where provider=acme --first --yes")
+		examples("queues redrive jobs-dlq", "queues redrive payments-dlq --where provider=acme --first --yes", "queues redrive orders.fifo --id 17 --to parked.fifo")
 }
 
-// Validate rejects an empty --find or --source, because a script with an unset variable would otherwise
-// redrive every message.
-func (c *redriveCommand) Validate(line *kong.Context) error {
-	empty := map[string]bool{"find": c.Find == "", "source": len(c.Source) == 0}
-	for _, given := range line.Path {
-		if given.Flag != nil && empty[given.Flag.Name] {
-			return fmt.Errorf("--%s is empty; omit it to redrive all messages", given.Flag.Name)
-		}
-	}
-	return nil
-}
+func (*redriveCommand) Validate(line *kong.Context) error { return rejectEmptyFlags(line) }
 
 // redrive is a redrive in progress. Its exported fields are the JSON output.
 type redrive struct {
@@ -62,14 +50,16 @@ type redrive struct {
 
 func (c *redriveCommand) Run(ctx context.Context, s *session) error {
 	r := &redrive{session: s, path: queuePath(c.Name) + "/redrive", request: apitypes.RedriveRequest{Destination: c.To, MaxMessagesPerSecond: int(min(c.Rate, math.MaxInt32))}}
-	r.request.Selection = apitypes.Selection{Sequences: c.IDs, Find: c.Find, From: c.Source, Where: c.Where}
-	r.request.All = len(c.IDs)+len(c.Find)+len(c.Where)+len(c.Source) == 0
 	if path, value, ok := strings.Cut(c.Set, "="); ok {
 		r.request.Set = &apitypes.SetField{Path: path, Value: &value}
 	} else if c.Set != "" {
 		return usage("--set: invalid value %q; use PATH=VALUE, such as provider=acme", c.Set)
 	}
-	if err := r.dryRun(ctx); err != nil {
+	var err error
+	if r.request.DeleteRequest, err = c.resolve(ctx, s, c.Name); err != nil {
+		return err
+	}
+	if err := s.preview(ctx, r.path, &r.request, &r.request.DeleteRequest, &r.Plan); err != nil {
 		return err
 	}
 	if s.json {
@@ -140,26 +130,6 @@ func (c *redriveCommand) redriveChosen(ctx context.Context, r *redrive) error {
 	return r.redriveAll(ctx)
 }
 
-// dryRun fetches the redrive plan, and limits r.request to the messages that the plan covers.
-func (r *redrive) dryRun(ctx context.Context) error {
-	defer r.errOut.EndProgress()
-	o := r.request
-	o.DryRun = true
-	p := &r.Plan.v
-	for {
-		if err := r.Post(ctx, r.path, o, &r.Plan); err != nil {
-			return err
-		}
-		if p.Next == "" {
-			r.request.Until = new(p.Until)
-			r.request.Expect = p.Count
-			return nil
-		}
-		r.showSearchProgress(p.Scanned, p.Of, p.Matched)
-		o.After = p.Next
-	}
-}
-
 func (r *redrive) printPlan(name string) {
 	p := &r.Plan.v
 	out := r.narration()
@@ -177,10 +147,4 @@ func (r *redrive) printPlan(name string) {
 	}
 	r.printLeftOut(p.LeftOut)
 	r.warnOfSkipped(p.Skipped)
-}
-
-func (r *redrive) printLeftOut(all []apitypes.LeftOut) {
-	for _, l := range all {
-		r.narration().Say(terminal.Warn, "%s skipped: %s.", messages(l.Count), l.Text)
-	}
 }

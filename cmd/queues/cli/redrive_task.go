@@ -28,14 +28,14 @@ var trialOutcomes = map[triage.Outcome]string{
 	"dead_lettered": "became a dead letter again", "unknown": "is gone, and may have been purged, moved or expired",
 }
 
-// redrivePlan keeps the JSON of a plan's task.
-type redrivePlan struct {
+// executedPlan keeps the JSON of a plan's task.
+type executedPlan struct {
 	apitypes.Plan
 	Task *verbatim[apitypes.Task] `json:"task"`
 }
 
 // start sends the redrive request. If first is set, only one trial message is moved.
-func (r *redrive) start(ctx context.Context, first bool) (done redrivePlan, err error) {
+func (r *redrive) start(ctx context.Context, first bool) (done executedPlan, err error) {
 	r.request.First = first
 	err = r.Post(ctx, r.path, r.request, &done)
 	return done, err

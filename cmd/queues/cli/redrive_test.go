@@ -1,11 +1,13 @@
 package cli_test
 
 import (
+	"encoding/base64"
 	"fmt"
 	"io"
 	"testing"
 	"time"
 
+	"queues/cmd/queues/server"
 	"queues/gateway/gatewaytest"
 )
 
@@ -111,4 +113,21 @@ func TestRedriveByLastError(t *testing.T) {
 	w.run(piped(""), "show dead 2").ends(0, `"lastError":"HTTP 500: TypeError`)
 	w.run(piped(""), "redrive dead --yes --where error:last=other").ends(0, `"moved":0`)
 	w.run(piped(""), "redrive dead --yes", "--where", condition).ends(0, `"moved":1`)
+}
+
+func TestEncodedBodiesAreShownAndRepaired(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "dead", "jobs")
+	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
+	task := func(currency string) string {
+		return encode(`{"body": "` + encode(`[[17], {"currency": "`+currency+`"}]`) + `", "headers": {"task": "tasks.charge", "lang": "py"}}`)
+	}
+	w.send("dead", task("euro"))
+	w.run(typed(""), "show dead --find tasks.charge").ends(0, "headers.task tasks.charge  body.0.0 17")
+	w.run(typed(""), "show dead 1").ends(0, `"currency": "euro"`, "Decoded from base64.")
+	w.run(typed(""), "show dead 1 --raw").ends(0, task("euro"))
+	w.run(piped(""), "redrive dead --to jobs --yes --where body.1.currency=euro --set body.1.currency=EUR").ends(0, `"moved":1`)
+	if got := w.receive("jobs"); len(got) != 1 || got[0].Body != task("EUR") {
+		t.Errorf("got %v, want the repaired task", got)
+	}
 }

@@ -24,8 +24,8 @@ type exported struct {
 	until string
 }
 
-// save exports a queue's messages to a new file and syncs it. On failure it removes the file.
-func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string) (saved exported, err error) {
+// save exports the messages that match filter to a new file and syncs it. On failure it removes the file.
+func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, filter url.Values, path string) (saved exported, err error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return exported{}, err
@@ -45,7 +45,7 @@ func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, path string
 	progress := func(lines int64) {
 		s.errOut.Progress(lines, q.Messages(), "%s of %s saved.", number(lines), number(q.Messages()))
 	}
-	if saved, err = s.export(ctx, q.Name, url.Values{}, system.NewSyncingWriter(file), progress); err != nil {
+	if saved, err = s.export(ctx, q.Name, filter, system.NewSyncingWriter(file), progress); err != nil {
 		return exported{}, err
 	}
 	if saved.until == "" {

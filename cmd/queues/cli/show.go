@@ -10,12 +10,13 @@ import (
 	"time"
 
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/monitor/diagnose"
 	"queues/gateway/admin/apitypes"
 )
 
 // Filter holds the flags that select messages.
 type Filter struct {
-	Find   string   `placeholder:"TEXT" help:"Select messages whose body, attributes, last error or IDs contain this text."`
+	Find   string   `placeholder:"TEXT" help:"Select messages whose raw or decoded body, attributes, last error or IDs contain this text."`
 	Where  []string `sep:"none" placeholder:"PATH=VALUE" help:"Select messages by a JSON field (PATH=VALUE), an attribute (attribute:NAME=VALUE) or their last error (error:last=PATTERN). Can be repeated."`
 	Source []string `queue:"" placeholder:"QUEUE" help:"Select dead letters from this source queue. Can be repeated."`
 }
@@ -33,6 +34,7 @@ type showCommand struct {
 	State  string        `enum:",available,visible,in-flight,delayed" default:"" placeholder:"STATE" help:"Select messages by state: available, in-flight or delayed."`
 	Newest bool          `help:"List the newest messages instead of the oldest."`
 	Recent bool          `help:"List recent messages and their outcomes, including deleted messages. A production server needs --recent on."`
+	Raw    bool          `help:"Show the message with the given ID as it was sent, without decoding its body."`
 	Limit  uint16        `short:"n" default:"10" placeholder:"N" help:"Maximum number of messages to list (default: ${default})."`
 	Since  time.Duration `placeholder:"DURATION" help:"Chart the queue's metrics over this period, such as 24h or 30d, instead of listing messages."`
 }
@@ -47,6 +49,7 @@ func (c *showCommand) AfterApply() error {
 	filtersByStateOrSource := c.State != "" || len(c.Source) > 0
 	return cmp.Or(
 		require(c.Since == 0 || !choosesMessages, "--since charts the whole queue, so it cannot be combined with a message ID or flags that select messages"),
+		require(!c.Raw || c.ID != "", "--raw requires the ID of a message"),
 		require(!c.Recent || !filtersByStateOrSource, "--state and --source cannot be combined with --recent"),
 	)
 }
@@ -160,6 +163,9 @@ func (s *session) printQueue(q *apitypes.QueueDetail) {
 	s.out.Say(terminal.Bold, "%s", q.Name)
 	for _, problem := range q.Problems {
 		s.out.Say(terminal.Warn, "! %s", s.notice(problem))
+		if _, id, ok := strings.Cut(problem.Link, "/m/"); ok && problem.Code == diagnose.GroupBlocked {
+			s.out.Say(terminal.Plain, `  Read that message with "queues show %s %s", and remove it with "queues purge %[1]s --id %[2]s".`, q.Name, id)
+		}
 	}
 	for _, f := range q.Topics {
 		s.warnOfTopic(s.out, f.Topic, f.Subscription.Notice)

@@ -19,18 +19,26 @@ import (
 // hostile body can grow to that size.
 const maxIndented = 32 << 20
 
+// sequenceOf returns the sequence number of the message that id names, which is that number or a MessageId.
+func (s *session) sequenceOf(ctx context.Context, queue, id string) (string, error) {
+	if _, err := strconv.ParseUint(id, 10, 64); err == nil {
+		return id, nil
+	}
+	// The search also finds messages that only quote the ID.
+	found, _, err := s.search(ctx, queue, url.Values{"find": {id}}, 1, func(m *apitypes.Message) bool { return strings.EqualFold(m.MessageID, id) })
+	if err != nil {
+		return "", err
+	}
+	if len(found) == 0 {
+		return "", fmt.Errorf("no message in %s has the MessageId %s; it may have been deleted or moved to a dead-letter queue", queue, id)
+	}
+	return found[0].v.Sequence, nil
+}
+
 func (c *showCommand) showMessage(ctx context.Context, s *session) error {
-	id := c.ID
-	if _, err := strconv.ParseUint(id, 10, 64); err != nil {
-		// The search also finds messages that only quote the ID.
-		found, _, err := s.search(ctx, c.Name, url.Values{"find": {id}}, 1, func(m *apitypes.Message) bool { return strings.EqualFold(m.MessageID, id) })
-		if err != nil {
-			return err
-		}
-		if len(found) == 0 {
-			return fmt.Errorf("no message in %s has the MessageId %s; it may have been deleted or moved to a dead-letter queue", c.Name, id)
-		}
-		id = found[0].v.Sequence
+	id, err := s.sequenceOf(ctx, c.Name, c.ID)
+	if err != nil {
+		return err
 	}
 	var m verbatim[apitypes.MessageDetail]
 	if err := s.Get(ctx, queuePath(c.Name)+"/messages/"+id, nil, &m); err != nil {
@@ -39,15 +47,15 @@ func (c *showCommand) showMessage(ctx context.Context, s *session) error {
 	if s.json {
 		s.out.JSON(m)
 	} else {
-		s.printMessage(&m.v)
+		s.printMessage(&m.v, c.Raw)
 	}
 	return nil
 }
 
-func (s *session) printMessage(m *apitypes.MessageDetail) {
+func (s *session) printMessage(m *apitypes.MessageDetail, raw bool) {
 	s.out.Say(terminal.Bold, "%s", s.local(m.Why.Text))
 	s.out.BlankLine()
-	s.printBody(bodyText(&m.Message))
+	s.printDecodedBody(&m.Message, raw)
 	if m.LargeBody != nil {
 		s.out.Say(terminal.Dim, "The body is binary or large, so it is not shown in full. Download it with the console or the admin API.")
 	}
@@ -71,6 +79,21 @@ func (s *session) printMessage(m *apitypes.MessageDetail) {
 		rows = append(rows, terminal.Cells(s.clock(e.At.Time), eventText(e)))
 	}
 	s.out.Table([]terminal.Column{{Right: true}, {}}, rows)
+}
+
+// printDecodedBody prints a message's body without its encodings, or as it was sent if raw is set.
+func (s *session) printDecodedBody(m *apitypes.Message, raw bool) {
+	if raw || m.Decoded == nil {
+		s.printBody(bodyText(m))
+		return
+	}
+	s.printBody(m.Decoded.Text)
+	if len(m.Decoded.Encodings) > 0 {
+		s.out.Say(terminal.Dim, "Decoded from %s. Pass --raw to see the body as it was sent.", strings.Join(m.Decoded.Encodings, ", "))
+	}
+	if m.Decoded.Incomplete {
+		s.out.Say(terminal.Warn, "Part of the body is too large or nested too deeply to decode.")
+	}
 }
 
 // printBody prints a body, and indents JSON.

@@ -37,7 +37,7 @@ func (c *showCommand) showRecent(ctx context.Context, s *session) error {
 	case len(found) == 0:
 		s.out.Say(terminal.Plain, "This node has no matching recent messages for %s.", c.Name)
 	case c.ID != "":
-		s.printRecentBodies(found)
+		s.printRecentBodies(found, c.Raw)
 	default:
 		s.printRecentTable(c.Name, &list.v)
 	}
@@ -60,12 +60,12 @@ func (s *session) printRecentTable(queue string, list *apitypes.RecentList) {
 
 // printRecentBodies prints recent messages in full. One ID can match several, because a deduplicated send
 // has the ID of the original message.
-func (s *session) printRecentBodies(found []apitypes.RecentRow) {
+func (s *session) printRecentBodies(found []apitypes.RecentRow, raw bool) {
 	for i, m := range found {
 		if i > 0 {
 			s.out.BlankLine()
 		}
-		s.printBody(bodyText(contentOf(&m)))
+		s.printDecodedBody(contentOf(&m), raw)
 		if m.LargeBody != nil {
 			s.out.Say(terminal.Dim, "The body is binary or large, so this node has kept no copy.")
 		}
@@ -78,7 +78,7 @@ func (s *session) printRecentBodies(found []apitypes.RecentRow) {
 }
 
 func contentOf(m *apitypes.RecentRow) *apitypes.Message {
-	return &apitypes.Message{Content: m.Content, Start: m.Start, Size: m.Size}
+	return &apitypes.Message{Content: m.Content, Start: m.Start, Decoding: m.Decoding, Size: m.Size}
 }
 
 var outcomeTexts = map[recent.Status]string{

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/triage/payload"
 )
 
 // These bound what [Searcher.CommonValues] reads, keeps and returns.
@@ -16,9 +17,8 @@ const (
 	maxSampleBytes    = 32 << 20
 	maxSampleSteps    = 40
 
-	maxFieldsPerMessage = 100
-	maxValueBytes       = 200
-	maxCountedValues    = 20_000
+	maxValueBytes    = 200
+	maxCountedValues = 20_000
 
 	maxSharedFields = 4
 	maxSharedValues = 5
@@ -43,8 +43,8 @@ type Shared struct {
 	// arrivals.
 	Recent int
 	Since  time.Time
-	// Fields begin with the last error, if a message has one. The others are ordered by the count
-	// of their most common value, highest first.
+	// Fields begin with the last error, if a message has one. The others are ordered by how well
+	// their most common value could explain a failure.
 	Fields []SharedField
 }
 
@@ -62,16 +62,16 @@ type SharedValue struct {
 	Count, Recent int
 	// last is the message counted last: a body may repeat a field.
 	last uint64
+	role payload.Role
 }
 
 // CommonValues samples the newest matching messages and returns their most common field values. If the grant may
 // not read content, it compares only source queues, because even counts would reveal that values are
 // equal.
 //
-// It omits fields that cannot explain a failure: the SNS envelope, and fields whose most common value is
-// also usual among healthy messages. It calls open to sample those from the newest dead letter's source
-// queue.
-func (s *Searcher) CommonValues(ctx context.Context, g engine.Grant, f Filter, open Opener) (Shared, error) {
+// It omits fields that cannot explain a failure: those whose most common value is also usual among the healthy
+// messages of the newest dead letter's source queue and, if there are no such messages, those of envelopes.
+func (s *Searcher) CommonValues(ctx context.Context, g engine.Grant, f Filter, sources Sources) (Shared, error) {
 	c := tally{hourAgo: s.clock.Now().Add(-time.Hour), values: map[fieldValue]*SharedValue{}}
 	q := Query{Filter: f, Newest: true}
 	if g.CanReadContent() {
@@ -90,7 +90,7 @@ func (s *Searcher) CommonValues(ctx context.Context, g engine.Grant, f Filter, o
 	baseline := &tally{}
 	if c.source.Name != "" && g.CanReadContent() {
 		var err error
-		baseline, err = s.baseline(ctx, open, c.source)
+		baseline, err = s.baseline(ctx, sources, c.source)
 		if err != nil {
 			return Shared{}, err
 		}
@@ -123,28 +123,23 @@ func (c *tally) full() bool {
 // add counts the values of m and reports whether the sample can take more messages.
 func (c *tally) add(m *engine.Peeked) bool {
 	c.Sampled++
-	c.bytes += m.MemorySize()
+	body := payload.Decode(m.Body)
+	c.bytes += m.MemorySize() + body.Cost
 	recent := 0
-	seen := 0
 	if m.Arrived.After(c.hourAgo) {
 		recent = 1
 		c.Since = m.Arrived
 		c.Recent++
 	}
 	c.source = cmp.Or(c.source, m.Source)
-	isSNS := strings.Contains(m.Body, `"TopicArn"`)
-	count := func(kind Kind, path, value string) {
+	count := func(kind Kind, path, value string, role payload.Role) {
 		// Filters are written path=value, so such a path could not be chosen.
-		seen++
-		if seen > maxFieldsPerMessage || len(value) > maxValueBytes || strings.Contains(path, "=") {
-			return
-		}
-		if kind == KindBody && isEnvelope(isSNS, path, value) {
+		if len(value) > maxValueBytes || strings.Contains(path, "=") {
 			return
 		}
 		v := c.values[fieldValue{kind: kind, path: path, value: value}]
 		if v == nil {
-			v = &SharedValue{Value: strings.Clone(value)} // do not retain the whole body
+			v = &SharedValue{Value: strings.Clone(value), role: role} // do not retain the whole body
 			c.values[fieldValue{kind: kind, path: strings.Clone(path), value: v.Value}] = v
 		}
 		if v.last != m.Sequence {
@@ -154,17 +149,21 @@ func (c *tally) add(m *engine.Peeked) bool {
 		}
 	}
 	if m.Source.Name != "" {
-		count(KindSource, "", m.Source.Name)
+		count(KindSource, "", m.Source.Name, payload.Plain)
 	}
 	if !m.Redacted {
-		fields(m, count)
+		metadata(m, func(kind Kind, path, value string) { count(kind, path, value, payload.Plain) })
+	}
+	for _, f := range body.Fields() {
+		if isBodyPath(f.Path) {
+			count(KindBody, f.Path, f.Text(), f.Role)
+		}
 	}
 	return !c.full()
 }
 
-// mostCommon returns the sampled messages' most frequent last errors, followed by the fields whose values
-// they share most often. It omits a field if its top value is rare, or is also usual in baseline, a sample
-// of healthy messages.
+// mostCommon returns the sampled messages' most frequent last errors, followed by the fields with the highest
+// scores. baseline is a sample of healthy messages, and may be empty.
 func (c *tally) mostCommon(baseline *tally) []SharedField {
 	byField := map[fieldValue][]SharedValue{}
 	for key, v := range c.values {
@@ -172,20 +171,52 @@ func (c *tally) mostCommon(baseline *tally) []SharedField {
 		byField[key] = append(byField[key], *v)
 	}
 	var lastErrors, all []SharedField
+	scores := map[fieldValue]float64{}
 	for key, values := range byField {
 		slices.SortFunc(values, func(a, b SharedValue) int { return cmp.Or(b.Count-a.Count, cmp.Compare(a.Value, b.Value)) })
-		byChance := values[0].Count < max(2, c.Sampled/10)
-		ordinary := baseline.isOrdinary(fieldValue{kind: key.kind, path: key.path, value: values[0].Value})
+		scores[key] = c.score(key, values[0], baseline)
 		field := SharedField{Kind: key.kind, Path: key.path, Values: values[:min(len(values), maxSharedValues)]}
 		switch {
 		case key.kind == KindError:
 			lastErrors = append(lastErrors, field)
-		case !byChance && !ordinary:
+		case scores[key] > 0:
 			all = append(all, field)
 		}
 	}
 	slices.SortFunc(all, func(a, b SharedField) int {
-		return cmp.Or(b.Values[0].Count-a.Values[0].Count, cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Path, b.Path))
+		byScore := cmp.Compare(scores[fieldValue{kind: b.Kind, path: b.Path}], scores[fieldValue{kind: a.Kind, path: a.Path}])
+		// Deeply nested constants must not crowd out the fields of the first two levels.
+		byDepth := max(strings.Count(a.Path, "."), 1) - max(strings.Count(b.Path, "."), 1)
+		return cmp.Or(byScore, cmp.Compare(a.Kind, b.Kind), byDepth, cmp.Compare(a.Path, b.Path))
 	})
 	return append(lastErrors, all[:min(len(all), maxSharedFields)]...)
+}
+
+// score estimates how well top, the most common value of a field, explains why the sampled messages failed. It
+// is the number of messages with that value, reduced if the value is a poor suspect, and zero to omit the field.
+func (c *tally) score(field fieldValue, top SharedValue, baseline *tally) float64 {
+	field.value = top.Value
+	isRare := top.Count < max(2, c.Sampled/10)
+	standsOut := c.Sampled == 1 && baseline.isNovel(field)
+	healthyPercent := baseline.percent(field)
+	if isRare && !standsOut || healthyPercent >= ordinaryPercent {
+		return 0
+	}
+	// Healthy messages count half, because a backlog may contain messages that will fail too.
+	score := float64(top.Count) * (1 - float64(healthyPercent)/200)
+	hasBaseline := baseline.Sampled > 0
+	switch {
+	case top.role == payload.Label:
+		return 0.9 * score
+	case field.kind == KindSource && top.Count == c.Sampled:
+		return 0.5 * score
+	case top.role == payload.Payload && top.Value == "null" && !hasBaseline: // frameworks send unused options as null
+		return 0.4 * score
+	case top.role == payload.Envelope && hasBaseline:
+		return 0.25 * score
+	case top.role == payload.Envelope:
+		return 0
+	default:
+		return score
+	}
 }

@@ -1,24 +1,27 @@
 package search
 
 import (
+	"bytes"
+	"encoding/binary"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/google/uuid"
 
 	"queues/engine"
-	"queues/engine/triage/internal/jsonfield"
+	"queues/engine/triage/payload"
 )
 
 // AttributePrefix begins the path of a message attribute. Other paths are [ErrorPath] and
-// those of package jsonfield.
+// those of package payload.
 const AttributePrefix = "attribute:"
 
 // Filter selects the messages that meet all of its conditions. The zero value selects every message. Tasks
 // store it as JSON.
 type Filter struct {
-	// Text is matched, ignoring case, against the body, the attributes, the last error and the
-	// group. It also finds a MessageId or deduplication ID, whole or by its first
+	// Text is matched, ignoring case, against the raw and the decoded body, the attributes, the last error
+	// and the group. It also finds a MessageId or deduplication ID, whole or by its first
 	// eight characters or more.
 	Text  string       `json:"text,omitempty"`
 	State engine.State `json:"state,omitempty"`
@@ -46,7 +49,7 @@ func (f *Filter) Check(g engine.Grant) error {
 }
 
 // Matcher returns a function that applies the filter to messages in memory. The function ignores State and
-// is not safe for concurrent use.
+// is not safe for concurrent use. All of its calls share one [payload.Budget].
 func (f Filter) Matcher() func(*engine.Peeked) bool {
 	compiled := f.compile()
 	return func(m *engine.Peeked) bool {
@@ -58,18 +61,39 @@ func (f Filter) Matcher() func(*engine.Peeked) bool {
 // matcher applies the parts of a filter that the store does not.
 type matcher struct {
 	Filter
-	met map[string]bool
+	// bodyFields has the conditions of Where that test the body.
+	bodyFields map[string][]string
+	budget     payload.Budget
+	// incomplete is true if the last message's body could not be decoded in full.
+	incomplete bool
+	// folded is the result of fold for Text, or nil if Text is not ASCII. buffer is reused for other texts.
+	folded, buffer []byte
 }
 
-func (f Filter) compile() matcher {
+func (f Filter) compile() *matcher {
 	f.Text = strings.ToLower(f.Text)
-	return matcher{Filter: f, met: map[string]bool{}}
+	m := &matcher{Filter: f, bodyFields: map[string][]string{}}
+	if isASCII := utf8.RuneCountInString(f.Text) == len(f.Text); isASCII {
+		m.folded = fold(nil, f.Text)
+	}
+	for path, values := range f.Where {
+		if isBodyPath(path) {
+			m.bodyFields[path] = values
+		}
+	}
+	return m
 }
 
 func (f *matcher) matches(m *engine.Peeked) bool {
-	return f.admits(m) &&
-		(f.Text == "" || f.hasText(m)) &&
-		(len(f.Where) == 0 || f.hasFields(m))
+	f.incomplete = false
+	if !f.admits(m) || !f.hasMetadata(m) {
+		return false
+	}
+	found := true
+	if len(f.bodyFields) > 0 {
+		found, f.incomplete = f.budget.HasFields(m.Body, f.bodyFields)
+	}
+	return found && (f.Text == "" || f.hasText(m))
 }
 
 // admits reports whether m passes the Except and From conditions, which do not depend on content.
@@ -77,52 +101,65 @@ func (f *matcher) admits(m *engine.Peeked) bool {
 	return !slices.Contains(f.Except, m.Sequence) && (len(f.From) == 0 || slices.Contains(f.From, m.Source.Name))
 }
 
-// lacksBody reports whether the filter asks about a body that the peek did not return.
+// lacksBody reports whether the filter asks about a body that the peek did not return, or that exceeds the
+// limits of decoding. m must be the message that was last passed to matches.
 func (f *matcher) lacksBody(m *engine.Peeked) bool {
 	bodyInline := m.Large == nil && m.KeyError == nil
 	if bodyInline || m.Redacted || !f.admits(m) {
-		return false
+		return f.incomplete
 	}
-	for path := range f.Where {
-		// The attributes of a large message are there, but those of an encrypted one are not.
-		if m.KeyError != nil || isBodyPath(path) {
-			return true
-		}
-	}
-	return f.Text != ""
+	// The attributes of a large message are there, but those of an encrypted one are not.
+	lacksAttributes := m.KeyError != nil && len(f.Where) > 0
+	return lacksAttributes || len(f.bodyFields) > 0 || f.Text != ""
 }
 
 func (f *matcher) hasText(m *engine.Peeked) bool {
-	in := func(text string) bool { return strings.Contains(strings.ToLower(text), f.Text) }
-	id := m.ID.String()
-	isPartOfID := len(f.Text) >= minIDPrefix && (strings.HasPrefix(id, f.Text) || in(m.Dedup))
+	body := f.budget.Decode(m.Body)
+	f.incomplete = body.Incomplete
+	in := f.contains
+	isPartOfID := len(f.Text) >= minIDPrefix && (strings.HasPrefix(m.ID.String(), f.Text) || in(m.Dedup))
 	inAttribute := func(a engine.Attribute) bool { return in(a.Name) || in(string(a.Value)) }
-	inContent := in(m.Body) || in(m.Group) || in(m.LastError) || slices.ContainsFunc(m.Attributes, inAttribute)
-	found := isPartOfID || strings.EqualFold(m.Dedup, f.Text) || inContent
-	if !found && strings.Contains(m.Body, `\`) {
-		// Also search the decoded values, because Python escapes ü as \u00fc and PHP escapes / as \/.
-		jsonfield.Walk(m.Body, func(field jsonfield.Field) { found = found || in(field.Text()) })
-	}
-	return found
+	inRawBody := len(body.Encodings) > 0 && in(m.Body)
+	inContent := inRawBody || body.ContainsFunc(in) || in(m.Group) || in(m.LastError) || slices.ContainsFunc(m.Attributes, inAttribute)
+	return isPartOfID || strings.EqualFold(m.Dedup, f.Text) || inContent
 }
 
-func (f *matcher) hasFields(m *engine.Peeked) bool {
-	clear(f.met)
-	fields(m, func(_ Kind, path, value string) {
-		if slices.Contains(f.Where[path], value) {
-			f.met[path] = true
-		}
-	})
-	return len(f.met) == len(f.Where)
+// contains reports whether text contains the filter's text, ignoring case. It rules out most texts with fold
+// first, because strings.ToLower would take most of a search's time.
+func (f *matcher) contains(text string) bool {
+	f.buffer = fold(f.buffer, text)
+	return bytes.Contains(f.buffer, f.folded) && strings.Contains(strings.ToLower(text), f.Text)
+}
+
+// fold copies text into buffer, and sets the bit in each byte that makes an ASCII letter lower case.
+func fold(buffer []byte, text string) []byte {
+	buffer = append(append(buffer[:0], text...), "padding"...)
+	for rest := buffer; len(rest) >= 8; rest = rest[8:] {
+		binary.LittleEndian.PutUint64(rest, binary.LittleEndian.Uint64(rest)|0x2020202020202020)
+	}
+	return buffer[:len(text)]
+}
+
+// hasMetadata reports whether m meets the conditions of Where that do not test the body.
+func (f *matcher) hasMetadata(m *engine.Peeked) bool {
+	missing := len(f.Where) - len(f.bodyFields)
+	if missing > 0 {
+		metadata(m, func(_ Kind, path, value string) {
+			if slices.Contains(f.Where[path], value) {
+				missing-- // the names of attributes are unique
+			}
+		})
+	}
+	return missing == 0
 }
 
 func isBodyPath(path string) bool {
 	return path != ErrorPath && !strings.HasPrefix(path, AttributePrefix)
 }
 
-// fields calls visit for each value that Filter.Where can test: the last error, text attributes and JSON
-// body fields.
-func fields(m *engine.Peeked, visit func(kind Kind, path, value string)) {
+// metadata calls visit for each value outside the body that Filter.Where can test: the last error and text
+// attributes.
+func metadata(m *engine.Peeked, visit func(kind Kind, path, value string)) {
 	if m.LastError != "" {
 		visit(KindError, ErrorPath, errorPattern(m.LastError))
 	}
@@ -131,10 +168,4 @@ func fields(m *engine.Peeked, visit func(kind Kind, path, value string)) {
 			visit(KindAttribute, AttributePrefix+a.Name, string(a.Value))
 		}
 	}
-	jsonfield.Walk(m.Body, func(f jsonfield.Field) {
-		if isBodyPath(f.Path) {
-			visit(KindBody, f.Path, f.Text())
-			f.WalkEmbedded(func(inner jsonfield.Field) { visit(KindBody, inner.Path, inner.Text()) })
-		}
-	})
 }

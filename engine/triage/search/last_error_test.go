@@ -30,7 +30,7 @@ func TestLastErrorIsTheFirstSharedField(t *testing.T) {
 	}
 	must(w.open(engine.ActionEdit, "q").Edit(t.Context(), engine.EditParams{Edits: edits}))
 	shared := func(action engine.Action, f Filter) string {
-		return describe(must(w.CommonValues(t.Context(), w.open(action, "q"), f, w.openToPeek)))
+		return describe(must(w.CommonValues(t.Context(), w.open(action, "q"), f, Sources{Open: w.openToPeek})))
 	}
 	for _, test := range []struct {
 		filter Filter

@@ -15,9 +15,11 @@ import (
 
 	"queues/engine"
 	"queues/engine/internal/background"
+	"queues/engine/triage/payload"
 )
 
-// A step ends after the peek that reaches one of these limits.
+// A step ends after the peek that reaches one of these limits, or within a peek whose bodies take StepTime to
+// decode.
 const (
 	StepMessages = 10_000
 	StepTime     = 50 * time.Millisecond
@@ -96,18 +98,23 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 			return Progress{}, err
 		}
 		scanned += res.Scanned
+		pageEnd := s.clock.Now().Add(StepTime)
 		for i := range res.Messages {
 			m := &res.Messages[i]
 			unread := len(res.Messages) - i - 1
 			if q.Until != 0 && m.Sequence > q.Until {
 				return Progress{Scanned: scanned - unread - 1, Skipped: skipped}, nil
 			}
+			matcher.budget = payload.Budget{} // the step's time is the limit
 			matches := matcher.matches(m)
 			if !matches && matcher.lacksBody(m) {
 				skipped++
 			}
 			hasMore := unread > 0 || res.Next != 0
-			if matches && !visit(m) && hasMore {
+			isEnough := matches && !visit(m)
+			// Small bodies can be expensive to decode, so the size of a peek does not bound its time.
+			isLate := !s.clock.Now().Before(pageEnd) && payload.Decode(m.Body).Cost > 0
+			if (isEnough || isLate) && hasMore {
 				return q.progress(m.Sequence, scanned-unread, skipped), nil
 			}
 		}

@@ -186,11 +186,11 @@ func TestSearchDoesNotLeakRedactedContent(t *testing.T) {
 		}
 	}
 	for _, f := range []Filter{{Text: "same"}, {Where: map[string][]string{"p": {"same"}}}} {
-		if _, err := w.CommonValues(t.Context(), g, f, w.openToPeek); err == nil || engine.ErrorCode(err) != engine.AccessDenied {
+		if _, err := w.CommonValues(t.Context(), g, f, Sources{Open: w.openToPeek}); err == nil || engine.ErrorCode(err) != engine.AccessDenied {
 			t.Errorf("%+v: want AccessDenied, got %v", f, err)
 		}
 	}
-	if want, got := "[ source:2/2]", describe(must(w.CommonValues(t.Context(), g, Filter{}, w.openToPeek))); got != want {
+	if want, got := "[ source:2/2]", describe(must(w.CommonValues(t.Context(), g, Filter{}, Sources{Open: w.openToPeek}))); got != want {
 		t.Errorf("want %s, got %s", want, got)
 	}
 }

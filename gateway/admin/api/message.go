@@ -5,6 +5,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/monitor/diagnose"
+	"queues/engine/triage/payload"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -26,6 +27,8 @@ func getMessage(r *request) (any, error) {
 	}
 	d.Start, d.FirstBytes = previewLarge(r, g, m)
 	d.Content = contentOf(m)
+	d.Decoding = r.decodingOf(m, true)
+	d.Payload = payload.Extract(m.Body)
 	if m.Large == nil && !m.Redacted && m.KeyError == nil {
 		d.MD5 = m.BodyMD5()
 	}

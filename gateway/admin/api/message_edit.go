@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"queues/engine"
+	"queues/engine/triage/payload"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
@@ -58,6 +59,7 @@ func redriveMessage(r *request) (any, error) {
 	var in struct {
 		Destination string              `json:"destination"`
 		Message     apitypes.NewMessage `json:"message"`
+		IsPayload   bool                `json:"isPayload"`
 	}
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -75,6 +77,11 @@ func redriveMessage(r *request) (any, error) {
 	if to.Kind == engine.FIFO {
 		in.Message.DedupID = new("new") // validation requires an ID, which the store then replaces
 	}
+	if in.IsPayload {
+		if err := encodePayload(r, &in.Message.Content); err != nil {
+			return nil, err
+		}
+	}
 	content, err := in.Message.Check(to.Queue)
 	if err != nil {
 		return nil, err
@@ -90,6 +97,30 @@ func redriveMessage(r *request) (any, error) {
 		Queue string `json:"queue"`
 		apitypes.SentMessage
 	}{name.Name, jsonapi.ResultOf(to.Queue, &content, sent)}, err
+}
+
+// encodePayload puts the body of content inside the envelopes and encodings of the message named in the request
+// path. It requires ActionPeek, because the caller could read the envelope in the destination queue.
+func encodePayload(r *request, content *apitypes.Content) error {
+	g, err := r.open(engine.ActionPeek)
+	if err != nil {
+		return err
+	}
+	m, err := wholeMessage(r, g)
+	switch {
+	case err != nil:
+		return err
+	case m.KeyError != nil:
+		return m.KeyError
+	case m.Large != nil:
+		return jsonapi.Invalid("The payload of a large or binary body cannot be replaced.")
+	case content.Body == "" || content.ContentType == engine.ContentBytes:
+		return jsonapi.Invalid("A payload must be text, and cannot be empty.")
+	}
+	if content.Body, err = payload.Replace(m.Body, content.Body); err != nil {
+		return jsonapi.Invalid("The payload cannot be replaced, because %v. Edit the raw body instead.", err)
+	}
+	return nil
 }
 
 // messageTrace returns the trace header of the message named in the request path. It returns "" if the

@@ -10,8 +10,12 @@ import (
 	"queues/gateway/internal/wire"
 )
 
-// previewBytes is the length of the body preview in lists.
-const previewBytes = 1 << 10
+const (
+	// previewBytes is the length of the body preview in lists.
+	previewBytes = 1 << 10
+	// listBodyBytes is how much of each body a list reads. Only a whole body can be decoded.
+	listBodyBytes = 256 << 10
+)
 
 var stateNames = []string{engine.StateVisible: "visible", engine.StateInFlight: "in_flight", engine.StateDelayed: "delayed"}
 
@@ -32,6 +36,22 @@ func rowOf(m *engine.Peeked) apitypes.Message {
 		row.ArrivedAt = stamp(m.Arrived)
 	}
 	return row
+}
+
+// decodingOf returns the summary of an encoded or enveloped body and, if full is set, its decoded text. It is
+// zero for a redacted or truncated body. One response has about [engine.MaxPeekBytes] of decoded text at most.
+func (r *request) decodingOf(m *engine.Peeked, full bool) apitypes.Decoding {
+	if len(m.Body) < m.BodyBytes {
+		return apitypes.Decoding{}
+	}
+	body := r.bodies.Decode(m.Body)
+	d := apitypes.Decoding{Summary: body.Summary(previewBytes)}
+	isEncoded := len(body.Encodings) > 0 || body.Incomplete
+	if full && isEncoded && r.decodedBytes < engine.MaxPeekBytes {
+		r.decodedBytes += len(body.Text)
+		d.Decoded = &apitypes.DecodedBody{Text: body.Text, Encodings: body.Encodings, Incomplete: body.Incomplete}
+	}
+	return d
 }
 
 // contentOf returns the attributes of a message, and as much of its body as was read.

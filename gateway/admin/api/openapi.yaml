@@ -767,6 +767,7 @@ paths:
         - $ref: '#/components/parameters/state'
         - $ref: '#/components/parameters/from'
         - $ref: '#/components/parameters/where'
+        - {name: sequences, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
         - $ref: '#/components/parameters/after'
         - $ref: '#/components/parameters/limit'
         - {name: order, in: query, schema: {type: string, enum: [oldest, newest]}}
@@ -1019,7 +1020,7 @@ paths:
       summary: Find the values that messages have in common
       description: >-
         Compares up to 2,000 of the newest messages. Without queue:Peek it reports only where they came from.
-        It leaves out the envelope of an SNS notification and, if you may read the source queue, values that its visible messages share too.
+        If you may read the source queue, it leaves out values that its healthy messages share too. Without such messages, it leaves out envelopes.
       parameters:
         - $ref: '#/components/parameters/find'
         - $ref: '#/components/parameters/state'
@@ -2341,6 +2342,8 @@ components:
         groupId: {type: string}
         deadLetterSourceName: {type: string}
         start: {type: string, description: The first KB of the body.}
+        summary: {$ref: '#/components/schemas/BodySummary'}
+        decoded: {$ref: '#/components/schemas/DecodedBody'}
         fields: {type: array, items: {type: string}, description: "Field names, in place of `start` for a caller without queue:Peek."}
         body: {type: string, description: Only in a full tail.}
         largeBody: {$ref: '#/components/schemas/LargeBody'}
@@ -2414,6 +2417,16 @@ components:
     ContentType: {type: string, enum: [text, json, bytes], description: "What `body` contains: text (the default), JSON text, or base64."}
     Attributes: {type: object, additionalProperties: {type: string}, description: "Values by name. Binary values are base64. All values are empty for a caller without queue:Peek."}
     AttributeTypes: {type: object, additionalProperties: {type: string}, description: "SQS data types by name. The default is String."}
+    BodySummary: {type: string, description: "Up to 1 KB of the payload of an encoded or enveloped body. For JSON it is a flat object that maps paths to values. Requires queue:Peek."}
+    DecodedBody:
+      description: The body with its base64, gzip, zlib and JSON strings replaced by their content. Present only beside a whole body that has such an encoding.
+      type: object
+      additionalProperties: false
+      required: [text]
+      properties:
+        text: {type: string}
+        encodings: {type: array, items: {type: string}, description: The names of the encodings that were removed.}
+        incomplete: {type: boolean, description: True if a part was left encoded because it is too large or nested too deeply.}
     Message:
       type: object
       additionalProperties: false
@@ -2430,6 +2443,9 @@ components:
         unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
         lastError: {type: string, description: As in a list.}
         start: {type: string, description: The first KB of a large body that is text.}
+        summary: {$ref: '#/components/schemas/BodySummary'}
+        decoded: {$ref: '#/components/schemas/DecodedBody'}
+        payload: {type: string, description: "The content of the innermost envelope or encoding, which redriveMessage can replace. Absent for a plain body."}
         firstBytes: {type: string, description: "The first 256 bytes of a binary body, in base64."}
         fields: {type: array, items: {type: string}, description: "Field names, in place of `body` for a caller without queue:Peek."}
         contentType: {$ref: '#/components/schemas/ContentType'}
@@ -2520,6 +2536,7 @@ components:
       properties:
         destination: {type: string, description: Defaults to the message's source queue.}
         message: {$ref: '#/components/schemas/NewMessage'}
+        isPayload: {type: boolean, description: "If true, the new body replaces only the message's `payload`, inside the same envelopes and encodings. Requires queue:Peek."}
     Redriven:
       type: object
       additionalProperties: false
@@ -2582,7 +2599,7 @@ components:
         maxMessagesPerSecond: {type: integer, description: Messages per second.}
         first: {type: boolean, description: Redrives one message first and tracks its outcome.}
     FieldChange:
-      description: "Changes a field of the first two levels, such as card.country, or one of a JSON object in a string, such as Message.locale. A string stays a string; other fields take numbers, true, false and null as written."
+      description: "Changes a field of the decoded body, such as card.country, items.0.sku or Message.locale, and encodes the body again. A string stays a string; other fields take numbers, true, false and null as written."
       type: object
       additionalProperties: false
       required: [path, value]
@@ -2628,7 +2645,7 @@ components:
       additionalProperties: false
       required: [reason, text, count]
       properties:
-        reason: {type: string, enum: [in_flight, no_json, no_field, unreadable, large_body, too_large, no_source, source_gone, not_allowed, not_open, too_many_queues, behind_group, gone, upstream]}
+        reason: {type: string, enum: [in_flight, no_json, no_field, encoding, unreadable, large_body, too_large, no_source, source_gone, not_allowed, not_open, too_many_queues, behind_group, gone, upstream]}
         text: {type: string}
         count: {type: integer}
     Consumer:
@@ -3059,6 +3076,8 @@ components:
         receiveCount: {type: integer, description: "Its receives in all queues, as far as this node knows them."}
         groupId: {type: string}
         start: {type: string, description: The first KB of the body.}
+        summary: {$ref: '#/components/schemas/BodySummary'}
+        decoded: {$ref: '#/components/schemas/DecodedBody'}
         body: {type: string}
         contentType: {$ref: '#/components/schemas/ContentType'}
         attributes: {$ref: '#/components/schemas/Attributes'}
@@ -3090,6 +3109,8 @@ components:
       properties:
         <<: *published
         message: {$ref: '#/components/schemas/TopicMessage'}
+        summary: {$ref: '#/components/schemas/BodySummary'}
+        decoded: {$ref: '#/components/schemas/DecodedBody'}
     RecentMessages:
       type: object
       additionalProperties: false

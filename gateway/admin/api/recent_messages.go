@@ -78,6 +78,7 @@ func (r *request) recentList(grants ...engine.Grant) (any, error) {
 			break
 		}
 		row := recentRowOf(m)
+		row.Decoding = r.decodingOf(&m.Peeked, full)
 		if full {
 			row.Content = contentOf(&m.Peeked)
 			bytes += m.MemorySize()
@@ -85,6 +86,18 @@ func (r *request) recentList(grants ...engine.Grant) (any, error) {
 		list.Messages = append(list.Messages, row)
 	}
 	return list, nil
+}
+
+// processedMessages returns the recent messages that consumers deleted from a queue, newest first.
+func (r *request) processedMessages(g engine.Grant) (processed []*engine.Peeked, err error) {
+	all := func(*engine.Peeked) bool { return true }
+	found, _, err := r.api.o.Recent.List(r.ctx, recent.ListParams{Queues: []engine.Grant{g}, Matches: all, Limit: engine.MaxPeek})
+	for _, m := range found {
+		if m.Status == recent.StatusDeleted {
+			processed = append(processed, &m.Peeked)
+		}
+	}
+	return processed, err
 }
 
 // recentRowOf converts a recent message to a list row, without its body and attributes.

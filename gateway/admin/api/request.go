@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/triage/payload"
 	"queues/gateway"
 	"queues/gateway/internal/jsonapi"
 )
@@ -35,6 +36,9 @@ type request struct {
 	held semaphore
 	// urls caches the results of endpointOf by subscription ID.
 	urls map[string]string
+	// bodies limits how much the request decodes, and decodedBytes counts the decoded text in its response.
+	bodies       payload.Budget
+	decodedBytes int
 }
 
 // run routes the request, identifies the caller, validates the query and calls the handler.

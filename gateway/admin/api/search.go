@@ -34,9 +34,11 @@ func listMessages(r *request) (any, error) {
 		after = max(after, before)
 	}
 	list := apitypes.MessageList{Messages: []apitypes.Message{}, Can: r.permissions(g.Queue)}
-	q := search.Query{Filter: filter, Newest: order == "newest", After: after, BodyBytes: previewBytes, Want: limit}
+	q := search.Query{Filter: filter, Newest: order == "newest", After: after, BodyBytes: listBodyBytes, Want: limit}
 	progress, err := r.api.o.Triage.Searcher().Step(r.ctx, g, q, func(m *engine.Peeked) bool {
-		list.Messages = append(list.Messages, rowOf(m))
+		row := rowOf(m)
+		row.Decoding = r.decodingOf(m, false)
+		list.Messages = append(list.Messages, row)
 		return len(list.Messages) < limit
 	})
 	if err != nil {
@@ -75,8 +77,11 @@ func getShared(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	openSource := func(name engine.QueueName) (engine.Grant, error) { return r.api.engine.OpenToPeek(r.ctx, r.who, name) }
-	shared, err := r.api.o.Triage.Searcher().CommonValues(r.ctx, g, filter, openSource)
+	sources := search.Sources{Open: func(name engine.QueueName) (engine.Grant, error) { return r.api.engine.OpenToPeek(r.ctx, r.who, name) }}
+	if r.api.o.Recent != nil {
+		sources.Processed = r.processedMessages
+	}
+	shared, err := r.api.o.Triage.Searcher().CommonValues(r.ctx, g, filter, sources)
 	if err != nil {
 		return nil, err
 	}

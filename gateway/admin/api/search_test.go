@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"encoding/base64"
 	"fmt"
 	"strings"
 	"testing"
@@ -76,4 +77,27 @@ func TestReaderWithoutPeekLearnsNoValues(t *testing.T) {
 	reader.do("POST", "/api/queues/dlq/redrive", `{"all":true,"dryRun":true,"set":{"path":"order","value":"1"}}`).fails(403, "access_denied")
 	reader.do("POST", "/api/queues/dlq/redrive", `{"all":true}`).status(200).has("count", 3)
 	e.as("sqs:SendMessage").do("GET", "/api/queues/dlq/messages", nil).fails(403, "access_denied")
+}
+
+func TestDecodedBodiesRequirePeek(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	e.create("q")
+	wrap := func(message string) string {
+		return `{"TopicArn":"t","Message":"` + base64.StdEncoding.EncodeToString([]byte(message)) + `"}`
+	}
+	const list = "/api/queues/q/messages"
+	one := fmt.Sprint(list, "/", e.send("q", wrap(`{"secret":1}`))[0].Sequence)
+	const edit = `{"destination":"q","isPayload":true,"message":{"body":"[2, 3]"}}`
+
+	viewer := e.as("sqs:GetQueueAttributes", "queue:Edit", "sqs:SendMessage")
+	viewer.get(list).has("messages.0.summary", nil, "messages.0.fields", "[TopicArn Message]")
+	viewer.get(one).has("summary", nil, "decoded", nil, "payload", nil)
+	viewer.do("POST", one+"/redrive", edit).status(403)
+
+	reader := e.as("sqs:GetQueueAttributes", "queue:Edit", "sqs:SendMessage", "queue:Peek")
+	reader.get(list).has("messages.0.summary", `{"Message.secret":1}`, "messages.0.decoded", nil)
+	reader.get(one).has("decoded.text", `{"TopicArn":"t","Message":{"secret":1}}`, "payload", `{"secret":1}`, "body", wrap(`{"secret":1}`))
+	reader.do("POST", one+"/redrive", edit).status(200)
+	reader.get(list).has("messages.*.start", []string{wrap("[2, 3]")})
 }

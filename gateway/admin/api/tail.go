@@ -44,6 +44,7 @@ func tailMessages(r *request) (any, error) {
 		m := &res.Messages[i]
 		row := &page.Messages[i]
 		row.Message = rowOf(m)
+		row.Decoding = r.decodingOf(m, full)
 		if full {
 			row.Content = contentOf(m)
 			row.Cut = !m.Redacted && len(m.Body) < m.BodyBytes

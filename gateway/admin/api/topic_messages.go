@@ -93,7 +93,10 @@ func listRecentMessages(r *request) (any, error) {
 	})
 	out := apitypes.RecentMessages{Messages: []apitypes.RecentMessage{}, OtherNodes: r.otherNodes()}
 	for _, m := range recent[:min(len(recent), limit)] {
-		out.Messages = append(out.Messages, apitypes.RecentMessage{Published: r.publishedOf(g.Name, m), Message: topicMessageOf(m.Message)})
+		out.Messages = append(out.Messages, apitypes.RecentMessage{
+			Published: r.publishedOf(g.Name, m), Message: topicMessageOf(m.Message),
+			Decoding: r.decodingOf(&engine.Peeked{Message: engine.Message{Body: m.Body}}, true),
+		})
 	}
 	return out, err
 }

@@ -25,7 +25,7 @@ func TestDeadLettersAreFoundTriedAndRedriven(t *testing.T) {
 		e := newEnv(t)
 		e.payments(120)
 		e.get("/api/queues/dlq/shared").has("sampled", 122, "recent", 122, "since", "2026-03-04T03:00:30.000Z",
-			"fields.*.kind", "[source body]", "fields.1.path", "provider", "fields.1.values.*.count", "[120 2]")
+			"fields.*.kind", "[body source]", "fields.0.path", "provider", "fields.0.values.*.count", "[120 2]")
 		e.receive("dlq", 1)
 		redrive := func(more string) response {
 			return e.do("POST", "/api/queues/dlq/redrive", `{"where":["provider=stripe"],"set":{"path":"provider","value":"stripe-2"},`+more+`}`)

@@ -32,13 +32,30 @@ type Message struct {
 	DeadLetterSourceName string   `json:"deadLetterSourceName,omitempty"`
 	Start                string   `json:"start,omitempty"`
 	Fields               []string `json:"fields,omitempty"`
-	// Content is empty in lists, which have only Start.
+	Decoding
+	// Content is empty in lists, which have only Start and Summary.
 	Content
 	LargeBody *LargeBody `json:"largeBody,omitempty"`
 	// LastError says why its last delivery by push or to a function has failed.
 	LastError string `json:"lastError,omitempty"`
 	// Unreadable says why the message cannot be decrypted.
 	Unreadable string `json:"unreadable,omitempty"`
+}
+
+// Decoding is what a body contains inside its encodings and envelopes. It is zero for a body that has neither.
+type Decoding struct {
+	// Summary has up to 1 KB of the payload. For JSON it is a flat object that maps paths to values.
+	Summary string `json:"summary,omitempty"`
+	// Decoded is set only together with the whole body.
+	Decoded *DecodedBody `json:"decoded,omitempty"`
+}
+
+// DecodedBody is a body with each encoded part replaced by its content.
+type DecodedBody struct {
+	Text      string   `json:"text"`
+	Encodings []string `json:"encodings,omitempty"`
+	// Incomplete is true if a part was left encoded because it is too large or nested too deeply.
+	Incomplete bool `json:"incomplete,omitempty"`
 }
 
 // LargeBody describes a body that is stored in chunks. Its content is available only by download or
@@ -54,6 +71,8 @@ type LargeBody struct {
 // MessageDetail is a message with its content, delivery status and timeline.
 type MessageDetail struct {
 	Message
+	// Payload is the part of the body that an edit can replace, if it is inside an encoding or an envelope.
+	Payload         string         `json:"payload,omitempty"`
 	FirstBytes      []byte         `json:"firstBytes,omitempty"`
 	MaxReceiveCount int            `json:"maxReceiveCount,omitempty"`
 	Sender          string         `json:"sender,omitempty"`

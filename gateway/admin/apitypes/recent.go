@@ -14,6 +14,7 @@ type RecentRow struct {
 	ReceiveCount int    `json:"receiveCount"`
 	GroupID      string `json:"groupId,omitempty"`
 	Start        string `json:"start,omitempty"`
+	Decoding
 	Content
 	LargeBody *LargeBody    `json:"largeBody,omitempty"`
 	Outcome   recent.Status `json:"outcome"`

@@ -207,6 +207,7 @@ type Published struct {
 type RecentMessage struct {
 	Published
 	Message TopicMessage `json:"message"`
+	Decoding
 }
 
 // RecentMessages are the last messages of a topic that this node remembers, newest first.

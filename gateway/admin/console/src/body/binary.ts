@@ -11,21 +11,15 @@ export function fromBase64(text: string): Bytes | undefined {
   return Uint8Array.from(atob(joined), character => character.charCodeAt(0))
 }
 
-/** Returns the bytes as text, if they are UTF-8 without control characters. */
-export function asText(bytes: Bytes): string | undefined {
-  const text = new TextDecoder().decode(bytes)
-  return /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\ufffd]/.test(text) ? undefined : text
-}
-
 const FILE_TYPES = [
-  { magic: '\x89PNG', name: 'PNG image', extension: 'png' },
-  { magic: '\xff\xd8\xff', name: 'JPEG image', extension: 'jpg' },
-  { magic: 'GIF8', name: 'GIF image', extension: 'gif' },
-  { magic: '%PDF', name: 'PDF document', extension: 'pdf' },
-  { magic: '\x1f\x8b', name: 'gzip data', extension: 'gz' },
-  { magic: '\x28\xb5\x2f\xfd', name: 'Zstandard data', extension: 'zst' },
-  { magic: 'PK\x03\x04', name: 'ZIP archive', extension: 'zip' },
-  { magic: 'Obj\x01', name: 'Avro file', extension: 'avro' },
+  { magic: '\x89PNG', name: 'PNG image' },
+  { magic: '\xff\xd8\xff', name: 'JPEG image' },
+  { magic: 'GIF8', name: 'GIF image' },
+  { magic: '%PDF', name: 'PDF document' },
+  { magic: '\x1f\x8b', name: 'gzip data' },
+  { magic: '\x28\xb5\x2f\xfd', name: 'Zstandard data' },
+  { magic: 'PK\x03\x04', name: 'ZIP archive' },
+  { magic: 'Obj\x01', name: 'Avro file' },
 ]
 
 /** Identifies a common file format by its magic number. Returns undefined if the format is unknown. */

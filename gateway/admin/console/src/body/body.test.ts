@@ -1,4 +1,4 @@
-import { deepEqual, equal, match, ok } from 'node:assert/strict'
+import { deepEqual, equal, ok } from 'node:assert/strict'
 import { test } from 'node:test'
 import { arrangeFields, fieldsOf, rankFields, commonFields } from './fields'
 import { indentJSON } from './json'
@@ -22,12 +22,6 @@ test('JSON keeps its numbers, escapes, order and repeated keys', () => {
   ])
 })
 
-test('JSON inside a string is expanded, with a note', () => {
-  const body = JSON.stringify({ Message: '{"n":9007199254740993}', id: '17' })
-  deepEqual(shown(body), ['{', '  "Message": {', '    "n": 9007199254740993', '  },', '  "id": "17"', '}'])
-  match(formatBody(body).note!, /^Message contains a JSON string/)
-})
-
 test('XML is indented, and its entities are not expanded', () => {
   deepEqual(shown('<?xml version="1.0"?><a x="1>2"><b> &x; </b><c/><![CDATA[<d>]]></a>'), [
     '<?xml version="1.0"?>',
@@ -37,12 +31,6 @@ test('XML is indented, and its entities are not expanded', () => {
     '  <![CDATA[<d>]]>',
     '</a>',
   ])
-})
-
-test('base64 is decoded when it is text, else shown as hex with its type', () => {
-  deepEqual(shown(Buffer.from('["é"]').toString('base64')), ['[', '  "é"', ']'])
-  equal(formatBody('iVBORw0KGgo=').note, 'PNG image, 8 bytes, sent as base64.')
-  match(shown('iVBORw0KGgo=')[0]!, /^00000 {2}89 50 4e 47 0d 0a 1a 0a +\.PNG\.{4}$/)
 })
 
 test('other bodies are shown unchanged', () => {

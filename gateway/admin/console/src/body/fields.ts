@@ -5,6 +5,9 @@ import { isClosingBracket, isOpeningBracket, tokenize, unquote } from './json'
 
 export type Fields = Map<string, string>
 
+/** Returns the text that stands for a body in a list: its decoded payload, or else its start. */
+export const previewOf = (row?: { summary?: string; start?: string }) => row?.summary ?? row?.start ?? ''
+
 /** Maps the dotted paths in a JSON object to their values. The map is empty if the body is not an object. */
 export function fieldsOf(start: string): Fields {
   const fields: Fields = new Map()

@@ -3,7 +3,6 @@
 
 import { indent, textOf, type Line } from './lines'
 
-const MAX_UNFOLDED = 4
 const MAX_INDENTED = 16 * 1024
 
 export function isJSON(text: string): boolean {
@@ -42,49 +41,38 @@ export function unquote(token: string): string {
 export const isOpeningBracket = (token?: string) => token === '{' || token === '['
 export const isClosingBracket = (token?: string) => token === '}' || token === ']'
 
-/**
- * Formats valid JSON as indented lines. Strings that contain JSON are expanded, up to maxUnfolded levels
- * deep, and their keys are returned in `unfolded`.
- */
-export function jsonLines(text: string, maxUnfolded = MAX_UNFOLDED): { lines: Line[]; unfolded: string[] } {
+/** Formats valid JSON as indented lines. */
+export function jsonLines(text: string): Line[] {
   let line: Line = []
   let depth = 0
   const lines = [line]
-  const unfolded = new Set<string>()
   const breakLine = () => lines.push((line = [indent(depth)]))
 
-  function write(source: string, level: number) {
-    tokenize(source).forEach((token, i, tokens) => {
-      if (isOpeningBracket(token)) {
-        line.push({ text: token })
-        depth++
-        if (!isClosingBracket(tokens[i + 1])) breakLine()
-      } else if (isClosingBracket(token)) {
-        depth--
-        if (!isOpeningBracket(tokens[i - 1])) breakLine()
-        line.push({ text: token })
-      } else if (token === ',') {
-        line.push({ text: token })
-        breakLine()
-      } else if (token === ':') {
-        line.push({ text: ': ' })
-      } else if (tokens[i + 1] === ':') {
-        line.push({ text: token, tone: 'soft' })
-      } else if (!token.startsWith('"')) {
-        line.push({ text: token, tone: 'flight' })
-      } else if (level < maxUnfolded && isDocument(unquote(token))) {
-        unfolded.add(tokens[i - 1] === ':' ? unquote(tokens[i - 2]!) : 'A value')
-        write(unquote(token), level + 1)
-      } else {
-        line.push({ text: token })
-      }
-    })
-  }
-
-  write(text, 0)
-  return { lines, unfolded: [...unfolded] }
+  tokenize(text).forEach((token, i, tokens) => {
+    if (isOpeningBracket(token)) {
+      line.push({ text: token })
+      depth++
+      if (!isClosingBracket(tokens[i + 1])) breakLine()
+    } else if (isClosingBracket(token)) {
+      depth--
+      if (!isOpeningBracket(tokens[i - 1])) breakLine()
+      line.push({ text: token })
+    } else if (token === ',') {
+      line.push({ text: token })
+      breakLine()
+    } else if (token === ':') {
+      line.push({ text: ': ' })
+    } else if (tokens[i + 1] === ':') {
+      line.push({ text: token, tone: 'soft' })
+    } else if (!token.startsWith('"')) {
+      line.push({ text: token, tone: 'flight' })
+    } else {
+      line.push({ text: token })
+    }
+  })
+  return lines
 }
 
 /** Indents a small JSON document for editing. Only white space changes. Other text stays as it is. */
 export const indentJSON = (text: string) =>
-  text.length <= MAX_INDENTED && isDocument(text) ? textOf(jsonLines(text, 0).lines) : text
+  text.length <= MAX_INDENTED && isDocument(text) ? textOf(jsonLines(text)) : text

@@ -157,7 +157,7 @@ export function GlobalSearch() {
               <a class="cut" href={href(queuePath(hit.queue, hit.sequence))}>
                 <b>{hit.queue}</b>{' '}
                 <code>
-                  <Excerpt text={hit.start ?? hit.messageId} find={find} />
+                  <Excerpt text={hit.summary ?? hit.start ?? hit.messageId} find={find} />
                 </code>
               </a>
             </li>

@@ -28,14 +28,17 @@ interface Props {
   draft?: Draft
   /** The dead letter to delete when the new message is stored. */
   replaces?: { name: string; sequence: string }
+  /** The decoded payload of the dead letter, which can be edited instead of its raw body. */
+  payload?: string
   /** Creates the queue before sending. The welcome page uses this option. */
   createsQueue?: boolean
   onSent?(): void
 }
 
-export function Send({ replaces, createsQueue, ...props }: Props) {
+export function Send({ replaces, payload, createsQueue, ...props }: Props) {
   const [to, setTo] = useState(props.to)
-  const [draft, setDraft] = useState(props.draft ?? EMPTY)
+  const [draft, setDraft] = useState(payload ? { ...props.draft, body: payload } : (props.draft ?? EMPTY))
+  const [isPayload, setIsPayload] = useState(!!payload)
   const [file, setFile] = useState<File>()
   const [delay, setDelay] = useState<number>()
   const [copies, setCopies] = useState('1')
@@ -63,13 +66,17 @@ export function Send({ replaces, createsQueue, ...props }: Props) {
     edit({ body: indentJSON(draft.body) })
     document.querySelector('textarea')?.focus()
   }
+  function switchText() {
+    edit({ body: (isPayload ? props.draft?.body : payload) ?? '' })
+    setIsPayload(!isPayload)
+  }
   async function deliver() {
     if (createsQueue) await api('post', '/api/queues', { body: { name: to } })
     if (file) return sendFile(to, message, file)
     if (!replaces) return sendCopies(to, message, Number(copies))
     await api('post', '/api/queues/{name}/messages/{sequence}/redrive', {
       ...replaces,
-      body: { destination: to, message: requestOf(message) },
+      body: { destination: to, message: requestOf(message), isPayload },
     })
     forgetSends([replaces.sequence])
     return `Redrove the message from ${replaces.name} to ${to}.`
@@ -95,7 +102,7 @@ export function Send({ replaces, createsQueue, ...props }: Props) {
         {file ? (
           <p class="soft">Message body</p>
         ) : (
-          <Field label="Message body">
+          <Field label={isPayload ? 'Payload, which is encoded again as it was sent' : 'Message body'}>
             <TextArea
               rows={9}
               required
@@ -118,6 +125,11 @@ export function Send({ replaces, createsQueue, ...props }: Props) {
             </button>
           ) : (
             !replaces && <FileButton text="Choose a file" set={setFile} />
+          )}
+          {payload && (
+            <button type="button" class="link" onClick={switchText}>
+              {isPayload ? 'Edit the raw body instead' : 'Edit the payload instead'}
+            </button>
           )}
           {!file && indentJSON(draft.body) !== draft.body && (
             <button type="button" class="link" onClick={indent}>
@@ -177,7 +189,7 @@ export function Send({ replaces, createsQueue, ...props }: Props) {
         </p>
       )}
       <div class="bar">
-        {queue && !file && (
+        {queue && !file && !isPayload && (
           <Copy showsLabel label="Copy as AWS CLI command" text={() => sendCommand(queue, message)} />
         )}
         <Cancel />

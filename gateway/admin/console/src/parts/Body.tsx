@@ -18,6 +18,7 @@ interface Content {
   messageId: string
   size: number
   body?: string
+  decoded?: Schema['DecodedBody']
   start?: string
   firstBytes?: string
   largeBody?: Schema['LargeBody']
@@ -37,7 +38,8 @@ export function Body({ queue, message }: { queue: string; message: Content }) {
       </>
     )
   if (large) return <LargeBody queue={queue} message={message} large={large} />
-  if (body !== undefined) return <BodyViews key={messageId} name={messageId} body={body} />
+  if (body !== undefined)
+    return <BodyViews key={messageId} name={messageId} body={body} decoded={message.decoded} />
   return (
     <>
       <div class="bar">
@@ -92,19 +94,26 @@ function LargeBody({
 }
 
 /** Shows a text body with Formatted, Raw and Hex tabs. `name` is the base name for downloaded files. */
-export function BodyViews({ name, body }: { name: string; body: string }) {
+export function BodyViews({
+  name,
+  body,
+  decoded,
+}: {
+  name: string
+  body: string
+  decoded?: Schema['DecodedBody']
+}) {
   const [view, setView] = useState<(typeof VIEWS)[number]>('Formatted')
   const [showAll, setShowAll] = useState(false)
   const bytes = useMemo(() => encode(body), [body])
-  const best = useMemo(() => formatBody(body), [body])
-  const isLarge = bytes.length > FIRST_BYTES
+  const best = useMemo(() => formatBody(decoded?.text ?? body), [body, decoded?.text])
+  const isLarge = Math.max(bytes.length, decoded?.text.length ?? 0) > FIRST_BYTES
   const isCut = isLarge && !showAll
   const lines = useMemo(() => {
     if (view === 'Hex') return hexLines(isCut ? bytes.subarray(0, FIRST_BYTES) : bytes)
     const all = view === 'Formatted' ? best.lines : plainLines(body)
     return isCut ? truncateLines(all, FIRST_BYTES) : all
-  }, [body, view, isCut])
-  const { file } = best
+  }, [best, view, isCut])
 
   return (
     <>
@@ -116,30 +125,20 @@ export function BodyViews({ name, body }: { name: string; body: string }) {
         <ButtonTabs value={view} options={VIEWS} set={setView} />
         <Copy label="Copy the body" text={() => body} />
       </div>
-      <Code
-        key={view}
-        label="Body"
-        lines={lines}
-        wrap
-        hex={view === 'Hex' || (view === 'Formatted' && !!file)}
-      />
-      {view === 'Formatted' && best.note && (
+      <Code key={view} label="Body" lines={lines} wrap hex={view === 'Hex'} />
+      {view === 'Formatted' && decoded && (
         <p class="soft above-1">
-          {best.note}{' '}
-          {file && (
-            <button
-              type="button"
-              class="link"
-              onClick={() => saveFile(`${name}.${file.extension}`, file.bytes)}
-            >
-              Download
-            </button>
-          )}
+          {decoded.encodings && `Decoded from ${decoded.encodings.join(', ')}. Copy uses the raw body. `}
+          {decoded.incomplete && 'Part of the body is too large or nested too deeply to decode.'}
         </p>
       )}
       {isLarge && (
         <p class="bar soft above-1">
-          {isCut ? 'The first 64 KB of' : 'All'} {pluralize(bytes.length, 'byte')}.
+          {isCut ? 'The first 64 KB of' : 'All'}{' '}
+          {view === 'Formatted' && decoded
+            ? pluralize(decoded.text.length, 'decoded character')
+            : pluralize(bytes.length, 'byte')}
+          .
           <button type="button" class="link" onClick={() => setShowAll(isCut)}>
             {isCut ? 'Show all' : 'Show less'}
           </button>

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useMemo } from 'preact/hooks'
-import { arrangeFields, fieldsOf, rankFields, commonFields, type Fields } from '../../body/fields'
+import { arrangeFields, fieldsOf, previewOf, rankFields, commonFields, type Fields } from '../../body/fields'
 import { withoutProlog } from '../../body/xml'
 import { Pager } from '../../parts/Pager'
 import { LiveTable } from '../../parts/LiveTable'
@@ -35,9 +35,9 @@ interface Props {
  */
 export function MessageTable({ list, rows, current, ...props }: Props) {
   const source = list.data?.origin
-  const fields = useMemo(() => new Map(rows.map(row => [row.sequence, fieldsOf(row.start ?? '')])), [rows])
+  const fields = useMemo(() => new Map(rows.map(row => [row.sequence, fieldsOf(previewOf(row))])), [rows])
   const order = useMemo(() => rankFields([...fields.values()]), [source, rows.length > 2])
-  const fieldsIn = (row: Row) => fields.get(row.sequence) ?? fieldsOf(row.start ?? '')
+  const fieldsIn = (row: Row) => fields.get(row.sequence) ?? fieldsOf(previewOf(row))
   // Only fields that were common initially move to the header, so that live updates do not shift the rows.
   const sharedAtFirst = useMemo(() => commonFields([...fields.values()]), [order])
   const sameIn = (shown: Row[]): Fields =>
@@ -120,7 +120,7 @@ export function MessageTable({ list, rows, current, ...props }: Props) {
 }
 
 interface BodySummaryProps {
-  row: Pick<Row, 'start' | 'size' | 'fields' | 'unreadable' | 'largeBody'>
+  row: Pick<Row, 'start' | 'summary' | 'size' | 'fields' | 'unreadable' | 'largeBody'>
   fields: Fields
   order: string[]
   /** The fields to leave out. */
@@ -137,7 +137,7 @@ export function BodySummary({ row, fields, order, same = new Map() }: BodySummar
         {pluralize(row.largeBody?.size ?? row.size, 'byte')} <span class="soft">{row.fields?.join(' ')}</span>
       </>
     )
-  if (!fields.size) return <bdi>{withoutProlog(row.start.trim()).slice(0, MAX_TEXT)}</bdi>
+  if (!fields.size) return <bdi>{withoutProlog(previewOf(row).trim()).slice(0, MAX_TEXT)}</bdi>
   return (
     <>
       {arrangeFields(fields, order, same)

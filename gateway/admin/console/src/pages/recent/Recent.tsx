@@ -3,7 +3,7 @@ import { api } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { useChanges } from '../../api/useChanges'
 import { useLoad } from '../../api/useLoad'
-import { fieldsOf, rankFields } from '../../body/fields'
+import { fieldsOf, previewOf, rankFields } from '../../body/fields'
 import { Send } from '../../dialogs/Send'
 import { draftOf } from '../../dialogs/sending'
 import { Search } from '../../parts/controls'
@@ -72,7 +72,7 @@ function List({ queue, open }: { queue?: Queue; open?: string }) {
     })
   const offersSend = data?.can.send && !open
   const messages = data?.messages ?? []
-  const fieldsIn = (row: Row) => fieldsOf(row.start ?? '')
+  const fieldsIn = (row: Row) => fieldsOf(previewOf(row))
   // For a single queue, show the most varied fields first, and keep that order during live updates.
   const order = useMemo(() => (queue ? rankFields(messages.map(fieldsIn)) : []), [messages.length > 2])
 

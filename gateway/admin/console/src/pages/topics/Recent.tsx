@@ -101,7 +101,9 @@ function Row({ topic, recent }: { topic: Topic; recent: Message }) {
       </td>
       <td>
         <a class="row-link" href={currentHref({})} aria-haspopup="dialog" onClick={open}>
-          <div class="mono cut">{bodyOf(recent.message)?.slice(0, MAX_SHOWN).trim() || 'blank'}</div>
+          <div class="mono cut">
+            {(recent.summary ?? bodyOf(recent.message))?.slice(0, MAX_SHOWN).trim() || 'blank'}
+          </div>
         </a>
       </td>
       <td>
@@ -136,7 +138,7 @@ function DeliveryResultsDialog({ topic, recent }: { topic: Topic; recent: Messag
         <Outcomes outcomes={recent.outcomes} />
       </div>
       <div>
-        <BodyViews name={messageId} body={bodyOf(message) ?? ''} />
+        <BodyViews name={messageId} body={bodyOf(message) ?? ''} decoded={recent.decoded} />
         {(attributesOf(message).length > 0 || message.groupId) && <Attributes message={message} />}
       </div>
       <div class="bar">

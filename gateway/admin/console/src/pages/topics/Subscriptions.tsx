@@ -191,7 +191,7 @@ function Filter({ text }: { text: string }) {
   const show = () =>
     dialog.set(
       <Dialog title="Filter policy">
-        <Code wrap label="Filter policy" lines={jsonLines(text, 0).lines} />
+        <Code wrap label="Filter policy" lines={jsonLines(text)} />
         <Close />
       </Dialog>,
     )

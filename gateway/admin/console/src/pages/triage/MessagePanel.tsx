@@ -44,6 +44,7 @@ export function MessagePanel({ queue, id, opened, close, choose }: Props) {
         to={letter.deadLetterSourceName ?? ''}
         draft={draftOf(letter)}
         replaces={{ name, sequence: letter.sequence }}
+        payload={letter.payload}
         onSent={close}
       />,
     )

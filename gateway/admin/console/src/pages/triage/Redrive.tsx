@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { api, type Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
-import { fieldsOf } from '../../body/fields'
+import { fieldsOf, previewOf } from '../../body/fields'
 import { DeleteSelected } from '../../dialogs/Delete'
 import { Field, Input, Select } from '../../parts/controls'
 import { QueuePicker } from '../../parts/QueuePicker'
@@ -35,7 +35,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   const { run, error } = useAction()
 
   // Preselect the field that the messages were filtered by, because it most likely needs the change.
-  const fields = [...fieldsOf(sample?.start ?? '')].filter(([path]) => /^[^.]+(\.\D[^.]*)?$/.test(path))
+  const fields = [...fieldsOf(previewOf(sample))]
   const [suspect = ''] = fields.find(field => chosen.where?.includes(field.join('='))) ?? []
   const change = edited ?? { path: suspect, value: '' }
   const paths = [...new Set(['', ...fields.map(([path]) => path), change.path])]

@@ -1,0 +1,171 @@
+package payload
+
+import (
+	"bytes"
+	"compress/gzip"
+	"compress/zlib"
+	"encoding/base64"
+	"io"
+	"strings"
+
+	"queues/engine"
+)
+
+// The names of the encodings in [Body].Encodings.
+const (
+	nameBase64 = "base64"
+	nameGzip   = "gzip"
+	nameZlib   = "zlib"
+	nameString = "JSON in a string"
+)
+
+const (
+	// minBase64 is the length of the shortest base64 that is decoded. Base64 of anything but JSON must have
+	// padding or minBase64Text characters, because short words are valid base64 too.
+	minBase64     = 8
+	minBase64Text = 16
+	// decompressorBytes is charged for each compressed value, so that thousands of tiny values are bounded too.
+	decompressorBytes = 4 << 10
+)
+
+// layer is one encoding that was removed from a text.
+type layer struct {
+	name string
+	// encode applies the encoding to other content. It returns false if it cannot reproduce the sender's format.
+	encode func(content string) (string, bool)
+}
+
+// decoder removes encodings from the parts of one body.
+type decoder struct {
+	// remaining is how many more bytes may be decoded.
+	remaining int
+	// incomplete is true if a limit has left something encoded.
+	incomplete bool
+}
+
+// admit charges n decoded bytes at a depth, and reports whether they are within the limits.
+func (d *decoder) admit(n, depth int) bool {
+	d.remaining -= n
+	ok := d.remaining >= 0 && depth < maxDepth
+	d.incomplete = d.incomplete || !ok
+	return ok
+}
+
+// mayBeEncoded is a quick test of a string's first characters, which spares most strings of plain JSON any
+// further work. text may still have its escapes.
+func mayBeEncoded(text string) bool {
+	if len(text) < len("{}") {
+		return false
+	}
+	switch text[0] {
+	case '{', '[', '"', ' ', '\n', '\\': // JSON
+		return true
+	case 'e': // the base64 of an object, or of zlib
+		return strings.IndexByte("yw3AFJN", text[1]) >= 0
+	case 'W', 'V': // the base64 of an array, once or twice
+		return strings.IndexByte("0123wyz", text[1]) >= 0
+	case 'H', 'Z', 'S', 'I': // the base64 of gzip, of the base64 of an object or gzip, or of quoted JSON
+		return text[:2] == "H4" || text[:2] == "ZX" || text[:2] == "ZU" || text[:2] == "SD" || text[:2] == "In"
+	}
+	return false
+}
+
+// unwrap removes the encodings of a body or of a string in it, and returns them with the outermost first. It
+// returns text itself unless the content is JSON, compressed text or, if isPayload is set, any text. Other
+// strings stay encoded, because a token or an ID can be the base64 of text by chance.
+func (d *decoder) unwrap(text string, isPayload bool, depth int) (content string, layers []layer) {
+	content = text
+	if !isPayload && !mayBeEncoded(text) {
+		return content, nil
+	}
+	isUnlikelyWord := len(text) >= minBase64Text || strings.HasSuffix(text, "=")
+	acceptsText := isPayload && isUnlikelyWord
+	kept := 0
+	for {
+		inner, l := d.peel(text)
+		if l.name == "" || !d.admit(len(inner), depth+len(layers)) {
+			return content, layers[:kept]
+		}
+		text = inner
+		layers = append(layers, l)
+		acceptsText = acceptsText || l.name == nameGzip || l.name == nameZlib
+		isReadable := isDocument(text) || acceptsText && l.name != nameString
+		if isReadable && engine.IsText(text) {
+			content = text
+			kept = len(layers)
+		}
+	}
+}
+
+// open is like unwrap for a string inside a body, and also counts JSON without any encoding as a layer.
+func (d *decoder) open(text string, isPayload bool, depth int) (content string, layers []layer) {
+	content, layers = d.unwrap(text, isPayload, depth)
+	if len(layers) == 0 && isDocument(text) && d.admit(len(text), depth) {
+		return text, []layer{{nameString, func(content string) (string, bool) { return content, true }}}
+	}
+	return content, layers
+}
+
+// peel removes the outermost encoding of text. The layer is zero if there is no such encoding.
+func (d *decoder) peel(text string) (string, layer) {
+	switch {
+	case len(text) < minBase64 || isContainer(text):
+		return "", layer{}
+	case text[:2] == "\x1f\x8b":
+		return decompress(d, text, nameGzip, gzip.NewReader, gzip.NewWriter)
+	case text[:2] == "x\x01", text[:2] == "x\x5e", text[:2] == "x\x9c", text[:2] == "x\xda":
+		return decompress(d, text, nameZlib, zlib.NewReader, zlib.NewWriter)
+	case text[0] == '"' && stringEnd(text, 0) == len(text):
+		return unquote(text), layer{nameString, func(content string) (string, bool) { return requote(text, content), true }}
+	default:
+		return peelBase64(text)
+	}
+}
+
+// peelBase64 decodes either alphabet, with or without padding. Where text does not show which variant its
+// sender uses, the layer encodes the standard alphabet with padding.
+func peelBase64(text string) (string, layer) {
+	if strings.Contains(text, " ") {
+		return "", layer{}
+	}
+	encoding := base64.StdEncoding
+	if strings.Contains(text, "-") || strings.Contains(text, "_") {
+		encoding = base64.URLEncoding
+	}
+	if characters := len(text) - strings.Count(text, "\n") - strings.Count(text, "\r"); characters%4 != 0 {
+		encoding = unpadded[encoding]
+	}
+	decoded, err := encoding.DecodeString(text)
+	if err != nil {
+		return "", layer{}
+	}
+	return string(decoded), layer{nameBase64, func(content string) (string, bool) {
+		return encoding.EncodeToString([]byte(content)), encoding.EncodeToString(decoded) == text
+	}}
+}
+
+var unpadded = map[*base64.Encoding]*base64.Encoding{base64.StdEncoding: base64.RawStdEncoding, base64.URLEncoding: base64.RawURLEncoding}
+
+// decompress reads at most one byte more than d may still decode, so that [decoder.admit] rejects a bomb.
+func decompress[R io.Reader, W io.WriteCloser](d *decoder, text, name string, newReader func(io.Reader) (R, error), newWriter func(io.Writer) W) (string, layer) {
+	if !d.admit(decompressorBytes, 0) {
+		return "", layer{}
+	}
+	source := strings.NewReader(text)
+	r, err := newReader(source)
+	if err != nil {
+		return "", layer{}
+	}
+	var content strings.Builder
+	if _, err := io.Copy(&content, io.LimitReader(r, int64(d.remaining)+1)); err != nil {
+		d.remaining -= content.Len()
+		return "", layer{}
+	}
+	return content.String(), layer{name, func(content string) (string, bool) {
+		var compressed bytes.Buffer
+		w := newWriter(&compressed)
+		_, _ = io.WriteString(w, content) // a buffer never fails
+		_ = w.Close()
+		return compressed.String(), source.Len() == 0 // bytes after the stream would be lost
+	}}
+}

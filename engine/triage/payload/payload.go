@@ -1,0 +1,147 @@
+// Package payload reads and edits the content of message bodies, through their encodings and envelopes.
+//
+// Principles:
+//
+//   - Encodings are recognized by their format: base64, gzip, zlib and JSON in a string, in any nesting.
+//   - A field is a string, number, boolean or null. Its path is its keys and array indexes joined by dots,
+//     such as "card.country" or "items.0.sku". Encodings add nothing to a path.
+//   - JSON is never parsed into values and written again, so an edit preserves all other bytes.
+//   - Bodies are untrusted, so the depth and the decoded size are limited, and all work is linear in that size.
+package payload
+
+import (
+	"slices"
+	"strings"
+)
+
+// The limits for one body.
+const (
+	// MaxBytes limits the decoded bytes, summed over all encodings.
+	MaxBytes = 4 << 20
+	// maxDepth limits the nesting of encodings, and maxLevels the number of keys in a path.
+	maxDepth  = 8
+	maxLevels = 12
+)
+
+// Body is a decoded message body.
+type Body struct {
+	// Text is the body with each encoded part replaced by its content. It is the original body if Encodings is
+	// empty.
+	Text string
+	// Encodings names the encodings that were removed, each once, in the order in which they were found.
+	Encodings []string
+	// Incomplete is true if a part was left encoded because it is too large or nested too deeply.
+	Incomplete bool
+	// Cost is the number of bytes that were decoded, including those that were discarded.
+	Cost int
+}
+
+// Decode removes the encodings of a body. It allocates little for a body that has none.
+func Decode(body string) Body { return decode(body, MaxBytes) }
+
+// Budget limits the total [Body].Cost of the bodies that one request decodes. The zero value is unspent.
+type Budget struct{ spent int }
+
+// budgetBytes is the size of a [Budget].
+const budgetBytes = 32 << 20
+
+// limit returns how many bytes the next body may decode to.
+func (b *Budget) limit() int { return min(MaxBytes, max(budgetBytes-b.spent, 0)) }
+
+// Decode is like [Decode], but returns incomplete bodies once the budget is spent.
+func (b *Budget) Decode(body string) Body {
+	decoded := decode(body, b.limit())
+	b.spent += decoded.Cost
+	return decoded
+}
+
+func decode(body string, limit int) Body {
+	e := expander{decoder: decoder{remaining: limit}}
+	text, layers := e.unwrap(body, true, 0)
+	e.note(layers...)
+	text = e.expand(text, len(layers))
+	return Body{Text: text, Encodings: e.encodings, Incomplete: e.incomplete, Cost: limit - e.remaining}
+}
+
+// expander builds the text of a [Body].
+type expander struct {
+	decoder
+	encodings []string
+}
+
+func (e *expander) note(layers ...layer) {
+	for _, l := range layers {
+		if !slices.Contains(e.encodings, l.name) {
+			e.encodings = append(e.encodings, l.name)
+		}
+	}
+}
+
+// expand replaces the encoded strings of a JSON document by their content, and returns other text unchanged.
+// It validates the JSON only when it finds such a string, because validation is slower than the search.
+func (e *expander) expand(text string, depth int) string {
+	if first := skip(text, 0); first == len(text) || !isContainer(text[first:]) {
+		return text
+	}
+	var out strings.Builder
+	copied := 0
+	payloadAt := 0 // the offset of the value that follows the last payload key
+	for start, end := nextString(text, 0); end != 0; start, end = nextString(text, end) {
+		raw := text[start:end]
+		inner := raw[1 : len(raw)-1]
+		if start != payloadAt && !mayBeEncoded(inner) && !isPayloadKey(inner) {
+			continue
+		}
+		if next := skip(text, end); strings.Contains(text[end:next], ":") {
+			if isPayloadKey(inner) {
+				payloadAt = next
+			}
+			continue
+		}
+		content, layers := e.open(unquote(raw), start == payloadAt, depth)
+		if len(layers) == 0 {
+			continue
+		}
+		if copied == 0 && !isDocument(text) {
+			return text
+		}
+		e.note(layers...)
+		out.WriteString(text[copied:start])
+		if isDocument(content) {
+			out.WriteString(e.expand(content, depth+len(layers)))
+		} else {
+			out.WriteString(quote(content))
+		}
+		copied = end
+	}
+	if copied == 0 {
+		return text
+	}
+	return out.String() + text[copied:]
+}
+
+// isPayloadKey reports whether key is a conventional name for the content of an envelope.
+func isPayloadKey(key string) bool {
+	switch key {
+	case "body", "Body", "data", "Data", "message", "Message", "payload", "Payload":
+		return true
+	}
+	return false
+}
+
+// ContainsFunc reports whether match accepts the text of the body, or one of its JSON strings without the
+// escapes. Python escapes ü as \u00fc, and PHP escapes / as \/.
+func (b Body) ContainsFunc(match func(string) bool) bool {
+	if match(b.Text) {
+		return true
+	}
+	if !strings.Contains(b.Text, `\`) {
+		return false
+	}
+	for start, end := nextString(b.Text, 0); end != 0; start, end = nextString(b.Text, end) {
+		if raw := b.Text[start:end]; strings.Contains(raw, `\`) && match(unquote(raw)) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,126 @@
+package payload
+
+import (
+	"bytes"
+	"compress/gzip"
+	"compress/zlib"
+	"encoding/base64"
+	"encoding/json"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func b64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
+
+func compress[W io.WriteCloser](text string, newWriter func(io.Writer) W) string {
+	var b bytes.Buffer
+	w := newWriter(&b)
+	io.WriteString(w, text)
+	w.Close()
+	return b.String()
+}
+
+func gz(text string) string      { return compress(text, gzip.NewWriter) }
+func deflate(text string) string { return compress(text, zlib.NewWriter) }
+
+func nested(text string, depth int) string {
+	for range depth {
+		text = b64(text)
+	}
+	return text
+}
+
+func notification(message string) string {
+	return `{"Type":"Notification","TopicArn":"arn","Subject":"s","Message":` + quote(message) + `,"Signature":"c2lnbmVkIGJ5IHRoZSB0b3BpYw=="}`
+}
+
+var decodeCases = map[string]struct{ body, text, encodings, summary string }{
+	"Base64Text":   {b64("hello there"), "hello there", "base64", "hello there"},
+	"LineBreaks":   {"eyJhIjox\nfQ==\n", `{"a":1}`, "base64", `{"a":1}`},
+	"Gzip":         {b64(gz(`[1.50]`)), `[1.50]`, "base64 gzip", `{"0":1.50}`},
+	"QuotedBody":   {`"{\"a\":1}"`, `{"a":1}`, "JSON in a string", `{"a":1}`},
+	"EscapedField": {`{"a":["eyJhIjoxfQ\u003d\u003d"]}`, `{"a":[{"a":1}]}`, "base64", `{"a.0.a":1}`},
+	"TextInSNS":    {notification("hi"), notification("hi"), "", `{"Subject":"s","Message":"hi"}`},
+	"TaskInSNS": {
+		notification(b64(`{"body":"` + b64(deflate(`[[7],{}]`)) + `","headers":{"id":1,"task":"t"}}`)),
+		strings.Replace(notification(""), `""`, `{"body":[[7],{}],"headers":{"id":1,"task":"t"}}`, 1),
+		"base64 zlib", `{"Subject":"s","Message.headers.task":"t","Message.body.0.0":7}`,
+	},
+}
+
+func TestDecode(t *testing.T) {
+	t.Parallel()
+	for name, c := range decodeCases {
+		got := Decode(c.body)
+		if got.Text != c.text || strings.Join(got.Encodings, " ") != c.encodings || got.Summary(1000) != c.summary || got.Incomplete {
+			t.Errorf("%s: want %+v, got %+v and the summary %s", name, c, got, got.Summary(1000))
+		}
+	}
+}
+
+func TestOtherBodiesAreUnchanged(t *testing.T) {
+	t.Parallel()
+	for _, body := range []string{
+		"", " ", "password", "5a94e38ca94bcebaea061b1920976253", `"a quoted text"`, b64("\x89PNG\r\n\x1a\n\x00\x00\x00\x00"), b64(gz("text")[:15]),
+		`{"a":"{\"b\":1}"`, `{"a":"[x]","` + b64(`{"key":1}`) + `":1}`, `{"token":"` + b64("user:password") + `"}`,
+	} {
+		if got := Decode(body); got.Text != body || got.Encodings != nil || got.Summary(1000) != "" {
+			t.Errorf("%q: got %+v", body, got)
+		}
+	}
+}
+
+func TestHostileBodiesAreBounded(t *testing.T) {
+	t.Parallel()
+	bomb := b64(gz(strings.Repeat("a", 2*MaxBytes)))
+	for name, body := range map[string]string{
+		"bomb":        bomb,
+		"many bombs":  `["` + strings.Repeat(bomb+`","`, 50) + `"]`,
+		"many values": `["` + strings.Repeat(b64(gz("a"))+`","`, 2000) + `"]`,
+		"deep":        nested(`{"a":1}`, maxDepth+1),
+	} {
+		if got := Decode(body); !got.Incomplete || len(got.Text) > len(body) || got.Cost > MaxBytes+len(body) {
+			t.Errorf("%s: got %d bytes at a cost of %d, incomplete: %t", name, len(got.Text), got.Cost, got.Incomplete)
+		}
+	}
+	budget := Budget{spent: budgetBytes - 10}
+	if first, second := budget.Decode(b64(`{"a":1}`)), budget.Decode(b64(`{"a":1}`)); first.Incomplete || !second.Incomplete {
+		t.Errorf("want the budget to end after one body, got %+v and %+v", first, second)
+	}
+}
+
+func TestFieldsBeginWithTheLeastNested(t *testing.T) {
+	t.Parallel()
+	body := ` {"a":1.50,"list":[{"x":"]"}],"b":{"c":"\u00e4\"","deep":{"e":1},"\u0064":null},"` + strings.Repeat("k", 257) + `":1,"z":true}`
+	var got []string
+	for _, f := range Decode(body).Fields() {
+		got = append(got, f.Path+"="+f.Text())
+	}
+	if want := []string{"a=1.50", "z=true", `b.c=ä"`, "b.d=null", "list.0.x=]", "b.deep.e=1"}; !slices.Equal(got, want) {
+		t.Errorf("want %q, got %q", want, got)
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	for _, c := range decodeCases {
+		f.Add(c.body)
+	}
+	f.Fuzz(func(t *testing.T, body string) {
+		got := Decode(body)
+		if isDocument(body) && !json.Valid([]byte(got.Text)) || len(got.Summary(100)) > 100 {
+			t.Fatalf("got %q and the summary %q", got.Text, got.Summary(100))
+		}
+		for _, field := range got.Fields() {
+			if found, incomplete := new(Budget).HasFields(body, map[string][]string{field.Path: {field.Text()}}); !found && !incomplete && !got.Incomplete {
+				t.Errorf("%q does not match its field %+v", got.Text, field)
+			}
+		}
+		if content := Extract(body); content != "" {
+			if same, err := Replace(body, content); same != body || err != nil {
+				t.Errorf("want no change, got %q, %v", same, err)
+			}
+		}
+	})
+}
