@@ -28,7 +28,7 @@ func TestMoveToPostgreSQL(t *testing.T) {
 			t.Fatalf("queues admin postgres move: %v, %q, want %q", err, out, want)
 		}
 	}
-	refused("there is no data")
+	refused("is no data")
 
 	p := startBinary(t, append(serve, "--data", data)...)
 	e := newEnv(t, p.testServer(), wireJSON)

@@ -56,3 +56,9 @@ func WaitFor(t *testing.T, what string, done func() bool) {
 		}
 	}
 }
+
+// Mentions reports whether a command's output contains a phrase, which may be capitalized because it begins a
+// sentence.
+func Mentions(output, phrase string) bool {
+	return strings.Contains(output, phrase) || strings.Contains(output, strings.ToUpper(phrase[:1])+phrase[1:])
+}

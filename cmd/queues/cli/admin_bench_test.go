@@ -116,7 +116,7 @@ func TestBenchIsStopped(t *testing.T) {
 		}
 	}
 	stop()
-	if code := <-ended; code != exitFailed || !strings.Contains(stderr.String(), "the benchmark was interrupted") {
+	if code := <-ended; code != exitFailed || !strings.Contains(stderr.String(), "The benchmark was interrupted") {
 		t.Errorf("exit %d: %s", code, &stderr)
 	}
 	wantNoQueue(t, r)

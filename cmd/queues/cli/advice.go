@@ -10,12 +10,18 @@ import (
 	"strings"
 
 	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
 
-// errorText returns the text of a command's error. If the command's queue or topic does not exist, the
-// text names it with its region and account, which the server's message omits.
+// errorText returns the escaped text of a command's error, with a line for each cause. If the command's queue
+// or topic does not exist, the text names it with its region and account, which the server's message omits.
 func (s *session) errorText(ctx context.Context, err error, f *Flags) string {
+	lines := splitCauses(err)
+	for i, line := range lines {
+		lines[i] = terminal.Escape(line)
+	}
+	text := strings.Join(lines, "\n")
 	kind := "queue"
 	path := queuePath(f.argument)
 	if strings.HasPrefix(f.command, "topic ") {
@@ -24,16 +30,16 @@ func (s *session) errorText(ctx context.Context, err error, f *Flags) string {
 	}
 	e, ok := errors.AsType[*adminclient.Error](err)
 	if !ok || e.Code != kind+"_not_found" || f.argument == "" {
-		return err.Error()
+		return text
 	}
 	// The error could be about another queue, such as the destination of a redrive.
 	isMissing := adminclient.CodeOf(s.Get(ctx, path, nil, &struct{}{})) == e.Code
 	at, serverErr := s.Server(ctx)
 	if !isMissing || serverErr != nil {
-		return err.Error()
+		return text
 	}
-	text := fmt.Sprintf("There is no %s %s in %s, account %s.", kind, f.argument, at.Region, at.Account)
-	return strings.Replace(err.Error(), e.Text, text, 1)
+	specific := fmt.Sprintf("There is no %s %s in %s, account %s.", kind, f.argument, at.Region, at.Account)
+	return strings.Replace(text, e.Text, terminal.Escape(specific), 1)
 }
 
 // advice returns a hint that names the command or flag that fixes a failed API call, or "" if there is no

@@ -28,7 +28,7 @@ func TestVerifyFindsCorruption(t *testing.T) {
 	if err := os.WriteFile(file, data[:len(data)/2], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	wantExit(t, 1, "queues: "+file+" is corrupt and cannot be restored; create a new backup\n", "backup", "verify", file)
+	wantExit(t, 1, "queues: "+file+" is corrupt and cannot be restored; create a new backup.\n", "backup", "verify", file)
 	wantExit(t, 1, "not restored", "backup", "restore", file, "--data", filepath.Join(t.TempDir(), "d"))
 	wantExit(t, 3, "does not exist", "backup", "verify", file+"x")
 	wantExit(t, 1, "missing", "backup", "verify", brokenFolder(t))
@@ -64,13 +64,13 @@ func TestCheckExplainsItsResult(t *testing.T) {
 		}, 1, "%s is corrupt; stop using it, and restore a backup into another directory with \"queues backup restore\""},
 		"Foreign":     {func(path string) error { return os.WriteFile(path, bytes.Repeat([]byte("x"), 8192), 0o600) }, 1, "%s is not a complete backup and cannot be restored; create a new backup"},
 		"Empty":       {func(path string) error { return os.WriteFile(path, nil, 0o600) }, 1, "%s is not a complete backup and cannot be restored; create a new backup"},
-		"EmptyFolder": {func(path string) error { return os.Mkdir(path, 0o700) }, 3, "there is no data in %s"},
+		"EmptyFolder": {func(path string) error { return os.Mkdir(path, 0o700) }, 3, "There is no data in %s"},
 		"OnlyALock": {func(path string) error {
 			return errors.Join(os.Mkdir(path, 0o700), os.WriteFile(filepath.Join(path, "lock"), nil, 0o600))
-		}, 3, "there is no data in %s"},
+		}, 3, "There is no data in %s"},
 		"WithLog": {func(path string) error {
 			return errors.Join(os.WriteFile(path, whole, 0o600), os.WriteFile(path+"-wal", []byte("x"), 0o600))
-		}, 3, "%s could not be checked: the file %s has a WAL next to it"},
+		}, 3, "%s could not be checked.\nqueues: The file %s has a WAL next to it"},
 		"Nothing": {func(string) error { return nil }, 3, "%s does not exist"},
 	} {
 		t.Run(name, func(t *testing.T) {

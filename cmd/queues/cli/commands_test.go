@@ -146,7 +146,7 @@ func TestUsageErrors(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
 		"sned jobs":                        `unknown command "sned"; did you mean "send"?`,
-		"frobnicate":                       "unknown command \"frobnicate\"\nqueues: run \"queues help\"",
+		"frobnicate":                       "unknown command \"frobnicate\".\nqueues: Run \"queues help\"",
 		"silence late":                     `did you mean "alarm silence"?`,
 		"function jobs":                    `did you mean "run"?`,
 		"queues create jobs":               `did you mean "create"?`,
@@ -160,7 +160,7 @@ func TestUsageErrors(t *testing.T) {
 		"send jobs --file a.json":          "queues send QUEUE < FILE",
 		"ls --regio x":                     `unknown flag --regio; did you mean "--region"?`,
 		"alarms --admin x":                 `did you mean "--server"?`,
-		"keys add":                         "missing argument <name>\nqueues: usage: queues key create <name>",
+		"keys add":                         "missing argument <name>.\nqueues: usage: queues key create <name>",
 		"create jobs --visibility-timeout": "--visibility-timeout needs a value",
 		"consumer create jobs":             "missing flags: --url",
 		"send jobs a --group 1 --group 2":  "--group takes one value",

@@ -28,7 +28,7 @@ func TestConvertRejectsInvalidInput(t *testing.T) {
 		"--fail-on-warnings":                {sampleTemplate, "--fail-on-warnings"},
 		`no parameter "Stag"`:               {sampleTemplate, "--parameter", "Stag=live"},
 		"AllowedValues":                     {sampleTemplate, "--parameter", "Stage=life"},
-		"no project found":                  {t.TempDir()},
+		"No project found":                  {t.TempDir()},
 		"not a regular file":                {os.DevNull},
 	} {
 		code, stdout, stderr := execute(t, append([]string{"config", "convert"}, args...)...)
@@ -155,7 +155,7 @@ func TestExportAWSWritesNothingWhenAQueueIsDenied(t *testing.T) {
 	defer server.Close()
 	useAWSProfile(t, server.URL)
 	code, stdout, stderr := execute(t, "config", "export", "--aws", "--profile", "work")
-	if code != exitFailed || stdout != "" || !strings.Contains(stderr, "queue private") || !strings.Contains(stderr, "AccessDenied") {
+	if code != exitFailed || stdout != "" || !strings.Contains(stderr, "Queue private") || !strings.Contains(stderr, "AccessDenied") {
 		t.Errorf("exit %d, output %q, errors %q", code, stdout, stderr)
 	}
 }

@@ -158,7 +158,8 @@ func (d *devFunctions) start(ctx context.Context, name string, declared declared
 		defer close(f.done)
 		err := withSession(ctx, flags, env, func(s *session) error { return d.run(ctx, s, name, declared) })
 		if unlessStopped(ctx, err) != nil {
-			printLines(env.Err, err.Error(), "The function has stopped. Its messages remain in the queue.")
+			printError(env.Err, err, nil)
+			printLines(env.Err, "The function has stopped. Its messages remain in the queue.")
 		}
 	}()
 	return f

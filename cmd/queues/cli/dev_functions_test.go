@@ -205,7 +205,7 @@ func TestDevRunsNothingWithoutItsFlag(t *testing.T) {
 	}
 
 	for line, want := range map[string]string{
-		"serve --run-functions --config " + file:           "unknown flag --run-functions",
+		"serve --run-functions --config " + file:           "Unknown flag --run-functions",
 		"dev --run-functions":                              "requires a project",
 		"dev --run-functions --admin off --config " + file: "requires the admin port",
 		"dev --watch": "requires --run-functions",

@@ -34,7 +34,7 @@ func Execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	_, _ = warnings.WriteTo(stderr) // nowhere to report an error
 	switch {
 	case err != nil:
-		printLines(stderr, err.Error())
+		printError(stderr, err, args)
 		return exitUsage
 	case line == nil:
 		return exitOK
@@ -52,7 +52,7 @@ func runSelected(ctx context.Context, line *kong.Context, env Env) int {
 		err = line.Run(env)
 	}
 	if err != nil {
-		printLines(env.Err, err.Error())
+		printError(env.Err, err, line.Args)
 	}
 	return exitCode(err)
 }

@@ -233,7 +233,7 @@ func (p *process) ends(want int, texts ...string) *process {
 		p.w.t.Fatalf("exit code %d, want %d:\n%s", got, want, said)
 	}
 	for _, text := range texts {
-		if !strings.Contains(said, text) {
+		if !gatewaytest.Mentions(said, text) {
 			p.w.t.Errorf("want %q in\n%s", text, said)
 		}
 	}

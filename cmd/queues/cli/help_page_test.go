@@ -24,7 +24,7 @@ func TestHelpPages(t *testing.T) {
 		{"help from", "Several pages match", exitOK},
 		{"help topic", "Usage: queues topic", exitOK},
 		{"help dokcer", "similar names: docker", exitUsage},
-		{"help ../README", "unknown command", exitUsage},
+		{"help ../README", "Unknown command", exitUsage},
 	} {
 		var out strings.Builder
 		code := Execute(t.Context(), strings.Fields(c.line), &out, &out)

@@ -99,7 +99,7 @@ func TestByteOrderMarkIsNoPartOfALine(t *testing.T) {
 func TestSendFromReportsWhereItStopped(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "jobs")
-	w.run(piped(`{"body":"a"}`+"\n"+`{"body":"cut`), "send jobs --from -").ends(1, "stopped after line 1, with 1 message sent: line 2: it is not a message")
+	w.run(piped(`{"body":"a"}`+"\n"+`{"body":"cut`), "send jobs --from -").ends(1, "stopped after line 1, with 1 message sent.\nqueues: Line 2: it is not a message")
 	w.wantLeft("jobs", "a:0")
 	w.run(piped(""), "create f.fifo").ends(0)
 	w.run(piped(`{"body":"a"}`), "send f --from -").ends(1, "Did you mean f.fifo?")

@@ -26,7 +26,7 @@ func TestSend(t *testing.T) {
 		{"x --lines", "", 2, "with a body argument", ""},
 		{"--lines", "a\r\n\n" + large + "\nb", 0, "Sent 3 messages", "a|" + large + "|b|"},
 		{"--lines", "a\n" + large + "xyz\nb", 1, "stopped after line 1", "a|"},
-		{"--lines", "a\n\xff\nb\n", 1, "stopped after line 1, with 1 message sent: the message is not valid UTF-8", "a|"},
+		{"--lines", "a\n\xff\nb\n", 1, "stopped after line 1, with 1 message sent.\nqueues: The message is not valid UTF-8", "a|"},
 		{"--lines", "a\n\x00\nb\n", 1, "Line 2 was rejected", "a|"},
 	} {
 		w.run(piped(test.input), "send --table jobs "+test.flags).ends(test.code, test.says)

@@ -13,6 +13,7 @@ import (
 
 	"queues/cmd/queues/dev"
 	"queues/cmd/queues/server"
+	"queues/gateway/gatewaytest"
 )
 
 // settings lists every flag with a non-default value and its expected effect.
@@ -185,7 +186,7 @@ func TestBadSettings(t *testing.T) {
 			if strings.HasPrefix(name, "MemoryUnder") {
 				flag = "--max-memory"
 			}
-			if got := stderr.String(); !strings.Contains(got, test.want) || !strings.Contains(got, flag) {
+			if got := stderr.String(); !gatewaytest.Mentions(got, test.want) || !strings.Contains(got, flag) {
 				t.Errorf("got %q, want %s and %q in it", got, flag, test.want)
 			}
 		})

@@ -108,7 +108,7 @@ func withSession(ctx context.Context, f *Flags, env Env, run func(*session) erro
 	case exitUsage:
 		return err
 	}
-	return errors.New(strings.TrimSpace(terminal.Escape(s.errorText(ctx, err, f)) + "\n" + terminal.Escape(s.advice(ctx, err, f))))
+	return errors.New(strings.TrimSpace(s.errorText(ctx, err, f) + "\n" + terminal.Escape(s.advice(ctx, err, f))))
 }
 
 // useServerClock makes the session compute ages with the server's clock, which tests can advance.

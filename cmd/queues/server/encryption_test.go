@@ -166,7 +166,7 @@ func TestPurgeKeepsWhatItCannotSave(t *testing.T) {
 	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"precious"}`, 200, "")
 	r.changeKeys(t, "disable", "own")
 	r.waitOutput(t, "messages under a data key cannot be read")
-	wantExit(t, exitFailed, `could not be saved: Message 1 cannot be decrypted. The encryption key "own" is disabled.`, purge...)
+	wantExit(t, exitFailed, "could not be saved.\nqueues: "+`Message 1 cannot be decrypted. The encryption key "own" is disabled.`, purge...)
 
 	r.changeKeys(t, "enable", "own")
 	wantExit(t, exitOK, `"purged":true`, purge...)

@@ -15,6 +15,7 @@ import (
 
 	"queues/engine/base/system"
 	"queues/engine/store/sqlite/sqlitetest"
+	"queues/gateway/gatewaytest"
 )
 
 // waitTimeout is the timeout for expected events. It allows for a heavily loaded machine.
@@ -211,7 +212,7 @@ func execute(t *testing.T, args ...string) (code int, stdout, stderr string) {
 // wantExit runs the program and checks its exit code and output.
 func wantExit(t *testing.T, want int, text string, args ...string) {
 	t.Helper()
-	if code, stdout, stderr := execute(t, args...); code != want || !strings.Contains(stdout+stderr, text) {
+	if code, stdout, stderr := execute(t, args...); code != want || !gatewaytest.Mentions(stdout+stderr, text) {
 		t.Errorf("%v: exit %d, want %d and %q:\n%s%s", args, code, want, text, stdout, stderr)
 	}
 }

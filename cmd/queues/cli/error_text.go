@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"net"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// printError prints an error in the same shape as the server's messages: as sentences, with each cause on
+// its own line. The words after the command in args keep their case, because they may name a queue or a file.
+func printError(w io.Writer, err error, args []string) {
+	arguments := strings.Join(args[min(1, len(args)):], " ")
+	names := strings.FieldsFunc(arguments, func(r rune) bool { return strings.ContainsRune(" :/=,", r) })
+	for line := range strings.Lines(strings.Join(splitCauses(err), "\n")) {
+		printLines(w, sentence(strings.TrimSuffix(line, "\n"), names))
+	}
+}
+
+// splitCauses splits the text "what failed: why" of a wrapped error into its parts. A short label, such as
+// "line 3" or a flag, stays with its cause.
+func splitCauses(err error) []string {
+	const minClauseWords = 3
+	text := err.Error()
+	cause := errors.Unwrap(err)
+	switch e := err.(type) { //nolint:errorlint // each error of the chain is visited in turn
+	case *fs.PathError, *os.LinkError, *net.OpError: // "Open FILE" would read as an instruction
+		return []string{"cannot " + text}
+	case *url.Error: // our own errors name the server
+		return splitCauses(e.Err)
+	case interface{ Unwrap() []error }:
+		cause = e.Unwrap()[len(e.Unwrap())-1]
+	}
+	if cause == nil || !strings.HasSuffix(text, cause.Error()) {
+		return []string{text}
+	}
+	context := strings.TrimSuffix(text, cause.Error())
+	parts := splitCauses(cause)
+	lastLine := context[strings.LastIndex(context, "\n")+1:]
+	if strings.HasSuffix(context, ": ") && len(strings.Fields(lastLine)) >= minClauseWords {
+		return slices.Insert(parts, 0, strings.TrimSuffix(context, ": "))
+	}
+	parts[0] = context + parts[0]
+	return parts
+}
+
+var (
+	// ordinaryWord matches the first word of a line, unless it is a path, a flag, an identifier or a label.
+	ordinaryWord = regexp.MustCompile(`^([a-z]+)(?:[ ,;]|$)`)
+	// nameAsSubject matches a line such as "jobs is paused", whose first word may be a name from the server.
+	nameAsSubject = regexp.MustCompile(`^\w+ (is|has|was|does|cannot|already|still|needs) `)
+	// finishedLine matches a line that needs no period, because it is indented, or ends in punctuation, the
+	// server's error code or a command to copy.
+	finishedLine = regexp.MustCompile(`^\s|^$|[.?!:]$|[.?] \([\w ]+\)$|\b(usage|run):? (queues|npm) [^"]*$`)
+)
+
+// sentence ends a line with a period, and capitalizes it unless it begins with a name.
+func sentence(line string, names []string) string {
+	if word := ordinaryWord.FindStringSubmatch(line); word != nil {
+		isPronoun := slices.Contains([]string{"it", "this", "that", "there", "nothing", "none"}, word[1])
+		isName := word[1] == "queues" || slices.Contains(names, word[1]) || nameAsSubject.MatchString(line)
+		if isPronoun || !isName {
+			line = strings.ToUpper(line[:1]) + line[1:]
+		}
+	}
+	if finishedLine.MatchString(line) {
+		return line
+	}
+	return line + "."
+}
