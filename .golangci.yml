@@ -1,7 +1,7 @@
 # golangci-lint v2, pinned in .ci/golangci-lint. Run by `make lint`.
 version: "2"
 run:
-  build-tags: [packages, promtool, browser, postgres, pgbouncer, haproxy, consumers, testbench, platforms, opentofu, kubernetes, docker, forwarding, projects, migration]
+  build-tags: [packages, promtool, browser, postgres, pgbouncer, haproxy, patroni, consumers, testbench, platforms, opentofu, kubernetes, docker, forwarding, projects, migration]
 linters:
   default: none
   enable:
@@ -136,7 +136,7 @@ linters:
       - path: (_test\.go|^gateway/|^cmd/|^integration/|^engine/store/postgres/pgtest/|^engine/testbench/clock/|engine/systemclock\.go|/watcher\.go)
         linters: [forbidigo]
         text: engine\.Clock
-      - path: ^engine/store/postgres/(clock|health|meta|pool)\.go
+      - path: ^engine/store/postgres/(clock|health|meta|pool|primary)\.go
         linters: [forbidigo]
         text: engine\.Clock
       - path: (_test\.go|^integration/|^cmd/)

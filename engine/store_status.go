@@ -32,6 +32,8 @@ type StoreStatus struct {
 	// Undelivered counts the messages sent in SQL that could not be added to their queues, and that nobody
 	// has sent again or deleted. It may be 10 seconds old, and stops at 100,000.
 	Undelivered int64
+	// Durability may be 5 seconds old. It is zero for an embedded store.
+	Durability Durability
 	// Workers is how many transactions on messages this node runs at a time; zero for an embedded store.
 	Workers int
 	// Clock says whether expiry is suspended because the clock may be wrong.
@@ -39,6 +41,16 @@ type StoreStatus struct {
 	// DeletedWithQueues counts the messages that this node has deleted along with their queues since it
 	// started. It leaves out hidden queues, and queues whose state is corrupt.
 	DeletedWithQueues int64
+}
+
+// Durability says whether a replicated database can lose acknowledged commits, or has lost some. It leaves
+// out what an operator has dismissed.
+type Durability struct {
+	// Asynchronous is true if commits do not wait for a standby, although there is a standby or although
+	// they used to wait. TurnedOff is true in the second case.
+	Asynchronous, TurnedOff bool
+	// CommitsLost is when a node last found that an acknowledged commit was missing, or zero.
+	CommitsLost time.Time
 }
 
 // ClockState says whether a store trusts its clock. No message expires unless the state is [ClockTrusted].

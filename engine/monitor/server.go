@@ -134,6 +134,12 @@ func (s ServerStatus) Notices() []ServerNotice {
 		const text = "The scheduled backup is overdue. If this lasts, check that the backup disk responds, or raise --backup-interval."
 		add(ServerNotice{Code: diagnose.Backup, Text: text})
 	}
+	durability := s.Store.Durability
+	if !durability.CommitsLost.IsZero() {
+		const text = "The database lost acknowledged commits in a failover or restore, which a node noticed on %s. Messages sent shortly before may be missing, " +
+			`and deleted messages may return. Send the missing messages again, and run "queues status --dismiss commits_lost".`
+		add(ServerNotice{Code: diagnose.CommitsLost, Text: fmt.Sprintf(text, durability.CommitsLost.UTC().Format("2006-01-02 15:04:05 MST"))})
+	}
 	var capacity, quotas []string
 	for _, limit := range s.Limits {
 		if limit.IsQuota() {
@@ -153,6 +159,14 @@ func (s ServerStatus) Notices() []ServerNotice {
 		const text = "A corrupt message could not be delivered in the last 24 hours. It will move to the dead-letter queue if there is one, " +
 			"and otherwise expire. Find it in the server log, and check the disk."
 		add(ServerNotice{Code: diagnose.CorruptMessages, Text: text})
+	}
+	if durability.Asynchronous {
+		cause := "The database has a standby, but commits do not wait for it"
+		if durability.TurnedOff {
+			cause = "The database's synchronous replication has been turned off"
+		}
+		add(ServerNotice{Code: diagnose.Replication, Text: cause + ", so a failover can lose acknowledged messages. " +
+			`Set synchronous_standby_names, or Patroni's synchronous_mode and synchronous_mode_strict. If this is intended, run "queues status --dismiss replication".`})
 	}
 	if s.Certificate.NeedsRenewal && !s.Certificate.Expired {
 		add(ServerNotice{Code: diagnose.CertificateExpiring, Text: "The TLS certificate expires on " + expires + ". Renew it; no restart is needed."})

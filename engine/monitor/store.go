@@ -13,6 +13,8 @@ func noticeOfStore(status engine.StoreStatus) *diagnose.Notice {
 	full := errors.Is(status.Err, engine.ErrDiskFull)
 	blocker := status.VacuumBlocker
 	switch {
+	case engine.HasCode(status.Err, engine.OutcomeUnknown) && status.Nodes != nil:
+		return diagnose.OfUnconfirmedCommits()
 	case status.Err != nil && status.Nodes != nil:
 		return diagnose.OfDatabase(full)
 	case status.Err != nil:

@@ -77,6 +77,9 @@ var troubles = map[string]incident{
 	"VacuumBlocked": {alerts: []string{"QueuesVacuumBlocked"}, cause: func(*testServer) {}, series: map[string]float64{
 		`queues_store_vacuum_blocked_seconds{kind="transaction",who="process 7"}`: 90,
 	}},
+	"AsynchronousFailover": {alerts: []string{"QueuesCommitsLost", "QueuesReplicationAsynchronous"}, cause: func(*testServer) {}, series: map[string]float64{
+		"queues_store_commits_lost": 1, "queues_store_replication_asynchronous": 1,
+	}},
 	"DeletedTopicDrops": {alerts: []string{"QueuesDeletedTopicCopiesLost"}, cause: func(*testServer) {}, series: map[string]float64{
 		`queues_deleted_topic_copies_total{outcome="dropped"}`: 1,
 	}},

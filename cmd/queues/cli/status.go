@@ -29,9 +29,10 @@ const healthTimeout = 3 * time.Second
 // statusCommand is "queues status". It starts its own session after the readiness check, so that an
 // invalid token or AWS profile cannot make a healthy server look unhealthy.
 type statusCommand struct {
-	PID    uint  `name:"pid" xor:"pid" placeholder:"PID" help:"Check only the readiness of the server with this Linux process ID, at the address that it was started with. Use 1 in a container's health check."`
-	Check  bool  `xor:"pid" help:"Also exit with status 1 if there are problems in any region or account, or if they cannot be listed."`
-	Client Flags `embed:""`
+	PID     uint   `name:"pid" xor:"pid" placeholder:"PID" help:"Check only the readiness of the server with this Linux process ID, at the address that it was started with. Use 1 in a container's health check."`
+	Check   bool   `xor:"pid" help:"Also exit with status 1 if there are problems in any region or account, or if they cannot be listed."`
+	Dismiss string `xor:"pid" placeholder:"NOTICE" help:"Dismiss the server notice commits_lost or replication on all nodes, instead of checking the server. Requires queue:Operate."`
+	Client  Flags  `embed:""`
 }
 
 // serverStatus is the JSON output of "queues status".
@@ -60,6 +61,16 @@ func (*statusCommand) Help() string {
 }
 
 func (c *statusCommand) Run(ctx context.Context, env Env) error {
+	if c.Dismiss != "" {
+		return withSession(ctx, &c.Client, env, func(s *session) error {
+			dismissal := map[string]string{"code": c.Dismiss}
+			if err := s.Post(ctx, "/server/dismiss", dismissal, nil); err != nil {
+				return err
+			}
+			s.done(dismissal, "Dismissed the notice %s.", c.Dismiss)
+			return nil
+		})
+	}
 	out := newStreams(ctx, env, c.Client.wantsJSON(env))
 	if err := c.probe(ctx); err != nil {
 		out.done(serverStatus{}, "")

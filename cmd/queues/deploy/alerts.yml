@@ -60,6 +60,22 @@ groups:
           summary: "The write-ahead log of {{ $labels.instance }} has {{ $value | humanize1024 }}B."
           description: "A backup or another program has been reading the data for long. The log grows until that ends."
 
+      - alert: QueuesCommitsLost
+        expr: max without (instance) (queues_store_commits_lost) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The database has lost acknowledged commits in a failover or restore."
+          description: "queues status says when. Send the missing messages again, and run queues status --dismiss commits_lost."
+
+      - alert: QueuesReplicationAsynchronous
+        expr: max without (instance) (queues_store_replication_asynchronous) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Commits do not wait for a standby, so a failover can lose acknowledged messages."
+          description: "Turn on synchronous replication. If this is intended, run queues status --dismiss replication."
+
       - alert: QueuesVacuumBlocked
         expr: max without (instance) (queues_store_vacuum_blocked_seconds) > 0
         for: 10m

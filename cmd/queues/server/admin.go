@@ -70,6 +70,7 @@ func (s *Server) adminAPI() *api.API {
 		Recent:        shown,
 		Monitor:       s.monitor,
 		Status:        s.status,
+		Dismiss:       s.dismissNotice,
 		Home:          s.Home(),
 		OneRegion:     s.config.Like == awsapi.ElasticMQ,
 		Triage:        s.triage,

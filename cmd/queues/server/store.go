@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/monitor/diagnose"
 	"queues/engine/store/encryption"
 	"queues/engine/store/postgres"
 	"queues/engine/store/sqlite"
@@ -169,6 +170,15 @@ func (s *Server) backup(ctx context.Context) (admin.Copy, error) {
 		return admin.Copy{}, err
 	}
 	return admin.Copy{ReadCloser: c, Size: c.Size}, nil
+}
+
+// dismissNotice dismisses a notice about durability, which only the PostgreSQL store reports.
+func (s *Server) dismissNotice(ctx context.Context, code diagnose.Code) error {
+	database := s.store.(*postgres.Store)
+	if code == diagnose.CommitsLost {
+		return database.DismissLoss(ctx)
+	}
+	return database.DismissAsynchronous(ctx)
 }
 
 // dataLocation describes the data's location for display.

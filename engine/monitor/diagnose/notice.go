@@ -56,6 +56,8 @@ const (
 const (
 	AuditLog            Code = "audit_log"
 	Backup              Code = "backup"
+	CommitsLost         Code = "commits_lost"
+	Replication         Code = "replication"
 	Clock               Code = "clock"
 	KeysFile            Code = "keys_file"
 	EncryptionKeysFile  Code = "encryption_keys_file"

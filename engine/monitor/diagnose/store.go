@@ -17,6 +17,11 @@ func OfDatabase(diskFull bool) *Notice {
 	return &Notice{Code: Store, Text: "New messages cannot be stored because the database is unreachable or read-only. See this node's log for the cause."}
 }
 
+// OfUnconfirmedCommits returns the notice of a database that accepts writes, but does not confirm them.
+func OfUnconfirmedCommits() *Notice {
+	return &Notice{Code: Store, Text: "New messages cannot be stored because the database does not confirm commits. If it is running, check that a synchronous standby is connected."}
+}
+
 // OfLockHolder returns the notice of a database session that keeps a queue locked.
 func OfLockHolder(queue, who string) *Notice {
 	return &Notice{Code: QueueLocked, Text: "Calls to the queue " + queue + " fail: " + who +

@@ -28,6 +28,8 @@ type conn struct {
 	pooler bool
 	// unconfirmed is the database's warning that it has stopped waiting for its standby.
 	unconfirmed error
+	// incarnation is set by [driver.verifyDatabase].
+	incarnation incarnation
 	// used is when the connection last came back to its pool.
 	used time.Time
 }

@@ -19,8 +19,10 @@ import (
 // dialer opens connections to whichever of the URL's hosts is the primary.
 type dialer struct {
 	url, schema string
-	// first is the index of the host to try first, which is usually the last known primary.
-	first atomic.Int64
+	// primary is the last known primary. It stays nil if the URL has only one host.
+	primary atomic.Pointer[primary]
+	// searching is true while [driver.followPromotion] runs.
+	searching atomic.Bool
 	// unnamed is true behind a pooler that cannot keep prepared statements.
 	unnamed atomic.Bool
 }
@@ -67,12 +69,11 @@ func (d *dialer) connect(ctx context.Context) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &conn{}
-	config.OnNotice = c.notice
 	if d.unnamed.Load() {
 		config.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
 	}
-	if err := d.connectToPrimary(ctx, c, config); err != nil {
+	c, err := d.connectToPrimary(ctx, hostsOf(config))
+	if err != nil {
 		return nil, err
 	}
 	// A pooler reports a fake process ID to its client.
@@ -92,45 +93,6 @@ func (d *dialer) connect(ctx context.Context) (*conn, error) {
 	}
 	d.unnamed.Store(true)
 	return d.connect(ctx)
-}
-
-// connectToPrimary connects c to the first host that accepts writes, starting with the last known primary.
-// pgx alone would always start with the first host in the URL, and time out on it for as long as it is
-// down.
-func (d *dialer) connectToPrimary(ctx context.Context, c *conn, config *pgx.ConnConfig) error {
-	// A host has two entries when TLS is optional.
-	hosts := [][]*pgconn.FallbackConfig{{{Host: config.Host, Port: config.Port, TLSConfig: config.TLSConfig}}}
-	for _, f := range config.Fallbacks {
-		if last := &hosts[len(hosts)-1]; (*last)[0].Host == f.Host && (*last)[0].Port == f.Port {
-			*last = append(*last, f)
-		} else {
-			hosts = append(hosts, []*pgconn.FallbackConfig{f})
-		}
-	}
-	var failures []error
-	first := int(d.first.Load())
-	for i := range hosts {
-		at := (first + i) % len(hosts)
-		h := hosts[at]
-		config.Host = h[0].Host
-		config.Port = h[0].Port
-		config.TLSConfig = h[0].TLSConfig
-		config.Fallbacks = h[1:]
-		var err error
-		if c.Conn, err = pgx.ConnectConfig(ctx, config); err == nil {
-			d.first.Store(int64(at))
-			return nil
-		}
-		if sqlState(err) == stateBadPassword && config.Password == "" {
-			// pgx ignores a password file that it cannot read, and tries an
-			// empty password.
-			err = fmt.Errorf("%w; no password was found: this user must be able to read PGPASSFILE or ~/.pgpass, and a line there must match", err)
-		}
-		failures = append(failures, err)
-	}
-	// Start with another host next time, because ctx may have expired before every host was tried.
-	d.first.Store(int64((first + 1) % len(hosts)))
-	return errors.Join(failures...)
 }
 
 // poolerPrepares reports whether the pooler supports prepared statements. It detects this by the fact that

@@ -71,6 +71,7 @@ func newDriver(o Options) (*driver, error) {
 		contentReads: make(chan struct{}, contentReaders),
 	}
 	d.store = store.New(d, d.storeOptions())
+	d.health.durability.Store(&engine.Durability{})
 	d.pool = newPool(o.Workers+lockWaiters+sharedConnections+1, d.dialer.dial) // one for the watchdog
 	d.node = newNode(d)
 	d.changes = newChangeScan(d)

@@ -39,6 +39,7 @@ type healthState struct {
 	checking       atomic.Bool
 	bytes          atomic.Int64
 	undelivered    atomic.Int64
+	durability     atomic.Pointer[engine.Durability]
 	// denied is true from a "permission denied" until the role has all its permissions.
 	denied atomic.Bool
 	holder lastHolder
@@ -156,6 +157,7 @@ func (d *driver) status() engine.StoreStatus {
 	status.VacuumBlocker = d.node.vacuumBlockers.current.Load()
 	status.LockHolder = c.holder.current()
 	status.Undelivered = c.undelivered.Load()
+	status.Durability = *c.durability.Load()
 	status.Clock = d.clockState()
 	status.Workers = d.store.ActiveWorkers()
 	if err := cmp.Or(c.failed.Load(), c.outage.Load()); err != nil {

@@ -122,6 +122,9 @@ func (h *heartbeat) checkIn(ctx context.Context, c *conn) error {
 	if !announce && !elapsed(h.renewed, h.now, renewInterval.Milliseconds()) {
 		return nil
 	}
+	if err := h.driver.checkDurability(ctx, c); err != nil {
+		return err
+	}
 	if err := h.renew(ctx, c, listens, announce); err != nil {
 		return err
 	}

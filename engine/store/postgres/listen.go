@@ -86,9 +86,11 @@ func (l *listener) run(ctx context.Context) {
 	}
 }
 
-// listen handles notifications until the connection fails or the channel name changes. It first sends a
-// test notification over another connection, and returns errNoDelivery if nothing arrives.
+// listen handles notifications until the connection fails, the channel name changes, or a failover may have
+// left the connection on a former primary. It first sends a test notification over another connection, and
+// returns errNoDelivery if nothing arrives.
 func (l *listener) listen(ctx context.Context) error {
+	renewed := l.driver.timeline.renewed.Load()
 	if err := l.notify(ctx, notification{}); err != nil {
 		return err
 	}
@@ -106,7 +108,7 @@ func (l *listener) listen(ctx context.Context) error {
 	l.listens.Store(true)
 	l.driver.changes.suspect.Store(true)
 	l.heartbeatNow.raise()
-	for l.on == l.channel() {
+	for l.on == l.channel() && renewed == l.driver.timeline.renewed.Load() {
 		if _, err := l.next(ctx, quietWait); err != nil {
 			return err
 		}

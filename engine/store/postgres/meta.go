@@ -14,7 +14,8 @@ import (
 const (
 	readMetaSQL = `select secret, renewed, ahead, doubted, (select oid::bigint from pg_namespace where nspname = $1),
 		exists (select from witness where one and xmin = writer), pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
-		(select max(oldest) from migration where number > 0), ` + databaseNow + ` from meta where one`
+		(select max(oldest) from migration where number > 0), (extract(epoch from pg_postmaster_start_time()) * 1e6)::bigint,
+		` + databaseNow + ` from meta where one`
 	shareClockSQL = `update meta set ahead = case when ahead = $1 then $2 else ahead end, 
 		doubted = case when doubted = $3 then $4 else greatest(doubted, $4) end where one`
 
@@ -35,12 +36,12 @@ type meta struct {
 	witnessed               bool
 	transactions            int64
 	oldestVersion           int
-	now                     int64
+	started, now            int64
 }
 
 func (d *driver) readMeta(ctx context.Context, c *conn) (m meta, err error) {
 	err = c.QueryRow(ctx, readMetaSQL, d.o.Schema).
-		Scan(&m.secret, &m.renewed, &m.ahead, &m.doubted, &m.schemaOID, &m.witnessed, &m.transactions, &m.oldestVersion, &m.now)
+		Scan(&m.secret, &m.renewed, &m.ahead, &m.doubted, &m.schemaOID, &m.witnessed, &m.transactions, &m.oldestVersion, &m.started, &m.now)
 	return m, err
 }
 
@@ -49,10 +50,12 @@ func (d *driver) readMeta(ctx context.Context, c *conn) (m meta, err error) {
 //
 // Such a database would reuse IDs, so an old receipt handle could refer to a different message. It is
 // therefore marked as renewed, and each queue skips its IDs ahead when it is next used. Every recovery
-// counts, because a failover that lost commits looks the same as one that did not. That is harmless,
+// counts, because a failover that lost commits can look the same as one that did not. That is harmless,
 // because the handle of a message's last receive stays valid.
 type timeline struct {
 	renewed, transactions atomic.Int64
+	// lastCommit is this node's latest change to queues, messages or records, or nil.
+	lastCommit atomic.Pointer[acknowledgedCommit]
 }
 
 // loadState checks the schema version and loads the secret, the clock state and the queues into memory. It
@@ -84,6 +87,7 @@ func (d *driver) dialAndVerify(ctx context.Context) (*conn, error) {
 	}
 	if err := d.verifyDatabase(ctx, c); err != nil {
 		c.close()
+		d.followPromotion() // a former primary cannot commit a renewal
 		return nil, err
 	}
 	return c, nil
@@ -91,7 +95,7 @@ func (d *driver) dialAndVerify(ctx context.Context) (*conn, error) {
 
 // verifyDatabase verifies that the database still holds this node's store in a supported version, and
 // stops the store if not. It also synchronizes the clock with the other nodes, and makes IDs skip ahead if
-// it detects a restore or failover.
+// it detects a restore or failover. If commits were lost, it records the loss.
 func (d *driver) verifyDatabase(ctx context.Context, c *conn) error {
 	asked := d.now()
 	renewed := d.timeline.renewed.Load()
@@ -120,6 +124,10 @@ func (d *driver) verifyDatabase(ctx context.Context, c *conn) error {
 		}
 	}
 	d.timeline.transactions.Store(m.transactions)
+	c.incarnation = incarnation{m.started, m.schemaOID, m.renewed}
+	if err := d.detectLoss(ctx, c); err != nil {
+		return err
+	}
 	if m.renewed == renewed {
 		return nil
 	}

@@ -34,7 +34,7 @@ var allowedPlanProblems = map[string][]string{
 	// It skips queues that have failed, and sorts the rows that have committed
 	// late since the last scan.
 	"findArrivalsSQL": {"filter on arrival_pkey (queue <> ALL", "filter on arrival_late (queue <> ALL", "filter on arrival_late (((number + 0)", "sort"},
-	// It stops at the first row, and skips at most one record.
+	// It stops at the first row, and skips at most three records.
 	"importTargetSQL": {"no start", "filter on record_pkey (kind <>"},
 }
 

@@ -129,6 +129,10 @@ func TestDatabaseRollbackDoesNotReuseIDs(t *testing.T) {
 			}
 			p.until("the node has noticed", func() bool { return p.driver.timeline.renewed.Load() != 0 })
 			p.awaitReady()
+			// A new node has seen no commit that it could miss.
+			if lost := p.durability().CommitsLost; lost.IsZero() != tc.restart {
+				t.Errorf("CommitsLost is %v", lost)
+			}
 
 			_, err = p.FindQueue(t.Context(), lostQueue.Name)
 			wantError(t, err, engine.QueueNotFound, "")

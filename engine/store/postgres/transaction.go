@@ -169,6 +169,10 @@ func (t *transaction) Commit(c *store.Changes) error {
 			return err
 		}
 	}
+	var id int64
+	if t.about != 0 {
+		t.unsent.Queue(transactionIDSQL).QueryRow(func(row pgx.Row) error { return row.Scan(&id) })
+	}
 	// Without "begin", the batch is an implicit transaction and needs no closing statement.
 	if t.begun() {
 		if t.wrote {
@@ -185,6 +189,9 @@ func (t *transaction) Commit(c *store.Changes) error {
 		return err
 	}
 	t.committed = true
+	if id != 0 {
+		t.driver.timeline.lastCommit.Store(&acknowledgedCommit{t.conn.incarnation, id})
+	}
 	t.driver.health.holder.forget(c.Queues)
 	if t.about != 0 || len(c.Reports) > 0 {
 		t.driver.node.notifier.add(t.about, c.Reports)

@@ -46,12 +46,14 @@ type watchdog struct {
 }
 
 // watch periodically runs [driver.examine] in the background to detect stalled lock holders and an
-// unresponsive database. It returns when work, the context of a slow operation, is done.
+// unresponsive database, and looks for a new primary. It returns when work, the context of a slow
+// operation, is done.
 func (d *driver) watch(work context.Context) {
 	for work.Err() == nil {
 		if d.watchdog.running.CompareAndSwap(false, true) {
 			d.pool.background(d.examine)
 		}
+		d.followPromotion()
 		sleep(work, watchPause)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"queues/engine/consumer/subscription"
 	"queues/engine/monitor"
 	"queues/engine/monitor/alarm"
+	"queues/engine/monitor/diagnose"
 	"queues/engine/monitor/recent"
 	"queues/engine/store/encryption"
 	"queues/engine/topic"
@@ -36,6 +37,9 @@ type Options struct {
 	Monitor *monitor.Monitor
 	// Status returns the state of this node. It must not block.
 	Status func() monitor.ServerStatus
+	// Dismiss ends the server notice commits_lost or replication on all nodes. It is called only for a notice
+	// that Status reports.
+	Dismiss func(context.Context, diagnose.Code) error
 	// Calls is the request log of the API port.
 	Calls *requestlog.Log
 	// Recent is nil if the server keeps no recent messages, of queues or of topics.

@@ -78,6 +78,18 @@ paths:
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Server'}}}}
         <<: *errors
+  /api/server/dismiss:
+    parameters: [{$ref: '#/components/parameters/in'}]
+    post:
+      operationId: dismissServerNotice
+      summary: Dismiss a server notice
+      description: Dismisses the notice on all nodes until it has a new cause. The node must have the notice now. Requires queue:Operate.
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/ServerDismissal'}}}}
+      responses:
+        '204': {description: Done.}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        <<: *errors
   /api/changes:
     parameters: [{$ref: '#/components/parameters/in'}]
     get:
@@ -1660,7 +1672,7 @@ components:
       additionalProperties: false
       required: [code, text]
       properties: &notice
-        code: {type: string, enum: [store, queue_locked, vacuum_blocked, clock, keys_file, encryption_keys_file, certificate_file, certificate_expired, certificate_expiring, corrupt_messages, migration, queues_file, audit_log, backup, undelivered, deleted_topic, limit_reached, test_bench, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, refused, throttled, paused, late_deletes, failing, no_consumer, group_blocked, in_flight_limit, too_slow, poison_messages, filter_deletes, alarm, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
+        code: {type: string, enum: [store, queue_locked, vacuum_blocked, commits_lost, replication, clock, keys_file, encryption_keys_file, certificate_file, certificate_expired, certificate_expiring, corrupt_messages, migration, queues_file, audit_log, backup, undelivered, deleted_topic, limit_reached, test_bench, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, refused, throttled, paused, late_deletes, failing, no_consumer, group_blocked, in_flight_limit, too_slow, poison_messages, filter_deletes, alarm, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
         text: {type: string}
         since: {type: string, format: date-time}
         link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID, /q/NAME/c/CONSUMER, /t/TOPIC or /alarms, without `in`."}
@@ -1772,6 +1784,12 @@ components:
       required: [code]
       properties:
         code: {type: string, enum: [no_consumer, dead_letters, expired]}
+    ServerDismissal:
+      type: object
+      additionalProperties: false
+      required: [code]
+      properties:
+        code: {type: string, enum: [commits_lost, replication]}
     KeyList:
       type: object
       additionalProperties: false

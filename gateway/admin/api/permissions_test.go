@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"queues/engine"
+	"queues/engine/monitor/diagnose"
 )
 
 const manageActions = "sqs:GetQueueAttributes@pushed sqs:SetQueueAttributes@pushed sqs:ReceiveMessage@pushed sqs:DeleteMessage@pushed"
@@ -87,6 +90,7 @@ var matrix = map[string]struct{ request, needs string }{
 	"publish":              {`POST /topics/t/messages {"body":"private"}`, "sns:Publish@t"},
 	"explainMessage":       {`POST /topics/t/explain {"body":"m"}`, seeing},
 	"listRecentMessages":   {"GET /topics/t/messages", "queue:Peek@t " + seeing},
+	"dismissServerNotice":  {`POST /server/dismiss {"code":"replication"}`, "queue:Operate"},
 	"dismissTopicNotice":   {"POST /topics/t/dismiss {}", "queue:Pause@t " + seeing},
 	"subscribeQueue":       {`POST /topics/t/subscriptions {"queue":"q"}`, "sns:Subscribe@t " + seeing},
 	"unsubscribeFromTopic": {"DELETE /topics/t/subscriptions/SUB", "sns:Unsubscribe@t " + seeing},
@@ -131,7 +135,11 @@ func TestPermissionMatrix(t *testing.T) {
 	for id, row := range matrix {
 		t.Run(id, func(t *testing.T) {
 			t.Parallel()
-			e := setup{keys: true, api: withFiles}.start(t)
+			options := withFiles
+			if id == "dismissServerNotice" {
+				options = withDurability(&engine.Durability{Asynchronous: true}, new([]diagnose.Code))
+			}
+			e := setup{keys: true, api: options}.start(t)
 			if id == "dismissNotice" {
 				e.create("unread")
 				e.send("unread", "m")

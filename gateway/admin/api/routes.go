@@ -50,6 +50,9 @@ var handlers = map[string]handler{
 	"listKeys":        forOperators(listKeys),
 	"rotateHandles":   forOperators(rotateHandles),
 
+	// Notices of the server.
+	"dismissServerNotice": forOperators(dismissServerNotice),
+
 	// One message, sends and receives.
 	"getMessage":        getMessage,
 	"getMessageBody":    getMessageBody,

@@ -1,11 +1,13 @@
 package api_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 
 	"queues/engine"
 	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
 	"queues/gateway/admin/api"
 )
 
@@ -54,6 +56,34 @@ func TestClockNotice(t *testing.T) {
 		if got := status.AlarmNotice() != nil; got != fires {
 			t.Errorf("state %d fires an alarm: %v, want %v", state, got, fires)
 		}
+	}
+}
+
+// withDurability makes the server report d, and records the codes that are dismissed.
+func withDurability(d *engine.Durability, dismissed *[]diagnose.Code) func(*api.Options) {
+	return func(o *api.Options) {
+		o.Status = func() monitor.ServerStatus { return monitor.ServerStatus{Store: engine.StoreStatus{Durability: *d}} }
+		o.Dismiss = func(_ context.Context, code diagnose.Code) error {
+			*dismissed = append(*dismissed, code)
+			return nil
+		}
+	}
+}
+
+func TestDurabilityNoticesCanBeDismissed(t *testing.T) {
+	t.Parallel()
+	durability := engine.Durability{Asynchronous: true}
+	var dismissed []diagnose.Code
+	e := setup{api: withDurability(&durability, &dismissed)}.start(t)
+	e.get("/api/server").has("serverNotice.code", "replication")
+	e.do("POST", "/api/server/dismiss", `{"code":"commits_lost"}`).fails(409, "no_notice")
+	e.do("POST", "/api/server/dismiss", `{"code":"clock"}`).fails(400, "invalid_request")
+
+	durability.CommitsLost = e.clock.Now()
+	e.get("/api/server").has("serverNotice.code", "commits_lost")
+	e.do("POST", "/api/server/dismiss", `{"code":"commits_lost"}`).status(204)
+	if len(dismissed) != 1 || dismissed[0] != diagnose.CommitsLost {
+		t.Errorf("dismissed %v, want only commits_lost", dismissed)
 	}
 }
 

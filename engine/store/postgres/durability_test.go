@@ -1,0 +1,143 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"queues/engine"
+	"queues/engine/store/postgres/pgtest"
+)
+
+// durability returns the status that the node's next heartbeat would report.
+func (p *peer) durability() engine.Durability {
+	p.t.Helper()
+	p.check(retrying(p.t.Context(), p.driver.withConn, p.driver.verifyDatabase))
+	p.check(retrying(p.t.Context(), p.driver.withConn, p.driver.checkDurability))
+	return p.Status().Durability
+}
+
+func (p *peer) wantDurability(want engine.Durability) {
+	p.t.Helper()
+	p.until("the status of durability is as wanted", func() bool { return p.durability() == want })
+}
+
+func TestAsynchronousReplicationIsReported(t *testing.T) {
+	t.Parallel()
+	primary := peerServer(t)
+	succeed(t, primary.Exec(t.Context(), "create role node login"))
+	succeed(t, Migrate(t.Context(), Options{URL: primary.URL()}, Roles{Serve: "node"}))
+	o := Options{URL: "postgres://node@" + primary.Addr() + "/postgres"}
+	p := startPeer(t, o)
+	backup := exec.CommandContext(t.Context(), filepath.Join(os.Getenv(pgtest.BinDirEnv), "pg_receivewal"), "--dbname="+primary.URL(), "--directory="+t.TempDir())
+	p.check(backup.Start())
+	p.check(primary.Await(t.Context(), "select true from pg_stat_replication"))
+	p.wantDurability(engine.Durability{})
+	p.check(backup.Process.Kill())
+	backup.Wait()
+
+	standby, _ := standbyOf(t, primary, true)
+	p.wantDurability(engine.Durability{Asynchronous: true})
+	p.check(p.DismissAsynchronous(t.Context()))
+	startPeer(t, o).wantDurability(engine.Durability{})
+
+	p.check(primary.Set(t.Context(), "synchronous_standby_names", "*"))
+	p.check(primary.Await(t.Context(), "select true from queues.record where kind = 'durability' and value = 'synchronous'"))
+	p.check(primary.Set(t.Context(), "synchronous_standby_names", ""))
+	p.check(standby.Kill())
+	p.check(primary.Await(t.Context(), "select not exists (select from pg_stat_replication)"))
+	startPeer(t, o).wantDurability(engine.Durability{Asynchronous: true, TurnedOff: true})
+}
+
+func TestOnlyALostChangeIsReported(t *testing.T) {
+	t.Parallel()
+	for name, loses := range map[string]bool{"OneSend": true, "OnlyHealthChecks": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			primary := peerServer(t)
+			network := networkTo(t, primary)
+			p := startPeer(t, Options{URL: pgtest.URLOf(network.Addr())})
+			q := p.create("q")
+			p.check(p.trySend(q, "kept"))
+			standby, replication := standbyOf(t, primary, true)
+			replication.Blackhole()
+			if loses {
+				p.check(p.trySend(q, "lost"))
+			}
+			for range 5 {
+				p.check(p.Health(t.Context()))
+			}
+			p.durability()
+			p.check(primary.Kill())
+			replication.Cut()
+			p.check(standby.Promote(t.Context()))
+
+			// Another node arrives first, and reuses the IDs of the lost transactions.
+			other := startPeer(t, Options{URL: standby.URL()})
+			for range 20 {
+				other.check(other.trySend(q, "new"))
+			}
+			network.Retarget(standby.Addr())
+			p.awaitReady()
+			for _, node := range []*peer{p, other} {
+				if lost := node.durability().CommitsLost; lost.IsZero() == loses {
+					t.Fatalf("CommitsLost is %v", lost)
+				}
+			}
+			other.check(other.DismissLoss(t.Context()))
+			p.wantDurability(engine.Durability{})
+		})
+	}
+}
+
+func TestRestartsAndRenewalsLoseNothing(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	p := startPeer(t, Options{URL: server.URL()})
+	q := p.create("q")
+	for _, disturb := range []func(){
+		func() { p.check(server.Kill()); p.check(server.Start(t.Context())) },
+		func() { p.check(server.Stop()); p.check(server.Start(t.Context())) },
+		func() { p.check(Renew(t.Context(), p.o)); p.check(p.trySend(q, "after the renewal")) },
+	} {
+		p.check(p.trySend(q, "m"))
+		disturb()
+		p.awaitReady()
+		p.wantDurability(engine.Durability{})
+	}
+}
+
+func TestNodesLeaveAFormerPrimaryThatStillRuns(t *testing.T) {
+	t.Parallel()
+	former := peerServer(t)
+	standby, replication := standbyOf(t, former, false)
+	network := networkTo(t, standby)
+	o := Options{URL: pgtest.URLOf(former.Addr(), network.Addr())}
+	p := startPeer(t, o)
+	q := p.create("q")
+	p.check(p.trySend(q, "before"))
+
+	// While the standby is only cut off, the node has nowhere to go.
+	replication.Cut()
+	wantError(t, p.Health(t.Context()), engine.OutcomeUnknown, "")
+	if at := p.driver.dialer.primary.Load(); at.host != 0 || at.failed != nil {
+		t.Fatalf("the node has left its primary: %+v", at)
+	}
+
+	p.check(standby.Promote(t.Context()))
+	p.check(standby.Set(t.Context(), "synchronous_standby_names", ""))
+	p.awaitReady()
+	p.takeOnly(q, "before")
+	p.check(p.trySend(q, "after"))
+	startPeer(t, o).takeOnly(q, "after")
+	if lost := p.durability().CommitsLost; !lost.IsZero() {
+		t.Errorf("a loss was reported at %v", lost)
+	}
+
+	network.Cut()
+	_, err := p.driver.dialer.dial(t.Context())
+	wantError(t, openingError(err), engine.Unavailable, "former primary")
+}

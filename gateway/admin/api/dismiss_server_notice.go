@@ -1,0 +1,27 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+
+	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
+	"queues/gateway/internal/jsonapi"
+)
+
+func dismissServerNotice(r *request) (any, error) {
+	var in struct {
+		Code diagnose.Code `json:"code"`
+	}
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	if in.Code != diagnose.CommitsLost && in.Code != diagnose.Replication {
+		return nil, jsonapi.Invalid("Only the server notices commits_lost and replication can be dismissed. Other notices disappear when their cause is fixed.")
+	}
+	r.audit("notice %s", in.Code)
+	if !slices.ContainsFunc(r.api.o.Status().Notices(), func(n monitor.ServerNotice) bool { return n.Code == in.Code }) {
+		return nil, jsonapi.Errorf(http.StatusConflict, "no_notice", "The server does not have the notice %s now.", in.Code)
+	}
+	return nil, r.api.o.Dismiss(r.ctx, in.Code)
+}
