@@ -110,7 +110,9 @@ type reply struct {
 	body   string
 }
 
-func do(r *http.Request) reply {
+func do(r *http.Request) reply { return doWith(client, r) }
+
+func doWith(client *http.Client, r *http.Request) reply {
 	resp, err := client.Do(r)
 	if err != nil {
 		return reply{body: err.Error()}

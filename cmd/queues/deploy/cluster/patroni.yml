@@ -1,9 +1,9 @@
-# Settings shared by all database machines. The run script sets each machine's name, addresses,
-# directories and passwords through PATRONI_* environment variables.
+# Settings shared by all database machines, for Patroni 4.1. Set each machine's name, addresses, directories
+# and passwords through PATRONI_* environment variables.
 scope: queues
 
 etcd3:
-  hosts: 127.17.0.2:2379
+  hosts: 10.17.1.1:2379,10.17.1.2:2379,10.17.1.3:2379
 
 bootstrap:
   dcs:
@@ -11,6 +11,9 @@ bootstrap:
     synchronous_mode: true
     # Block commits while there is no standby. Otherwise the primary's disk would hold the only copy.
     synchronous_mode_strict: true
+    # Wait for both standbys while both run, so that Patroni can promote the one that is further ahead.
+    # Otherwise the other standby may need a rewind first, and commits would wait for that.
+    synchronous_node_count: 2
     # A failed primary is replaced when its lock in etcd expires after ttl seconds, which accounts for most of
     # the failover time.
     ttl: 20
@@ -19,7 +22,10 @@ bootstrap:
     postgresql:
       # A failed primary rejoins as a standby and discards its unreplicated changes.
       use_pg_rewind: true
-      remove_data_directory_on_rewind_failure: true
+      parameters:
+        # Commits wait for a failed standby until the primary disconnects it.
+        wal_sender_timeout: 3s
+        wal_retrieve_retry_interval: 500ms
   initdb:
     - encoding: UTF8
     - data-checksums
@@ -30,13 +36,12 @@ postgresql:
     replication: { username: replicator }
   basebackup:
     checkpoint: fast
+  remove_data_directory_on_rewind_failure: true
   parameters:
     unix_socket_directories: ""
-    # Only for this example: a killed server leaves nothing in /dev/shm.
-    dynamic_shared_memory_type: mmap
   pg_hba:
-    - host all all 127.0.0.0/8 scram-sha-256
-    - host replication replicator 127.0.0.0/8 scram-sha-256
+    - host all all 10.17.0.0/16 scram-sha-256
+    - host replication replicator 10.17.0.0/16 scram-sha-256
 
 # Only for this example: a watchdog would reset your machine when Patroni is killed.
 watchdog:
