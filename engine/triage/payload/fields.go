@@ -33,6 +33,10 @@ const (
 // labelPath matches the paths of the fields that have the role Label.
 var labelPath = regexp.MustCompile(`(?i)(^|\.)((task|job|actor|event|action)(_?name)?|subject|MessageAttributes\..*\.Value)$`)
 
+// stampPath matches the attributes that Spring adds to each notification. They differ for every message, so as
+// labels they would fill a list's row and hide the payload.
+var stampPath = regexp.MustCompile(`(^|\.)MessageAttributes\.(id|timestamp)\.Value$`)
+
 // Field is one field of a body.
 type Field struct {
 	Path string
@@ -88,7 +92,7 @@ func (b Body) roleOf(path, payload string) Role {
 	switch {
 	case hasEnvelope && strings.HasPrefix(path+".", payload+"."):
 		return Payload
-	case (hasEnvelope || len(b.Encodings) > 0) && labelPath.MatchString(path):
+	case (hasEnvelope || len(b.Encodings) > 0) && labelPath.MatchString(path) && !stampPath.MatchString(path):
 		return Label
 	case hasEnvelope:
 		return Envelope

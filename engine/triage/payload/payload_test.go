@@ -36,6 +36,9 @@ func notification(message string) string {
 	return `{"Type":"Notification","TopicArn":"arn","Subject":"s","Message":` + quote(message) + `,"Signature":"c2lnbmVkIGJ5IHRoZSB0b3BpYw=="}`
 }
 
+const fromSpring = `{"TopicArn":"arn","Message":"hi","MessageAttributes":{"id":{"Type":"String","Value":"db64d2fc-f84d-1873-7fed-6d28a8b7bbee"},` +
+	`"kind":{"Type":"String","Value":"book"},"timestamp":{"Type":"Number.java.lang.Long","Value":"1798715551169"}}}`
+
 var decodeCases = map[string]struct{ body, text, encodings, summary string }{
 	"Base64Text":   {b64("hello there"), "hello there", "base64", "hello there"},
 	"LineBreaks":   {"eyJhIjox\nfQ==\n", `{"a":1}`, "base64", `{"a":1}`},
@@ -43,6 +46,7 @@ var decodeCases = map[string]struct{ body, text, encodings, summary string }{
 	"QuotedBody":   {`"{\"a\":1}"`, `{"a":1}`, "JSON in a string", `{"a":1}`},
 	"EscapedField": {`{"a":["eyJhIjoxfQ\u003d\u003d"]}`, `{"a":[{"a":1}]}`, "base64", `{"a.0.a":1}`},
 	"TextInSNS":    {notification("hi"), notification("hi"), "", `{"Subject":"s","Message":"hi"}`},
+	"SpringInSNS":  {fromSpring, fromSpring, "", `{"MessageAttributes.kind.Value":"book","Message":"hi"}`},
 	"TaskInSNS": {
 		notification(b64(`{"body":"` + b64(deflate(`[[7],{}]`)) + `","headers":{"id":1,"task":"t"}}`)),
 		strings.Replace(notification(""), `""`, `{"body":[[7],{}],"headers":{"id":1,"task":"t"}}`, 1),
