@@ -116,7 +116,7 @@ module: ## rename the Go module (MODULE=host/owner/name)
 
 # Prepares a throwaway Debian container for make ci. Only the workflows call it.
 ci-setup:
-	cmd/queues/deploy/cluster/install bzip2 default-jdk-headless iproute2 python3-boto3 python3-pip python3-venv
+	cmd/queues/deploy/cluster/install bzip2 default-jdk-headless iproute2 maven python3-boto3 python3-pip python3-venv
 	python3 -m pip install --break-system-packages 'boto3>=1.28' # Debian 12's ignores AWS_ENDPOINT_URL
 	npm install --global npm@11.19.1 # Node 22's lacks trusted publishing, which the packages' tests use
 	git config --global --add safe.directory "$(CURDIR)"

@@ -7,21 +7,8 @@ import (
 	"testing"
 )
 
-// The request headers of Rust's SDK, of ex_aws and of Go's SDK.
+// The request headers of ex_aws and of Go's SDK.
 const (
-	rustHead = `
-POST $PATH$ HTTP/1.1
-content-type: application/x-amz-json-1.0
-x-amz-target: AmazonSQS.$ACTION$
-x-amzn-query-mode: true
-user-agent: aws-sdk-rust/1.3.3 os/linux lang/rust/1.81.0
-x-amz-user-agent: aws-sdk-rust/1.3.3 ua/2.1 api/sqs/1.45.0 os/linux lang/rust/1.81.0 m/E
-x-amz-date: 20260101T000000Z
-authorization: AWS4-HMAC-SHA256 Credential=$ACCOUNT$/20260101/us-east-1/sqs/aws4_request, SignedHeaders=content-length;content-type;host;x-amz-date;x-amz-target;x-amz-user-agent;x-amzn-query-mode, Signature=00
-amz-sdk-invocation-id: 6b8c8c4e-0f7b-4b60-93c0-7b6f4f5a2c11
-amz-sdk-request: attempt=1; max=3
-host: $HOST$`
-
 	elixirHead = `
 POST $PATH$ HTTP/1.1
 authorization: AWS4-HMAC-SHA256 Credential=$ACCOUNT$/20260101/us-east-1/sqs/aws4_request,SignedHeaders=content-encoding;content-type;host;x-amz-date,Signature=00
@@ -53,20 +40,6 @@ func (c *replayClient) broadway(t *testing.T) []message {
 }
 
 var otherForms = []replayCase{
-	{"Rust", "QueryCompatibleErrors", false, rustHead, func(t *testing.T, c *replayClient) {
-		c.rootJSON(t, "GetQueueUrl", `{"QueueName":"$QUEUE$"}`).wantNoQueue(t)
-		c.createNamed(t, c.queue, nil)
-		c.rootJSON(t, "PurgeQueue", `{"QueueUrl":"$URL$"}`).wantVoid(t, "PurgeQueue")
-		c.rootJSON(t, "DeleteMessageBatch", `{"QueueUrl":"$URL$","Entries":[{"Id":"a","ReceiptHandle":"x"},{"Id":"a","ReceiptHandle":"y"}]}`).
-			wantFault(t, 400, "com.amazonaws.sqs#BatchEntryIdsNotDistinct", "AWS.SimpleQueueService.BatchEntryIdsNotDistinct;Sender")
-	}},
-	{"Rust", "SendAndReceive", false, rustHead, func(t *testing.T, c *replayClient) {
-		decode[urlAnswer](t, c.rootJSON(t, "CreateQueue", `{"QueueName":"$QUEUE$","tags":{"env":"dev"}}`))
-		decode[sendResponse](t, c.rootJSON(t, "SendMessage", `{"QueueUrl":"$URL$","MessageBody":"héllo","MessageAttributes":`+coloredJSON+`}`)).check(t, "héllo", colored)
-		m := c.rootJSON(t, "ReceiveMessage", `{"QueueUrl":"$URL$","MessageSystemAttributeNames":["All"],"MessageAttributeNames":["All"],"MaxNumberOfMessages":10,"WaitTimeSeconds":20}`).only(t)
-		c.rootJSON(t, "DeleteMessage", `{"QueueUrl":"$URL$","ReceiptHandle":"$H$"}`, "H", m.ReceiptHandle).wantVoid(t, "DeleteMessage")
-		c.wantTags(t, c.url, attrs{"env": "dev"})
-	}},
 	{"ExAws", "SparseForms", false, elixirHead, func(t *testing.T, c *replayClient) {
 		r := c.formOf(t, "/", "Action=CreateQueue&Attribute.1.Name=VisibilityTimeout&Attribute.1.Value=10&QueueName=$QUEUE$").wantOK(t)
 		if got := r.one(t, "CreateQueueResponse/CreateQueueResult/QueueUrl"); got != c.url {

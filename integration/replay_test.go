@@ -31,7 +31,7 @@ type replayCase struct {
 // these names.
 func TestClientReplays(t *testing.T) {
 	t.Parallel()
-	for _, f := range slices.Concat(javaForms, dotNetForms, phpForms, rubyForms, otherForms, springForms, busForms, terraformForms) {
+	for _, f := range slices.Concat(javaForms, dotNetForms, phpForms, rubyForms, otherForms, busForms, terraformForms) {
 		t.Run(f.client+"/"+f.name, func(t *testing.T) {
 			t.Parallel()
 			at := serverModes()

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -25,6 +26,8 @@ const (
 var (
 	beforeMoveTasks = grant{manage + "GetQueueUrl SetQueueAttributes ListDeadLetterSourceQueues PurgeQueue TagQueue UntagQueue ListQueueTags", usualQueues}
 	wholeAPI        = grant{beforeMoveTasks.actions + " StartMessageMoveTask ListMessageMoveTasks", usualQueues}
+	javaV1          = grant{wholeAPI.actions, usualQueues + " buffered"}
+	spring          = grant{basics + publishing + "ChangeMessageVisibility GetQueueAttributes GetQueueUrl", usualQueues + " batches manual always everything books to-* nothing"}
 	asyncAWS        = grant{manage + "GetQueueUrl PurgeQueue TagQueue", usualQueues}
 	symfony         = grant{basics + "GetQueueAttributes GetQueueUrl", "jobs orders.fifo nothing"}
 	// A worker that stops returns the messages that it has fetched ahead.
@@ -55,8 +58,14 @@ type rejection struct {
 	code, text, why string
 }
 
+// endpointToken is the token in QUEUES_TOKEN_ENDPOINT. It starts with its ID.
+const (
+	endpointTokenID = "ENDPCLIENTCLIENTCLIE"
+	endpointToken   = endpointTokenID + "_testtesttesttesttesttesttesttesttesttesttes"
+)
+
 // writeKeys writes a keys file into dir, and returns its path. Its one principal has the
-// key that all scripts sign with.
+// key that all scripts sign with, a key that is soon throttled, and an endpoint token.
 func (g grant) writeKeys(dir string) (string, error) {
 	type object = map[string]any
 	var statements []object
@@ -74,7 +83,8 @@ func (g grant) writeKeys(dir string) (string, error) {
 	}
 	text, err := json.Marshal(object{"principals": []object{{
 		"name": "client", "account": "000000000000", "id": "AIDACLIENT",
-		"keys":     []object{{"id": "test", "secret": "test"}},
+		"keys":     []object{{"id": "test", "secret": "test"}, {"id": "limited", "secret": "test", "limit": object{"rate": 1, "burst": 1}}},
+		"tokens":   []object{{"id": endpointTokenID, "from": []string{"127.0.0.0/8"}, "sha256": fmt.Sprintf("%x", sha256.Sum256([]byte(endpointToken)))}},
 		"policies": []object{{"Version": "2012-10-17", "Statement": statements}},
 	}}})
 	if err != nil {
@@ -96,7 +106,7 @@ func (g grant) verify(log string) (why []string) {
 		if json.Unmarshal([]byte(line), &l) != nil {
 			continue
 		}
-		if l.Status == 403 && l.Code != "PurgeQueueInProgress" && why == nil {
+		if l.Status == 403 && l.Code != "PurgeQueueInProgress" && l.Code != "RequestThrottled" && why == nil {
 			why = append(why, "a request was refused: "+strings.TrimSpace(line))
 		}
 		if l.Principal == "arn:aws:iam::000000000000:user/client" {

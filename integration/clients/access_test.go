@@ -39,7 +39,7 @@ func TestRejectionMustMatch(t *testing.T) {
 		"OtherText": {"not ok push: timeout", "InvalidSecurity", false},
 		"OtherCode": {"not ok push: use Version 4", "AccessDenied", false},
 	} {
-		if why := r.verify(parse(strings.NewReader(test.said)), `{"code":"`+test.code+`"}`); (why == nil) != test.ok {
+		if why := r.verify(parse(strings.NewReader(test.said), nil), `{"code":"`+test.code+`"}`); (why == nil) != test.ok {
 			t.Errorf("%s: got %q, want it accepted: %v", name, why, test.ok)
 		}
 	}

@@ -20,6 +20,10 @@ type client struct {
 	full bool
 	// topics is true if it must report all of topicSteps.
 	topics bool
+	// deployment is true if it must report all of deploymentSteps.
+	deployment bool
+	// slow is true if -short leaves it out.
+	slow bool
 	// tls is true if its server speaks HTTPS. The script finds the certificate in its working
 	// directory, as certificateFile.
 	tls bool
@@ -40,6 +44,13 @@ type client struct {
 	suites []debianRelease
 	// npm are packages as npm names them, with their versions.
 	npm []string
+	// pip are packages of PyPI, with their versions. They are installed in $home/python.
+	pip []string
+	// maven is a profile of java/pom.xml, whose libraries are installed in $home/lib. class is the
+	// script in that directory, which is compiled into $home/classes.
+	maven, class string
+	// cargo is true for the crate in rust, which is built in $home/target.
+	cargo bool
 	// module is the directory of a Go module and its file, such as "go-v2/go.mod";
 	// test is true if it builds as a test.
 	module string
@@ -62,6 +73,9 @@ func (c client) requiredSteps() (steps []string) {
 	if c.topics {
 		steps = append(steps, topicSteps...)
 	}
+	if c.deployment {
+		steps = append(steps, deploymentSteps...)
+	}
 	return steps
 }
 
@@ -75,7 +89,7 @@ type debianRelease struct {
 // of processes. installDeadline bounds an installation.
 const (
 	runDeadline     = 10 * time.Minute
-	installDeadline = 10 * time.Minute
+	installDeadline = 20 * time.Minute
 )
 
 // result is the outcome of testing one client.
@@ -182,7 +196,7 @@ func (p *runner) runAgainstServer(ctx context.Context, c client, home string, ke
 	deadline := cmp.Or(c.deadline, runDeadline)
 	limited, cancel := context.WithTimeoutCause(ctx, deadline, fmt.Errorf("not done within %v", deadline))
 	defer cancel()
-	report, chatter, exit := p.script(limited, c, home, work, s.url)
+	report, chatter, exit := p.script(limited, c, home, work, s)
 	stopped := s.stop()
 	why := verify(report, exit, s.log())
 	if stopped != nil {

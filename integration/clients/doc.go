@@ -2,7 +2,8 @@
 // clients".
 //
 // Each client is a row in table.go, with a script in the directory of its language. Clients are installed
-// into a cache with the machine's npm, go and apt-get. A client that cannot be installed is skipped.
+// into a cache with the machine's apt-get, npm, pip, go, Maven and cargo. A client that cannot be installed
+// is skipped. The CI of every change leaves out the slow clients, with -short.
 //
 // Each client gets a new server that verifies signatures. A client fails if a step fails, if it omits a
 // step that steps.go requires, if its policy allows an action that it did not use, or if its server logs
@@ -15,7 +16,9 @@
 //     "skip NAME: why". Skip only features that the client lacks.
 //  3. Add a row to integration/clients/table.go. "permissions" must list exactly the permissions that the
 //     script uses. Set "full: true" if the client covers the whole API of SQS, and "topics: true" if it
-//     covers SNS.
+//     covers SNS. Set "deployment: true" if the script also has these steps: "throttling" signs with the
+//     key "limited", "restart" prints that word and reads "restarted" from its input, and
+//     "endpoint-token" calls QUEUES_TOKEN_ENDPOINT with unknown credentials.
 //  4. Run 'make clients ARGS="-only NAME"'. If it finds a server bug, add a test to integration/ with
 //     the fix.
 //

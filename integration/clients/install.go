@@ -28,10 +28,16 @@ func (p *runner) install(ctx context.Context, c client, home string) error {
 	if err := p.installOnce(home, fmt.Sprint(c.suites), func() error { return p.debian.unpack(ctx, c.suites, filepath.Join(home, "root")) }); err != nil {
 		return err
 	}
-	if len(c.npm) > 0 {
+	switch {
+	case len(c.npm) > 0:
 		return p.installNPM(ctx, c, home)
-	}
-	if c.module != "" {
+	case len(c.pip) > 0:
+		return p.installPyPI(ctx, c, home)
+	case c.maven != "":
+		return p.buildJava(ctx, c, home)
+	case c.cargo:
+		return p.buildRust(ctx, home)
+	case c.module != "":
 		return p.buildGo(ctx, c, home)
 	}
 	return nil
@@ -81,6 +87,56 @@ func (p *runner) installNPM(ctx context.Context, c client, home string) error {
 		return err
 	}
 	return os.CopyFS(to, os.DirFS(filepath.Join(p.scripts, "js")))
+}
+
+// installPyPI installs packages for the machine's Python.
+func (p *runner) installPyPI(ctx context.Context, c client, home string) error {
+	return p.installOnce(home, fmt.Sprint(c.pip), func() error {
+		argv := append([]string{"python3", "-m", "pip", "install", "--quiet", "--no-compile", "--only-binary=:all:", "--target=python"}, c.pip...)
+		if _, err := output(ctx, home, argv...); err != nil {
+			return unavailable("%v", err)
+		}
+		return nil
+	})
+}
+
+// buildJava fetches a client's libraries with Maven, and compiles its script.
+func (p *runner) buildJava(ctx context.Context, c client, home string) error {
+	if missing("mvn") || missing("javac") {
+		return unavailable("this machine has no JDK with Maven")
+	}
+	dir := filepath.Join(p.scripts, "java")
+	pom, err := os.ReadFile(filepath.Join(dir, "pom.xml"))
+	if err != nil {
+		return err
+	}
+	lib := filepath.Join(home, "lib")
+	err = p.installOnce(home, c.maven+string(pom), func() error {
+		p.maven.Lock()
+		defer p.maven.Unlock()
+		if _, err := output(ctx, dir, "mvn", "--batch-mode", "--quiet", "-P"+c.maven, "dependency:copy-dependencies", "-DoutputDirectory="+lib); err != nil {
+			return unavailable("%v", err)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	_, err = output(ctx, dir, "javac", "-parameters", "-proc:none", "-cp", lib+"/*", "-d", filepath.Join(home, "classes"), "Steps.java", c.class+".java")
+	return err
+}
+
+// buildRust builds the crate in rust, at the versions of its lock file.
+func (p *runner) buildRust(ctx context.Context, home string) error {
+	if missing("cargo") {
+		return unavailable("this machine has no cargo")
+	}
+	dir := filepath.Join(p.scripts, "rust")
+	if _, err := output(ctx, dir, "cargo", "fetch", "--locked"); err != nil {
+		return unavailable("%v", err)
+	}
+	_, err := output(ctx, dir, "cargo", "build", "--locked", "--target-dir="+filepath.Join(home, "target"))
+	return err
 }
 
 // buildGo builds a module of this directory. go's own caches make it quick the

@@ -26,6 +26,8 @@ type runner struct {
 	store string
 	// lock is the cache's lock file.
 	lock *os.File
+	// maven is held while Maven runs, because concurrent downloads can damage its local repository.
+	maven sync.Mutex
 }
 
 func main() {
@@ -44,7 +46,7 @@ func execute(ctx context.Context, args []string, w io.Writer) (int, error) {
 	flags := flag.NewFlagSet("clients", flag.ContinueOnError)
 	p := &runner{}
 	var only, out string
-	var list bool
+	var list, short bool
 	var jobs int
 	flags.StringVar(&p.server, "server", "bin/queues", "the built server")
 	flags.StringVar(&p.scripts, "scripts", "integration/clients", "the folder of the scripts")
@@ -53,6 +55,7 @@ func execute(ctx context.Context, args []string, w io.Writer) (int, error) {
 	flags.StringVar(&only, "only", "", "run only these clients (comma-separated names)")
 	flags.StringVar(&out, "out", "", "a file for the results, as JSON")
 	flags.BoolVar(&list, "list", false, "show the clients and stop")
+	flags.BoolVar(&short, "short", false, "leave out the clients that are slow to install or run")
 	flags.IntVar(&jobs, "jobs", runtime.NumCPU(), "how many clients run at once")
 	if err := flags.Parse(args); err != nil {
 		return 2, err
@@ -60,6 +63,9 @@ func execute(ctx context.Context, args []string, w io.Writer) (int, error) {
 	chosen, err := choose(only)
 	if err != nil {
 		return 2, err
+	}
+	if short {
+		chosen = slices.DeleteFunc(slices.Clone(chosen), func(c client) bool { return c.slow })
 	}
 	if list {
 		for _, c := range chosen {

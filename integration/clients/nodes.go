@@ -15,9 +15,11 @@ import (
 
 // nodes are the servers for one client: one over SQLite, or two over PostgreSQL behind a load balancer.
 type nodes struct {
-	url      string
-	servers  []*harness.Process
-	balancer *balancer.Balancer
+	url     string
+	servers []*harness.Process
+	// previousLog is the log of the servers that restart has replaced.
+	previousLog string
+	balancer    *balancer.Balancer
 }
 
 // The files of a server that speaks HTTPS.
@@ -95,6 +97,25 @@ func startServer(binary string, shared []string, own ...string) (*harness.Proces
 	return s, s.Serve()
 }
 
+// restart stops all servers gracefully, and starts them again at the same addresses.
+func (n *nodes) restart() error {
+	for _, s := range n.servers {
+		if err := errors.Join(s.Stop(), s.LoggedError()); err != nil {
+			return err
+		}
+	}
+	for i, old := range n.servers {
+		args := slices.DeleteFunc(slices.Clone(old.Args), func(arg string) bool { return strings.HasPrefix(arg, "--listen=") })
+		s := &harness.Process{Args: append(args, "--listen="+old.Addresses().API)}
+		if err := s.Serve(); err != nil {
+			return err
+		}
+		n.previousLog += old.Log()
+		n.servers[i] = s
+	}
+	return nil
+}
+
 // stop ends the servers. It is an error if one has ended badly or logged an error.
 func (n *nodes) stop() (err error) {
 	if n.balancer != nil {
@@ -109,6 +130,7 @@ func (n *nodes) stop() (err error) {
 // log is the logs of the servers, one after the other.
 func (n *nodes) log() string {
 	var all strings.Builder
+	all.WriteString(n.previousLog)
 	for _, s := range n.servers {
 		all.WriteString(s.Log())
 	}

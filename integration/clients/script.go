@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,7 +20,7 @@ const body = "one\r\ntwo\rthree\n\tfour \"five\" 'six' <&> &amp; ]]> %20+\\ / é
 
 // script runs the script of a client to its end, and returns its report, its
 // other output and its exit error.
-func (p *runner) script(ctx context.Context, c client, home, work, url string) (scriptReport, []string, error) {
+func (p *runner) script(ctx context.Context, c client, home, work string, n *nodes) (scriptReport, []string, error) {
 	place := func(s string) string {
 		return os.Expand(s, func(name string) string {
 			switch name {
@@ -37,19 +38,35 @@ func (p *runner) script(ctx context.Context, c client, home, work, url string) (
 	}
 	cmd := newCommand(ctx, argv...)
 	cmd.Dir = work
-	cmd.Env = append(clientEnv(), "QUEUES_ENDPOINT="+url, "QUEUES_BODY="+body, "AWS_ENDPOINT_URL="+url,
-		"PYTHONPYCACHEPREFIX="+filepath.Join(home, "pycache"))
+	cmd.Env = append(clientEnv(), "QUEUES_ENDPOINT="+n.url, "QUEUES_BODY="+body, "AWS_ENDPOINT_URL="+n.url,
+		"QUEUES_TOKEN_ENDPOINT="+n.url+"/t/"+endpointToken, "PYTHONPYCACHEPREFIX="+filepath.Join(home, "pycache"))
 	for _, s := range c.env {
 		cmd.Env = append(cmd.Env, place(s))
 	}
-	var out, errs bytes.Buffer
-	cmd.Stdout = &out
+	answers, err := cmd.StdinPipe()
+	if err != nil {
+		return scriptReport{}, nil, err
+	}
+	var errs bytes.Buffer
+	out, stdout := io.Pipe()
+	cmd.Stdout = stdout
 	cmd.Stderr = &errs
-	err := cmd.Run()
+	exited := make(chan error, 1)
+	go func() {
+		exited <- errors.Join(cmd.Run(), stdout.Close())
+	}()
+	said := parse(out, func() {
+		if err := n.restart(); err != nil {
+			say(answers, fmt.Sprintf("%q\n", err))
+			return
+		}
+		say(answers, "restarted\n")
+	})
+	_ = out.Close() // parse gives up at a line that is too long, and the script must not block then
+	err = <-exited
 	if cause := context.Cause(ctx); cause != nil {
 		err = cause
 	}
-	said := parse(&out)
 	return said, append(lastLines(strings.Join(said.other, "\n"), 20), lastLines(errs.String(), 20)...), err
 }
 

@@ -18,6 +18,10 @@ var fullSteps = []string{
 // topicSteps are the steps of a client that covers SNS.
 var topicSteps = []string{"create-topic", "subscribe", "publish", "publish-batch", "fifo-topic", "list-topics", "missing-topic"}
 
+// deploymentSteps are the steps that show how a client copes with a server in production: it recognizes
+// throttling, keeps working after a restart, and can authenticate with an endpoint token.
+var deploymentSteps = []string{"throttling", "restart", "endpoint-token"}
+
 // outcome is how a step or a client ended.
 type outcome string
 
@@ -52,8 +56,8 @@ var testLine = regexp.MustCompile(`^ *--- (PASS|FAIL|SKIP): (\S+) \([0-9.]+s\)$`
 var testOutcomes = map[string]outcome{"PASS": passed, "FAIL": failed, "SKIP": skipped}
 
 // parse reads a script's output. It never fails: unknown lines go to other, and verify reports missing
-// steps.
-func parse(r io.Reader) scriptReport {
+// steps. It calls restart for each line that asks for a restart of the server.
+func parse(r io.Reader, restart func()) scriptReport {
 	var a scriptReport
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, 1<<20)
@@ -65,6 +69,8 @@ func parse(r io.Reader) scriptReport {
 		switch {
 		case line == "done":
 			a.done = true
+		case line == "restart":
+			restart()
 		case verb == "version":
 			a.version = rest
 		case verb == "ok" && rest != "":

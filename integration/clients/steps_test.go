@@ -13,6 +13,7 @@ import (
 
 func TestParse(t *testing.T) {
 	t.Parallel()
+	restarts := 0
 	said := parse(strings.NewReader(`version 1.2.3 (beta)
 ok send
 not ok receive: it was late: by far
@@ -21,9 +22,13 @@ skip tags: no words
     --- FAIL: TestAll/Two (1.00s)
 ok
 skip nothing
+restart
 chatter: ok send
 done
-`))
+`), func() { restarts++ })
+	if restarts != 1 {
+		t.Errorf("the server was restarted %d times, want once", restarts)
+	}
 	want := scriptReport{
 		version: "1.2.3 (beta)",
 		steps: []step{
@@ -64,7 +69,7 @@ func TestVerifyScriptReport(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if diff := cmp.Diff(test.want, parse(strings.NewReader(test.said)).verify(test.required, test.exit)); diff != "" {
+			if diff := cmp.Diff(test.want, parse(strings.NewReader(test.said), nil).verify(test.required, test.exit)); diff != "" {
 				t.Errorf("reasons (-want +got):\n%s", diff)
 			}
 		})
@@ -86,7 +91,7 @@ func TestTable(t *testing.T) {
 		if want := c.name == "npm-sqs" || c.name == "perl-sqs-simple"; (c.refused != nil) != want {
 			t.Errorf("%s is excused from signing: %v, want %v", c.name, !want, want)
 		}
-		if len(c.probe) == 0 && len(c.apt) == 0 && len(c.npm) == 0 && c.module == "" {
+		if len(c.probe) == 0 && len(c.apt) == 0 && len(c.npm) == 0 && len(c.pip) == 0 && c.maven == "" && !c.cargo && c.module == "" {
 			t.Errorf("%s comes from nowhere", c.name)
 		}
 		for _, file := range files(c) {
@@ -137,6 +142,9 @@ func files(c client) []string {
 		if !strings.Contains(arg, "$") && slices.Contains([]string{".py", ".mjs", ".rb", ".php", ".pl"}, ext) {
 			list = append(list, arg)
 		}
+	}
+	if c.class != "" {
+		list = append(list, "java/"+c.class+".java")
 	}
 	if c.module != "" {
 		list = append(list, c.module, strings.TrimSuffix(c.module, ".mod")+".sum")

@@ -11,6 +11,11 @@ var phpPackages = []string{
 	"php-symfony-clock", "php-psr-log", "php-psr-container", "php-psr-cache", "php-psr-clock",
 }
 
+// java returns the command that runs a compiled script. Its flags shorten the start.
+func java(classAndArguments ...string) []string {
+	return append([]string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", "$home/classes:$home/lib/*"}, classAndArguments...)
+}
+
 // clients lists the clients to test, grouped by ecosystem.
 var clients = []client{
 	{
@@ -80,6 +85,20 @@ var clients = []client{
 	{
 		name: "celery-repair", protocol: "Query+SNS", operator: true, apt: []string{"python3-celery", "python3-kombu", "python3-pycurl", "python3-boto3"},
 		run: []string{debianPython, "$scripts/python/repair.py"},
+	},
+	{
+		name: "aiobotocore", protocol: "JSON", deployment: true, slow: true,
+		permissions: grant{basics + "ChangeMessageVisibility GetQueueAttributes GetQueueUrl", "jobs source dead nothing"},
+		pip:         []string{"aiobotocore==3.11.0", "botocore==1.44.23"},
+		run:         []string{"python3", "$scripts/python/roundtrip_aiobotocore.py"},
+		env:         []string{"PYTHONPATH=$home/python"},
+	},
+	{
+		name: "dramatiq", protocol: "JSON", deployment: true, slow: true,
+		permissions: grant{basics + "GetQueueAttributes GetQueueUrl ChangeMessageVisibility?", "jobs jobs_dlq"},
+		pip:         []string{"dramatiq-sqs==0.4.4", "dramatiq==2.2.1", "boto3==1.45.11"},
+		run:         []string{"python3", "$scripts/python/roundtrip_dramatiq.py"},
+		env:         []string{"PYTHONPATH=$home/python"},
 	},
 	{
 		name: "perl-sqs-simple", protocol: "Query", full: true, apt: []string{"libamazon-sqs-simple-perl"},
@@ -202,5 +221,45 @@ var clients = []client{
 		name: "gocloud", protocol: "JSON+SNS", module: "gocloud/go.mod", test: true,
 		permissions: grant{basics + publishing + "ChangeMessageVisibility DeleteQueue sns:DeleteTopic", "conformance-* cut-off jobs nothing"},
 		run:         []string{"$home/client", "-test.v", "-test.timeout=2m"},
+	},
+	{
+		name: "java-v2", protocol: "JSON+SNS", full: true, topics: true, deployment: true, maven: "sdk2", class: "Sdk2",
+		permissions: wholeAPI.withTopics(),
+		run:         java("Sdk2", "sync"),
+	},
+	{
+		name: "java-v2-async", protocol: "JSON", full: true, deployment: true, slow: true, maven: "sdk2", class: "Sdk2",
+		permissions: wholeAPI,
+		run:         java("Sdk2", "async"),
+	},
+	{
+		name: "java-v1-query", protocol: "Query", full: true, deployment: true, slow: true, maven: "sdk1-query", class: "Sdk1",
+		permissions: javaV1,
+		run:         java("Sdk1"),
+	},
+	{
+		name: "java-v1-json", protocol: "JSON", full: true, deployment: true, slow: true, maven: "sdk1-json", class: "Sdk1",
+		permissions: javaV1,
+		run:         java("Sdk1"),
+	},
+	{
+		name: "java-jms", protocol: "JSON", deployment: true, slow: true, maven: "jms", class: "Jms",
+		permissions: grant{basics + "ChangeMessageVisibility GetQueueAttributes GetQueueUrl", usualQueues + " nothing"},
+		run:         java("Jms"),
+	},
+	{
+		name: "spring-cloud-aws-3", protocol: "JSON+SNS", deployment: true, slow: true, maven: "spring3", class: "Spring",
+		permissions: spring,
+		run:         java("Spring"),
+	},
+	{
+		name: "spring-cloud-aws-4", protocol: "JSON+SNS", deployment: true, slow: true, maven: "spring4", class: "Spring",
+		permissions: spring,
+		run:         java("Spring"),
+	},
+	{
+		name: "rust", protocol: "JSON", deployment: true, slow: true, cargo: true,
+		permissions: grant{basics + "ChangeMessageVisibility GetQueueAttributes GetQueueUrl", "jobs source dead nothing"},
+		run:         []string{"$home/target/debug/client"},
 	},
 }

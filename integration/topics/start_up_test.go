@@ -180,14 +180,6 @@ var startUps = map[string]func(e *env, again bool){
 		got := e.receiveEnvelope("q.fifo")
 		e.equal([]string{got.TopicARN, got.Message}, []string{topic, message})
 	},
-	"SpringCloudAWS": func(e *env, _ bool) {
-		topic := e.createTopic("t", attrs{"DisplayName": "made by somebody else"}, tag("k", "v"))
-		e.connect(topic, "q", raw)
-		e.want(e.createTopic("t", nil), topic)
-		e.wantTopic("t", true)
-		e.publish(topic, withAttributes("m", "timestamp Number.java.lang.Long 1767225600000", "contentType String text/plain"))
-		e.want(attributesOf(e.receiveOne("q"))["timestamp"], "Number.java.lang.Long 1767225600000")
-	},
 	"Watermill": func(e *env, again bool) {
 		// The subscriber starts first, but only the publisher creates the topic.
 		if !again {

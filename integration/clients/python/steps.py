@@ -8,6 +8,7 @@ import struct
 import sys
 
 ENDPOINT = os.environ["QUEUES_ENDPOINT"]
+TOKEN_ENDPOINT = os.environ["QUEUES_TOKEN_ENDPOINT"]
 BODY = os.environb[b"QUEUES_BODY"].decode("utf-8")
 LABELLED = "Number.price"
 
@@ -41,6 +42,12 @@ def step(name):
 def done():
     print("done", flush=True)
     sys.exit(1 if _failed else 0)
+
+
+def restart_server():
+    """Returns when the runner has restarted the server."""
+    print("restart", flush=True)
+    same("the runner's answer", input(), "restarted")
 
 
 def same(what, got, want):

@@ -1,0 +1,74 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- The libraries of the Java clients, one profile for each client. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>queues</groupId>
+  <artifactId>clients</artifactId>
+  <version>0</version>
+
+  <dependencyManagement>
+    <dependencies>
+      <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bom</artifactId><version>2.59.7</version><type>pom</type><scope>import</scope></dependency>
+    </dependencies>
+  </dependencyManagement>
+
+  <build>
+    <plugins>
+      <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
+    </plugins>
+  </build>
+
+  <profiles>
+    <profile>
+      <id>sdk2</id>
+      <dependencies>
+        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sqs</artifactId></dependency>
+        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sns</artifactId></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>sdk1-query</id>
+      <dependencies>
+        <dependency><groupId>com.amazonaws</groupId><artifactId>aws-java-sdk-sqs</artifactId><version>1.12.500</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>sdk1-json</id>
+      <dependencies>
+        <dependency><groupId>com.amazonaws</groupId><artifactId>aws-java-sdk-sqs</artifactId><version>1.12.797</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>jms</id>
+      <dependencies>
+        <dependency><groupId>com.amazonaws</groupId><artifactId>amazon-sqs-java-messaging-lib</artifactId><version>2.1.4</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>spring3</id>
+      <dependencyManagement>
+        <dependencies>
+          <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-dependencies</artifactId><version>3.5.16</version><type>pom</type><scope>import</scope></dependency>
+        </dependencies>
+      </dependencyManagement>
+      <dependencies>
+        <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-json</artifactId></dependency>
+        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sqs</artifactId><version>3.4.0</version></dependency>
+        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sns</artifactId><version>3.4.0</version></dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>spring4</id>
+      <dependencyManagement>
+        <dependencies>
+          <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-dependencies</artifactId><version>4.0.10</version><type>pom</type><scope>import</scope></dependency>
+        </dependencies>
+      </dependencyManagement>
+      <dependencies>
+        <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-json</artifactId></dependency>
+        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sqs</artifactId><version>4.0.0</version></dependency>
+        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sns</artifactId><version>4.0.0</version></dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+</project>
