@@ -1,0 +1,154 @@
+//go:build migration
+
+package migration
+
+import (
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	"queues/engine/upstream"
+	"queues/integration/internal/harness"
+)
+
+// TestSpringApplicationMigrates follows the runbook with a Spring Cloud AWS application, whose two
+// deployments differ only in the endpoint variables.
+func TestSpringApplicationMigrates(t *testing.T) {
+	t.Parallel()
+	acct := startMoto(t)
+	a := newApplication(newOperator(t, acct, false))
+	a.declare(firstRelease, acct.direct)
+	shop := &springShop{operator: a.operator, classPath: compileShop(t), sent: map[string]bool{}, received: map[string]int{}}
+	old := shop.start("old", acct.endpoint)
+	shop.awaitTraffic("old")
+
+	a.attach()
+	current := shop.start("new", *a.throughQueues().BaseEndpoint)
+	shop.awaitTraffic("new")
+	check(t, old.Signal(syscall.SIGTERM))
+	<-old.Done()
+	for _, command := range []string{
+		"queues migrate check",
+		"queues migrate switch billing --to pull --yes",
+		"queues migrate switch billing --to local",
+		"queues migrate switch shipping --to local --yes",
+		"queues migrate switch --topic orders --to local",
+		"queues migrate switch ledger.fifo --to pull --yes",
+		"queues migrate switch billing --to proxy",
+	} {
+		a.run(command)
+		shop.awaitTraffic("new")
+	}
+	a.wantStage(upstream.Local, "shipping")
+
+	shop.mu.Lock()
+	defer shop.mu.Unlock()
+	for message, times := range shop.received {
+		wantEqual(t, "deliveries of "+message, times, 1)
+	}
+	if strings.Contains(current.Log(), " ERROR ") {
+		t.Error("the application logged an error")
+	}
+}
+
+// compileShop compiles testdata/Shop.java with the libraries of the Spring client and the interceptor that
+// the runbook requires, and returns its class path.
+func compileShop(t *testing.T) string {
+	dir := t.TempDir()
+	classPath := dir + ":" + filepath.Join(dir, "*")
+	guide, err := os.ReadFile("../../cmd/queues/docs/operate/identity.md")
+	check(t, err)
+	found := regexp.MustCompile("(?s)```java\n(.*?)```.*?write `(.*?)` into the file `src/main/resources/(.*?)`").FindSubmatch(guide)
+	if found == nil {
+		t.Fatal("the guide to endpoint tokens has no interceptor")
+	}
+	interceptor := save(t, "KeepEndpointPath.java", found[1])
+	registration := filepath.Join(dir, string(found[3]))
+	check(t, os.MkdirAll(filepath.Dir(registration), 0o700))
+	check(t, os.WriteFile(registration, found[2], 0o600))
+	for _, argv := range [][]string{
+		{"mvn", "--batch-mode", "--quiet", "--file=../clients/java/pom.xml", "-Pspring4", "dependency:copy-dependencies", "-DoutputDirectory=" + dir},
+		{"javac", "-parameters", "-proc:none", "-cp", classPath, "-d", dir, "testdata/Shop.java", interceptor},
+	} {
+		if out, err := exec.CommandContext(t.Context(), argv[0], argv[1:]...).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", argv[0], err, out)
+		}
+	}
+	return classPath
+}
+
+// springShop runs instances of testdata/Shop.java. A message is recorded as "QUEUE SOURCE NUMBER".
+type springShop struct {
+	*operator
+	classPath string
+
+	mu       sync.Mutex
+	sent     map[string]bool
+	received map[string]int
+}
+
+func (s *springShop) start(instance, endpoint string) *harness.Process {
+	role, err := s.account.direct.Credentials.Retrieve(s.t.Context())
+	check(s.t, err)
+	p := &harness.Process{
+		Args: []string{
+			"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", s.classPath, "Shop", "--prefix=" + s.prefix, "--instance=" + instance,
+			"--spring.cloud.aws.sqs.listener.poll-timeout=2s", // the server's waits are shortened for such polls
+		},
+		Env: []string{
+			"AWS_ENDPOINT_URL_SQS=" + endpoint, "AWS_ENDPOINT_URL_SNS=" + endpoint, "AWS_REGION=" + s.account.direct.Region,
+			"AWS_ACCESS_KEY_ID=" + role.AccessKeyID, "AWS_SECRET_ACCESS_KEY=" + role.SecretAccessKey, "AWS_SESSION_TOKEN=" + role.SessionToken,
+		},
+		OnLine: s.record,
+	}
+	check(s.t, p.Start())
+	s.t.Cleanup(func() {
+		p.Kill()
+		if s.t.Failed() {
+			s.t.Logf("log of the %s instance:\n%s", instance, p.Log())
+		}
+	})
+	return p
+}
+
+func (s *springShop) record(line string) (keep bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch verb, message, _ := strings.Cut(strings.TrimSpace(line), " "); verb {
+	case "sent":
+		s.sent[message] = true
+	case "received":
+		s.received[message]++
+	default:
+		return true
+	}
+	return false
+}
+
+// sentBy returns the messages that an instance has sent so far. The empty name stands for all instances.
+func (s *springShop) sentBy(instance string) []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.DeleteFunc(slices.Collect(maps.Keys(s.sent)), func(message string) bool { return !strings.Contains(message, " "+instance) })
+}
+
+// awaitTraffic waits until an instance has sent a few more messages, and all messages up to then have arrived.
+func (s *springShop) awaitTraffic(instance string) {
+	s.t.Helper()
+	goal := len(s.sentBy(instance)) + 16
+	eventually(s.t, "the application has sent more messages", func() bool { return len(s.sentBy(instance)) >= goal })
+	missing := s.sentBy("")
+	eventually(s.t, "every sent message has arrived", func() bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		missing = slices.DeleteFunc(missing, func(message string) bool { return s.received[message] > 0 })
+		return len(missing) == 0
+	})
+}
