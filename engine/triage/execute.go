@@ -13,8 +13,8 @@ import (
 //
 // It requires ActionEdit on the queue and ActionSend on each target. Filtering by content, editing bodies
 // and naming a target also require ActionPeek. It returns ErrNotConfirmed, ErrTooLong, ErrTooManyTasks,
-// MoveInProgress if the queue already has a running task, and NoTarget or TargetKindMismatch if req.To is
-// unusable.
+// ErrStalePreview, MoveInProgress if the queue already has a running task, and NoTarget or TargetKindMismatch
+// if req.To is unusable.
 func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, approval Approval) (Plan, *Task, error) {
 	selector, err := s.selectorFor(ctx, who, req)
 	if err != nil {
@@ -43,6 +43,8 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, app
 	switch {
 	case err != nil, plan.Complete() && n == 0:
 		return plan, nil, err
+	case approval.Count > 0 && plan.Count > approval.Count:
+		return Plan{}, nil, ErrStalePreview
 	case !fitsOneCommit || overRate || req.TryFirst:
 		task, err := s.startTask(ctx, who, selector, &plan, approval.Count)
 		return plan, task, err
@@ -106,6 +108,7 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, selector 
 			State: Running, Expected: plan.Count, Started: s.clock.Now(),
 		},
 		QueueID: uuid.UUID(selector.edit.ID), Starter: who.ID, CanReadContent: selector.read.CanReadContent(), Due: s.clock.Now(),
+		Limit: expected,
 	}
 	if !plan.Complete() {
 		stats, err := s.stats(ctx, selector.edit.ID)

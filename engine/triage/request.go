@@ -46,8 +46,8 @@ type Approval struct {
 	// Until comes from the dry run and excludes later arrivals. Nil selects all
 	// current messages.
 	Until *uint64
-	// Count comes from the dry run. It avoids counting a long queue again, and
-	// only serves to show progress.
+	// Count comes from the dry run, and is the most messages to redrive or delete, or zero for no limit.
+	// Until is not enough, because a message that the dry run left out may since have become available.
 	Count int64
 	// Name must match the queue's name, except to delete a single message by
 	// number.

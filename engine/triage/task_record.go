@@ -31,6 +31,8 @@ type record struct {
 	// read bodies.
 	Starter        string `json:"starter"`
 	CanReadContent bool   `json:"sees_values"`
+	// Limit is [Approval.Count].
+	Limit int64 `json:"limit,omitempty"`
 	// Due is when the rate allows the next step.
 	Due   time.Time `json:"due"`
 	Trial trial     `json:"trial,omitzero"`

@@ -36,6 +36,11 @@ func (s *Service) step(ctx context.Context, r record) (record, error) {
 	limit := r.stepSize()
 	r.Progress = r.Progress.clone()
 	_, err = selector.step(ctx, &r.Progress, limit, func(it item) bool {
+		if r.Limit > 0 && r.Moved+int64(len(b.items)) >= r.Limit {
+			r.State = Failed
+			r.Failure = "More messages are selected now than in the preview. The remaining messages were kept."
+			return false
+		}
 		b.add(it)
 		return len(b.items) < limit && !b.full()
 	})
@@ -130,7 +135,7 @@ func (r record) withResults(b batch, edits []engine.Edited) record {
 	case r.To.Name != "" && r.LeftOut[SourceGone] > 0:
 		r.State = Failed
 		r.Failure = queueDeletedText(r.To)
-	case r.Complete():
+	case r.Complete() && r.State == Running:
 		r.State = Done
 	}
 	return r

@@ -166,6 +166,28 @@ func TestTaskKeepsTheOrderOfGroups(t *testing.T) {
 	})
 }
 
+func TestApprovedCountIsNeverExceeded(t *testing.T) {
+	withFixture(t, func(w *fixture) {
+		w.create("to", "")
+		w.send("dead", "a", "b", "c", "d")
+		o := Request{Kind: Redrive, Queue: named("dead"), To: named("to"), Rate: 1}
+		approval := Approval{Count: 3, Name: "dead"}
+		for _, stale := range []Request{o, {Kind: Delete, Queue: o.Queue}} {
+			_, _, err := w.Do(w.t.Context(), operator, stale, approval)
+			w.equal("error", ErrStalePreview, err)
+		}
+
+		// "d" is in flight when the task starts, and available when the task reaches it.
+		w.receive("dead", 3, time.Second)
+		w.receive("dead", 1, 2*time.Second)
+		time.Sleep(1500 * time.Millisecond)
+		_, task, err := w.Do(w.t.Context(), operator, o, approval)
+		w.check(err)
+		w.wantTask("failed, 3 of 3", w.after(time.Minute, task.ID))
+		w.equal("left", []string{"d"}, w.bodies("dead"))
+	})
+}
+
 func TestTasksAreBounded(t *testing.T) {
 	withFixture(t, func(w *fixture) {
 		var orders []Request

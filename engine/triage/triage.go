@@ -28,6 +28,7 @@ var (
 	ErrTooLong      = errors.New("the filter and the new value are too long")
 	ErrBadCursor    = errors.New("the cursor is not from a dry run")
 	ErrTooManyTasks = errors.New("too many tasks are running")
+	ErrStalePreview = errors.New("nothing was changed, because more messages are selected now than in the preview; preview them again")
 )
 
 // Service runs redrives and bulk deletes on one node. It is safe for concurrent use.

@@ -135,6 +135,9 @@ func (c *purgeCommand) purgeSelected(ctx context.Context, s *session, q *apitype
 	}
 	*result.Purged = true
 	s.narration().Say(terminal.Plain, "Deleted %s from %s.", messages(result.Messages), q.Name)
+	if kept := result.Saved - result.Messages; kept > 0 {
+		s.narration().Say(terminal.Warn, "%s also contains %s that this command did not delete.", result.File, messages(kept))
+	}
 	if result.Messages < p.Count {
 		s.printLeftOut(leftOut)
 		return fmt.Errorf("%s not deleted, because they were received or left the queue after the preview", count(p.Count-result.Messages, "message was", "messages were"))

@@ -17,7 +17,7 @@ import (
 // Filter holds the flags that select messages.
 type Filter struct {
 	Find   string   `placeholder:"TEXT" help:"Select messages whose raw or decoded body, attributes, last error or IDs contain this text."`
-	Where  []string `sep:"none" placeholder:"PATH=VALUE" help:"Select messages by a JSON field (PATH=VALUE), an attribute (attribute:NAME=VALUE) or their last error (error:last=PATTERN). Can be repeated."`
+	Where  []string `sep:"none" placeholder:"PATH=VALUE" help:"Select messages by a JSON field (PATH=VALUE), an attribute (attribute:NAME=VALUE) or their last error (error:last=PATTERN). Can be repeated: every path must match one of its values."`
 	Source []string `queue:"" placeholder:"QUEUE" help:"Select dead letters from this source queue. Can be repeated."`
 }
 
@@ -151,7 +151,7 @@ func (s *session) search(ctx context.Context, name string, query url.Values, lim
 // decrypted. It prints nothing if n is zero.
 func (s *session) warnOfSkipped(n int64) {
 	if n > 0 {
-		s.narration().Say(terminal.Warn, "%s not searched: over 1 MiB, binary, or not decrypted.", count(n, "body was", "bodies were"))
+		s.narration().Say(terminal.Warn, "%s not searched: over 1 MiB, too large to decode, binary, or not decrypted.", count(n, "body was", "bodies were"))
 	}
 }
 

@@ -2605,7 +2605,7 @@ components:
         dryRun: {type: boolean}
         after: {type: string, description: "The `next` of an unfinished dry run. The counts in the response are cumulative."}
         until: {allOf: [{$ref: '#/components/schemas/Sequence'}], description: "The `until` value of the dry run. Messages that arrived later are not affected."}
-        expect: {type: integer, description: "The dry run's `count`, to show a long task's progress. It is not checked."}
+        expect: {type: integer, description: "The dry run's `count`. If more messages are selected now, the call fails, or its task stops at this number."}
         confirm: {type: string, description: The queue's name. Required unless a single message is deleted by its sequence number.}
     Redrive:
       type: object

@@ -127,7 +127,7 @@ func triageError(to engine.QueueName, err error) error {
 		return errNotConfirmed("queue")
 	case errors.Is(err, triage.ErrTooManyTasks):
 		return jsonapi.StatusError(http.StatusTooManyRequests, err.Error())
-	case errors.Is(err, triage.ErrTooLong), errors.Is(err, triage.ErrBadCursor):
+	case errors.Is(err, triage.ErrTooLong), errors.Is(err, triage.ErrBadCursor), errors.Is(err, triage.ErrStalePreview):
 		return jsonapi.StatusError(http.StatusBadRequest, err.Error())
 	}
 	return err
