@@ -183,6 +183,24 @@ class Mappings(Case):
             self.wait_for_counts(1, 0)
             resume()
 
+    def test_output_is_in_the_log_group(self):
+        logs = boto3.client("logs", endpoint_url=ENDPOINT, region_name=REGION)
+        group = f"/aws/lambda/{self.name}"
+        self.create(archive({"index.py": "def handler(event, context): print('got', event['Records'][0]['body'])"}))
+        self.map()
+        self.send("a")
+        self.wait_for_counts(0, 0)
+        logs.create_log_group(logGroupName=group)  # a deployment may create it after the mapping
+        eventually(lambda: "got a" in [event["message"] for event in logs.filter_log_events(logGroupName=group)["events"]])
+        logs.delete_log_group(logGroupName=group)
+        self.send("b")
+        self.wait_for_counts(0, 0)
+        self.send("c")
+        self.wait_for_counts(0, 0)
+        [stream] = logs.describe_log_streams(logGroupName=group)["logStreams"]
+        events = logs.get_log_events(logGroupName=group, logStreamName=stream["logStreamName"])["events"]
+        self.assertIn("got b", [event["message"] for event in events])
+
     def test_alias(self):
         self.create(Publish=True)
         functions.create_alias(FunctionName=self.name, Name="live", FunctionVersion="1")
@@ -260,6 +278,14 @@ class Notices(Case):
     def test_missing_module(self):
         self.create(archive({"index.py": "import missing"}))
         self.assert_notice("it has stopped")
+
+    def test_package_for_another_python(self):
+        self.create(archive({"index.py": "import db._driver", "db/_driver.cpython-311-x86_64-linux-gnu.so": ""}))
+        self.assert_notice("the compiled modules of db were not built for the image's Python")
+
+    def test_old_go_library(self):
+        self.create(archive({"index.handler": "#!/bin/sh\necho $_LAMBDA_SERVER_PORT"}), Runtime="go1.x")
+        self.assert_notice("aws-lambda-go 1.18 or later")
 
     def test_error_during_start(self):
         self.create(archive({"index.py": "raise KeyError('TABLE')"}))

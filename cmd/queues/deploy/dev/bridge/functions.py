@@ -17,11 +17,13 @@ import flask
 import requests
 from moto.awslambda.exceptions import InvalidParameterValueException, LambdaClientError, UnknownFunctionException
 from moto.awslambda.models import EventSourceMapping, LambdaBackend, LambdaFunction, LambdaStorage, _validate_s3_bucket_and_key, lambda_backends
+from moto.logs.models import logs_backends
 
-from runner import Job, Runner, subscribed_functions
+from runner import Job, Runner, subscribed_functions, unread_output
 
 log = logging.getLogger("bridge")
 warn_once = functools.cache(log.warning)
+publishing = threading.Lock()
 moto_put_function = LambdaStorage.put_function
 moto_set_code = LambdaFunction._set_function_code
 moto_update_configuration = LambdaFunction.update_configuration
@@ -175,6 +177,25 @@ def watch_deployments(app, service):
     def reconcile(response):
         supervisor.reconcile()
         return response
+
+
+def publish_output():
+    """Moves a function's output to its log group before a request to CloudWatch Logs reads that group.
+
+    Writing it at once would use unlimited memory, and would create the group before a deployment that declares it does.
+    """
+    if not flask.request.headers.get("X-Amz-Target", "").endswith(("FilterLogEvents", "GetLogEvents", "DescribeLogStreams")):
+        return
+    parameters = flask.request.get_json(force=True)
+    group = str(parameters.get("logGroupName") or parameters.get("logGroupIdentifier")).split(":log-group:")[-1]
+    with publishing:
+        for (account, region, name), unread in list(unread_output.items()):
+            if group == f"/aws/lambda/{name}" and unread:
+                events = [unread.popleft() for _ in range(len(unread))]
+                logs = logs_backends[account][region]
+                logs.ensure_log_group(group)
+                logs.ensure_log_stream(group, "output")
+                logs.put_log_events(group, "output", sorted(events, key=lambda event: event["timestamp"]))
 
 
 def is_queue(arn):

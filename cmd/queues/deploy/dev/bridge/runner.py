@@ -1,15 +1,18 @@
 """Runs a deployed Lambda function for one queue, or for its topics, with "queues run"."""
 
+import collections
 import contextlib
 import dataclasses
 import io
 import logging
 import os
+import platform
 import re
 import shutil
 import stat
 import subprocess
 import sys
+import sysconfig
 import tempfile
 import threading
 import time
@@ -26,6 +29,9 @@ NOBODY = 65534
 CODE_DIRECTORY = "/var/task"  # not /tmp, which is often mounted without permission to execute
 MAX_UNPACKED_BYTES = 262144000  # Lambda's quota
 HEARTBEAT_SECONDS = 3
+
+# The latest log events that nobody has read yet, by account, region and function name.
+unread_output = collections.defaultdict(lambda: collections.deque(maxlen=1000))
 
 
 class CannotRun(Exception):
@@ -114,6 +120,25 @@ def unpack(archive, directory):
     root.chmod(0o755)
 
 
+def check_go_library(executable):
+    """Rejects a program that waits for the RPC calls of the go1.x runtime, and cannot use the Runtime API."""
+    content = executable.read_bytes() if executable.is_file() else b""
+    if b"_LAMBDA_SERVER_PORT" in content and b"AWS_LAMBDA_RUNTIME_API" not in content:
+        raise CannotRun("it must be built with aws-lambda-go 1.18 or later")
+
+
+def foreign_packages(directory):
+    """Returns the names of the packages with compiled modules that were built only for another Python or platform."""
+    suffix = sysconfig.get_config_var("EXT_SUFFIX")
+    return sorted(
+        {
+            path.relative_to(directory).parts[0].split(".")[0]
+            for path in Path(directory).rglob("*.cp*")
+            if (match := re.fullmatch(r"(\w+)\.cp(ython-)?\d.*\.(so|pyd)", path.name)) and not path.with_name(match[1] + suffix).exists()
+        }
+    )
+
+
 def call_admin(method, path, namespace="", **options):
     """Calls the server's admin API and returns its JSON response. namespace is "REGION,ACCOUNT"."""
     url = f"http://{os.environ['QUEUES_SERVER']}/api/{path}"
@@ -168,6 +193,8 @@ class Runner(threading.Thread):
                     unpack(self.job.archive, directory)
                 except Exception as error:  # each compression method has its own exceptions
                     raise CannotRun(f"its archive cannot be unpacked ({error})") from error
+                if self.job.runtime == "go1.x":
+                    check_go_library(Path(directory, command[-1]))
                 self.keep_running(command, directory)
         except (CannotRun, OSError, ValueError) as error:
             self.report(str(error), seconds=float("inf"))
@@ -175,10 +202,20 @@ class Runner(threading.Thread):
     def keep_running(self, command, directory):
         if self.job.layers:
             log.warning("the function %s runs without its layers; add their files to its archive if it needs them", self.job.name)
+        reason = "it has stopped, and the container's log has the reason"
+        # This is only a warning, because many packages also work without their compiled modules.
+        if self.job.runtime.startswith("python") and (packages := foreign_packages(directory)):
+            version = sysconfig.get_python_version()
+            problem = (
+                f"the compiled modules of {', '.join(packages)} were not built for the image's Python; if it needs them, package it with "
+                f'"pip install --python-version {version} --platform manylinux2014_{platform.machine()} --only-binary :all: --target DIRECTORY"'
+            )
+            log.warning("the function %s may fail, because %s", self.job.name, problem)
+            reason += f". Note that {problem}"
         delay = 10
         while not self.stopped.is_set():
             self.run_once(command, directory)
-            self.report("it has stopped, and the container's log has the reason", seconds=delay)
+            self.report(reason, seconds=delay)
             delay *= 2
 
     def run_once(self, command, directory):
@@ -192,7 +229,9 @@ class Runner(threading.Thread):
             )
         with self.process:
             while line := self.process.stdout.readline(1 << 16):
-                sys.stdout.write(f"[{self.job.name}] {line.decode(errors='replace').rstrip()}\n")
+                text = line.decode(errors="replace").rstrip()
+                sys.stdout.write(f"[{self.job.name}] {text}\n")
+                unread_output[self.job.account, self.job.region, self.job.name].append({"timestamp": int(time.time() * 1000), "message": text})
 
     def report(self, reason, seconds):
         """Logs why the function does not run, and shows that on its queue for some seconds or until stop is called.

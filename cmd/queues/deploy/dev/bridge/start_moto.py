@@ -68,6 +68,8 @@ def main():
         app = limits.explain_errors(create_backend_app(name))
         if name in ("awslambda", "lambda", "cloudformation"):
             functions.watch_deployments(app, name)
+        if name == "logs":
+            app.before_request(functions.publish_output)
         return app
 
     make_server("127.0.0.1", 0, DomainDispatcherApplication(create_service), threaded=True, fd=3).serve_forever()
