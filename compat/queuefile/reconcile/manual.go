@@ -45,9 +45,13 @@ func (p *planner) withoutManualChanges(r *resource, diffs []Difference, declared
 		if d.Setting == keySubscription || d.Setting == keyUpstream || !p.changedByHand(r, d.Setting, declared) {
 			return false
 		}
-		p.note(r, `%s was changed by hand, and is kept. Update the file, or run "queues config apply" to revert the change.`, d.Setting)
+		p.noteManualChange(r, d.Setting)
 		return true
 	})
+}
+
+func (p *planner) noteManualChange(r *resource, setting string) {
+	p.note(r, `%s was changed by hand, and is kept. Update the file, or run "queues config apply" to revert the change.`, setting)
 }
 
 // subscriberRecord returns the settings to record for a subscriber with the given attributes. They are

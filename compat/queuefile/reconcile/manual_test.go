@@ -10,7 +10,9 @@ import (
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
+	"queues/engine/auth"
 	"queues/engine/base/configfile"
+	"queues/engine/enginetest"
 	"queues/engine/topic"
 )
 
@@ -91,4 +93,44 @@ func TestUnchangedFileNeedsForceToUndoARescue(t *testing.T) {
 	s.want(file(shop), "refused", "the retention was raised by hand", "its dead-letter queue was added by hand")
 	s.want(Request{Text: shop, DeleteMessages: true},
 		"update a MessageRetentionPeriod, update topic t DisplayName, update subscriber queue a of topic t FilterPolicy RedrivePolicy")
+}
+
+func TestRestartDoesNotRestoreTheRevokedAccessOfATopic(t *testing.T) {
+	t.Parallel()
+	const text = "{owner: shop, queues: {a: }, topics: {t: {subscribers: [{queue: a}]}, u: {subscribers: [%s]}}}"
+	one, both := fmt.Sprintf(text, ""), fmt.Sprintf(text, "{queue: a}")
+	for _, earlier := range []string{one, "{owner: other, queues: {a: {attributes: {DelaySeconds: 1}}}}"} {
+		s := newServer(t, auth.New(enginetest.New(t, enginetest.Options{}).Log))
+		apply := func(text string) {
+			t.Helper()
+			_, err := s.Apply(t.Context(), s.caller, file(text))
+			s.must(err)
+		}
+		want := func(want string) {
+			t.Helper()
+			got := ""
+			for _, name := range []string{"t", "u"} {
+				if s.Topics.QueueAllows(t.Context(), topic.Name{Namespace: home, Name: name}, s.queue(engine.ActionInspect).Queue) {
+					got += name
+				}
+			}
+			if got != want {
+				t.Errorf("after %s: the queue allows the topics %q, want %q", earlier, got, want)
+			}
+		}
+		apply(earlier)
+		s.start(one)
+		apply(earlier)
+		want("t")
+		s.must(s.queue(engine.ActionConfigure).Update(t.Context(), true, func(q *engine.Queue) error {
+			q.Extra = nil
+			return nil
+		}))
+		s.start(one)
+		want("")
+		s.start(both)
+		want("u")
+		apply(both)
+		want("tu")
+	}
 }

@@ -30,7 +30,7 @@ func (p *planner) claim(res *resource, named settings, left []string) {
 	old := p.records[res.id]
 	r := record{
 		Kind: res.kind, Owner: p.owner, Unnamed: p.unnamed, Home: p.home, Queue: res.name,
-		Settings: named, Left: left, Sharers: without(old.Sharers, p.owner),
+		Settings: named, Left: left, Sharers: without(old.Sharers, p.owner), Granted: old.Granted,
 	}
 	if len(left) > 0 {
 		p.noteLeft(res, strings.Join(left, ", "))

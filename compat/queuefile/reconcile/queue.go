@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -30,6 +31,8 @@ type queueStep struct {
 	// true if that takes a new statement.
 	grants        []topic.Name
 	extendsPolicy bool
+	// granted is the new value of [record].Granted.
+	granted []string
 }
 
 // displayName returns the name of a queue, or its ARN if it is in another namespace.
@@ -180,21 +183,29 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 	}
 	p.addChange(s.resource, diffs)
 	p.claim(s.resource, owned, left)
+	p.recordGrants(s)
 	return p.checkRetention(ctx, s, owned)
 }
 
 // allowTopics adds a statement to the policy of s.after for each topic of s.grants that the policy does not
 // allow yet, and reports whether it added any. The file does not own the policy, so other statements stay.
-// It leaves alone a queue that mirrors a queue on AWS, and a policy that another file declares.
+// It leaves alone a queue that mirrors a queue on AWS, and a policy that another file declares. If the
+// server applies its own file, it also does not restore access that was revoked by hand.
 func (p *planner) allowTopics(ctx context.Context, s *queueStep) bool {
 	record := p.records[s.id]
 	_, isDeclared := record.Settings[keyPolicy]
 	belongsToOther := isDeclared && record.Owner != p.owner && !record.Dropped
-	if belongsToOther || s.before.HasUpstream || p.Engine.IsAttached(s.Name.Namespace) {
+	if !p.Engine.HasAuthorizer() || belongsToOther || s.before.HasUpstream || p.Engine.IsAttached(s.Name.Namespace) {
 		return false
 	}
 	for _, from := range s.grants {
 		if p.Topics.QueueAllows(ctx, from, s.after) {
+			s.granted = append(s.granted, from.ARN())
+			continue
+		}
+		if p.request.manualChanges == keepManual && !record.Dropped && slices.Contains(record.Granted, from.ARN()) {
+			s.granted = append(s.granted, from.ARN())
+			p.noteManualChange(s.resource, "the policy for the topic "+from.Name)
 			continue
 		}
 		extended, rejected := compat.WithAttributes(s.after, map[string]string{keyPolicy: compat.PolicyWithTopic(s.after, from.ARN())}, true)
@@ -202,9 +213,19 @@ func (p *planner) allowTopics(ctx context.Context, s *queueStep) bool {
 		if rejected == nil && p.Topics.QueueAllows(ctx, from, extended) {
 			s.after = extended
 			s.extendsPolicy = true
+			s.granted = append(s.granted, from.ARN())
 		}
 	}
 	return s.extendsPolicy
+}
+
+// recordGrants plans to store s.granted if the server applies its own file, even if another file owns the queue.
+func (p *planner) recordGrants(s *queueStep) {
+	old := p.records[s.id]
+	if p.request.manualChanges != revertSafely && !slices.Equal(old.Granted, s.granted) {
+		s.newRecord = cmp.Or(s.newRecord, &old)
+		s.newRecord.Granted = s.granted
+	}
 }
 
 // checkRetention rejects a shorter retention period if it would delete messages immediately, or if an

@@ -83,6 +83,9 @@ type record struct {
 	// was removed. Both remain on the server until they are pruned.
 	Left    []string `json:"left,omitempty"`
 	Dropped bool     `json:"dropped,omitempty"`
+	// Granted lists the ARNs of the topics that the queue's policy allowed after the server last applied its
+	// own file. See [planner.allowTopics].
+	Granted []string `json:"granted,omitempty"`
 
 	key string
 }
