@@ -192,7 +192,7 @@ func (e *Engine) OpenWith(ctx context.Context, a Access) (Grant, error) {
 func (e *Engine) Authorize(ctx context.Context, a Access) error {
 	if auth := e.options.Authorizer; auth != nil {
 		if err := auth.Authorize(ctx, a); err != nil {
-			a.reportDenial()
+			e.reportDenial(ctx, a)
 			return err
 		}
 	}
@@ -208,13 +208,29 @@ func (e *Engine) Authorize(ctx context.Context, a Access) error {
 }
 
 // reportDenial tells the request's observer that the access was denied, if the queue or topic exists.
-func (a *Access) reportDenial() {
+func (e *Engine) reportDenial(ctx context.Context, a Access) {
 	if a.Quiet || a.Queue == nil {
 		return
 	}
 	if o := a.Who.observer(); o != nil {
-		o.Denied(a.Action, a.Name, a.Queue)
+		o.Denied(a.Action, a.Name, a.Queue, e.identityAllows(ctx, a))
 	}
+}
+
+// identityAllows reports whether the access would be allowed if a.Queue had no policy. A lookup counts only
+// for a producer or consumer, because monitoring tools look up every queue.
+func (e *Engine) identityAllows(ctx context.Context, a Access) bool {
+	a.Quiet = true
+	a.Queue = new(*a.Queue)
+	a.Queue.Extra = nil
+	allows := func(action Action) bool {
+		a.Action = action
+		return e.options.Authorizer.Authorize(ctx, a) == nil
+	}
+	if a.Action == ActionFind {
+		return allows(ActionSend) || allows(ActionReceive)
+	}
+	return allows(a.Action)
 }
 
 // admit runs the test bench's fault injection hook, if it is set.
@@ -241,7 +257,7 @@ func (e *Engine) grant(ctx context.Context, a Access) (Grant, error) {
 			a.Queue = nil
 		}
 		if err := auth.Authorize(ctx, a); err != nil {
-			a.reportDenial()
+			e.reportDenial(ctx, a)
 			return Grant{}, err
 		}
 	}

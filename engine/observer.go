@@ -9,7 +9,8 @@ type Observer interface {
 	// OpenedTopic reports that the request may publish to the topic that q holds.
 	OpenedTopic(q *Queue)
 	// Denied reports that the policies deny the action on an existing queue, or on the topic that q holds.
-	Denied(action Action, name QueueName, q *Queue)
+	// identityAllows is true if the principal's own policies allow the action, so that q's policy is the cause.
+	Denied(action Action, name QueueName, q *Queue, identityAllows bool)
 	// Sent reports messages that were accepted.
 	Sent(messages []NewMessage)
 	// Received reports the result of a receive, also an empty one.

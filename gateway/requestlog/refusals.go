@@ -182,9 +182,9 @@ func (t *Trace) Refused(reason diagnose.RefusalReason, limit engine.Limit) {
 
 // Denied records that the policies refused the request. It ignores anonymous callers, and strangers from
 // other accounts.
-func (t *Trace) Denied(action engine.Action, name engine.QueueName, q *engine.Queue) {
+func (t *Trace) Denied(action engine.Action, name engine.QueueName, q *engine.Queue, identityAllows bool) {
 	who := t.who.Value()
-	isStranger := !t.log.callers.hasUsed(q.ID, who, action)
+	isStranger := !identityAllows && !t.log.callers.hasUsed(q.ID, who, action)
 	if t.Key == "" || isStranger && who.Account != name.Account {
 		return
 	}

@@ -400,6 +400,23 @@ func TestRefusedRequestsCannotForgeANotice(t *testing.T) {
 	}
 }
 
+func TestQueuePolicyThatDeniesANewProducerIsReported(t *testing.T) {
+	t.Parallel()
+	for action, body := range map[string]string{"SendMessage": sendJob, "GetQueueUrl": `{"QueueName":"jobs"}`} {
+		s := newShop(t, nil)
+		s.editKeys("role: [consumer], queues: [other]", "role: [viewer]")
+		s.deny(action)
+		s.signed("STRANGER", "first", action, body)
+		if n := s.notice(s.console); n.Code == "refused" {
+			t.Errorf("%s of a viewer: got %+v", action, n)
+		}
+		s.signed("APP", s.secret, action, body)
+		if n := s.notice(s.console); n.Code != "refused" {
+			t.Errorf("%s of a producer: got %+v", action, n)
+		}
+	}
+}
+
 func TestRefusalExplainsAMissingConsumer(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, nil)

@@ -50,8 +50,9 @@ type Refusal struct {
 	Action engine.Action
 	Reason RefusalReason
 	Limit  engine.Limit
-	// Stranger is true if the policies denied a caller who is not known to have used the queue in that way.
-	// Any principal can cause such a refusal, so it may only explain why messages are waiting.
+	// Stranger is true if the policies denied a caller who is not known to have used the queue in that way,
+	// and whose own policies do not allow it. Any principal can cause such a refusal, so it may only explain
+	// why messages are waiting.
 	Stranger bool
 	// Ongoing is false if the refusals have stopped, or are too few to report.
 	Ongoing bool
