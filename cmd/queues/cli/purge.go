@@ -46,7 +46,7 @@ type (
 	// purgeCommand is "queues purge".
 	purgeCommand struct {
 		deletion
-		selection
+		selection `embed:"" group:"Selection"`
 	}
 	// deleteCommand is "queues delete".
 	deleteCommand struct{ deletion }

@@ -17,14 +17,14 @@ import (
 // redriveCommand is "queues redrive".
 type redriveCommand struct {
 	Flags
-	Name string `arg:"" queue:"" name:"queue" help:"Name, URL or ARN of the dead-letter queue."`
-	selection
-	To     string        `queue:"" placeholder:"QUEUE" help:"Destination queue (default: each message's source queue)."`
-	Set    string        `placeholder:"PATH=VALUE" help:"Set a JSON field in the body of every moved message, inside any encoding."`
-	Rate   uint          `placeholder:"N" help:"Maximum messages per second (default: unlimited)."`
-	DryRun bool          `help:"Show what would be moved, without moving it."`
-	First  bool          `help:"Move one message first as a trial. With --yes, the rest follow if a consumer deletes it."`
-	Wait   time.Duration `default:"5m" placeholder:"DURATION" help:"How long to wait for a consumer to delete the trial message (default: ${default})."`
+	Name      string `arg:"" queue:"" name:"queue" help:"Name, URL or ARN of the dead-letter queue."`
+	selection `embed:"" group:"Selection"`
+	To        string        `queue:"" placeholder:"QUEUE" help:"Destination queue (default: each message's source queue)."`
+	Set       string        `placeholder:"PATH=VALUE" help:"Set a JSON field in the body of every moved message, inside any encoding."`
+	Rate      uint          `placeholder:"N" help:"Maximum messages per second (default: unlimited)."`
+	DryRun    bool          `help:"Show what would be moved, without moving it."`
+	First     bool          `help:"Move one message first as a trial. With --yes, the rest follow if a consumer deletes it."`
+	Wait      time.Duration `default:"5m" placeholder:"DURATION" help:"How long to wait for a consumer to delete the trial message (default: ${default})."`
 	confirmation
 }
 
