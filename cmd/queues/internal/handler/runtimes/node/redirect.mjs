@@ -7,7 +7,7 @@ import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
 import tls from "node:tls";
 
-const awsHost = /\.(amazonaws\.com(\.cn)?|api\.aws|on\.aws)\.?$/i;
+const awsHost = /\.(amazonaws\.com(\.cn)?|amazonaws\.eu|api\.aws|on\.aws)\.?$/i;
 
 // Sends connections for AWS's hosts to the service's own endpoint variable, or else to serverURL.
 export function redirectFromAWS(serverURL) {

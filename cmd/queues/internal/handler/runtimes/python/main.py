@@ -14,7 +14,7 @@ import traceback
 import types
 
 RUNTIMES = os.path.dirname(os.path.dirname(__file__))
-AWS_HOST = re.compile(r"\.(amazonaws\.com(\.cn)?|api\.aws|on\.aws)\.?$", re.IGNORECASE)
+AWS_HOST = re.compile(r"\.(amazonaws\.com(\.cn)?|amazonaws\.eu|api\.aws|on\.aws)\.?$", re.IGNORECASE)
 
 
 class LoadError(Exception):
