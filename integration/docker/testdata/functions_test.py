@@ -224,6 +224,25 @@ class Mappings(Case):
         self.assert_fails("UnsupportedOperation", functions.invoke, FunctionName=self.name)
         self.assert_fails("UnsupportedOperation", functions.invoke, FunctionName=self.name, InvocationType="Event")
 
+    def test_writes_succeed_although_they_invoke_nothing(self):
+        arn = self.create()
+        tables, logs = (boto3.client(service, endpoint_url=ENDPOINT, region_name=REGION) for service in ("dynamodb", "logs"))
+        table = tables.create_table(
+            TableName=self.name,
+            BillingMode="PAY_PER_REQUEST",
+            KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+            AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}],
+            StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"},
+        )
+        self.source = table["TableDescription"]["LatestStreamArn"]
+        self.map(StartingPosition="LATEST")
+        tables.put_item(TableName=self.name, Item={"id": {"S": "a"}})
+
+        logs.create_log_group(logGroupName=self.name)
+        logs.create_log_stream(logGroupName=self.name, logStreamName="a")
+        logs.put_subscription_filter(logGroupName=self.name, filterName="all", filterPattern="", destinationArn=arn)
+        logs.put_log_events(logGroupName=self.name, logStreamName="a", logEvents=[{"timestamp": int(time.time() * 1000), "message": "a"}])
+
     def test_node_has_both_versions_of_the_sdk(self):
         code = """const sqs = new (require("aws-sdk").SQS)({ endpoint: `http://${process.env.LOCALSTACK_HOSTNAME}:${process.env.EDGE_PORT}` });
             require("@aws-sdk/util-dynamodb");
@@ -327,10 +346,15 @@ class WebPages(Case):
         self.assertEqual(requests.get(ENDPOINT, params=query, headers=headers).status_code, 403)
 
     def test_request_that_moto_sends(self):
-        request = {"method": "POST", "url": f"{ENDPOINT}/2015-03-31/functions", "headers": {"Authorization": SIGNATURE % "lambda"}, "body": json.dumps(self.function())}
-        for action, body in [("upload-recording", json.dumps(request)), ("replay-recording", "")]:
+        headers = {"Authorization": SIGNATURE % "lambda", "Via": "1.1 moto"}
+        self.assertEqual(requests.post(f"{ENDPOINT}/2015-03-31/functions", json=self.function(), headers=headers).status_code, 403)
+
+    def test_recording(self):
+        headers = {"Authorization": SIGNATURE % "lambda", "Connection": "Via"}
+        request = {"method": "POST", "url": f"{ENDPOINT}/2015-03-31/functions", "headers": headers, "body": json.dumps(self.function())}
+        for action, body, status in [("upload-recording", json.dumps(request), 200), ("replay-recording", "", 501)]:
             headers = {"Origin": "https://example.com", "Content-Type": "text/plain"}
-            requests.post(f"{ENDPOINT}/moto-api/recorder/{action}", data=body, headers=headers).raise_for_status()
+            self.assertEqual(requests.post(f"{ENDPOINT}/moto-api/recorder/{action}", data=body, headers=headers).status_code, status)
         self.assert_fails("ResourceNotFoundException", functions.get_function, FunctionName=self.name)
 
 
