@@ -1,5 +1,6 @@
 """Tests cmd/queues/deploy/dev/bridge through the server's port, inside the development image."""
 
+import hashlib
 import io
 import json
 import os
@@ -393,6 +394,27 @@ Resources:
         for wanted, queues in [("no", []), ("yes", ["a", "b"]), ("no", ["b"])]:
             self.deploy(template, Wanted=wanted)
             self.assertEqual(self.queues(), queues)
+
+    def test_resources_that_outlived_their_stack(self):
+        template = """
+Resources:
+  Inbox: {Type: AWS::SQS::Queue, Properties: {VisibilityTimeout: 50}}
+  News: {Type: AWS::SNS::Topic, Properties: {DisplayName: new}}
+  Feed: {Type: AWS::SNS::Subscription, Properties: {TopicArn: !Ref News, Protocol: sqs, Endpoint: !GetAtt Inbox.Arn, RawMessageDelivery: true}}
+"""
+        # The state after a restart with PERSISTENCE=1, from an older template.
+        inbox, news = (f"{self.name}-{key}-" + hashlib.sha256(f"{self.name}/{key}".encode()).hexdigest()[:12].upper() for key in ("Inbox", "News"))
+        sqs.create_queue(QueueName=inbox, Attributes={"VisibilityTimeout": "40"})
+        topic = sns.create_topic(Name=news, Attributes={"DisplayName": "old"})["TopicArn"]
+        sns.subscribe(TopicArn=topic, Protocol="sqs", Endpoint=attribute(inbox, "QueueArn"), Attributes={"FilterPolicy": '{"a": ["b"]}'})
+
+        with self.assertRaises(ClientError):
+            cloudformation.create_stack(StackName=self.name, TemplateBody=template + "  Bad: {Type: AWS::SQS::Queue, Properties: {QueueName: 'bad name'}}")
+        self.assertEqual(len(sns.list_subscriptions_by_topic(TopicArn=topic)["Subscriptions"]), 1)
+        cloudformation.create_stack(StackName=self.name, TemplateBody=template)
+        sns.publish(TopicArn=topic, Message="raw")
+        self.assertEqual((len(self.queues()), attribute(inbox, "VisibilityTimeout")), (1, "50"))
+        self.assertEqual(sqs.receive_message(QueueUrl=inbox, WaitTimeSeconds=10)["Messages"][0]["Body"], "raw")
 
     def test_nested_stack_keeps_messages(self):
         parent = f"""

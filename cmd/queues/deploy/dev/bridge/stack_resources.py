@@ -7,6 +7,7 @@ of moto as calls of the Lambda API do. Most other types are left to moto.
 import base64
 import contextlib
 import copy
+import hashlib
 import io
 import json
 import logging
@@ -56,10 +57,11 @@ class Resource:
     def __str__(self):
         return f"{self.logical_resource_id} ({self.cf_resource_type}) in the stack {self.resources['AWS::StackName']}"
 
-    def short_name(self, length):
-        """Shortens the generated name, and keeps its random suffix."""
-        start, _, suffix = self.generated_name.rpartition("-")
-        return f"{start[: length - len(suffix) - 1]}-{suffix}"
+    def stable_name(self, length):
+        """Returns a name like generated_name that is the same after a restart, so that the stack finds its messages again."""
+        stack = self.resources["AWS::StackName"]
+        suffix = hashlib.sha256(f"{stack}/{self.logical_resource_id}".encode()).hexdigest()[:12].upper()
+        return f"{stack}-{self.logical_resource_id}"[: length - len(suffix) - 1] + f"-{suffix}"
 
     def key(self):
         return self.cf_resource_type, self.physical_resource_id
@@ -243,6 +245,11 @@ class InQueues(Resource):
     service = "sns"
     other_properties = ()  # the properties besides identity that are not attributes in the API
     defaults = {}  # the values that reset removed attributes, unless "" does
+    known = set()  # the physical IDs that stacks have had since moto started
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.known.add(self.physical_resource_id)
 
     @property
     def client(self):
@@ -256,11 +263,17 @@ class InQueues(Resource):
         changes = {key: self.defaults.get(key, "") for key in before} | after
         self.set_attributes({key: value for key, value in changes.items() if value != before.get(key)})
 
+    def adopt(self, physical_id, attributes):
+        """Applies the template to an existing resource. With PERSISTENCE=1, a resource outlives moto's record of its stack."""
+        self.existed, self.physical_resource_id = True, physical_id
+        if physical_id not in self.known:  # otherwise two resources claim it, and different attributes must fail
+            InQueues.update(self, {key: attributes[key] for key in ("FilterPolicy", "RawMessageDelivery", "RedrivePolicy") if key in attributes})
+
     def name_and_attributes(self):
         """Returns the arguments that create a queue or topic. moto's generated names ignore FIFO and the length limit."""
         name_property, fifo_property = self.identity
         fifo = is_true(self.properties.get(fifo_property))
-        name = self.properties.get(name_property, self.short_name(75) + (".fifo" if fifo else ""))
+        name = self.properties.get(name_property, self.stable_name(75) + (".fifo" if fifo else ""))
         return name, self.attributes(self.properties) | ({fifo_property: "true"} if fifo else {})
 
 
@@ -287,8 +300,9 @@ class Queue(InQueues):
 
     def create(self):
         name, attributes = self.name_and_attributes()
-        # With PERSISTENCE=1, a queue outlives moto's record of its stack.
-        self.existed = any(url.endswith("/" + name) for url in self.client.list_queues(QueueNamePrefix=name).get("QueueUrls", []))
+        for url in self.client.list_queues(QueueNamePrefix=name).get("QueueUrls", []):
+            if url.endswith("/" + name):
+                self.adopt(url, self.client.get_queue_attributes(QueueUrl=url, AttributeNames=["All"])["Attributes"])
         url = self.client.create_queue(QueueName=name, Attributes=attributes, tags=tags(self.properties))["QueueUrl"]
         arn = self.client.get_queue_attributes(QueueUrl=url, AttributeNames=["QueueArn"])["Attributes"]["QueueArn"]
         self.outputs = {"Arn": arn, "QueueName": name, "QueueUrl": url}
@@ -317,6 +331,9 @@ class Topic(InQueues):
 
     def create(self):
         name, attributes = self.name_and_attributes()
+        arn = f"arn:{get_partition(self.region)}:sns:{self.region}:{self.account}:{name}"
+        with contextlib.suppress(self.client.exceptions.NotFoundException):
+            self.adopt(arn, self.client.get_topic_attributes(TopicArn=arn)["Attributes"])
         arn = self.client.create_topic(Name=name, Attributes=attributes)["TopicArn"]
         self.outputs = {"TopicArn": arn, "TopicName": name}
         self.subscriptions = {}  # ARNs by protocol and endpoint
@@ -357,6 +374,10 @@ class Subscription(InQueues):
         return bridge.client("sns", self.account, self.properties.get("Region", self.region))
 
     def create(self):
+        for each in self.client.get_paginator("list_subscriptions_by_topic").paginate(TopicArn=self.properties["TopicArn"]).search("Subscriptions"):
+            arn = each["SubscriptionArn"]  # "PendingConfirmation" until it is confirmed
+            if (each["Protocol"], each["Endpoint"]) == (self.properties["Protocol"].lower(), self.properties["Endpoint"]) and arn.startswith("arn:"):
+                self.adopt(arn, self.client.get_subscription_attributes(SubscriptionArn=arn)["Attributes"])
         arn = self.client.subscribe(
             TopicArn=self.properties["TopicArn"],
             Protocol=self.properties["Protocol"].lower(),
@@ -410,7 +431,7 @@ class Function(Resource):
         return code
 
     def create(self):
-        name = self.properties.get("FunctionName", self.short_name(64))
+        name = self.properties.get("FunctionName", self.stable_name(64))
         function = self.functions.create_function(self.configuration() | {"FunctionName": name, "Code": self.code()})
         self.outputs = {"Arn": function.function_arn}
         return name
@@ -486,7 +507,7 @@ class NestedStack(Resource):
         return {"template": template, "parameters": {key: as_text(value) for key, value in self.properties.get("Parameters", {}).items()}}
 
     def create(self):
-        self.stack = models.cloudformation_backends[self.account][self.region].create_stack(self.generated_name, **self.arguments())
+        self.stack = models.cloudformation_backends[self.account][self.region].create_stack(self.stable_name(128), **self.arguments())
         return self.stack.stack_id
 
     def change(self, properties):
