@@ -139,7 +139,7 @@ const (
 
 // mayBeBlocked reports whether the statistics are consistent with a blocked FIFO message group.
 func (q *Queue) mayBeBlocked(now time.Time) bool {
-	return q.Queue.Kind == engine.FIFO && q.Totals.Returned > 0 && q.Messages() > 1 && now.Sub(q.Counts.Oldest) >= diagnose.LongWait
+	return q.Queue.Kind == engine.FIFO && q.Totals.Returned > 0 && q.Messages() > 1 && now.Sub(q.Counts.Oldest) >= diagnose.ShortWait
 }
 
 func (q *Queue) hasRecentDeadLetters() bool {
@@ -210,6 +210,7 @@ func (mon *Monitor) blockedGroup(ctx context.Context, q *engine.Queue) (*diagnos
 	}
 	b := slices.MinFunc(groups, func(a, b engine.BlockedGroup) int { return a.Since.Compare(b.Since) })
 	g := &diagnose.Group{Name: b.Group, Head: b.Head, Receives: b.Receives, Behind: int64(b.Behind), OrMore: b.Behind >= engine.MaxCounted, Since: b.Since}
+	g.Several = len(groups) > 1
 	if q.Redrive != nil {
 		g.MaxReceives = q.Redrive.MaxReceives
 	}

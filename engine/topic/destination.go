@@ -52,6 +52,8 @@ type destination struct {
 	// rejection explains why there is no queue, such as "the queue orders does not exist". It never contains
 	// message content.
 	rejection string
+	// needsAllow is true if a statement in the queue's policy that allows the topic would end the rejection.
+	needsAllow bool
 }
 
 // destinationOf opens the queue that receives a subscription's copies: the subscribed queue, or the
@@ -98,7 +100,7 @@ func (s *Service) openQueue(ctx context.Context, t *Topic, sub *Subscription, na
 	case engine.HasCode(err, engine.QueueNotFound):
 		return destination{rejection: "the queue " + queueDisplayName(t, name) + " does not exist" + s.regionHint(ctx, t, name)}, nil
 	case engine.HasCode(err, engine.AccessDenied):
-		return destination{rejection: denialReason(queueDisplayName(t, name), err)}, nil
+		return denied(queueDisplayName(t, name), err), nil
 	}
 	return destination{Grant: g}, err
 }
@@ -125,12 +127,12 @@ func queueDisplayName(t *Topic, queue engine.QueueName) string {
 	return fmt.Sprintf("%s (account %s, region %s)", queue.Name, queue.Account, queue.Region)
 }
 
-// denialReason explains why a queue's policy rejected a send from a topic.
-func denialReason(queue string, err error) string {
+// denied explains why a queue's policy rejected a send from a topic.
+func denied(queue string, err error) destination {
 	if d, ok := errors.AsType[*auth.DeniedError](err); ok && d.Statement != nil {
-		return fmt.Sprintf("%s of the policy of the queue %s denies this topic", d.Statement, queue)
+		return destination{rejection: fmt.Sprintf("%s of the policy of the queue %s denies this topic", d.Statement, queue)}
 	}
-	return "the policy of the queue " + queue + " does not allow sqs:SendMessage to sns.amazonaws.com for this topic"
+	return destination{rejection: "the policy of the queue " + queue + " does not allow sqs:SendMessage to sns.amazonaws.com for this topic", needsAllow: true}
 }
 
 // missingKeyReason explains that a queue's policy rejected a send from a topic for lack of a condition key.

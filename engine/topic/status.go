@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/base/arn"
 	"queues/engine/consumer"
 	"queues/engine/monitor/diagnose"
 )
@@ -195,6 +196,8 @@ func (r *statusReader) subscription(ctx context.Context, t *Topic, sub *Subscrip
 // report.
 func (h *Health) addDrops(d Drops) {
 	switch {
+	case d.Count > 0 && strings.Contains(h.Notice, "because "+d.Reason+"."):
+		h.addLoss(copiesWere(d.Count) + " dropped so far.")
 	case d.Count > 0:
 		h.addLoss(d.Sentence())
 	case d.DeadLetters > 0 && h.Notice == "":
@@ -268,13 +271,18 @@ func (s *Service) publishNotice(ctx context.Context, t *Topic, sub *Subscription
 		if t.Name.FIFO() {
 			sample.Dedup = "any"
 		}
+		advice := ""
+		if to.needsAllow { // ARNs, because the reader's default region may have a topic and a queue of the same names
+			queue := arn.New("sqs", sub.Queue.Region, sub.Queue.Account, sub.Queue.Name).String()
+			advice = fmt.Sprintf(` To allow it, run "queues topic subscribe %s %s --update-policy".`, t.Name.ARN(), queue)
+		}
 		var exit Outcome
 		to, exit, err = s.exitFor(ctx, t, sub.Subscription, &sample, to.rejection)
 		if to.Queue == nil {
-			return fmt.Sprintf("Messages are dropped because %s.", exit.Reason), err
+			return fmt.Sprintf("Messages are dropped because %s.%s", exit.Reason, advice), err
 		}
 		receiver = "the dead-letter queue " + to.Name.Name
-		notice = fmt.Sprintf("Messages go to %s, because %s.", receiver, exit.Reason)
+		notice = fmt.Sprintf("Messages go to %s, because %s.%s", receiver, exit.Reason, advice)
 	}
 	if _, keyErr := s.engine.Encrypts(to.Queue); keyErr != nil {
 		notice = fmt.Sprintf("Publishing a matching message fails because the copy for %s cannot be encrypted. %v", receiver, keyErr)

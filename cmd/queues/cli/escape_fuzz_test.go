@@ -31,7 +31,7 @@ func FuzzAnswers(f *testing.F) {
 		if err := json.Unmarshal([]byte(out.String()), &got); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("got %v, %v; want %v", got, err, want)
 		}
-		s.printQueue(&q)
+		s.printQueue(&q, "")
 		s.printCallers(&q)
 		s.printMessages(&q, []verbatim[apitypes.Message]{{v: m.v.Message}}, true)
 		var recent apitypes.RecentRow

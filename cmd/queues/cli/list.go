@@ -63,6 +63,13 @@ func (c *listCommand) Run(ctx context.Context, s *session) error {
 	}
 	s.out.Say(terminal.Bold, "%s", list.heading())
 	s.warnOfTopics(s.out, &list.QueueList)
+	elsewhere, err := s.problemsElsewhere(ctx)
+	if err != nil {
+		return err
+	}
+	for _, p := range elsewhere[:min(len(elsewhere), 3)] {
+		s.out.Say(terminal.Warn, "! region %s: %s", p.Name, p.Message)
+	}
 	s.printIncidents(s.out, "Recently resolved", list.Incidents)
 	switch {
 	case list.Summary.All == 0:

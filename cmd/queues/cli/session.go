@@ -55,6 +55,17 @@ type Flags struct {
 
 func (f *Flags) flags() *Flags { return f }
 
+// namespaceFlags repeats --region and --account, each after a space, for a command that is suggested to the user.
+func (f *Flags) namespaceFlags() (flags string) {
+	if f.Region != "" {
+		flags += " --region " + f.Region
+	}
+	if f.Account != "" {
+		flags += " --account " + f.Account
+	}
+	return flags
+}
+
 // wantsJSON reports whether to print JSON, which is the default unless the output is a terminal.
 func (f *Flags) wantsJSON(env Env) bool {
 	if f.Table {

@@ -103,7 +103,7 @@ func (c *showCommand) Run(ctx context.Context, s *session) error {
 		s.out.JSON(view)
 		return nil
 	}
-	s.printQueue(q)
+	s.printQueue(q, c.namespaceFlags())
 	if view.Upstream != nil {
 		s.printUpstream(&view.Upstream.v)
 	}
@@ -159,12 +159,12 @@ func (s *session) showSearchProgress(done, of, found int64) {
 	s.errOut.Progress(done, of, "Searching %s: %s checked, %s found.", messages(of), number(done), number(found))
 }
 
-func (s *session) printQueue(q *apitypes.QueueDetail) {
+func (s *session) printQueue(q *apitypes.QueueDetail, flags string) {
 	s.out.Say(terminal.Bold, "%s", q.Name)
 	for _, problem := range q.Problems {
 		s.out.Say(terminal.Warn, "! %s", s.notice(problem))
 		if _, id, ok := strings.Cut(problem.Link, "/m/"); ok && problem.Code == diagnose.GroupBlocked {
-			s.out.Say(terminal.Plain, `  Read that message with "queues show %s %s", and remove it with "queues purge %[1]s --id %[2]s".`, q.Name, id)
+			s.out.Say(terminal.Plain, `  Read that message with "queues show %s %s%s", and remove it with "queues purge %[1]s --id %[2]s%[3]s".`, q.Name, id, flags)
 		}
 	}
 	for _, f := range q.Topics {

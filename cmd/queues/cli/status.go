@@ -52,6 +52,8 @@ type problem struct {
 	Message string `json:"message"`
 	// Informational is true if no action is required.
 	Informational bool `json:"informational,omitempty"`
+	// details is the command that shows the cause, without "queues", or empty if there is none.
+	details string
 }
 
 func (*statusCommand) Help() string {
@@ -106,7 +108,7 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 	case err != nil:
 		printLines(env.Err, "cannot list current problems: "+err.Error())
 	case !out.json:
-		printProblems(out.out, status.Problems)
+		c.printProblems(out.out, status.Problems)
 		times.printIncidents(out.out, "Recently resolved", status.Incidents)
 	}
 	if c.Check && slices.ContainsFunc(status.Problems, func(p problem) bool { return !p.Informational }) {
@@ -122,16 +124,11 @@ func (s *session) problems(ctx context.Context, list *queueList) ([]problem, err
 	if list.ServerNotice != nil {
 		found = append(found, problem{Kind: "server", Name: s.Address(), Message: s.notice(list.ServerNotice), Informational: list.ServerNotice.Informational})
 	}
-	var at apitypes.Server
-	if err := s.Get(ctx, "/server", nil, &at); err != nil {
+	elsewhere, err := s.problemsElsewhere(ctx)
+	if err != nil {
 		return nil, err
 	}
-	for _, n := range at.Namespaces {
-		if flags := flagsToReach(n, at); flags != "" && n.NeedAttention > 0 {
-			text := fmt.Sprintf(`Queues and topics that need attention: %s. Run "queues status %s".`, number(n.NeedAttention), flags)
-			found = append(found, problem{Kind: "region", Name: n.Region, Message: text})
-		}
-	}
+	found = append(found, elsewhere...)
 	var alarms apitypes.AlarmList
 	if err := s.Get(ctx, "/alarms", nil, &alarms); err != nil {
 		return nil, err
@@ -145,20 +142,42 @@ func (s *session) problems(ctx context.Context, list *queueList) ([]problem, err
 		}
 	}
 	for _, n := range list.TopicNotices {
-		found = append(found, problem{Kind: "topic", Name: n.Topic, Message: s.notice(&n.Notice)})
+		found = append(found, problem{Kind: "topic", Name: n.Topic, Message: s.notice(&n.Notice), details: "topic show " + n.Topic})
 	}
 	for _, q := range list.Queues {
-		found = append(found, problem{Kind: "queue", Name: q.v.Name, Message: s.describeProblems(&q.v)})
+		cause := q.v.Name
+		if linked, ok := strings.CutPrefix(valueOf(q.v.Notice).Link, "/q/"); ok { // it may be the dead-letter queue
+			cause, _, _ = strings.Cut(linked, "/")
+		}
+		found = append(found, problem{Kind: "queue", Name: q.v.Name, Message: s.describeProblems(&q.v), details: "show " + cause})
 	}
 	return found, nil
 }
 
-func printProblems(out *terminal.Screen, problems []problem) {
+// problemsElsewhere points to the other accounts and regions that have problems.
+func (s *session) problemsElsewhere(ctx context.Context) (found []problem, err error) {
+	var at apitypes.Server
+	if err := s.Get(ctx, "/server", nil, &at); err != nil {
+		return nil, err
+	}
+	for _, n := range at.Namespaces {
+		if flags := flagsToReach(n, at); flags != "" && n.NeedAttention > 0 {
+			text := fmt.Sprintf(`Queues and topics that need attention: %s. Run "queues status %s".`, number(n.NeedAttention), flags)
+			found = append(found, problem{Kind: "region", Name: n.Region, Message: text})
+		}
+	}
+	return found, nil
+}
+
+func (c *statusCommand) printProblems(out *terminal.Screen, problems []problem) {
 	if len(problems) == 0 {
 		out.Say(terminal.Plain, "No problems found.")
 	}
 	for _, p := range problems[:min(len(problems), terminalRows)] {
 		out.Say(terminal.Warn, "! %s %s: %s", p.Kind, p.Name, p.Message)
+		if p.details != "" {
+			out.Say(terminal.Dim, `  For details, run "queues %s%s".`, p.details, c.Client.namespaceFlags())
+		}
 	}
 	if more := len(problems) - terminalRows; more > 0 {
 		out.Say(terminal.Dim, "%s more. Use --json to list them all.", number(more))

@@ -60,7 +60,8 @@ func (c *topicShowCommand) AfterApply() error {
 }
 
 func (c *topicShowCommand) Run(ctx context.Context, s *session) error {
-	if _, err := s.useServerClock(ctx); err != nil {
+	at, err := s.useServerClock(ctx)
+	if err != nil {
 		return err
 	}
 	if c.Recent {
@@ -73,7 +74,7 @@ func (c *topicShowCommand) Run(ctx context.Context, s *session) error {
 	if s.json {
 		s.out.JSON(t)
 	} else {
-		s.printTopic(&t.v)
+		s.printTopic(&t.v, at.Recent)
 	}
 	return nil
 }
@@ -171,7 +172,7 @@ func nameIn(name, in string) string {
 	return name + " (" + in + ")"
 }
 
-func (s *session) printTopic(t *apitypes.TopicDetail) {
+func (s *session) printTopic(t *apitypes.TopicDetail, keepsRecent bool) {
 	s.out.Say(terminal.Bold, "Topic %s", t.Name)
 	hasTopicNotice := func(sub apitypes.TopicSubscription) bool { return valueOf(sub.Notice).Text == t.Notice.Text }
 	if t.Notice != nil && !slices.ContainsFunc(t.Subscriptions, hasTopicNotice) {
@@ -197,8 +198,10 @@ func (s *session) printTopic(t *apitypes.TopicDetail) {
 	for i := range t.Subscriptions {
 		s.printTopicSubscription(&t.Subscriptions[i])
 	}
-	s.out.BlankLine()
-	s.out.Say(terminal.Dim, `"queues topic show %s --recent" shows what happened to recent messages.`, t.Name)
+	if keepsRecent {
+		s.out.BlankLine()
+		s.out.Say(terminal.Dim, `"queues topic show %s --recent" shows what happened to recent messages.`, t.Name)
+	}
 }
 
 // printDeliveryCounts prints a table with the delivery counts of each subscription.

@@ -459,6 +459,8 @@ func TestStatusPointsToOtherRegions(t *testing.T) {
 	s.command("key disable APP")
 	s.consume()
 	wantExit(t, exitFailed, `Run "queues status --region us-east-1"`, "status", "--check", "--table", "--region", "eu-west-1", "--server", s.console)
+	wantExit(t, exitOK, `Run "queues status --region us-east-1"`, "list", "--table", "--region", "eu-west-1", "--server", s.console)
+	wantExit(t, exitOK, `run "queues show jobs --region us-east-1"`, "status", "--table", "--region", "us-east-1", "--server", s.console)
 	wantExit(t, exitFailed, "cannot list current problems", "status", "--check", "--server", s.consoleOf("wrong"))
 	narrow := s.consoleOf(strings.TrimSpace(s.command("key create viewer --token --role viewer --queue other")))
 	wantExit(t, exitOK, "No problems found", "status", "--check", "--table", "--region", "eu-west-1", "--server", narrow)

@@ -24,6 +24,9 @@ const MinCount = 10
 // LongWait is how long messages must wait before they can cause a notice.
 const LongWait = 5 * time.Minute
 
+// ShortWait replaces [LongWait] for a message group whose first message was received [MinCount] times.
+const ShortWait = time.Minute
+
 // NextChange returns the earliest time at which the code of a queue's notice may change if its statistics
 // stay the same.
 func NextChange(q Queue, now time.Time) time.Time {
@@ -33,7 +36,7 @@ func NextChange(q Queue, now time.Time) time.Time {
 		withoutWorkers = unservedSince(q).Add(workerGrace)
 	}
 	if q.Blocked != nil {
-		blocked = q.Blocked.Since.Add(LongWait)
+		blocked = q.Blocked.reportAt()
 	}
 	thresholds := [...]time.Time{
 		expiryWarningAt(q),
@@ -118,8 +121,12 @@ func full(q Queue) *Notice {
 			"The account is %d %% full, and this queue holds %d %% of its data. Sends to any of its queues fail with OverLimit if the message does not fit. "+
 				"Delete messages, or raise --max-account-bytes.", 100*all.Bytes/all.MaxBytes, 100*q.Bytes/all.Bytes)}
 	case own.Full() && !q.IsDeadLetterQueue:
+		advice := "Check its consumers"
+		if q.LastReceive.IsZero() && len(q.Consumers) == 0 {
+			advice = "No message was ever received from it. Start a consumer"
+		}
 		return &Notice{Code: Full, Text: fmt.Sprintf(
-			"The queue is %d %% full. Sends fail with OverLimit if the message does not fit. Check its consumers, or raise --max-queue-bytes.", 100*q.Bytes/q.MaxBytes)}
+			"The queue is %d %% full. Sends fail with OverLimit if the message does not fit. %s, or raise --max-queue-bytes.", 100*q.Bytes/q.MaxBytes, advice)}
 	}
 	return nil
 }
@@ -144,9 +151,14 @@ func isFailing(q Queue) bool {
 	return q.Minute.Fails() || maskedByRedrive
 }
 
-func failing(q Queue, _ time.Time) *Notice {
+func failing(q Queue, now time.Time) *Notice {
 	if !isFailing(q) {
 		return nil
+	}
+	// One bad message fails its whole batch again and again, which looks like a failing consumer. The consumer is
+	// the likelier cause only if it deletes nothing and fails in several groups.
+	if n := groupBlocked(q, now); n != nil && q.ServerLimit == "" && (q.Minute.Deleted > 0 || !q.Blocked.Several) {
+		return n
 	}
 	ended := q.Minute.Returned + q.Minute.Deleted
 	text := fmt.Sprintf("Messages are failing: %s of the last %s receives timed out without a delete.", Number(q.Minute.Returned), Number(ended))
@@ -223,9 +235,17 @@ func noConsumer(q Queue, now time.Time) *Notice {
 		"No active consumer: the last receive was at %s, %s ago. %s.", timestamp(q.LastReceive, q.ClockAhead), Age(now.Sub(q.LastReceive)), availableClause(q.Visible)))}
 }
 
+// reportAt returns when the group has been blocked long enough for a notice.
+func (g *Group) reportAt() time.Time {
+	if g.Receives >= MinCount {
+		return g.Since.Add(ShortWait)
+	}
+	return g.Since.Add(LongWait)
+}
+
 func groupBlocked(q Queue, now time.Time) *Notice {
 	g := q.Blocked
-	if g == nil || allPaused(q) || g.Receives < minBlockingReceives || g.Behind == 0 || now.Sub(g.Since) < LongWait {
+	if g == nil || allPaused(q) || g.Receives < minBlockingReceives || g.Behind == 0 || now.Before(g.reportAt()) {
 		return nil
 	}
 	tries := fmt.Sprintf("%d times", g.Receives)
@@ -236,8 +256,11 @@ func groupBlocked(q Queue, now time.Time) *Notice {
 	if g.OrMore {
 		behind = "at least " + behind
 	}
-	return &Notice{Code: GroupBlocked, Message: g.Head, Since: g.Since, Text: fmt.Sprintf(
-		"Message group %s is blocked: its first message was received %s, and %s behind it.", g.Name, tries, behind)}
+	text := fmt.Sprintf("Message group %s is blocked: its first message was received %s, and %s behind it.", g.Name, tries, behind)
+	if g.Several {
+		text += " Other groups are failing too."
+	}
+	return &Notice{Code: GroupBlocked, Message: g.Head, Since: g.Since, Text: text}
 }
 
 func inFlightLimit(q Queue, _ time.Time) *Notice {

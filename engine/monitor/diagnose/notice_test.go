@@ -182,6 +182,35 @@ func TestClassify(t *testing.T) {
 			func(q *Queue) { q.Blocked = &Group{Name: "a", Receives: 7, Behind: 1, Since: ago(5 * time.Minute)} }, GroupBlocked,
 			"Message group a is blocked: its first message was received 7 times, and 1 message is waiting behind it.",
 		},
+		"one bad message fails its whole batch": {
+			func(q *Queue) {
+				q.Minute = Activity{Received: 60, Returned: 60}
+				q.Blocked = &Group{Name: "a", Receives: 10, Behind: 9, Since: ago(time.Minute)}
+			}, GroupBlocked,
+			"Message group a is blocked: its first message was received 10 times, and 9 messages are waiting behind it.",
+		},
+		"several groups are blocked while others advance": {
+			func(q *Queue) {
+				q.Minute = Activity{Received: 80, Returned: 60, Deleted: 20}
+				q.Blocked = &Group{Name: "a", Receives: 10, Behind: 9, Since: ago(time.Hour), Several: true}
+			}, GroupBlocked,
+			"Message group a is blocked: its first message was received 10 times, and 9 messages are waiting behind it. Other groups are failing too.",
+		},
+		"every group fails": {
+			func(q *Queue) {
+				q.Minute = Activity{Received: 60, Returned: 60}
+				q.Blocked = &Group{Name: "a", Receives: 10, Behind: 9, Since: ago(time.Hour), Several: true}
+			}, Failing,
+			"Messages are failing: 60 of the last 60 receives timed out without a delete.",
+		},
+		"full without a consumer": {
+			func(q *Queue) {
+				q.Bytes = 950
+				q.MaxBytes = 1000
+				q.LastReceive = time.Time{}
+			}, Full,
+			"The queue is 95 % full. Sends fail with OverLimit if the message does not fit. No message was ever received from it. Start a consumer, or raise --max-queue-bytes.",
+		},
 		"a group whose first message was received once": {
 			func(q *Queue) { q.Blocked = &Group{Name: "a", Receives: 1, Behind: 1, Since: ago(time.Hour)} }, "", "",
 		},

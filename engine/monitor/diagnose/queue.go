@@ -102,4 +102,6 @@ type Group struct {
 	Behind int64
 	OrMore bool
 	Since  time.Time
+	// Several is true if the first message of another group is failing too.
+	Several bool
 }

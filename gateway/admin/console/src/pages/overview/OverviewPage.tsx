@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
-import type { Schema } from '../../api/client'
+import { api, type Schema } from '../../api/client'
 import { useChanges } from '../../api/useChanges'
+import { POLL, useLoad } from '../../api/useLoad'
 import { openNewQueue, openSend } from '../../dialogs/Dialog'
 import { Announce } from '../../parts/Announce'
 import { Search, Select, Tabs } from '../../parts/controls'
@@ -34,7 +35,8 @@ const NONE = {
 
 function headline(
   { main, needAttention, paused, topicsNeedAttention = 0 }: Schema['Summary'],
-  serverNotice?: Schema['Notice'],
+  serverNotice: Schema['Notice'] | undefined,
+  elsewhere: Schema['Namespace'][],
 ) {
   const affected = needAttention + topicsNeedAttention
   if (affected) {
@@ -51,6 +53,7 @@ function headline(
   }
   const callsFail = serverNotice?.code === 'store' || serverNotice?.code === 'queue_locked'
   if (callsFail) return { title: 'The database needs attention' }
+  if (elsewhere.length) return { title: 'Another region or account needs attention' }
   return {
     title: 'All queues are healthy',
     about: paused > 0 && `${pluralize(paused, 'queue is', 'queues are')} paused.`,
@@ -70,9 +73,18 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
   })
   const [unfolded, setUnfolded] = useState(!!(find || tab))
   const ownsConfiguration = useOwnsConfiguration()
+  // /api/changes covers only the current region and account.
+  const others = useLoad(
+    server && server.namespaces.length > 1,
+    signal => api('get', '/api/server', { signal }),
+    POLL,
+  )
+  const elsewhere = ((others.data ?? server)?.namespaces ?? []).filter(
+    n => n.needAttention && (n.region !== server?.region || n.account !== server.account),
+  )
   if (!data) return <PagePlaceholder error={error} />
   const { summary, can, queues = [], topicNotices = [], incidents = [] } = data
-  if (summary.all === 0 && !summary.topicsNeedAttention)
+  if (summary.all === 0 && !summary.topicsNeedAttention && !elsewhere.length)
     return server ? <FirstRun server={server} /> : <PagePlaceholder />
 
   function setOrder(order: string) {
@@ -92,7 +104,7 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
 
   return (
     <div class={unfolded ? '' : 'folded'}>
-      <PageHeader {...headline(summary, data.serverNotice)}>
+      <PageHeader {...headline(summary, data.serverNotice, elsewhere)}>
         {can.send && <button onClick={openSend}>Send message</button>}
         {ownsConfiguration && can.create && <button onClick={openNewQueue}>Create queue</button>}
       </PageHeader>
@@ -101,6 +113,15 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
         queues={[...queues, ...topicNotices.map(notice => ({ name: `Topic ${notice.topic}`, notice }))]}
       />
       <ErrorMessage error={error} />
+      {elsewhere.slice(0, 5).map(({ region, account, needAttention = 0 }) => (
+        <p class="note above-2">
+          {pluralize(needAttention, 'queue or topic needs', 'queues or topics need')} attention in{' '}
+          <a href={href('/', { in: `${region},${account}` })}>
+            {region}, {account}
+          </a>
+          .
+        </p>
+      ))}
       <TopicNotices notices={topicNotices} />
       <Tasks version={data.rev} />
       <div class="bar above-4">
