@@ -142,7 +142,7 @@ func sessionSettings(schema string) []setting {
 // set on the role, because session settings would leak to other clients and be lost between transactions.
 func (c *conn) configure(ctx context.Context, schema string) error {
 	settings := sessionSettings(schema)
-	var names, have, changes []string
+	var names, have, changes, kept []string
 	for _, s := range settings {
 		names = append(names, s.name)
 	}
@@ -153,13 +153,16 @@ func (c *conn) configure(ctx context.Context, schema string) error {
 		return err
 	}
 	for i, s := range settings {
-		if !slices.Contains(s.values, have[i]) {
+		if slices.Contains(s.values, have[i]) {
+			// A session that has not set a value follows a reload of the server's configuration.
+			kept = append(kept, fmt.Sprintf("set %s from current;", s.name))
+		} else {
 			changes = append(changes, fmt.Sprintf("set %s = '%s';", s.name, s.values[0]))
 		}
 	}
 	if !c.pooler {
 		// The server, too, must notice when the other end is gone.
-		_, err = c.Exec(ctx, strings.Join(changes, "")+"set tcp_keepalives_idle = 10; set tcp_keepalives_interval = 2; set tcp_keepalives_count = 3")
+		_, err = c.Exec(ctx, strings.Join(append(changes, kept...), "")+"set tcp_keepalives_idle = 10; set tcp_keepalives_interval = 2; set tcp_keepalives_count = 3")
 	} else if len(changes) > 0 {
 		alter := "\nalter role " + role + " "
 		err = unusable("behind a connection pooler the store's settings must be set on its role. "+

@@ -23,8 +23,8 @@ const (
 		on conflict (kind, key) do update set version = excluded.version, value = excluded.value`
 	deleteDurabilitySQL = `delete from record where kind = 'durability' and key = $1`
 	// A node's role cannot read the state of a standby. Logical replication connects to a database, and
-	// backup programs are known by their names.
-	readDurabilitySQL = `select current_setting('synchronous_standby_names') <> '',
+	// backup programs are known by their names. Behind a pooler, a reload can change synchronous_commit.
+	readDurabilitySQL = `select current_setting('synchronous_standby_names') <> '' and current_setting('synchronous_commit') not in ('off', 'local'),
 		exists (select from pg_stat_get_wal_senders() join pg_stat_get_activity(null) using (pid)
 			where datid is null and application_name !~ '^(pg_basebackup|pg_receivewal|barman_)'),
 		(select value from record where kind = 'durability' and key = $1), (select value from record where kind = 'durability' and key = $2)`
@@ -88,9 +88,7 @@ func (d *driver) checkDurability(ctx context.Context, c *conn) error {
 	if err != nil {
 		return err
 	}
-	if !hasStandby {
-		d.followPromotion() // the standbys may have left for a new primary
-	}
+	d.followPromotion() // a former primary keeps committing if it needs no standby, or has kept one
 	var status engine.Durability
 	status.CommitsLost, _ = time.Parse(time.RFC3339, string(loss)) // zero without the record
 	if !synchronous && string(replication) != dismissed {

@@ -141,3 +141,35 @@ func TestNodesLeaveAFormerPrimaryThatStillRuns(t *testing.T) {
 	_, err := p.driver.dialer.dial(t.Context())
 	wantError(t, openingError(err), engine.Unavailable, "former primary")
 }
+
+func TestNodesLeaveAFormerPrimaryThatStillHasAStandby(t *testing.T) {
+	t.Parallel()
+	former := peerServer(t)
+	promoted, _ := standbyOf(t, former, true)
+	standbyOf(t, former, true)
+	succeed(t, former.Await(t.Context(), "select count(*) = 2 from pg_stat_replication"))
+	p := startPeer(t, Options{URL: pgtest.URLOf(former.Addr(), promoted.Addr())})
+	p.check(promoted.Promote(t.Context()))
+	p.until("the node has moved", func() bool {
+		_ = p.driver.withConn(t.Context(), p.driver.checkDurability) // the move closes the connection
+		return p.driver.dialer.primary.Load().host == 1
+	})
+}
+
+func TestReloadDoesNotChangeSessionSettings(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	c, err := (&dialer{url: server.URL(), schema: "queues"}).dial(t.Context())
+	succeed(t, err)
+	defer c.close()
+	succeed(t, server.Exec(t.Context(), "alter system set synchronous_commit = local", "alter system set default_transaction_isolation = serializable"))
+	succeed(t, server.Set(t.Context(), "work_mem", "5MB"))
+	var commit, isolation string
+	for reloaded := false; !reloaded; {
+		succeed(t, c.QueryRow(t.Context(), `select current_setting('work_mem') = '5MB', current_setting('synchronous_commit'),
+			current_setting('default_transaction_isolation')`).Scan(&reloaded, &commit, &isolation))
+	}
+	if commit != "on" || isolation != "read committed" {
+		t.Errorf("synchronous_commit is %q, and the isolation level is %q", commit, isolation)
+	}
+}

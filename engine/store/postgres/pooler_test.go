@@ -56,6 +56,16 @@ func TestPooler(t *testing.T) {
 	b.check(b.tryDelete(q, held))
 }
 
+func TestPoolerReportsLoweredSynchronousCommit(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	p := startPeer(t, Options{URL: behindPooler(t, server)})
+	standbyOf(t, server, false)
+	p.wantDurability(engine.Durability{})
+	p.check(server.Set(t.Context(), "synchronous_commit", "local"))
+	p.wantDurability(engine.Durability{Asynchronous: true, TurnedOff: true})
+}
+
 func TestPoolerRandomized(t *testing.T) {
 	t.Parallel()
 	storetest.RunRandomized(t, harness(1, Options{URL: behindPooler(t, peerServer(t)), Schema: DefaultSchema}), 1)
