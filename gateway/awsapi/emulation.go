@@ -74,7 +74,7 @@ func (s *SQS) callerOf(c *call) compat.Caller {
 		caller.Region = cmp.Or(compat.RegionInURL(url), caller.Region)
 		// The only URLs in received messages are links to large bodies, which name no region.
 		if c.decoded.Operation != sqs.ReceiveMessage {
-			caller.BaseURL = s.localStackBaseURL(caller)
+			caller.BaseURL = s.localStackBaseURL(caller, c.Request.UserAgent())
 		}
 	}
 	// Log the namespace that the call actually uses.
@@ -84,9 +84,13 @@ func (s *SQS) callerOf(c *call) compat.Caller {
 }
 
 // localStackBaseURL returns the part of a queue URL before /ACCOUNT/NAME.
-func (s *SQS) localStackBaseURL(caller compat.Caller) string {
+func (s *SQS) localStackBaseURL(caller compat.Caller, userAgent string) string {
 	if base, ok := s.o.External.queueBaseURL(caller.BaseURL, caller.Region); ok {
 		return base
+	}
+	// Terraform's AWS provider rejects a queue URL unless its path is /ACCOUNT/NAME.
+	if strings.Contains(userAgent, "terraform-provider-aws") {
+		return caller.BaseURL
 	}
 	// Tests pass queue URLs to the message listing without a signature, so the URL itself must identify
 	// the region.

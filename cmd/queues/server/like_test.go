@@ -154,6 +154,7 @@ func TestLikeLocalStackURLs(t *testing.T) {
 	)
 	s.expect(s.Addr()+"/000000000000/jobs<", create)
 	s.expect(s.Addr()+"/queue/eu-west-1/000000000000/jobs<", create, signedAs("test", "eu-west-1"))
+	s.expect(s.Addr()+"/000000000000/jobs<", create, signedAs("test", "eu-west-1"), "User-Agent: APN/1.0 terraform-provider-aws/6.46.0")
 	s.expect(cloud+"/000000000000/jobs<", create, signedAs("test", "us-west-2"), "Host: sqs.us-west-2"+cloud)
 	s.expect(cloud+"/queue/us-east-1/000000000000/jobs<", create, "Host: sqs.us-west-2"+cloud)
 	for base, region := range map[string]string{
