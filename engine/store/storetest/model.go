@@ -38,6 +38,17 @@ var _ engine.Store = (*Model)(nil)
 // rankedLast is the rank of a message that the store under test did not return.
 const rankedLast = math.MaxInt
 
+// Follow makes the model's next receives prefer the given bodies, in their order, wherever the contract leaves
+// the order unspecified. Bodies must be unique.
+func (m *Model) Follow(bodies []string) {
+	m.rank = func(msg *modelMessage) int {
+		if i := slices.Index(bodies, msg.Body); i >= 0 {
+			return i
+		}
+		return rankedLast
+	}
+}
+
 // modelData is the data that all nodes of a model share, and that survives a restart. Callers of its methods
 // must hold mu.
 type modelData struct {
