@@ -6,11 +6,11 @@ ARGS      ?=
 PKG       ?= ./integration ./engine/store/sqlite ./...
 # make test skips these test tools, which are not part of the product. make check STEP=test-long covers
 # them.
-TOOLS      = $(addprefix queues/integration/,bench% clients compatibility internal/% mutants% noskips torture%) \
+TOOLS      = $(addprefix queues/integration/,clients compatibility internal/% mutants% noskips torture%) \
              %/openapitest %/storetest
 TEST_PKG   = $(if $(filter file,$(origin PKG)),$(filter-out $(TOOLS),$(shell $(GO) list $(PKG))),$(PKG))
 REF       ?=
-# The baseline of make regression.
+# The baseline of make regression. make bench has a baseline only if REF is set.
 RELEASE    = $(if $(REF),$(REF),$(shell git describe --tags --abbrev=0 2>/dev/null))
 VERSION    = $(shell cat cmd/queues/server/VERSION)
 ARCH       = $(shell $(GO) env GOARCH)
@@ -85,12 +85,12 @@ compatibility: ## run the conformance tests and write the compatibility report
 torture: ## test crashes, power loss and overload (ARGS=-short)
 	$(GO) run ./integration/torture $(ARGS)
 
-bench: ## run the benchmarks (ARGS=-short, -postgres or peers)
-	$(if $(filter -postgres,$(ARGS)),.ci/postgres newest) $(GO) run ./integration/bench $(ARGS)
+bench: build ## run the benchmarks, on Linux (see integration/brokers/README.md)
+	GO="$(GO)" REF="$(REF)" .ci/bench $(ARGS)
 
-regression: ## compare performance with a revision (REF=main)
+regression: build ## fail if performance is worse than at a revision (REF=main)
 	@test -n "$(RELEASE)" || { echo "there is no release to compare with: say REF=revision"; exit 1; }
-	$(GO) run ./integration/bench regression -ref $(RELEASE) $(ARGS)
+	GO="$(GO)" REF="$(RELEASE)" .ci/bench -regression $(ARGS)
 
 # The linker warns of dlopen, which SQLite calls only to load extensions. We load none,
 # and leaving that code out would compile SQLite a second time.

@@ -267,7 +267,7 @@ const checkAfter = time.Second
 //
 // After the body, net/http starts a goroutine that reads one byte ahead to detect a
 // disconnect. That system call and the blocked goroutine cost a tenth of a send: 57.1
-// µs of CPU with them, 51.0 without ("queues admin bench --action=send", medians of
+// µs of CPU with them, 51.0 without (sends only, medians of
 // alternating runs). After unwatch that read returns 0, nil, as a Reader may, and
 // net/http does not retry. If net/http changes how it reads, detection simply stays on.
 //

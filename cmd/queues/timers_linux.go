@@ -13,8 +13,7 @@ package main
 // stay fast.
 //
 // With 64 senders of 1 KB, CPU per send fell from 49.6 to 46.5 µs. With one sender, p50
-// fell from 326 to 289 µs ("queues admin bench", medians of alternating runs on a quiet
-// machine).
+// fell from 326 to 289 µs (medians of alternating runs on a quiet machine).
 
 /*
 #include <stdlib.h>

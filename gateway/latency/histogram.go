@@ -1,5 +1,5 @@
-// Package latency provides the latency histogram of the request log and the load
-// generator.
+// Package latency provides the latency histogram of the request log and of
+// "queues admin bench".
 package latency
 
 import (
@@ -24,15 +24,6 @@ func (h *Histogram) Add(d time.Duration) {
 	h.counts[bucketOf(uint64(d))]++
 	h.n++
 	h.max = max(h.max, d)
-}
-
-// Merge adds the samples of other to h.
-func (h *Histogram) Merge(other *Histogram) {
-	for i, c := range other.counts {
-		h.counts[i] += c
-	}
-	h.n += other.n
-	h.max = max(h.max, other.max)
 }
 
 // Quantile returns the q-quantile for 0 < q <= 1, or zero if h is empty.

@@ -31,17 +31,12 @@ func TestHistogramQuantiles(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
 	var all []time.Duration
-	var a, b Histogram
-	for i := range 10_000 {
+	var a Histogram
+	for range 10_000 {
 		d := time.Duration(rng.ExpFloat64() * float64(time.Millisecond))
 		all = append(all, d)
-		if i%3 == 0 {
-			a.Add(d)
-		} else {
-			b.Add(d)
-		}
+		a.Add(d)
 	}
-	a.Merge(&b)
 	slices.Sort(all)
 	for _, q := range []float64{0.01, 0.5, 0.9, 0.99, 1} {
 		want := float64(all[int(q*float64(len(all)))-1])

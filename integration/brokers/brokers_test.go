@@ -66,3 +66,27 @@ func TestReportPairsRounds(t *testing.T) {
 		t.Errorf("got\n%swant the row %s", r, want)
 	}
 }
+
+func TestVerdicts(t *testing.T) {
+	for name, c := range map[string]struct {
+		measurement string
+		values      []float64 // the baseline has 100 in every round
+		want        string
+	}{
+		"slightly worse":     {"cost", []float64{109, 109, 109, 109, 109, 109, 109}, "pass"},
+		"consistently worse": {"cost", []float64{111, 111, 111, 111, 111, 111, 90}, "REGRESSION"},
+		"noisy":              {"cost", []float64{150, 150, 150, 150, 150, 90, 90}, "pass"},
+		"nothing measured":   {"cost", []float64{100, 100, 100, 100, 100, 100, 0}, "NOT MEASURED"},
+		"higher rate":        {"send" + rateSuffix, []float64{150, 150, 150, 150, 150, 150, 150}, "pass"},
+		"lower rate":         {"send" + rateSuffix, []float64{80, 80, 80, 80, 80, 80, 80}, "REGRESSION"},
+	} {
+		r := newReport([]string{"new", "old"})
+		for _, value := range c.values {
+			r.add(c.measurement, "new", value)
+			r.add(c.measurement, "old", 100)
+		}
+		if table, err := r.verdicts(); !strings.HasSuffix(table, "| "+c.want+" |\n") || (err == nil) != (c.want == "pass") {
+			t.Errorf("%s: got the error %v and\n%swant %s", name, err, table, c.want)
+		}
+	}
+}

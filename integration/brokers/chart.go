@@ -48,12 +48,13 @@ type bar struct {
 	Median    float64
 }
 
-// writeChart writes the medians to an SVG file, in two columns of panels. Each panel has its own scale.
+// writeChart writes the median rates to an SVG file, in two columns of panels. Each panel has its own scale.
 func (r *report) writeChart(path string) error {
-	rows := (len(r.measurements) + 1) / 2
+	rates := slices.DeleteFunc(slices.Clone(r.measurements), func(m string) bool { return !strings.HasSuffix(m, rateSuffix) })
+	rows := (len(rates) + 1) / 2
 	panelHeight := (len(r.systems) + 2) * lineHeight
 	c := chart{Width: 2 * panelWidth, Height: rows * panelHeight}
-	for i, measurement := range r.measurements {
+	for i, measurement := range rates {
 		c.Panels = append(c.Panels, panel{X: i / rows * panelWidth, Y: i % rows * panelHeight, Title: measurement, Bars: r.bars(measurement)})
 	}
 	var svg bytes.Buffer

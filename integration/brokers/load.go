@@ -17,6 +17,8 @@ const (
 	pollWait = time.Second
 	// stallTimeout is how long a server may make no progress.
 	stallTimeout = time.Minute
+	// visibilityTimeout, in seconds, is so long that a slow phase cannot cause a second delivery.
+	visibilityTimeout = "3600"
 )
 
 // client is one connection to one queue. It is not safe for concurrent use.
@@ -37,6 +39,23 @@ func inParallel(ctx context.Context, clients []client, work func(context.Context
 		group.Go(func() error { return work(ctx, c) })
 	}
 	return group.Wait()
+}
+
+// repeat calls work with each i from 0 to count-1, on whichever minimal client is free.
+func repeat(ctx context.Context, clients []client, count int, work func(ctx context.Context, c *queuesClient, i int) error) error {
+	var claimed atomic.Int64
+	return inParallel(ctx, clients, func(ctx context.Context, c client) error {
+		for ctx.Err() == nil {
+			i := int(claimed.Add(1)) - 1
+			if i >= count {
+				break
+			}
+			if err := work(ctx, c.(*queuesClient), i); err != nil {
+				return err
+			}
+		}
+		return ctx.Err()
+	})
 }
 
 // sendPlan describes a phase that sends messages with consecutive IDs.
@@ -125,6 +144,10 @@ func (t *tracker) acknowledge(ctx context.Context, c client, ids []int) error {
 	if err := c.acknowledge(ctx); err != nil {
 		return fmt.Errorf("acknowledge: %w", err)
 	}
+	return t.record(ids, received)
+}
+
+func (t *tracker) record(ids []int, received time.Time) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, id := range ids {

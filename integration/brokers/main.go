@@ -1,6 +1,6 @@
-// Command brokers compares Queues with RabbitMQ, Valkey and NATS JetStream, or with another Queues binary.
-// It is a separate module, so that the brokers' client libraries are not dependencies of the product.
-// README.md describes its use and its method.
+// Command brokers is the benchmark tool. It measures Queues, and compares it with another revision, with
+// other brokers and with other SQS servers. It is a separate module, so that the brokers' client libraries
+// are not dependencies of the product. README.md describes its use and its method.
 package main
 
 import (
@@ -9,9 +9,11 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"maps"
 	"os"
 	"os/signal"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -19,10 +21,33 @@ import (
 
 // settings holds the command-line flags.
 type settings struct {
-	binary, baseline, tools, dataDir, profileDir string
-	systems, scenarios, chart                    string
-	rounds, connections, rate, backlog           int
-	phase                                        time.Duration
+	binary, baseline, dataDir, profileDir  string
+	systems, scenarios, chart              string
+	rounds, connections, backlog, messages int
+	rates                                  rates
+	phase, syncDelay                       time.Duration
+	regression, short                      bool
+	// tools is not a flag. It has the path that each installer printed.
+	tools map[installer]string
+}
+
+// rates is a comma-separated list of positive numbers.
+type rates []int
+
+func (r *rates) String() string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(*r), "[]"), " ", ",")
+}
+
+func (r *rates) Set(list string) error {
+	*r = nil
+	for text := range strings.SplitSeq(list, ",") {
+		rate, err := strconv.Atoi(text)
+		if err != nil || rate < 1 || slices.Contains(*r, rate) {
+			return fmt.Errorf("%q is repeated or not a positive number", text)
+		}
+		*r = append(*r, rate)
+	}
+	return nil
 }
 
 func main() {
@@ -36,74 +61,124 @@ func main() {
 }
 
 func parseFlags() settings {
-	var s settings
+	s := settings{rates: rates{100, 1000}}
 	flag.StringVar(&s.binary, "binary", "bin/queues", "Queues binary to measure")
-	flag.StringVar(&s.baseline, "baseline", "", "compare with this Queues binary instead of the other brokers")
-	flag.StringVar(&s.tools, "tools", "", "directory that .ci/brokers prints")
+	flag.StringVar(&s.baseline, "baseline", "", "Queues binary of the baseline systems; makes queues,baseline the default of -systems")
 	flag.StringVar(&s.dataDir, "data", "/var/tmp", "directory for temporary data, on the disk to measure")
 	flag.StringVar(&s.profileDir, "profiles", "", "save a CPU profile of -binary for each throughput phase in this directory")
 	flag.StringVar(&s.chart, "chart", "", "draw the throughput results in this SVG file")
-	flag.StringVar(&s.systems, "systems", "queues,queues-sdk,rabbitmq,valkey,nats", "systems to measure; ratios refer to the first")
-	flag.StringVar(&s.scenarios, "run", "throughput,latency,backlog", "scenarios to run")
+	flag.StringVar(&s.systems, "systems", "queues,queues-sdk,rabbitmq,valkey,nats", "systems to measure; ratios refer to the first. Choose from "+names(systems))
+	flag.StringVar(&s.scenarios, "run", "throughput,latency,backlog", "scenarios to run. Choose from "+names(scenarios))
 	flag.IntVar(&s.rounds, "rounds", 5, "number of rounds")
 	flag.IntVar(&s.connections, "connections", 64, "concurrent connections")
-	flag.IntVar(&s.rate, "rate", 1000, "messages per second in the latency scenario")
-	flag.IntVar(&s.backlog, "backlog", 1_000_000, "messages in the backlog scenario")
-	flag.DurationVar(&s.phase, "phase", 10*time.Second, "duration of each send phase")
-	short := flag.Bool("short", false, "only check that every scenario works; the figures are meaningless")
+	flag.Var(&s.rates, "rate", "messages per second in the latency scenario, as a comma-separated list")
+	flag.IntVar(&s.backlog, "backlog", 1_000_000, "messages in the backlog and growth scenarios")
+	flag.IntVar(&s.messages, "messages", 20_000, "messages per phase in the disk, growth and requests scenarios")
+	flag.DurationVar(&s.phase, "phase", 10*time.Second, "duration of each send phase in the throughput and latency scenarios")
+	flag.DurationVar(&s.syncDelay, "slow-disk", 0, "add this time to every disk sync; 2ms resembles a cloud volume")
+	flag.BoolVar(&s.regression, "regression", false, "fail if -binary consistently costs more than -baseline")
+	flag.BoolVar(&s.short, "short", false, "only check that the scenarios work; the figures are meaningless")
 	flag.Parse()
-	if *short {
-		s.rounds, s.connections, s.rate, s.backlog, s.phase = 1, 4, 100, 500, 200*time.Millisecond
-	}
 	if s.baseline != "" {
 		s.systems = "queues,baseline"
 	}
-	flag.Parse() // explicit flags override the defaults of -short and -baseline
+	if s.short {
+		s.rounds, s.connections, s.rates, s.backlog, s.messages, s.phase = 1, 4, rates{100}, 500, 100, 200*time.Millisecond
+	}
+	if s.regression {
+		s.scenarios, s.rounds = "requests,polls", minRounds
+	}
+	flag.Parse() // explicit flags override the defaults of -baseline, -regression and -short
 	return s
 }
 
-func run(ctx context.Context, s settings) error {
-	if flag.NArg() > 0 {
+// validate rejects a run that would fail later, perhaps after hours.
+func (s settings) validate(systemNames, scenarioNames []string) error {
+	switch {
+	case flag.NArg() > 0:
 		return fmt.Errorf("unexpected argument %q", flag.Arg(0))
+	case min(s.rounds, s.connections, s.backlog, s.messages) < 1 || s.phase <= 0 || s.syncDelay < 0:
+		return errors.New("-rounds, -connections, -backlog, -messages and -phase must be positive, and -slow-disk cannot be negative")
+	case s.regression && (len(systemNames) != 2 || s.rounds < minRounds):
+		return fmt.Errorf("-regression requires -baseline, two systems and at least %d rounds", minRounds)
+	case s.syncDelay > 0 && slices.Contains(systemNames, "nats"):
+		return errors.New("-slow-disk cannot slow down nats, which bypasses the C library; choose other -systems")
 	}
-	if min(s.rounds, s.connections, s.rate, s.backlog) < 1 || s.phase <= 0 {
-		return errors.New("-rounds, -connections, -rate, -backlog and -phase must be positive")
-	}
-	systemNames, systemErr := selectNames(s.systems, systems)
-	scenarioNames, scenarioErr := selectNames(s.scenarios, scenarios)
-	if err := errors.Join(systemErr, scenarioErr); err != nil {
-		return err
-	}
-	for _, scenario := range scenarioNames {
-		results := newReport(systemNames)
-		order := slices.Clone(systemNames)
-		for round := 1; round <= s.rounds; round++ {
-			for _, system := range order {
-				log.Printf("%s, round %d of %d: %s", scenario, round, s.rounds, system)
-				t := trial{settings: s, system: system, round: round, results: results}
-				if err := t.run(ctx, scenario); err != nil {
-					return fmt.Errorf("%s of %s: %w", scenario, system, err)
-				}
-			}
-			slices.Reverse(order) // so that a drift in the machine's speed favors no system
+	for _, name := range systemNames {
+		system := systems[name]
+		if system.isBaseline && s.baseline == "" {
+			return fmt.Errorf("the system %s requires REF or -baseline", name)
 		}
-		fmt.Println(results)
-		if scenario == "throughput" && s.chart != "" {
-			if err := results.writeChart(s.chart); err != nil {
-				return err
+		for _, scenario := range scenarioNames {
+			if needs := scenarios[scenario]; needs.durable && !system.durable || needs.minimalClient && !system.minimalClient {
+				return fmt.Errorf("the scenario %s cannot measure %s; choose other -systems, as integration/brokers/README.md describes", scenario, name)
 			}
 		}
 	}
 	return nil
 }
 
-// selectNames splits a comma-separated list of distinct keys of known.
-func selectNames[T any](list string, known map[string]T) ([]string, error) {
-	names := strings.Split(list, ",")
-	for i, name := range names {
-		if _, ok := known[name]; !ok || slices.Contains(names[:i], name) {
-			return nil, fmt.Errorf("%q is unknown or repeated; -help lists the names", name)
+func run(ctx context.Context, s settings) error {
+	systemNames, systemErr := selectNames(s.systems, systems)
+	scenarioNames, scenarioErr := selectNames(s.scenarios, scenarios)
+	err := errors.Join(systemErr, scenarioErr, s.validate(systemNames, scenarioNames))
+	if err != nil {
+		return err
+	}
+	if s.tools, err = installAndIsolate(ctx, systemNames); err != nil {
+		return err
+	}
+	var regressions []error
+	for _, scenario := range scenarioNames {
+		results, err := runScenario(ctx, s, scenario, systemNames)
+		if err != nil {
+			return err
+		}
+		if s.regression {
+			table, err := results.verdicts()
+			fmt.Println(table)
+			regressions = append(regressions, err)
+		} else {
+			fmt.Println(results)
+		}
+		if scenario == "throughput" && s.chart != "" {
+			if err := results.writeChart(s.chart); err != nil {
+				return err
+			}
 		}
 	}
-	return names, nil
+	return errors.Join(regressions...)
+}
+
+func runScenario(ctx context.Context, s settings, scenario string, systemNames []string) (*report, error) {
+	results := newReport(systemNames)
+	order := slices.Clone(systemNames)
+	for round := 1; round <= s.rounds; round++ {
+		for _, step := range scenarios[scenario].steps(s) {
+			for _, system := range order {
+				log.Printf("%s, round %d of %d: %s", scenario, round, s.rounds, system)
+				t := trial{settings: s, system: system, round: round, results: results}
+				if err := t.run(ctx, step); err != nil {
+					return nil, fmt.Errorf("%s of %s: %w", scenario, system, err)
+				}
+			}
+		}
+		slices.Reverse(order) // so that a drift in the machine's speed favors no system
+	}
+	return results, nil
+}
+
+func names[T any](known map[string]T) string {
+	return strings.Join(slices.Sorted(maps.Keys(known)), ", ")
+}
+
+// selectNames splits a comma-separated list of distinct keys of known.
+func selectNames[T any](list string, known map[string]T) ([]string, error) {
+	selected := strings.Split(list, ",")
+	for i, name := range selected {
+		if _, ok := known[name]; !ok || slices.Contains(selected[:i], name) {
+			return nil, fmt.Errorf("%q is unknown or repeated; choose from %s", name, names(known))
+		}
+	}
+	return selected, nil
 }

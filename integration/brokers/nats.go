@@ -11,7 +11,7 @@ import (
 )
 
 func configureNATS(_ context.Context, s *server, o settings) error {
-	s.commands = [][]string{{filepath.Join(o.tools, "bin", "nats-server"), "--config", s.path("nats.conf")}}
+	s.nodes = [][]string{{filepath.Join(o.tools[installBrokers], "bin", "nats-server"), "--config", s.path("nats.conf")}}
 	s.dial = dialNATS
 	config := fmt.Appendf(nil, "listen: %q\njetstream {\n  store_dir: %q\n  sync_interval: always\n}\n", s.address(), s.dir)
 	return os.WriteFile(s.path("nats.conf"), config, 0o600)

@@ -8,50 +8,63 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
 	"time"
 )
 
 func configureQueues(_ context.Context, s *server, o settings) error {
-	admin := net.JoinHostPort(loopback, s.ports[1])
-	s.commands = [][]string{{o.binary, "serve", "--listen", s.address(), "--admin", admin, "--data", s.path("data"), "--sync", "full"}}
-	s.dial = dialQueues
-	s.profileURL = "http://" + admin + "/debug/pprof/profile"
+	s.useQueues(o.binary, "serve", "--data", s.path("data"), "--sync", "full")
 	return nil
 }
 
-func configureBaseline(ctx context.Context, s *server, o settings) error {
-	if o.baseline == "" {
-		return errors.New("the system baseline requires -baseline")
-	}
-	o.binary = o.baseline
-	err := configureQueues(ctx, s, o)
-	s.profileURL = "" // an older binary may not serve profiles
-	return err
+// useQueues makes a Queues command the only node, and the minimal client its client.
+func (s *server) useQueues(command ...string) {
+	admin := net.JoinHostPort(loopback, s.ports[1])
+	s.nodes = [][]string{append(command, "--listen", s.address(), "--admin", admin)}
+	s.dial = dialQueues
+	s.profileURL = "http://" + admin + "/debug/pprof/profile"
 }
 
 // queuesClient is a minimal, unsigned client of SQS's JSON protocol. It avoids a JSON library, because the
 // client shares the CPUs with the server, and the other brokers' clients do not have to encode bodies.
 type queuesClient struct {
-	conn     net.Conn
-	reader   *bufio.Reader
-	address  string
-	queue    queue
-	request  []byte
-	response bytes.Buffer
+	conn    net.Conn
+	reader  *bufio.Reader
+	address string
+	queue   queue
+	// extraHeaders is empty, or header lines that each end with CRLF.
+	extraHeaders string
+	request      []byte
+	response     bytes.Buffer
 }
 
-func dialQueues(ctx context.Context, address string, q queue) (client, error) {
+func newQueuesClient(ctx context.Context, address string, q queue) (*queuesClient, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	c := &queuesClient{conn: conn, reader: bufio.NewReaderSize(conn, 64<<10), address: address, queue: q}
-	c.appendf(`{"QueueName":%q}`, q.name)
-	if err := c.call("CreateQueue"); err != nil {
+	return &queuesClient{conn: conn, reader: bufio.NewReaderSize(conn, 64<<10), address: address, queue: q}, nil
+}
+
+func dialQueues(ctx context.Context, address string, q queue) (client, error) {
+	c, err := newQueuesClient(ctx, address, q)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.createQueue(); err != nil {
 		c.close()
 		return nil, err
 	}
 	return c, nil
+}
+
+func (c *queuesClient) createQueue() error {
+	c.request = fmt.Appendf(c.request[:0], `{"QueueName":%q,"Attributes":{"VisibilityTimeout":%q`, c.queue.name, visibilityTimeout)
+	if c.queue.groups > 0 {
+		c.appendf(`,"FifoQueue":"true"`)
+	}
+	c.appendf("}}")
+	return c.call("CreateQueue")
 }
 
 func (c *queuesClient) appendf(format string, args ...any) {
@@ -64,17 +77,28 @@ func (c *queuesClient) beginRequest() {
 
 // endWithBody appends a message body as the last field of the current object.
 func (c *queuesClient) endWithBody(id int) {
+	if c.queue.groups > 0 {
+		c.appendf(`"MessageGroupId":"%d","MessageDeduplicationId":"%d",`, id%c.queue.groups, id)
+	}
 	c.appendf(`"MessageBody":"`)
 	c.request = append(c.queue.escapedBodies.append(c.request, id), `"}`...)
 }
 
-// call sends c.request, and reads the response into c.response.
+// call sends c.request to SQS, and reads the response into c.response.
 func (c *queuesClient) call(action string) error {
+	return c.post(action, "Content-Type: application/x-amz-json-1.0\r\nX-Amz-Target: AmazonSQS."+action)
+}
+
+func (c *queuesClient) callSNS(action string, form url.Values) error {
+	c.request = fmt.Appendf(c.request[:0], "Action=%s&Version=2010-03-31&%s", action, form.Encode())
+	return c.post(action, "Content-Type: application/x-www-form-urlencoded")
+}
+
+func (c *queuesClient) post(action, headers string) error {
 	if err := c.conn.SetDeadline(time.Now().Add(stallTimeout)); err != nil {
 		return err
 	}
-	header := fmt.Appendf(nil, "POST / HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n"+
-		"Content-Type: application/x-amz-json-1.0\r\nX-Amz-Target: AmazonSQS.%s\r\n\r\n", c.address, len(c.request), action)
+	header := fmt.Appendf(nil, "POST / HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n%s%s\r\n\r\n", c.address, len(c.request), c.extraHeaders, headers)
 	if _, err := (&net.Buffers{header, c.request}).WriteTo(c.conn); err != nil {
 		return err
 	}
@@ -127,10 +151,14 @@ func (c *queuesClient) send(_ context.Context, firstID, count int) error {
 	return c.call("SendMessage")
 }
 
-func (c *queuesClient) receive(_ context.Context, limit int) ([]int, error) {
+func (c *queuesClient) poll(limit int, wait time.Duration) error {
 	c.beginRequest()
-	c.appendf(`"MaxNumberOfMessages":%d,"WaitTimeSeconds":%d}`, limit, pollWait/time.Second)
-	if err := c.call("ReceiveMessage"); err != nil {
+	c.appendf(`"MaxNumberOfMessages":%d,"WaitTimeSeconds":%d}`, limit, wait/time.Second)
+	return c.call("ReceiveMessage")
+}
+
+func (c *queuesClient) receive(_ context.Context, limit int) ([]int, error) {
+	if err := c.poll(limit, pollWait); err != nil {
 		return nil, err
 	}
 	var ids []int
@@ -142,12 +170,39 @@ func (c *queuesClient) receive(_ context.Context, limit int) ([]int, error) {
 	return ids, nil
 }
 
-func (c *queuesClient) acknowledge(context.Context) error {
-	handles := c.fields("Handle")
-	return c.callBatch("DeleteMessageBatch", len(handles), func(i int) {
-		handle, _, _ := bytes.Cut(handles[i], []byte(`"`))
-		c.appendf(`"ReceiptHandle":"%s"}`, handle)
-	})
+// receiveOne waits for a message that was already sent, and returns its ID.
+func (c *queuesClient) receiveOne(ctx context.Context) (int, error) {
+	for start := time.Now(); ctx.Err() == nil && time.Since(start) < stallTimeout; {
+		ids, err := c.receive(ctx, 1)
+		if err != nil {
+			return 0, err
+		}
+		if len(ids) > 0 {
+			return ids[0], nil
+		}
+	}
+	return 0, errors.Join(ctx.Err(), errors.New("a message was never received"))
 }
+
+// handles returns the receipt handles of the last receive.
+func (c *queuesClient) handles() (handles []string) {
+	for _, value := range c.fields("Handle") {
+		handle, _, _ := bytes.Cut(value, []byte(`"`))
+		handles = append(handles, string(handle))
+	}
+	return handles
+}
+
+func (c *queuesClient) delete(handles []string) error {
+	endWithHandle := func(i int) { c.appendf(`"ReceiptHandle":"%s"}`, handles[i]) }
+	if len(handles) > 1 {
+		return c.callBatch("DeleteMessageBatch", len(handles), endWithHandle)
+	}
+	c.beginRequest()
+	endWithHandle(0)
+	return c.call("DeleteMessage")
+}
+
+func (c *queuesClient) acknowledge(context.Context) error { return c.delete(c.handles()) }
 
 func (c *queuesClient) close() { _ = c.conn.Close() }

@@ -14,7 +14,7 @@ import (
 const batchWait = 5 * time.Millisecond
 
 func configureRabbitMQ(_ context.Context, s *server, o settings) error {
-	bin := filepath.Join(o.tools, "bin")
+	bin := filepath.Join(o.tools[installBrokers], "bin")
 	s.env = append(s.env,
 		"PATH="+bin+":"+os.Getenv("PATH"),
 		// By default, Erlang's port mapper (epmd) and distribution listen on all interfaces, and epmd
@@ -32,7 +32,8 @@ func configureRabbitMQ(_ context.Context, s *server, o settings) error {
 		// This makes the start script replace itself with the broker, whose process we signal and measure.
 		"RUNNING_UNDER_SYSTEMD=true",
 	)
-	s.commands = [][]string{{filepath.Join(bin, "epmd")}, {filepath.Join(bin, "rabbitmq-server")}}
+	s.helper = []string{filepath.Join(bin, "epmd")}
+	s.nodes = [][]string{{filepath.Join(bin, "rabbitmq-server")}}
 	s.dial = dialRabbitMQ
 	config := "listeners.tcp.1 = " + s.address() + "\ndistribution.listener.interface = " + loopback + "\n"
 	return os.WriteFile(s.path("rabbitmq.conf"), []byte(config), 0o600)

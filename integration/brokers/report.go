@@ -28,22 +28,49 @@ func (r *report) add(measurement, system string, value float64) {
 	r.values[key] = append(r.values[key], value)
 }
 
-// String returns a Markdown table. Ratios are calculated within each round, because the machine's speed
-// varies between rounds.
+// last returns the value of the latest round.
+func (r *report) last(measurement, system string) float64 {
+	values := r.values[cell{measurement, system}]
+	return values[len(values)-1]
+}
+
+// ratios divides the first system's values by another system's values. Ratios are calculated within each
+// round, because the machine's speed varies between rounds. There are none if either system lacks the measurement.
+func (r *report) ratios(measurement, system string) []float64 {
+	reference, values := r.values[cell{measurement, r.systems[0]}], r.values[cell{measurement, system}]
+	ratios := make([]float64, min(len(reference), len(values)))
+	for round := range ratios {
+		ratios[round] = reference[round] / values[round]
+	}
+	return ratios
+}
+
+// median formats the median of all rounds.
+func (r *report) median(measurement, system string) string {
+	values := r.values[cell{measurement, system}]
+	if len(values) == 0 {
+		return "-"
+	}
+	median := percentile(values, 50)
+	if median < 10 {
+		return fmt.Sprintf("%.2f", median)
+	}
+	return fmt.Sprintf("%.0f", median)
+}
+
+// String returns a Markdown table.
 func (r *report) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "| Median (%s ÷ this system: median, range) | %s |\n", r.systems[0], strings.Join(r.systems, " | "))
 	fmt.Fprintf(&b, "|---|%s\n", strings.Repeat("--:|", len(r.systems)))
 	for _, measurement := range r.measurements {
-		reference := r.values[cell{measurement, r.systems[0]}]
-		fmt.Fprintf(&b, "| %s | %.0f |", measurement, percentile(reference, 50))
-		for _, system := range r.systems[1:] {
-			values := r.values[cell{measurement, system}]
-			ratios := make([]float64, len(values))
-			for round, value := range values {
-				ratios[round] = reference[round] / value
+		fmt.Fprintf(&b, "| %s |", measurement)
+		for i, system := range r.systems {
+			fmt.Fprintf(&b, " %s", r.median(measurement, system))
+			if ratios := r.ratios(measurement, system); i > 0 && len(ratios) > 0 {
+				fmt.Fprintf(&b, " (%.2f, %.2f to %.2f)", percentile(ratios, 50), slices.Min(ratios), slices.Max(ratios))
 			}
-			fmt.Fprintf(&b, " %.0f (%.2f, %.2f to %.2f) |", percentile(values, 50), percentile(ratios, 50), slices.Min(ratios), slices.Max(ratios))
+			b.WriteString(" |")
 		}
 		b.WriteByte('\n')
 	}

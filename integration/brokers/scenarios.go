@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -14,61 +13,28 @@ import (
 // maxPhaseBytes ends a send phase early, because Valkey keeps the whole backlog in memory.
 const maxPhaseBytes = 512 << 20
 
-var scenarios = map[string]func(*trial, context.Context) error{
-	"throughput": (*trial).measureThroughput,
-	"latency":    (*trial).measureLatency,
-	"backlog":    (*trial).measureBacklog,
+// step measures a new server.
+type step func(*trial, context.Context) error
+
+// scenario is a set of measurements that are reported in one table.
+type scenario struct {
+	steps func(settings) []step
+	// durable and minimalClient restrict the scenario to the systems that have these properties.
+	durable, minimalClient bool
 }
 
-// trial is one run of one scenario against a new server.
-type trial struct {
-	settings
-	system  string
-	round   int
-	results *report
-	server  *server
-	clients []client
+var scenarios = map[string]scenario{
+	"throughput": {steps: oneStep((*trial).measureThroughput)},
+	"latency":    {steps: latencySteps},
+	"backlog":    {steps: oneStep((*trial).measureBacklog), durable: true},
+	"disk":       {steps: diskSteps, durable: true},
+	"growth":     {steps: growthSteps, minimalClient: true},
+	"requests":   {steps: oneStep((*trial).measureRequests), minimalClient: true},
+	"polls":      {steps: oneStep((*trial).measurePolls), minimalClient: true},
 }
 
-func (t *trial) run(ctx context.Context, scenario string) (err error) {
-	if t.server, err = newServer(t.dataDir); err != nil {
-		return err
-	}
-	defer func() {
-		t.disconnect()
-		if err = errors.Join(err, t.server.stop()); err != nil {
-			err = fmt.Errorf("%w\nThe server's log ends with:\n%s", err, t.server.logTail())
-		}
-		err = errors.Join(err, os.RemoveAll(t.server.dir))
-	}()
-	if err := systems[t.system](ctx, t.server, t.settings); err != nil {
-		return err
-	}
-	if err := t.server.start(); err != nil {
-		return err
-	}
-	return scenarios[scenario](t, ctx)
-}
-
-// connect opens connections to q until there are count connections.
-func (t *trial) connect(ctx context.Context, q queue, count int) error {
-	return t.server.await(ctx, func() error {
-		for len(t.clients) < count {
-			c, err := t.server.dial(ctx, t.server.address(), q)
-			if err != nil {
-				return err
-			}
-			t.clients = append(t.clients, c)
-		}
-		return nil
-	})
-}
-
-func (t *trial) disconnect() {
-	for _, c := range t.clients {
-		c.close()
-	}
-	t.clients = nil
+func oneStep(s step) func(settings) []step {
+	return func(settings) []step { return []step{s} }
 }
 
 func (t *trial) measureThroughput(ctx context.Context) error {
@@ -106,38 +72,56 @@ func (t *trial) measureBodySize(ctx context.Context, kib int) error {
 	})
 }
 
-// measureRate runs a phase, and records its rate and, if requested, its CPU profile.
+// rateSuffix ends the name of each measurement in which a higher value is better.
+const rateSuffix = ", messages/s"
+
+// measureRate runs a phase, and records its rate, its CPU time and, if requested, its CPU profile.
 func (t *trial) measureRate(ctx context.Context, name string, phase func() (messages int, end time.Time, err error)) error {
 	var profiler errgroup.Group
 	if t.profileDir != "" && t.server.profileURL != "" {
 		profiler.Go(func() error { return t.saveProfile(ctx, name) })
 	}
-	start := time.Now()
-	messages, end, err := phase()
-	t.results.add(name+", messages/s", t.system, float64(messages)/end.Sub(start).Seconds())
+	err := t.measureCPU(name, func() (int, error) {
+		start := time.Now()
+		messages, end, err := phase()
+		t.record(name+rateSuffix, float64(messages)/end.Sub(start).Seconds())
+		return messages, err
+	})
 	return errors.Join(err, profiler.Wait())
+}
+
+func latencySteps(s settings) (steps []step) {
+	for _, rate := range s.rates {
+		steps = append(steps, func(t *trial, ctx context.Context) error { return t.measureLatency(ctx, rate) })
+	}
+	return steps
 }
 
 // measureLatency measures from the time at which each message was due. Measuring from the actual send would
 // hide a stall of the server, because a stall also delays the senders.
-func (t *trial) measureLatency(ctx context.Context) error {
+func (t *trial) measureLatency(ctx context.Context, rate int) error {
 	if err := t.connect(ctx, newQueue(1), 2*t.connections); err != nil {
 		return err
 	}
-	measured := int(math.Ceil(float64(t.rate) * t.phase.Seconds()))
+	measured := int(math.Ceil(float64(rate) * t.phase.Seconds()))
 	warmUp := measured / 10
-	start := time.Now()
+	var start time.Time
 	plan := sendPlan{limit: warmUp + measured, batch: 1, due: func(id int) time.Time {
-		return start.Add(time.Duration(id) * time.Second / time.Duration(t.rate))
+		return start.Add(time.Duration(id) * time.Second / time.Duration(rate))
 	}}
 	messages := newTracker(plan.limit)
-	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return messages.drain(ctx, t.clients[t.connections:], 1) })
-	group.Go(func() error {
-		_, err := plan.run(ctx, t.clients[:t.connections])
-		return err
+	name := fmt.Sprintf("At %d messages/s", rate)
+	err := t.measureCPU(name, func() (int, error) {
+		group, ctx := errgroup.WithContext(ctx)
+		group.Go(func() error { return messages.drain(ctx, t.clients[t.connections:], 1) })
+		group.Go(func() error {
+			start = time.Now()
+			_, err := plan.run(ctx, t.clients[:t.connections])
+			return err
+		})
+		return plan.limit, group.Wait()
 	})
-	if err := group.Wait(); err != nil {
+	if err != nil {
 		return err
 	}
 	var latencies []float64
@@ -145,31 +129,37 @@ func (t *trial) measureLatency(ctx context.Context) error {
 		latencies = append(latencies, float64(messages.receivedAt[id].Sub(plan.due(id)).Microseconds()))
 	}
 	for _, percent := range []float64{50, 99} {
-		t.results.add(fmt.Sprintf("p%.0f latency at %d messages/s, µs", percent, t.rate), t.system, percentile(latencies, percent))
+		t.record(fmt.Sprintf("%s, p%.0f from send to receive, µs", name, percent), percentile(latencies, percent))
 	}
 	return nil
 }
 
-func (t *trial) measureBacklog(ctx context.Context) error {
-	q := newQueue(1)
+// fill opens all connections, and sends count messages with the first IDs.
+func (t *trial) fill(ctx context.Context, q queue, count int) error {
 	if err := t.connect(ctx, q, t.connections); err != nil {
 		return err
 	}
-	if _, err := (sendPlan{limit: t.backlog, batch: batchSize}).run(ctx, t.clients); err != nil {
+	_, err := sendPlan{limit: count, batch: batchSize}.run(ctx, t.clients)
+	return err
+}
+
+func (t *trial) measureBacklog(ctx context.Context) error {
+	q := newQueue(1)
+	if err := t.fill(ctx, q, t.backlog); err != nil {
 		return err
 	}
 	resident, err := t.server.residentBytes()
 	if err != nil {
 		return err
 	}
-	t.results.add(fmt.Sprintf("Memory with %d messages, MiB", t.backlog), t.system, float64(resident)/(1<<20))
+	t.record(fmt.Sprintf("Memory with %d messages, MiB", t.backlog), float64(resident)/(1<<20))
 
 	t.disconnect()
 	if err := t.server.stop(); err != nil {
 		return err
 	}
 	start := time.Now()
-	if err := t.server.start(); err != nil {
+	if err := t.server.start(ctx); err != nil {
 		return err
 	}
 	if err := t.connect(ctx, q, 1); err != nil {
@@ -185,7 +175,7 @@ func (t *trial) measureBacklog(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t.results.add("Restart until the first message, ms", t.system, 1000*time.Since(start).Seconds())
+	t.record("Restart until the first message, ms", 1000*time.Since(start).Seconds())
 
 	messages := newTracker(t.backlog)
 	if err := messages.acknowledge(ctx, t.clients[0], first); err != nil {
@@ -197,10 +187,42 @@ func (t *trial) measureBacklog(ctx context.Context) error {
 	return messages.drain(ctx, t.clients, batchSize)
 }
 
+func diskSteps(settings) (steps []step) {
+	for _, kib := range []int{1, 32} {
+		steps = append(steps, func(t *trial, ctx context.Context) error { return t.measureDisk(ctx, newQueue(kib)) })
+	}
+	return steps
+}
+
+// measureDisk measures the disk space of a backlog after a clean shutdown, and then verifies the backlog.
+func (t *trial) measureDisk(ctx context.Context, q queue) error {
+	if err := t.fill(ctx, q, t.messages); err != nil {
+		return err
+	}
+	t.disconnect()
+	if err := t.server.stop(); err != nil {
+		return err
+	}
+	used, err := t.server.diskBytes()
+	if err != nil {
+		return err
+	}
+	t.record(fmt.Sprintf("Disk space with %d messages of %s, MiB", t.messages, q.name), float64(used)/(1<<20))
+	if err := t.server.start(ctx); err != nil {
+		return err
+	}
+	if err := t.connect(ctx, q, t.connections); err != nil {
+		return err
+	}
+	return newTracker(t.messages).drain(ctx, t.clients, batchSize)
+}
+
 // queue describes a queue and its messages.
 type queue struct {
 	name                  string
 	bodies, escapedBodies *bodies
+	// groups is the number of message groups of a FIFO queue, or zero. Only the minimal client supports it.
+	groups int
 }
 
 func newQueue(bodyKiB int) queue {

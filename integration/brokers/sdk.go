@@ -35,6 +35,16 @@ func configureQueuesSDK(ctx context.Context, s *server, o settings) error {
 	return nil
 }
 
+func configureQueuesDev(_ context.Context, s *server, o settings) error {
+	s.useQueues(o.binary, "dev", "--data", s.path("data"), "--log-level", "warn")
+	s.dial = dialWithDummyKey
+	return nil
+}
+
+func dialWithDummyKey(ctx context.Context, address string, q queue) (client, error) {
+	return dialSDK(ctx, address, q, aws.Credentials{AccessKeyID: "test", SecretAccessKey: "test"})
+}
+
 type sdkClient struct {
 	http     *http.Client
 	sqs      *sqs.Client
@@ -49,7 +59,7 @@ func dialSDK(ctx context.Context, address string, q queue, key aws.Credentials) 
 		BaseEndpoint: new("http://" + address), Region: "us-east-1", HTTPClient: c.http, Retryer: aws.NopRetryer{},
 		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return key, nil }),
 	})
-	created, err := c.sqs.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: &q.name})
+	created, err := c.sqs.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: &q.name, Attributes: map[string]string{"VisibilityTimeout": visibilityTimeout}})
 	if err != nil {
 		c.close()
 		return nil, err

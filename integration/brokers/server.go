@@ -19,25 +19,23 @@ const (
 	startTimeout = 5 * time.Minute
 )
 
-// systems has the function that configures a new server for each system.
-var systems = map[string]func(context.Context, *server, settings) error{
-	"queues":     configureQueues,
-	"queues-sdk": configureQueuesSDK,
-	"baseline":   configureBaseline,
-	"rabbitmq":   configureRabbitMQ,
-	"valkey":     configureValkey,
-	"nats":       configureNATS,
-}
-
 // server runs a broker in a temporary directory.
 type server struct {
 	dir string
-	// ports are free loopback ports. Clients connect to the first.
-	ports [3]string
+	// ports are free loopback ports.
+	ports [4]string
+	// addresses are where clients connect. The first address has the first port.
+	addresses []string
 	// env is the whole environment, so that the user's settings cannot change addresses or durability.
 	env []string
-	// commands are started in order. The last command is the broker itself.
-	commands [][]string
+	// helper, unless nil, is a command that must run before the nodes start.
+	helper []string
+	// helperReady, unless nil, fails until the nodes can use the helper.
+	helperReady func() error
+	// helperIsDatabase means that the helper's CPU time is reported.
+	helperIsDatabase bool
+	// nodes are the commands of the broker itself.
+	nodes [][]string
 	// dial connects to a queue, and creates the queue if necessary.
 	dial func(ctx context.Context, address string, q queue) (client, error)
 	// profileURL is empty if the server is not to be profiled.
@@ -65,39 +63,60 @@ func newServer(parentDir string) (*server, error) {
 		return nil, err
 	}
 	s.dir, err = os.MkdirTemp(parentDir, "queues-brokers-")
+	s.addresses = []string{s.address()}
 	s.env = []string{"HOME=" + s.dir, "LANG=C.UTF-8"}
 	return s, err
 }
 
 func (s *server) address() string { return net.JoinHostPort(loopback, s.ports[0]) }
 
+// addressFor spreads numbered connections over the nodes.
+func (s *server) addressFor(connection int) string { return s.addresses[connection%len(s.addresses)] }
+
 func (s *server) path(name string) string { return filepath.Join(s.dir, name) }
 
-func (s *server) start() error {
-	output, err := os.Create(s.path("output.log"))
+func (s *server) start(ctx context.Context) error {
+	if s.helper != nil {
+		if err := s.startProcess(s.helper); err != nil {
+			return err
+		}
+	}
+	if s.helperReady != nil {
+		if err := s.await(ctx, s.helperReady); err != nil {
+			return err
+		}
+	}
+	for _, node := range s.nodes {
+		if err := s.startProcess(node); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *server) startProcess(command []string) error {
+	binary, err := exec.LookPath(command[0])
+	if err != nil {
+		return err
+	}
+	output, err := os.OpenFile(s.path("output.log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = output.Close() }()
-	for _, command := range s.commands {
-		binary, err := filepath.Abs(command[0])
-		if err != nil {
-			return err
-		}
-		p := process{exited: make(chan struct{}), Cmd: &exec.Cmd{
-			Path: binary, Args: command, Dir: s.dir, Env: s.env, Stdout: output, Stderr: output,
-			// Ctrl-C must reach only this tool, and no server may outlive this tool.
-			SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
-		}}
-		if err := p.Start(); err != nil {
-			return err
-		}
-		go func() {
-			_ = p.Wait() // await reports an early exit
-			close(p.exited)
-		}()
-		s.processes = append(s.processes, p)
+	p := process{exited: make(chan struct{}), Cmd: &exec.Cmd{
+		Path: binary, Args: append([]string{binary}, command[1:]...), Dir: s.dir, Env: s.env, Stdout: output, Stderr: output,
+		// Ctrl-C must reach only this tool, and no server may outlive this tool.
+		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
+	}}
+	if err := p.Start(); err != nil {
+		return err
 	}
+	go func() {
+		_ = p.Wait() // await reports an early exit
+		close(p.exited)
+	}()
+	s.processes = append(s.processes, p)
 	return nil
 }
 
@@ -116,7 +135,7 @@ func (s *server) stop() (err error) {
 	return err
 }
 
-func (s *server) broker() process { return s.processes[len(s.processes)-1] }
+func (s *server) nodeProcesses() []process { return s.processes[len(s.processes)-len(s.nodes):] }
 
 // await retries an operation that fails while the server is starting.
 func (s *server) await(ctx context.Context, try func() error) error {
@@ -127,24 +146,19 @@ func (s *server) await(ctx context.Context, try func() error) error {
 		if err == nil {
 			return nil
 		}
+		for _, p := range s.processes {
+			select {
+			case <-p.exited:
+				return fmt.Errorf("%s exited: %s", p.Path, p.ProcessState)
+			default:
+			}
+		}
 		select {
 		case <-ctx.Done():
 			return errors.Join(ctx.Err(), err)
-		case <-s.broker().exited:
-			return fmt.Errorf("the server exited: %s", s.broker().ProcessState)
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
-}
-
-func (s *server) residentBytes() (int, error) {
-	statm, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", s.broker().Process.Pid))
-	if err != nil {
-		return 0, err
-	}
-	var virtualPages, residentPages int
-	_, err = fmt.Sscan(string(statm), &virtualPages, &residentPages)
-	return residentPages * os.Getpagesize(), err
 }
 
 func (s *server) logTail() []byte {

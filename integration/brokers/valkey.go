@@ -12,8 +12,8 @@ import (
 const consumerGroup = "workers"
 
 func configureValkey(_ context.Context, s *server, o settings) error {
-	s.commands = [][]string{{
-		filepath.Join(o.tools, "bin", "valkey-server"), "--bind", loopback, "--port", s.ports[0],
+	s.nodes = [][]string{{
+		filepath.Join(o.tools[installBrokers], "bin", "valkey-server"), "--bind", loopback, "--port", s.ports[0],
 		"--dir", s.dir, "--appendonly", "yes", "--appendfsync", "always", "--save", "",
 	}}
 	s.dial = dialValkey

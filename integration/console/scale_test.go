@@ -10,7 +10,6 @@ import (
 
 	"github.com/go-rod/rod/lib/proto"
 
-	"queues/cmd/queues/loadgen"
 	"queues/engine"
 	"queues/engine/monitor/diagnose"
 	"queues/engine/store/sqlite"
@@ -122,7 +121,7 @@ const idleCPU = 0.02
 func (s *process) wantCPU(t *testing.T, state string, limit float64) {
 	t.Helper()
 	used := func() time.Duration {
-		d, err := loadgen.CPUTime(s.PID())
+		d, err := s.CPUTime()
 		check(t, err)
 		return d
 	}

@@ -11,8 +11,8 @@ import (
 
 func TestCompletions(t *testing.T) {
 	prefix := install(t)
-	typed := []string{"queues ser", "queues key dis", "queues serve --inse", "queues admin bench --protocol q", "queues admin bench --protocol=j", "queues backup restore cop"}
-	want := "queues serve\nqueues key disable\nqueues serve --insecure\nqueues admin bench --protocol query\nqueues admin bench --protocol=json\nqueues backup restore copy.db\n"
+	typed := []string{"queues ser", "queues key dis", "queues serve --inse", "queues list --only pr", "queues list --only=f", "queues backup restore cop"}
+	want := "queues serve\nqueues key disable\nqueues serve --insecure\nqueues list --only problems\nqueues list --only=fifo\nqueues backup restore copy.db\n"
 	tab := func(shell, setup string) []string {
 		return []string{"zsh", "-fc", read(t, "testdata/tab.zsh"), "tab", shell, setup}
 	}

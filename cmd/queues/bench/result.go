@@ -1,136 +1,82 @@
 package bench
 
 import (
-	"errors"
 	"fmt"
 	"maps"
-	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
 
-	"queues/cmd/queues/loadgen"
+	"queues/gateway/latency"
 )
-
-var protocolNames = map[loadgen.Protocol]string{loadgen.JSON: "json", loadgen.Query: "query"}
 
 // Result is the outcome of a run. Its JSON is the output of --json.
 type Result struct {
-	Endpoint    string `json:"endpoint"`
-	Protocol    string `json:"protocol"`
-	FIFO        bool   `json:"fifo"`
-	Groups      int    `json:"groups"`
-	Action      string `json:"action"`
-	Batch       int    `json:"batch"`
-	BodyBytes   int    `json:"body_bytes"`
-	Connections int    `json:"connections"`
-	Signed      bool   `json:"signed"`
-
-	Seconds        float64 `json:"seconds"`
-	Messages       int64   `json:"messages"`
-	MessageRate    float64 `json:"messages_per_second"`
-	Requests       int64   `json:"requests"`
-	RequestRate    float64 `json:"requests_per_second"`
-	EmptyResponses int64   `json:"empty_responses"`
-	FailureCounts  Counts  `json:"failures"`
-
-	// Latencies has one entry for each SQS action that was called.
+	Endpoint    string  `json:"endpoint"`
+	FIFO        bool    `json:"fifo"`
+	Batch       int     `json:"batch"`
+	BodyBytes   int     `json:"body_bytes"`
+	Connections int     `json:"connections"`
+	Seconds     float64 `json:"seconds"`
+	// Messages counts the messages that were sent, received and deleted.
+	Messages    int64   `json:"messages"`
+	MessageRate float64 `json:"messages_per_second"`
+	// Latencies has one entry for each SQS action, sorted by name.
 	Latencies []Latency `json:"latencies"`
-	// Server is nil if the server's process is unknown.
-	Server    *Process  `json:"server,omitempty"`
-	Generator Generator `json:"generator"`
-	Warnings  []string  `json:"warnings"`
 }
-
-// Counts maps error codes, or descriptions if there is no code, to failure counts.
-type Counts map[string]int64
 
 // Latency summarizes one action's latencies, in microseconds.
 type Latency struct {
-	Action   string  `json:"action"`
-	Requests uint64  `json:"requests"`
-	P50      float64 `json:"p50_us"`
-	P99      float64 `json:"p99_us"`
-	P999     float64 `json:"p999_us"`
-	Max      float64 `json:"max_us"`
+	Action   string `json:"action"`
+	Requests uint64 `json:"requests"`
+	P50      int64  `json:"p50_us"`
+	P99      int64  `json:"p99_us"`
+	Max      int64  `json:"max_us"`
 }
 
-// Process holds the server's resource use.
-type Process struct {
-	PID  int    `json:"pid"`
-	Name string `json:"name"`
-	// CPUMicros is CPU time for one request, in microseconds.
-	CPUMicros float64 `json:"cpu_us_per_request"`
-	// MemoryBytes is the final resident memory. GrownBytes is its growth per request.
-	MemoryBytes int64   `json:"resident_bytes"`
-	GrownBytes  float64 `json:"resident_growth_bytes_per_request"`
-
-	totalGrownBytes int64
-}
-
-// Generator holds this program's resource use. Unmeasurable values are zero.
-type Generator struct {
-	// CPUMicros is CPU time for one request, in microseconds.
-	CPUMicros float64 `json:"cpu_us_per_request"`
-	// Cores is the average number of cores that the generator kept busy. TotalCores is GOMAXPROCS.
-	Cores      float64 `json:"cores_busy"`
-	TotalCores int     `json:"cores"`
-}
-
-// fill copies the measurements into r.
-func (r *Result) fill(m loadgen.Measurement) {
-	r.FailureCounts = Counts{}
-	r.EmptyResponses = m.Empty
-	r.Messages = m.Messages
-	r.Requests = m.Requests()
-	maps.Copy(r.FailureCounts, m.Failures)
-	r.Latencies = []Latency{}
-	r.Generator.TotalCores = runtime.GOMAXPROCS(0)
-	r.Seconds = m.Elapsed.Seconds()
-	if r.Seconds > 0 {
-		r.MessageRate = float64(r.Messages) / r.Seconds
-		r.RequestRate = float64(r.Requests) / r.Seconds
-		r.Generator.Cores = m.Generator.Seconds() / r.Seconds
+// String returns a report for people.
+func (r Result) String() string {
+	var out strings.Builder
+	fmt.Fprintf(&out, "Sent, received and deleted %d messages in %.1f s: %.0f messages/s\n\n", r.Messages, r.Seconds, r.MessageRate)
+	fmt.Fprintf(&out, "%-18s %9s %10s %10s %10s\n", "ACTION", "REQUESTS", "P50", "P99", "MAX")
+	for _, l := range r.Latencies {
+		fmt.Fprintf(&out, "%-18s %9d %7.1f ms %7.1f ms %7.1f ms\n", l.Action, l.Requests, float64(l.P50)/1e3, float64(l.P99)/1e3, float64(l.Max)/1e3)
 	}
-	if r.Requests > 0 {
-		each := func(d float64) float64 { return d / float64(r.Requests) }
-		r.Generator.CPUMicros = each(loadgen.Micros(m.Generator))
-		if r.Server != nil {
-			r.Server.CPUMicros = each(loadgen.Micros(m.Server))
-			r.Server.GrownBytes = each(float64(r.Server.totalGrownBytes))
-		}
+	return out.String()
+}
+
+// recorder collects the measurements of all connections.
+type recorder struct {
+	messages  atomic.Int64
+	mu        sync.Mutex
+	latencies map[string]*latency.Histogram
+}
+
+// addRequest records a request that has just ended.
+func (r *recorder) addRequest(action string, start time.Time) {
+	took := time.Since(start)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.latencies[action] == nil {
+		r.latencies[action] = &latency.Histogram{}
 	}
-	for a, h := range m.Actions {
-		if h == nil {
-			continue
-		}
-		at := func(q float64) float64 { return loadgen.Micros(h.Quantile(q)) }
-		r.Latencies = append(r.Latencies, Latency{
-			Action:   loadgen.Action(a).String(),
-			Requests: h.N(),
-			P50:      at(0.5),
-			P99:      at(0.99),
-			P999:     at(0.999),
-			Max:      loadgen.Micros(h.Max()),
+	r.latencies[action].Add(took)
+}
+
+// result must be called after the last request has ended.
+func (r *recorder) result(o Options, elapsed time.Duration) Result {
+	result := Result{
+		Endpoint: o.Endpoint, FIFO: o.FIFO, Batch: o.Batch, BodyBytes: o.Body, Connections: o.Connections,
+		Seconds: elapsed.Seconds(), Messages: r.messages.Load(), MessageRate: float64(r.messages.Load()) / elapsed.Seconds(),
+	}
+	for _, action := range slices.Sorted(maps.Keys(r.latencies)) {
+		h := r.latencies[action]
+		result.Latencies = append(result.Latencies, Latency{
+			Action: action, Requests: h.N(),
+			P50: h.Quantile(0.5).Microseconds(), P99: h.Quantile(0.99).Microseconds(), Max: h.Max().Microseconds(),
 		})
 	}
-	if r.Warnings == nil {
-		r.Warnings = []string{}
-	}
-}
-
-// Measured reports whether r holds any measurement.
-func (r Result) Measured() bool { return r.Seconds > 0 }
-
-// Err returns an error if a completed run had failures or did no work.
-func (r Result) Err() error {
-	failures := int64(0)
-	for _, n := range r.FailureCounts {
-		failures += n
-	}
-	switch {
-	case failures > 0 || r.EmptyResponses > 0:
-		return fmt.Errorf("%d requests failed and %d responses were empty", failures, r.EmptyResponses)
-	case r.Messages == 0:
-		return errors.New("no messages were processed")
-	default:
-		return nil
-	}
+	return result
 }

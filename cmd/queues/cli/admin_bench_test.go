@@ -4,9 +4,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"maps"
-	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -14,56 +13,37 @@ import (
 	"queues/cmd/queues/bench"
 )
 
-// Every action measures what it says, in both protocols, on both kinds of
-// queue, one by one and in batches, and leaves no queue. With -short the
-// protocols and kinds take turns.
 func TestBench(t *testing.T) {
 	t.Parallel()
 	r := run(t, onFreePorts(t))
-	made := map[string][2][]string{
-		"send":       {{"SendMessage"}, {"SendMessageBatch"}},
-		"receive":    {{"ReceiveMessage"}, {"ReceiveMessage"}},
-		"delete":     {{"DeleteMessage"}, {"DeleteMessageBatch"}},
-		"visibility": {{"ChangeMessageVisibility"}, {"ChangeMessageVisibilityBatch"}},
-		"attributes": {{"GetQueueAttributes"}, {"GetQueueAttributes"}},
-		"cycle":      {{"SendMessage", "ReceiveMessage", "DeleteMessage"}, {"SendMessageBatch", "ReceiveMessage", "DeleteMessageBatch"}},
-	}
-	forms := [][]string{{"--protocol=json"}, {"--protocol=query", "--fifo"}, {"--protocol=query", "--groups=20"}, {"--fifo"}}
-	for n, action := range slices.Sorted(maps.Keys(made)) {
-		names := made[action]
-		for i, batch := range []string{"1", "10"} {
-			for j, form := range forms {
-				hasTurn := j == (n+i)%len(forms)
-				if testing.Short() && !hasTurn {
-					continue
+	for batch, want := range map[int][]string{
+		1:  {"DeleteMessage", "ReceiveMessage", "SendMessage"},
+		10: {"DeleteMessageBatch", "ReceiveMessage", "SendMessageBatch"},
+	} {
+		for _, fifo := range []string{"--fifo=false", "--fifo"} {
+			args := []string{
+				"admin", "bench", "--endpoint=http://" + r.Addr(), "--json", "--batch=" + strconv.Itoa(batch), fifo,
+				"--connections=4", "--duration=30ms", "--body=100",
+			}
+			code, stdout, stderr := execute(t, args...)
+			var got bench.Result
+			if err := json.Unmarshal([]byte(stdout), &got); err != nil || code != exitOK {
+				t.Fatalf("%v: exit %d, %v:\n%s%s", args, code, err, stdout, stderr)
+			}
+			var measured []string
+			for _, l := range got.Latencies {
+				measured = append(measured, l.Action)
+				if l.P50 <= 0 || l.P99 < l.P50 || l.Max < l.P99 {
+					t.Errorf("%v: latencies %+v", args, l)
 				}
-				args := append([]string{
-					"admin", "bench", "--endpoint=http://" + r.Addr(), "--json", "--action=" + action, "--batch=" + batch,
-					"--connections=4", "--duration=30ms", "--body=100",
-				}, form...)
-				code, stdout, stderr := execute(t, args...)
-				var got bench.Result
-				if err := json.Unmarshal([]byte(stdout), &got); err != nil || code != exitOK {
-					t.Fatalf("%v: exit %d, %v:\n%s%s", args, code, err, stdout, stderr)
-				}
-				var measured []string
-				for _, l := range got.Latencies {
-					measured = append(measured, l.Action)
-					if l.P50 <= 0 || l.P99 < l.P50 || l.P999 < l.P99 || l.Max < l.P999 {
-						t.Errorf("%v: latencies %+v", args, l)
-					}
-				}
-				slices.Sort(measured)
-				want := slices.Sorted(slices.Values(names[i]))
-				if !slices.Equal(measured, want) || got.Messages == 0 || got.MessageRate <= 0 || got.Requests == 0 {
-					t.Errorf("%v: measured %v, want %v: %s", args, measured, want, stdout)
-				}
-				if got.Server != nil && (got.Server.PID != os.Getpid() || got.Server.CPUMicros <= 0 || got.Server.MemoryBytes <= 0) {
-					t.Errorf("%v: the server is %+v, want process %d", args, got.Server, os.Getpid())
-				}
+			}
+			if !slices.Equal(measured, want) || got.Messages != int64(got.Latencies[2].Requests)*int64(batch) || got.MessageRate <= 0 {
+				t.Errorf("%v: want the actions %v, and every sent message counted: %s", args, want, stdout)
 			}
 		}
 	}
+	// A failed request ends the run.
+	wantExit(t, exitFailed, "SendMessageBatch", "admin", "bench", "--endpoint=http://"+r.Addr(), "--batch=10", "--body=200KiB", "--connections=1", "--duration=1h")
 	wantNoQueue(t, r)
 }
 
@@ -83,10 +63,7 @@ func TestBenchPrintsTextReport(t *testing.T) {
 	if code != exitOK {
 		t.Fatalf("exit %d: %s", code, stderr)
 	}
-	for _, want := range []string{
-		"cycle by 1, 1024 bytes each, json, standard queue, 2 connections, signed", " messages/s, ", "p99.9", " SendMessage  ",
-		"Failures: none", "Empty responses: 0",
-	} {
+	for _, want := range []string{" messages/s\n", "P99", "\nSendMessage  "} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("%q is not in\n%s", want, stdout)
 		}
@@ -127,16 +104,12 @@ func TestBenchRejectsInvalidInput(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "")
 	for arg, want := range map[string]string{
 		"--endpoint=localhost:9324": "--endpoint",
-		"--protocol=xml":            "--protocol",
-		"--action=purge":            "--action",
 		"--batch=11":                "--batch",
 		"--batch=0":                 "--batch",
 		"--body=0":                  "--body",
 		"--body=17MiB":              "--body",
 		"--connections=0":           "--connections",
 		"--duration=0s":             "--duration",
-		"--groups=-1":               "--groups",
-		"--pid=-1":                  "--pid",
 		"--sign":                    "--sign",
 	} {
 		wantExit(t, exitUsage, want, "admin", "bench", arg)

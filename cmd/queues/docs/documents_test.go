@@ -183,9 +183,12 @@ func TestGuideQuotesTheTestedFailoverSettings(t *testing.T) {
 
 // The summaries are written by hand, so a new recording must not leave them behind.
 func TestResultsNameTheRecordedCommits(t *testing.T) {
-	for tool, page := range map[string]string{"bench": "performance", "brokers": "performance", "torture": "durability"} {
+	for output, page := range map[string]string{
+		"integration/brokers/RESULTS.md":          "performance",
+		"integration/brokers/RESULTS-f94fdd3c.md": "performance",
+		"integration/torture/RESULTS.md":          "durability",
+	} {
 		summary := read(t, "cmd/queues/docs/results/"+page+".md")
-		output := "integration/" + tool + "/RESULTS.md"
 		for _, run := range regexp.MustCompile(`at commit (\w+)`).FindAllStringSubmatch(read(t, output), -1) {
 			if !strings.Contains(summary, run[1]) {
 				t.Errorf("%s has a run at commit %s; update the figures and commits in %s.md", output, run[1], page)

@@ -14,7 +14,6 @@
 //  4. Add new pages and dialogs to integration/console/views_test.go, which checks accessibility and
 //     narrow screens. List a new view in src/frame/navigation.ts and in isPage.
 //     Name a new page's guide in src/pages/guide/GuideLink.tsx.
-//     If the first page changes its requests, update integration/bench/page.go to match.
 //  5. Run "make check STEP=browser-all". It needs Linux, Chromium, "aws" and "npm".
 //
 // That step takes these ARGS:

@@ -1,4 +1,4 @@
-// Package results writes the reports of the measuring tools into RESULTS.md beside each tool.
+// Package results writes the reports of the torture tests into their RESULTS.md.
 //
 // A page has an introduction, and then one section per command. So a partial run never replaces a full one.
 package results
@@ -15,14 +15,8 @@ import (
 	"time"
 )
 
-// Usage is the help text of the benchmarks' flag -record.
-const Usage = "save the report in " + Benchmarks
-
-// The pages, relative to the top of the repository.
-const (
-	Benchmarks = "integration/bench/RESULTS.md"
-	Torture    = "integration/torture/RESULTS.md"
-)
+// Torture is the page of the torture tests, relative to the top of the repository.
+const Torture = "integration/torture/RESULTS.md"
 
 const sectionStart = "\n## `make "
 
@@ -64,7 +58,7 @@ func Start(ctx context.Context, target string, args []string) Run {
 	}
 	r.commit = strings.TrimSpace(string(commit))
 	// The reports of earlier runs change no code.
-	if exec.CommandContext(ctx, "git", "diff", "--quiet", "HEAD", "--", ":/", ":!"+Benchmarks, ":!"+Torture, ":!*.svg").Run() != nil {
+	if exec.CommandContext(ctx, "git", "diff", "--quiet", "HEAD", "--", ":/", ":!"+Torture).Run() != nil {
 		r.commit += "-dirty"
 	}
 	return r

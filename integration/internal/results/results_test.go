@@ -15,7 +15,7 @@ func TestSaveReplacesOnlyItsOwnSection(t *testing.T) {
 		t.Fatal(err)
 	}
 	save := func(report string, args ...string) {
-		if err := results.Start(t.Context(), "bench", args).Save(page, report); err != nil {
+		if err := results.Start(t.Context(), "torture", args).Save(page, report); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -26,7 +26,7 @@ func TestSaveReplacesOnlyItsOwnSection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for text, want := range map[string]int{"# Results": 1, "stale": 0, "partial": 1, "fresh": 1, `make bench ARGS="-run 'a|b'"`: 1} {
+	for text, want := range map[string]int{"# Results": 1, "stale": 0, "partial": 1, "fresh": 1, `make torture ARGS="-run 'a|b'"`: 1} {
 		if n := strings.Count(string(got), text); n != want {
 			t.Errorf("got %q %d times, want %d, in\n%s", text, n, want, got)
 		}

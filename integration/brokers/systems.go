@@ -1,0 +1,102 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+)
+
+// system is a server together with the client that measures it.
+type system struct {
+	// configure prepares a new server.
+	configure func(context.Context, *server, settings) error
+	// installer is empty if the system needs only a Queues binary.
+	installer installer
+	// durable means that a send is confirmed only after a disk sync.
+	durable bool
+	// minimalClient means that the connections are of the type *queuesClient.
+	minimalClient bool
+	// isBaseline means that the Queues binary is -baseline instead of -binary.
+	isBaseline bool
+}
+
+var systems = withBaselines(map[string]system{
+	"queues":            {configure: configureQueues, durable: true, minimalClient: true},
+	"queues-sdk":        {configure: configureQueuesSDK, durable: true},
+	"queues-dev":        {configure: configureQueuesDev},
+	"queues-postgres":   {configure: configurePostgres(1), installer: installPostgres, durable: true, minimalClient: true},
+	"queues-postgres-2": {configure: configurePostgres(2), installer: installPostgres, durable: true, minimalClient: true},
+	"rabbitmq":          {configure: configureRabbitMQ, installer: installBrokers, durable: true},
+	"valkey":            {configure: configureValkey, installer: installBrokers, durable: true},
+	"nats":              {configure: configureNATS, installer: installBrokers, durable: true},
+	"elasticmq":         {configure: configureElasticMQ, installer: installSQSServers},
+	"fauxqs":            {configure: configureFauxqs(""), installer: installSQSServers},
+	"fauxqs-disk":       {configure: configureFauxqs("data"), installer: installSQSServers, durable: true},
+	"goaws":             {configure: configureGoaws, installer: installSQSServers},
+	"local-aws-sqs":     {configure: configureLocalAWSSQS, installer: installLocalAWSSQS},
+})
+
+// withBaselines adds a baseline for each form of Queues, such as baseline-sdk for queues-sdk.
+func withBaselines(all map[string]system) map[string]system {
+	for name, s := range all {
+		if form, ok := strings.CutPrefix(name, "queues"); ok {
+			s.isBaseline = true
+			all["baseline"+form] = s
+		}
+	}
+	return all
+}
+
+// installer is a shell command that installs servers into the user's cache, and prints their path.
+type installer string
+
+const (
+	installBrokers     installer = ".ci/brokers"
+	installSQSServers  installer = ".ci/sqs-servers"
+	installLocalAWSSQS installer = ".ci/local-aws-sqs"
+	installPostgres    installer = ".ci/postgres newest printenv QUEUES_TEST_POSTGRES_BIN"
+)
+
+// toolsVariable passes the installed paths, as JSON, to this program in its network namespace.
+const toolsVariable = "QUEUES_BENCH_TOOLS"
+
+// installAndIsolate returns the path that each of the systems' installers prints. If there are any, it
+// first restarts this program in a network namespace that has only loopback, because RabbitMQ, goaws and
+// fauxqs open ports on all interfaces, whatever their settings.
+func installAndIsolate(ctx context.Context, systemNames []string) (map[installer]string, error) {
+	tools := map[installer]string{}
+	if text := os.Getenv(toolsVariable); text != "" {
+		err := json.Unmarshal([]byte(text), &tools)
+		return tools, err
+	}
+	for _, name := range systemNames {
+		script := systems[name].installer
+		if script == "" || tools[script] != "" {
+			continue
+		}
+		install := exec.CommandContext(ctx, "sh", "-c", string(script))
+		install.Stderr = os.Stderr
+		path, err := install.Output()
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", script, err)
+		}
+		tools[script] = strings.TrimSpace(string(path))
+	}
+	if len(tools) == 0 {
+		return nil, nil
+	}
+	text, err := json.Marshal(tools)
+	if err != nil {
+		return nil, err
+	}
+	unshare, err := exec.LookPath("unshare")
+	if err != nil {
+		return nil, err
+	}
+	args := []string{unshare, "--map-root-user", "--net", "sh", "-c", `PATH=$PATH:/sbin ip link set lo up && exec "$@"`, "sh"}
+	return nil, syscall.Exec(unshare, append(args, os.Args...), append(os.Environ(), toolsVariable+"="+string(text)))
+}

@@ -1,0 +1,109 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// trial is one run of one step of a scenario against a new server.
+type trial struct {
+	settings
+	system  string
+	round   int
+	results *report
+	server  *server
+	clients []client
+}
+
+func (t *trial) run(ctx context.Context, measure step) (err error) {
+	system := systems[t.system]
+	if system.isBaseline {
+		t.binary, t.profileDir = t.baseline, "" // an older binary may not serve profiles
+	}
+	if t.binary, err = filepath.Abs(t.binary); err != nil {
+		return err
+	}
+	if t.server, err = newServer(t.dataDir); err != nil {
+		return err
+	}
+	defer func() {
+		t.disconnect()
+		if err = errors.Join(err, t.server.stop()); err != nil {
+			err = fmt.Errorf("%w\nThe server's log ends with:\n%s", err, t.server.logTail())
+		}
+		err = errors.Join(err, os.RemoveAll(t.server.dir))
+	}()
+	if err := system.configure(ctx, t.server, t.settings); err != nil {
+		return err
+	}
+	isSlow := t.syncDelay > 0 && system.durable
+	if isSlow {
+		if err := t.server.slowDownDisk(ctx, t.syncDelay); err != nil {
+			return err
+		}
+	}
+	if err := t.server.start(ctx); err != nil {
+		return err
+	}
+	if isSlow {
+		if err := t.checkSlowDisk(ctx); err != nil {
+			return err
+		}
+	}
+	return measure(t, ctx)
+}
+
+// connect opens connections to q until there are count connections.
+func (t *trial) connect(ctx context.Context, q queue, count int) error {
+	return t.server.await(ctx, func() error {
+		for len(t.clients) < count {
+			c, err := t.server.dial(ctx, t.server.addressFor(len(t.clients)), q)
+			if err != nil {
+				return err
+			}
+			t.clients = append(t.clients, c)
+		}
+		return nil
+	})
+}
+
+func (t *trial) disconnect() {
+	for _, c := range t.clients {
+		c.close()
+	}
+	t.clients = nil
+}
+
+func (t *trial) record(measurement string, value float64) {
+	t.results.add(measurement, t.system, value)
+}
+
+// cpuSuffix ends the name of each measurement of the nodes' CPU time.
+const cpuSuffix = ", server CPU per message, µs"
+
+// measureCPU runs a phase, and records the CPU time that each of its messages cost.
+func (t *trial) measureCPU(name string, phase func() (messages int, err error)) error {
+	before, err := t.server.cpuTimes()
+	if err != nil {
+		return err
+	}
+	messages, err := phase()
+	if err != nil {
+		return err
+	}
+	after, err := t.server.cpuTimes()
+	if err != nil {
+		return err
+	}
+	t.record(name+cpuSuffix, microseconds(after.nodes-before.nodes)/float64(messages))
+	if t.server.helperIsDatabase {
+		t.record(name+", database CPU per message, µs", microseconds(after.database-before.database)/float64(messages))
+	}
+	return nil
+}
+
+func microseconds(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
