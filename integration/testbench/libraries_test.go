@@ -73,7 +73,7 @@ func nodeModules(t *testing.T) string {
 
 func TestPython(t *testing.T) {
 	t.Parallel()
-	wantOutput(t, withLibraries(t, "python/test_library.py"), "7 passed", python, "-m", "pytest")
+	wantOutput(t, withLibraries(t, "python/test_library.py"), "8 passed", python, "-m", "pytest")
 }
 
 func TestServerEndsWithAKilledTest(t *testing.T) {
