@@ -159,7 +159,7 @@ func TestTopicShowsDeliveryOutcomes(t *testing.T) {
 		})
 	}
 	view("Overview", "/", "1 topic needs attention", "3 queues are healthy", "Topic orders:")
-	view("List", "/topics", "1 topic needs attention", "2 in total", "1 more subscription needs attention", "gone, archive, billing and 2 more")
+	view("List", "/topics", "1 topic needs attention", "2 in total", "1 more subscription needs attention", "archive, gone, billing and 2 more")
 	view("Topology", "/topology", "orders.*gone lost-copies.*billing filter.*pending.*quiet.*none", "topic orders billing")
 	view("Topic", "/t/orders", "billing 1 1 0", "/hook 0.*pending confirmation", "3 messages were dropped", "Dead letters go to lost-copies")
 	p.seeNo("secret")
