@@ -16,6 +16,8 @@ VERSION    = $(shell cat cmd/queues/server/VERSION)
 ARCH       = $(shell $(GO) env GOARCH)
 # In CI a skipped test fails, unless .ci/skips has it.
 TEST       = $(GO) $(if $(CI),run ./integration/noskips,test)
+# Package integration is all tests, and compiles in half the time without optimization.
+UNOPTIMIZED = queues/integration=-N -l -dwarf=false
 # All builds use the same flags. Otherwise SQLite would be compiled once for
 # the binary and once more for the tests.
 export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
@@ -27,6 +29,10 @@ ifeq ($(shell uname -s),Linux)
 CGO_CPPFLAGS ?= -DHAVE_FDATASYNC=1 -DSQLITE_DEFAULT_MEMSTATUS=0
 export CGO_CPPFLAGS
 endif
+
+# The checks name the versions of the npm packages that they install. This date also pins those packages'
+# dependencies, because npm ignores every version that was published later. Raise it to upgrade them.
+check clients compatibility console-check bench: export npm_config_before = 2026-12-31
 
 .DEFAULT_GOAL := help
 .PHONY: help run dev build test lint fmt check ci ci-full console console-check clients compatibility \
@@ -47,11 +53,10 @@ build: ## build ./bin/queues
 
 # A high GOGC saves the tests and the linker time. make lint runs vet.
 # Go's test cache skips the packages that an edit cannot affect, unless ARGS has -shuffle or -count.
-# Tests often wait, so more packages run at once than there are CPUs. Package integration
-# is all tests, and compiles in half the time without optimization.
+# Tests often wait, so more packages run at once than there are CPUs.
 test: ## run the short tests (PKG=./engine/... for some)
 	@GOGC=400 $(TEST) -vet=off -short -timeout=20m -p $$(($$(getconf _NPROCESSORS_ONLN) + 2)) \
-		-gcflags='queues/integration=-N -l -dwarf=false' $(TEST_PKG) $(ARGS)
+		-gcflags='$(UNOPTIMIZED)' $(TEST_PKG) $(ARGS)
 
 lint: ## check formatting, module files and style
 	@test -z "$$(gofmt -l .)" || { gofmt -d .; exit 1; }
@@ -62,7 +67,8 @@ fmt: ## format the Go code
 	gofmt -w .
 
 check: ## list the other test suites, or run one (STEP=postgres)
-	@GO="$(GO)" TEST="$(TEST)" BINARY_PATH="$(abspath $(or $(BINARY),bin/queues))" bash .ci/check $(STEP) $(ARGS)
+	@GO="$(GO)" TEST="$(TEST)" UNOPTIMIZED="$(UNOPTIMIZED)" \
+		BINARY_PATH="$(abspath $(or $(BINARY),bin/queues))" bash .ci/check $(STEP) $(ARGS)
 
 ci: ## run the CI of every change; needs root on Debian
 	bash .ci/run
