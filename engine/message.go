@@ -62,6 +62,8 @@ type NewMessage struct {
 	DedupFor *time.Duration
 	// UpstreamOrigin is nil unless the message was pulled from an upstream.
 	UpstreamOrigin *UpstreamOrigin
+	// Compressed is the compressed form of Body, or empty. Only the store sets it, on its own copy.
+	Compressed string
 }
 
 // Sent is the result of sending one message.

@@ -15,6 +15,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // While another process keeps the disk full, all stored messages can be received, deleted and purged, even
@@ -202,7 +204,7 @@ func sendKilobytes(t *testing.T, e *env, url string, n int) {
 func sendUntilFull(t *testing.T, e *env, url string) {
 	t.Helper()
 	for range 1000 {
-		r := e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": strings.Repeat("x", 200_000)})
+		r := e.call(t, "SendMessage", args{"QueueUrl": url, "MessageBody": sqlitetest.Incompressible(200_000)})
 		if r.Status == http.StatusServiceUnavailable {
 			return
 		}

@@ -3,8 +3,10 @@ package store
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"queues/engine"
+	"queues/engine/internal/codec"
 	"queues/engine/store/internal/rules"
 )
 
@@ -34,6 +36,9 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 		if err != nil {
 			return err
 		}
+		if s.o.Compress && !p.Probe {
+			p.Messages = withCompressedBodies(p.Messages)
+		}
 		return s.withAccountSize(ctx, account, func(size AccountSize) error {
 			return s.submit(ctx, &call{
 				name: "a send", purpose: ForMessages, queue: to.number, bytes: held,
@@ -46,6 +51,24 @@ func (s *Store) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, e
 			})
 		})
 	})
+}
+
+// withCompressedBodies returns messages with their Compressed fields set. It leaves the caller's slice
+// unchanged, and copies it only if a body is compressed.
+func withCompressedBodies(messages []engine.NewMessage) []engine.NewMessage {
+	copied := false
+	for i := range messages {
+		compressed := codec.CompressBody(&messages[i].Message)
+		if compressed == "" {
+			continue
+		}
+		if !copied {
+			messages = slices.Clone(messages)
+			copied = true
+		}
+		messages[i].Compressed = compressed
+	}
+	return messages
 }
 
 func (t *Transaction) send(q *rules.Queue, p *engine.SendParams, size AccountSize) ([]engine.Sent, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"queues/engine"
+	"queues/engine/internal/codec"
 	"queues/engine/store/internal/rules"
 )
 
@@ -56,6 +57,8 @@ type target struct {
 type placedCopy struct {
 	*engine.Copy
 	message, index int
+	// compressed is the compressed body, or empty. A body that is built in the transaction is not compressed.
+	compressed string
 }
 
 // newFanOut prepares a publish to a topic. It groups the per-subscription copies of the messages by target
@@ -80,7 +83,11 @@ func newFanOut(ctx context.Context, s *Store, topic *Entry, p *engine.PublishPar
 				f.byID[e.ID] = to
 				f.targets = append(f.targets, to)
 			}
-			to.copies = append(to.copies, placedCopy{Copy: c, message: i, index: k})
+			placed := placedCopy{Copy: c, message: i, index: k}
+			if s.o.Compress && c.Numbered == nil {
+				placed.compressed = codec.CompressBody(&c.Message)
+			}
+			to.copies = append(to.copies, placed)
 			f.bytes += c.MemorySize() + messageOverhead
 		}
 	}
@@ -188,7 +195,9 @@ func (to *target) send(q *rules.Queue, published []engine.Published) {
 	results := make([]*engine.Sent, 0, len(to.copies))
 	for _, c := range to.copies {
 		if of := published[c.message]; !of.Duplicate {
-			messages = append(messages, c.Final(of.Sequence))
+			m := c.Final(of.Sequence)
+			m.Compressed = c.compressed
+			messages = append(messages, m)
 			results = append(results, &of.Copies[c.index])
 		}
 	}

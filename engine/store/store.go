@@ -25,7 +25,9 @@ type Options struct {
 	// CacheBytes limits the size of the rows that stay in memory between transactions. Zero disables the
 	// cache.
 	CacheBytes int
-	Limits     rules.Limits
+	// Compress compresses large bodies. The driver must then store [rules.Message].Saved.
+	Compress bool
+	Limits   rules.Limits
 	// Report is called after commits, to wake waiting receivers and schedule sweeps.
 	Report engine.ReportFunc
 	Log    *slog.Logger

@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"queues/integration/torture/history"
+	"queues/integration/torture/load"
 	"queues/integration/torture/wire"
 )
 
@@ -26,7 +26,7 @@ func (o *overload) sendLarge(ctx context.Context, queue string, clients, n int) 
 	var group sync.WaitGroup
 	var next, done, repeated atomic.Int64
 	var failure atomic.Pointer[string]
-	send := wire.Prepare("SendMessage", wire.Args{"QueueUrl": wire.QueueURL(queue), "MessageBody": strings.Repeat("m", 1<<20)})
+	send := wire.Prepare("SendMessage", wire.Args{"QueueUrl": wire.QueueURL(queue), "MessageBody": load.Incompressible()})
 	for range clients {
 		group.Go(func() {
 			for next.Add(1) <= int64(n) && failure.Load() == nil {

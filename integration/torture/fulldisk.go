@@ -36,7 +36,7 @@ func (b *diskFaultTrial) fillDisk(ctx context.Context) error {
 	if b.keys != "" {
 		size = 5 << 20 // the room ends between two chunks
 	}
-	in := wire.Args{"QueueUrl": wire.QueueURL(ballast), "MessageBody": strings.Repeat(load.Marker, size/len(load.Marker))}
+	in := wire.Args{"QueueUrl": wire.QueueURL(ballast), "MessageBody": strings.Repeat(load.Incompressible(), 5)[:size]}
 	b.sendUntilRefused(ctx, in)
 	before := b.deletes.Load()
 	removed := 0

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"queues/integration/torture/history"
+	"queues/integration/torture/load"
 	"queues/integration/torture/wire"
 )
 
@@ -141,7 +142,7 @@ func (g *churnClients) churnQueues(ctx context.Context) {
 		} else {
 			g.checkResponse(whole, "CreateQueue", c.Call(whole, "CreateQueue", wire.Args{"QueueName": name}))
 		}
-		if g.checkResponse(whole, "SendMessage", c.Call(whole, "SendMessage", wire.Args{"QueueUrl": url, "MessageBody": strings.Repeat("g", size)})) {
+		if g.checkResponse(whole, "SendMessage", c.Call(whole, "SendMessage", wire.Args{"QueueUrl": url, "MessageBody": load.Incompressible()[:size]})) {
 			a := c.Call(whole, "ReceiveMessage", wire.Args{"QueueUrl": url})
 			if g.checkResponse(whole, "ReceiveMessage", a) && len(a.Messages) == 1 && g.queues%2 == 0 {
 				g.checkResponse(whole, "DeleteMessage", c.Call(whole, "DeleteMessage", wire.Args{"QueueUrl": url, "ReceiptHandle": a.Messages[0].ReceiptHandle}))

@@ -10,12 +10,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"queues/engine"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // backup makes a copy of the store in a file.
@@ -144,11 +144,11 @@ func TestBackupHoldsNoDeletedMessages(t *testing.T) {
 	kept := f.create("kept")
 	drained := f.create("drained")
 	purged := f.create("purged")
-	for _, repeats := range []int{1, 100, 20_000} { // within a page, and on pages of their own
+	for _, size := range []int{0, 1200, 240_000} { // within a page, and on pages of their own
 		for range 5 {
 			f.sendAll(kept, engine.Message{Body: "kept"})
-			f.sendAll(drained, engine.Message{Body: strings.Repeat("deleted body", repeats)})
-			f.sendAll(purged, engine.Message{Body: strings.Repeat("deleted body", repeats)})
+			f.sendAll(drained, engine.Message{Body: "deleted body" + sqlitetest.Incompressible(size)})
+			f.sendAll(purged, engine.Message{Body: "deleted body" + sqlitetest.Incompressible(size)})
 		}
 	}
 	f.sendAll(purged, engine.Message{Large: f.upload(purged, 3)})
@@ -190,7 +190,7 @@ func TestInterruptedBackup(t *testing.T) {
 	t.Run("DuringTheCopy", func(t *testing.T) {
 		t.Parallel()
 		f := open(t)
-		f.sendAll(f.create("q"), slices.Repeat([]engine.Message{{Body: strings.Repeat("x", 1<<20)}}, 5)...)
+		f.sendAll(f.create("q"), slices.Repeat([]engine.Message{{Body: sqlitetest.Incompressible(1 << 20)}}, 5)...)
 		if _, err := f.file.Copy(f.o.cacheSize(2), func() error { return context.Canceled }); !errors.Is(err, context.Canceled) {
 			t.Errorf("Copy gave %v, want a cancellation", err)
 		}

@@ -85,7 +85,7 @@ func checkTables(ctx context.Context, c *sqlitedb.Conn, invariants []tableRule) 
 }
 
 const (
-	checkMessagesSQL = `SELECT ` + beforeContent + `m.meta, ''` + afterContent + `, m.epoch, m.grp, d.grp,
+	checkMessagesSQL = `SELECT ` + beforeContent + `m.meta, m.body` + afterContent + `, m.epoch, m.grp, d.grp,
 			iif(d.group_number IS NULL, d.list, d.grp)
 		FROM messages AS m INDEXED BY messages_all` + withDelivery + ` ORDER BY m.epoch, m.id`
 	// The row of a group has no ID, and comes after its members.

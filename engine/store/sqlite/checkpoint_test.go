@@ -3,7 +3,6 @@ package sqlite
 import (
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/store/sqlite/internal/sqlitedb"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // walBytes is the size of a store's WAL.
@@ -41,7 +41,7 @@ const walBound = (walLong + 1000) * (pageSize + 24)
 // fillWAL sends enough for a checkpoint and a WAL reset, or until a send fails.
 func (f *fixture) fillWAL(q *engine.Queue) error {
 	f.t.Helper()
-	body := strings.Repeat("x", 100<<10)
+	body := sqlitetest.Incompressible(100 << 10)
 	for range 2 * walRestart / 25 { // pages in a body
 		p := engine.SendParams{Queue: q.ID, Messages: messages(1, body)}
 		if _, err := f.Send(f.t.Context(), p); err != nil {
@@ -145,7 +145,7 @@ func (f *fixture) leaveRest(q *engine.Queue, fs *faults) (release func()) {
 // sendPages sends until a new store's WAL has the given number of pages.
 func (f *fixture) sendPages(q *engine.Queue, pages int64) {
 	f.t.Helper()
-	body := strings.Repeat("x", 100<<10)
+	body := sqlitetest.Incompressible(100 << 10)
 	for walBytes(f.t, f) < pages*(pageSize+24) {
 		if _, err := f.Send(f.t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, body)}); err != nil {
 			f.t.Fatal(err)

@@ -2,7 +2,6 @@ package sqlite
 
 import (
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -41,7 +40,7 @@ func TestBackgroundCheckpointDoesNotBlockWrites(t *testing.T) {
 			}
 			return !free
 		}
-		body := strings.Repeat("x", 100<<10)
+		body := sqlitetest.Incompressible(100 << 10)
 		for !writerWaits() {
 			if got := walBytes(t, f); got > walBound {
 				t.Fatalf("the WAL grew to %d bytes while nothing copied it, want %d at most", got, walBound)
@@ -149,7 +148,7 @@ func TestExternalReaderBlocksOnlyCheckpoints(t *testing.T) {
 		release()
 		// A few large transactions.
 		before := dataBytes(t, f)
-		body := strings.Repeat("x", 100<<10)
+		body := sqlitetest.Incompressible(100 << 10)
 		for range 10 {
 			if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(10, body)}); err != nil {
 				t.Fatal(err)

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"queues/engine"
+	"queues/engine/store/sqlite/sqlitetest"
 	"queues/engine/store/transfer"
 )
 
@@ -39,7 +39,7 @@ func TestGarbageCollectionStepIsBoundedInBytes(t *testing.T) {
 	t.Parallel()
 	f := open(t)
 	q := f.create("q")
-	if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(15, strings.Repeat("x", 1<<20))}); err != nil {
+	if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(15, sqlitetest.Incompressible(1<<20))}); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}); err != nil {

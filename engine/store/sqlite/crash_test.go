@@ -111,7 +111,7 @@ func TestAcknowledgedWritesSurviveKill(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, d := range r.Messages {
-			found[d.Body] = true
+			found[childLabel(d)] = true
 		}
 		for body := range there {
 			if !found[body] && !gone[body] {
@@ -144,6 +144,10 @@ func applyChildLine(line string, there, gone map[string]bool) {
 	}
 }
 
+// childLabel returns the body by which the child reports a message. Every second message is padded, so that
+// it is compressed.
+func childLabel(d engine.Delivery) string { return strings.TrimSuffix(d.Body, compressibleBody) }
+
 // crashChild sends and deletes messages until it is killed, and prints each operation.
 func crashChild(dir string) {
 	ctx := context.Background()
@@ -157,7 +161,7 @@ func crashChild(dir string) {
 	})
 	for i := 0; err == nil; i++ {
 		body := fmt.Sprintf("%d.%d", os.Getpid(), i)
-		p := engine.SendParams{Queue: r.Queue.ID, Messages: messages(1, body)}
+		p := engine.SendParams{Queue: r.Queue.ID, Messages: messages(1, body+[]string{"", compressibleBody}[i%2])}
 		if _, err = s.Send(ctx, p); err != nil {
 			break
 		}
@@ -169,10 +173,10 @@ func crashChild(dir string) {
 		if err != nil || len(got.Messages) == 0 {
 			continue
 		}
-		fmt.Println("?" + got.Messages[0].Body)
+		fmt.Println("?" + childLabel(got.Messages[0]))
 		_, err = s.Acknowledge(ctx, engine.AcknowledgeParams{Queue: r.Queue.ID, Refs: refs(got.Messages)})
 		if err == nil {
-			fmt.Println("-" + got.Messages[0].Body)
+			fmt.Println("-" + childLabel(got.Messages[0]))
 		}
 	}
 	fmt.Println(err)

@@ -43,7 +43,7 @@ func TestFailedFsyncIsFatal(t *testing.T) {
 // checkpoints a failed store.
 func TestFailedFsyncLeavesTheWAL(t *testing.T) {
 	t.Parallel()
-	body := strings.Repeat("x", 100<<10)
+	body := sqlitetest.Incompressible(100 << 10)
 	// About 1000 WAL pages, where a checkpoint starts.
 	for n := 30; n < 46; n += sized(1, 3) {
 		fs := &faults{}

@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"cmp"
 	"context"
 
 	"queues/engine/internal/codec"
@@ -109,11 +110,15 @@ func (x export) queue(r sqlitedb.Row) error {
 	}, int64(state.Epoch))
 }
 
-// message yields a message, followed by the chunks of its large body if it has one.
+// message yields a message, followed by the chunks of its large body if it has one. It decompresses the
+// body, because only this driver stores compressed bodies.
 func (x export) message(m transfer.Message) error {
-	if m.OriginErr != nil {
-		return m.OriginErr
+	body, err := codec.DecompressBody(m.Body, m.Saved)
+	if err := cmp.Or(m.OriginErr, err); err != nil {
+		return err
 	}
+	m.Body = body
+	m.Saved = 0
 	if err := x.yield(m); err != nil || m.Large == nil {
 		return err
 	}

@@ -8,10 +8,11 @@ import (
 	"testing"
 
 	"queues/engine"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // longBody fills pages with nothing but text, which may end anywhere.
-var longBody = strings.Repeat("x", 5*pageSize)
+var longBody = sqlitetest.Incompressible(5 * pageSize)
 
 // TestFileWithWrongLengthIsRejected takes some bytes off the end of a file, or adds some: the text in
 // its last page would be delivered with zeros in it, or not at all.

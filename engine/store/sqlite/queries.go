@@ -44,7 +44,7 @@ var (
 		WHERE d.epoch = ?2 AND d.list = ?5 AND d.id >= ?4 ORDER BY d.id LIMIT ?3`)
 	readFair = newStatement("messages.fair", selectMessages+` FROM deliveries AS d INDEXED BY deliveries_group`+withMessage+`
 		WHERE d.group_number = `+wantedGroup+` AND d.epoch = ?2 AND d.id >= ?4 ORDER BY d.id LIMIT ?3`)
-	readPrefix = newStatement("message.prefix", `SELECT meta, iif(?3 > 0, substr(CAST(body AS BLOB), 1, ?3), NULL)
+	readPrefix = newStatement("message.prefix", `SELECT meta, iif(?3 > 0, body, NULL)
 		FROM messages INDEXED BY messages_all WHERE epoch = ?1 AND id = ?2`)
 
 	readDueIDs = newStatement("ids.due", `SELECT id FROM deliveries INDEXED BY deliveries_due
@@ -136,7 +136,8 @@ func (r reader) runQuery(q *rules.Query) error {
 		return messages(readListed, q.ContentUpTo, epoch, q.Limit, from, q.Key[:])
 	case rules.BodyPrefix:
 		return r.query(readPrefix, func(row sqlitedb.Row) error {
-			q.Messages = []*rules.Message{{ID: rules.ID(from), Meta: blobColumn(row.Blob(0)), Body: string(row.Blob(1))}}
+			meta, _ := splitMetaColumn(row.Blob(0))
+			q.Messages = []*rules.Message{{ID: rules.ID(from), Meta: blobColumn(meta), Body: row.Text(1)}}
 			return nil
 		}, epoch, from, q.Limit)
 	case rules.DueIDs:
@@ -166,9 +167,14 @@ func scanMessage(row sqlitedb.Row) *rules.Message {
 		m.Sent = rules.Time(row.Int(2))
 	}
 	m.Origin, m.OriginErr = rules.DecodeOrigin(row.Blob(5))
-	m.DataKey, m.Large = codec.DecodeHead(row.Blob(6))
+	meta, saved := splitMetaColumn(row.Blob(6))
+	if saved > 0 {
+		m.Saved = saved
+		m.Size += int64(saved - compressedHeaderBytes)
+	}
+	m.DataKey, m.Large = codec.DecodeHead(meta)
 	if row[7] != nil {
-		m.Meta = blobColumn(row.Blob(6))
+		m.Meta = blobColumn(meta)
 	}
 	if row[8] != nil {
 		m.Delivery = rules.Delivery{

@@ -5,12 +5,12 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"queues/engine"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 var deep = flag.Int("sqlite.deep", 3_000, "how many messages are drained on a full disk")
@@ -159,7 +159,7 @@ func TestUploadFillsTheDisk(t *testing.T) {
 func (f *fixture) fillUp(q *engine.Queue) {
 	f.t.Helper()
 	for i := range 100 {
-		m := messages(1, strings.Repeat("x", 100_000))
+		m := messages(1, sqlitetest.Incompressible(100_000))
 		m[0].Group = "last"
 		m[0].Dedup = fmt.Sprint(i)
 		if _, err := f.Send(f.t.Context(), engine.SendParams{Queue: q.ID, Messages: m}); err != nil {

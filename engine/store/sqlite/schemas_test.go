@@ -52,6 +52,7 @@ var schemaQueues = map[string]struct {
 	"counted":     {11, "first second"},
 	"sealed":      {11, "large unreadable \x00\xff"},
 	"sealed.fifo": {11, "unreadable behind"},
+	"compressed":  {13, compressibleBody},
 }
 
 // fill uses every feature of the current schema.
@@ -120,6 +121,7 @@ func fill(f *fixture) {
 	f.clock.advance(time.Minute)
 	send(counted, 0, "second")
 	fillSealed(f, create("sealed"))
+	send(create("compressed"), 0, compressibleBody)
 }
 
 func fillSealed(f *fixture, sealed *engine.Queue) {

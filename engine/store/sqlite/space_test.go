@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // saturate is how long TestWALStaysBounded loads the store.
@@ -66,7 +67,7 @@ func TestFileShrinksAfterPurge(t *testing.T) {
 	t.Parallel()
 	f := open(t)
 	q := f.create("q")
-	body := strings.Repeat("x", 64<<10)
+	body := sqlitetest.Incompressible(64 << 10)
 	for range 60 {
 		if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(10, body)}); err != nil {
 			t.Fatal(err)
@@ -97,7 +98,7 @@ func TestFileShrinksBesideOtherCalls(t *testing.T) {
 	t.Parallel()
 	f := open(t)
 	q := f.create("q")
-	if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(20, strings.Repeat("x", 1<<20))}); err != nil {
+	if _, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(20, sqlitetest.Incompressible(1<<20))}); err != nil {
 		t.Fatal(err)
 	}
 	for range 20 {

@@ -73,20 +73,20 @@ func (w rowWriter) insertMessage(epoch rules.Epoch, kind engine.Kind, m *rules.M
 	if m.Origin != nil {
 		origin = m.Origin.Encode()
 	}
-	row := append(make([]any, 0, 10), int64(epoch), int64(m.ID), int64(m.Arrived), sent, origin, m.Meta, m.Body)
+	row := append(make([]any, 0, 10), int64(epoch), int64(m.ID), int64(m.Arrived), sent, origin, metaColumn(m), m.Body)
 	if kind == engine.FIFO {
 		group := keyColumn(m.Group)
 		w.add(insertMembers, append(row, group, int64(epoch), group)...)
 	} else {
 		w.add(insertMessages, row...)
 	}
-	w.bytes += int(m.Size)
+	w.bytes += int(m.Size) - m.Saved
 }
 
 // putOrigin stores m.Origin, which records where an existing message came from and its last error. SQLite
 // rewrites the whole row, so the message's full size counts as written.
 func (w rowWriter) putOrigin(epoch rules.Epoch, m *rules.Message) error {
-	w.bytes += int(m.Size)
+	w.bytes += int(m.Size) - m.Saved
 	return w.exec(updateOrigin, m.Origin.Encode(), int64(epoch), int64(m.ID))
 }
 

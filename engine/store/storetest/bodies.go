@@ -11,6 +11,7 @@ import (
 func bodyTests() []test {
 	return append(forKinds([]kindTest{
 		{"Cycle", testBodyCycle},
+		{"CycleOfCompressibleBodies", testCompressibleBodies},
 		{"DeletedWithItsMessage", testBodyEnds},
 		{"MovesWithItsMessage", testBodyMoves},
 		{"Edits", testBodyEdits},

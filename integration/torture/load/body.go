@@ -4,6 +4,7 @@ import (
 	"hash/fnv"
 	"math/rand/v2"
 	"strings"
+	"sync"
 )
 
 // Ballast is the key prefix of messages that always have a large body.
@@ -23,15 +24,19 @@ func Attribute(key string) string { return Marker + key }
 const binary = "\x00\xff"
 
 // ballastSize is the size of a ballast body, and largeSize the maximum message
-// size. For speed such bodies repeat a block whose size does not divide a page.
+// size. Other long bodies repeat a block whose size does not divide a page.
 const (
 	ballastSize = 200_000
 	largeSize   = 1 << 20
-	ballastPart = 997
+	blockSize   = 997
 )
 
+// Incompressible returns 1 MiB of text that takes its full size on disk. The text is always the same, because
+// generating it for each message would slow the clients down.
+var Incompressible = sync.OnceValue(func() string { return text(rand.New(rand.NewPCG(0, 0)), largeSize) })
+
 // Body deterministically generates the body for a message key. Most bodies are short, but some span many
-// database pages.
+// database pages. SQLite compresses half of the long bodies, and none of the ballast or the large queue.
 func Body(key string) string {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(key))
@@ -44,16 +49,24 @@ func Body(key string) string {
 		size = random.IntN(20_000)
 	}
 	if strings.HasPrefix(key, Ballast) {
-		return key + "|" + strings.Repeat(text(random, ballastPart), ballastSize/ballastPart)
+		return key + "|" + text(random, ballastSize)
 	}
 	if strings.HasPrefix(key, large+"-") {
-		return (key + "|" + strings.Repeat(text(random, ballastPart), largeSize/ballastPart+1))[:largeSize]
+		return (key + "|" + text(random, blockSize) + Incompressible())[:largeSize]
 	}
 	if strings.HasPrefix(key, huge+"-") {
 		// Half of these bodies are binary, and half end near a chunk boundary.
-		block := text(random, ballastPart-len(binary)) + []string{binary, "zz"}[random.IntN(2)]
+		block := text(random, blockSize-len(binary)) + []string{binary, "zz"}[random.IntN(2)]
 		size = []int{largeSize + 1 + random.IntN(2*largeSize), 2*largeSize - 1 + random.IntN(3)}[random.IntN(2)]
-		return (key + "|" + strings.Repeat(block, size/ballastPart+1))[:size]
+		return (key + "|" + strings.Repeat(block, size/blockSize+1))[:size]
+	}
+	if size > blockSize && random.IntN(2) == 0 {
+		// Compression halves this body, so it can still span several pages.
+		var b strings.Builder
+		for b.Len() < size {
+			b.WriteString(strings.Repeat(text(random, blockSize), 2))
+		}
+		return key + "|" + b.String()[:size]
 	}
 	return key + "|" + text(random, len(Marker)+size)
 }

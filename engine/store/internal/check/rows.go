@@ -18,7 +18,8 @@ func (c *Checker) owner(epoch rules.Epoch, rule string) *queue {
 	return q
 }
 
-// MessageRow is a stored message with its Meta and its index columns, but without its Body.
+// MessageRow is a stored message with its Meta and its index columns. Its Body is needed only if it is
+// compressed.
 type MessageRow struct {
 	Epoch rules.Epoch
 	// The checker sets Group, DataKey and Large.
@@ -64,6 +65,7 @@ func (c *Checker) Message(m *MessageRow) {
 // violation describes the first rule that the message violates, or returns "" if the message is valid.
 func (m *MessageRow) violation(q *queue) string {
 	content, err := codec.DecodeMessage(m.Meta)
+	_, bodyErr := codec.DecompressBody(m.Body, m.Saved)
 	otherGroup := m.FIFOGroup
 	if q.fifo() {
 		otherGroup = m.FairGroup
@@ -72,7 +74,7 @@ func (m *MessageRow) violation(q *queue) string {
 	wronglyAged := m.Aged && !mayBeAged
 	idFits := m.ID >= 1 && m.ID <= q.stored.LastID && rules.PartitionOf(uint64(m.ID)) == q.index
 	switch {
-	case err != nil || m.OriginErr != nil:
+	case err != nil || bodyErr != nil || m.OriginErr != nil:
 		return "a message that cannot be read"
 	case !idFits || max(m.Arrived, m.LastReceived) > q.stored.Committed:
 		return "message ID or timestamp is out of range"

@@ -42,7 +42,8 @@ const (
 const (
 	// OneMessage is the message whose ID is From.Key.
 	OneMessage = NewestList + 1 + iota
-	// BodyPrefix is OneMessage with its Meta and the first Limit bytes of its Body.
+	// BodyPrefix is OneMessage with its Meta and at least the first Limit bytes of its Body. A compressed Body
+	// must be complete, unless Limit is zero.
 	BodyPrefix
 	// OneGroup is the group Key.
 	OneGroup

@@ -120,7 +120,7 @@ func (q *Queue) count(m *Message, n int64) {
 func (q *Queue) insert(m *Message, delay time.Duration) {
 	m.ID = nextID(q)
 	m.Arrived = q.now
-	m.Size = int64(len(m.Meta) + len(m.Body))
+	m.Size = int64(len(m.Meta) + len(m.Body) + m.Saved)
 	m.isNew = true
 	switch {
 	case delay > 0:
@@ -132,7 +132,7 @@ func (q *Queue) insert(m *Message, delay time.Duration) {
 	q.count(m, 1)
 	q.rows.inAllLists((*list).add, m)
 	put(&q.rows.messages, m.ID, m)
-	q.rows.contentBytes += int(m.Size) + len(m.lastError())
+	q.rows.contentBytes += len(m.Meta) + len(m.Body) + len(m.lastError())
 	q.State.Bytes += m.Bytes()
 	q.State.Oldest = min(q.State.Oldest, m.Sent)
 }

@@ -82,8 +82,10 @@ type Message struct {
 	// Arrived is when the message entered this queue. The retention period counts from Sent, which is
 	// earlier for a standard queue's dead letter.
 	Arrived, Sent Time
-	// Size is the combined size of Meta and Body in bytes.
-	Size  int64
+	// Size is the combined size of Meta and the uncompressed Body in bytes.
+	Size int64
+	// Saved is how many bytes shorter Body is because it is compressed, or zero; see [codec.CompressBody].
+	Saved int
 	Group Key
 	// Origin is nil unless the message is a dead letter, shows another send time than Sent, or has a last error.
 	Origin *Origin
@@ -166,24 +168,26 @@ func (m *Message) lastError() string {
 
 // content holds the encoded parts of a message that are needed to deliver it.
 type content struct {
-	meta []byte
-	body string
+	meta  []byte
+	body  string
+	saved int
 	// dedupByID is true for a FIFO queue's dead letter, whose deduplication ID is its message ID.
 	dedupByID bool
 	originErr error
 }
 
 func (m *Message) content(kind engine.Kind) content {
-	return content{meta: m.Meta, body: m.Body, dedupByID: kind == engine.FIFO && m.isDeadLetter(), originErr: m.OriginErr}
+	return content{meta: m.Meta, body: m.Body, saved: m.Saved, dedupByID: kind == engine.FIFO && m.isDeadLetter(), originErr: m.OriginErr}
 }
 
 func (c content) decode() (engine.Message, error) {
 	m, err := codec.DecodeMessage(c.meta)
-	m.Body = c.body
+	body, bodyErr := codec.DecompressBody(c.body, c.saved)
+	m.Body = body
 	if c.dedupByID {
 		m.Dedup = m.ID.String()
 	}
-	return m, cmp.Or(c.originErr, err)
+	return m, cmp.Or(c.originErr, err, bodyErr)
 }
 
 // Delivery is the mutable state of a message. A [Fresh] message has no delivery row, and a zero Delivery.

@@ -207,6 +207,10 @@ func (s sender) store(n engine.NewMessage) engine.Sent {
 		Sent: q.now, Group: GroupKey(q.Kind, n.Group), DataKey: n.Key, Large: n.Large,
 		Meta: codec.EncodeMessage(&n.Message), Body: n.Body, Origin: originOf(n.UpstreamOrigin),
 	}
+	if n.Compressed != "" {
+		m.Body = n.Compressed
+		m.Saved = len(n.Body) - len(n.Compressed)
+	}
 	if wall := q.tx.Wall(q.now); wall != q.now && m.Origin == nil {
 		m.Origin = &Origin{Sent: wall}
 	}
@@ -254,13 +258,17 @@ func (s sender) moveUnchanged(m *Message, to *Queue) engine.Sent {
 	if err != nil {
 		return s.moveCorrupt(m, to)
 	}
-	return s.moveWithContent(m, to, engine.NewMessage{Message: decoded}, decoded.ID.String())
+	n := engine.NewMessage{Message: decoded}
+	if m.Saved > 0 {
+		n.Compressed = m.Body
+	}
+	return s.moveWithContent(m, to, n, decoded.ID.String())
 }
 
 // moveCorrupt moves a corrupt message without decoding it, so that it does not block later messages. The
 // result has no message ID.
 func (s sender) moveCorrupt(m *Message, to *Queue) engine.Sent {
-	moved := &Message{Sent: to.now, Group: m.Group, DataKey: m.DataKey, Large: m.Large, Meta: m.Meta, Body: m.Body}
+	moved := &Message{Sent: to.now, Group: m.Group, DataKey: m.DataKey, Large: m.Large, Meta: m.Meta, Body: m.Body, Saved: m.Saved}
 	s.removeRedriven(m, m.Large)
 	sender{to}.insert(moved, to.Delay)
 	readyGroups{to}.update()

@@ -1,6 +1,10 @@
 package rules
 
-import "queues/engine"
+import (
+	"strings"
+
+	"queues/engine"
+)
 
 // View gives read-only access to one queue in a database snapshot. It accounts for expirations and
 // timeouts that no transaction has applied yet. Its methods must be called inside [Run].
@@ -123,18 +127,28 @@ func (v View) describe(messages []*Message, bodyBytes int) (all []engine.Peeked)
 			Abort(ErrMissing)
 		}
 		m.Meta = qs[i].Messages[0].Meta
-		all = append(all, v.peeked(m, qs[i].Messages[0].Body))
+		m.Body = qs[i].Messages[0].Body
+		all = append(all, v.peeked(m, int(qs[i].Limit)))
 	}
 	return all
 }
 
-// peeked builds the peek result for a message whose Meta is loaded. prefix is the part of the body to
-// show.
-func (v View) peeked(m *Message, prefix string) engine.Peeked {
-	message, err := m.content(v.q.Kind).decode()
+// peeked builds the peek result for a message whose content was read with [BodyPrefix]. It shows up to
+// bodyBytes of the body.
+func (v View) peeked(m *Message, bodyBytes int) engine.Peeked {
+	c := m.content(v.q.Kind)
+	if bodyBytes == 0 {
+		c.saved = 0 // the body was not read, so there is nothing to decompress
+	}
+	message, err := c.decode()
 	if err != nil {
 		v.onCorrupt(m.ID, err)
 	}
+	prefix := message.Body
+	if len(prefix) > bodyBytes {
+		prefix = strings.Clone(prefix[:bodyBytes]) // so that the whole body can be freed
+	}
+	message.Body = "" // inlineBody counts it
 	state, until := v.state(m)
 	history := m.history()
 	inlineBody := int(m.Size) - len(m.Meta)

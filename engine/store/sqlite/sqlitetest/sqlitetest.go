@@ -5,6 +5,7 @@ package sqlitetest
 import (
 	"bytes"
 	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -43,6 +44,13 @@ func Prepare(t testing.TB, dir string) {
 	if err := os.WriteFile(path, bytes.ReplaceAll(empty.data, empty.secret, secret), 0o600); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// Incompressible returns a random body of size bytes, for tests that depend on the disk space it takes.
+func Incompressible(size int) string {
+	noise := make([]byte, size)
+	rand.Read(noise)
+	return base64.StdEncoding.EncodeToString(noise)[:size]
 }
 
 // template is the data file of an empty store, and the secret in it.

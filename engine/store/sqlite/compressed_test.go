@@ -1,0 +1,97 @@
+package sqlite
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/store/transfer"
+)
+
+// compressibleBody has no spaces, so helpers that split their argument treat it as one body.
+var compressibleBody = strings.Repeat("compressible-", 2000)
+
+func TestBodiesStayCompressedWhenTheyMove(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	wantCompressed := func(after string) {
+		t.Helper()
+		if n := f.number("SELECT count(*) FROM messages WHERE octet_length(body) < 100"); n != 2 {
+			t.Errorf("after %s, %d bodies are compressed, want 2", after, n)
+		}
+	}
+	letters := f.create("letters")
+	q := f.create("q", redriveTo("letters", 1))
+	sent := messages(1, compressibleBody)
+	_, sendErr := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: sent})
+	copies := []engine.Copy{{Queue: q, NewMessage: sent[0]}}
+	_, err := f.Publish(t.Context(), engine.PublishParams{Topic: f.create("topic").ID, Messages: []engine.Publication{{Copies: copies}}})
+	if sendErr != nil || err != nil {
+		t.Fatal(sendErr, err)
+	}
+	if sent[0].Compressed != "" || copies[0].Compressed != "" {
+		t.Error("the store changed its caller's messages")
+	}
+	wantCompressed("a send and a publish")
+	f.expect(q, 10, 0, compressibleBody+" "+compressibleBody)
+	f.expect(q, 10, 0, "")
+	f.wantSizes(letters, 2, 0, 0)
+	wantCompressed("dead-lettering")
+	f.startMove(letters, "q", 0)
+	f.move()
+	f.wantSizes(q, 2, 0, 0)
+	wantCompressed("a redrive")
+}
+
+func TestExportDecompressesBodies(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	f.sendAll(f.create("q"), engine.Message{Body: compressibleBody})
+	f.finish()
+	var got transfer.Message
+	err := Export(t.Context(), f.o.Dir, func(from transfer.Source) error {
+		return from.Rows(func(row transfer.Row) error {
+			if m, ok := row.(transfer.Message); ok {
+				got = m
+			}
+			return nil
+		})
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got.Body != compressibleBody || got.Saved != 0 || got.Size != int64(len(got.Meta)+len(got.Body)) {
+		t.Errorf("got a body of %d bytes, %d saved bytes and the size %d", len(got.Body), got.Saved, got.Size)
+	}
+}
+
+func TestCorruptCompressedBodyIsReportedAndSkipped(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	letters := f.create("letters")
+	q := f.create("q", redriveTo("letters", 1))
+	f.sendAll(q, engine.Message{Body: compressibleBody}, engine.Message{Body: compressibleBody})
+	f.finish()
+	execOn(t, f.o.Dir, "UPDATE messages SET body = printf('%.*c', octet_length(body), 'x') WHERE id = 1")
+	if err := Check(t.Context(), f.o.Dir); err == nil || !strings.Contains(err.Error(), "a message that cannot be read") {
+		t.Errorf("Check gave %v, want it to report the message", err)
+	}
+	f.open()
+	if n := len(f.peekAll(q)); n != 2 {
+		t.Errorf("a peek shows %d messages, want 2, so that an operator can remove the corrupt one", n)
+	}
+	f.ack(q, f.expect(q, 10, time.Minute, compressibleBody)...)
+	wantCode(t, "Health", f.Health(t.Context()), engine.Unavailable)
+
+	f.clock.advance(time.Minute)
+	f.expect(q, 10, 0, "")
+	f.wantSizes(letters, 1, 0, 0)
+	f.startMove(letters, "q", 0)
+	f.move()
+	f.expect(q, 10, 0, "")
+	f.wantSizes(q, 1, 0, 0)
+	if err := f.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}); err != nil {
+		t.Fatal(err)
+	}
+}
