@@ -87,6 +87,8 @@ type Exchange struct {
 	aborted bool
 	// hasEndpointToken is true if a token was removed from the path of Request.
 	hasEndpointToken bool
+	// observesRefusals is set by ObserveRefusals.
+	observesRefusals bool
 }
 
 // ServeHTTP checks and authenticates a request, passes it to the API, and logs it.
@@ -144,7 +146,7 @@ func (s *Server) authenticate(x *Exchange, endpointToken string) *Rejection {
 	case s.o.Signatures != nil:
 		return s.readSignature(x)
 	case s.o.Tokens != nil:
-		return s.readToken(x)
+		return s.checkToken(x)
 	}
 	return nil
 }

@@ -61,18 +61,25 @@ func (s *Server) readToken(x *Exchange) *Rejection {
 	return nil
 }
 
+// checkToken is readToken for a new request. It also reports a refused token to the request's queue or topic.
+func (s *Server) checkToken(x *Exchange) *Rejection {
+	rejection := s.readToken(x)
+	if token, sent := x.Token(); sent && rejection != nil {
+		x.reportRefusedToken(token, false)
+	}
+	return rejection
+}
+
 // RequireToken authenticates the caller by bearer token and applies the rate limit of the token's owner.
 // It returns nil for every request if [Options.Tokens] is not set.
 func (x *Exchange) RequireToken() *Rejection {
 	if x.s.o.Tokens == nil {
 		return nil
 	}
-	token, sent := x.Token()
-	if !sent {
+	if _, sent := x.Token(); !sent {
 		return noToken
 	}
-	if rejection := x.s.readToken(x); rejection != nil {
-		x.reportRefusedToken(token, false)
+	if rejection := x.s.checkToken(x); rejection != nil {
 		return rejection
 	}
 	id := x.Caller.Identity()

@@ -8,13 +8,16 @@ import (
 	"queues/gateway/requestlog"
 )
 
-// Observer returns the trace to which the engine reports the request's activity, or nil if [Options.Calls]
-// is not set.
+// Observer returns the trace to which the engine reports the request's activity, or nil if nothing
+// records it.
 func (i *requestInfo) Observer() engine.Observer {
-	if i.s.o.Calls == nil {
-		return nil
+	switch {
+	case i.s.o.Calls != nil:
+		return (*Exchange)(i).requestTrace()
+	case i.observesRefusals:
+		return (*Exchange)(i).requestTrace().OnlyRefusals()
 	}
-	return (*Exchange)(i).requestTrace()
+	return nil
 }
 
 // Waiting records that the request starts or stops waiting for an upstream queue, so that the wait does
@@ -56,7 +59,7 @@ func (x *Exchange) beginTrace(id *Identity, region string) {
 	if agent := x.Request.Header["User-Agent"]; len(agent) > 0 {
 		who.Client = requestlog.ClientOf(agent[0])
 	}
-	x.trace = x.s.o.Calls.Begin(who)
+	x.trace = cmp.Or(x.s.o.Calls, x.s.o.Refusals.Log).Begin(who)
 	x.trace.ARN = arn
 	x.trace.Key = key
 }
@@ -64,6 +67,9 @@ func (x *Exchange) beginTrace(id *Identity, region string) {
 // record adds the finished request to the list of recent calls, [Options.Calls].
 func (x *Exchange) record() {
 	e := &x.Entry
+	if x.observesRefusals && !x.clientGone {
+		x.reportFailure()
+	}
 	if x.s.o.Calls == nil || e.Unlogged {
 		return
 	}

@@ -9,10 +9,12 @@ import (
 	"queues/gateway/sigv4"
 )
 
-// Refusals lets the server tell [Options.Calls] which queue or topic a request was for, although it refused
-// the request before any API saw it. Nothing in it can make the server accept a request. If Target is set,
-// Key is required with [Options.Signatures], and Token with either kind of token.
+// Refusals lets the server report which queue or topic a request was for, although it refused the request
+// before any API saw it. Nothing in it can make the server accept a request. If Log is set, Target is
+// required, Key is required with [Options.Signatures], and Token with either kind of token.
 type Refusals struct {
+	// Log receives the reports, or is nil. It must equal [Options.Calls] if both are set.
+	Log *requestlog.Log
 	// Key returns an access key that is no longer accepted, and the reason. It returns nil for any other ID.
 	Key func(id string) (*sigv4.Key, diagnose.RefusalReason)
 	// Token returns the owner of a genuine bearer token or endpoint token, or nil. The reason is zero unless
@@ -23,7 +25,11 @@ type Refusals struct {
 	Target func(x *Exchange, who engine.Principal, region string, body []byte) (requestlog.Target, bool)
 }
 
-func (s *Server) reportsRefusals() bool { return s.o.Calls != nil && s.o.Refusals.Target != nil }
+func (s *Server) reportsRefusals() bool { return s.o.Refusals.Log != nil }
+
+// ObserveRefusals marks the request of a producer or consumer on a port without [Options.Calls], so that its
+// denial or failure is reported, and its success ends an earlier report.
+func (x *Exchange) ObserveRefusals() { x.observesRefusals = x.s.reportsRefusals() }
 
 // reportRevokedKey reports a request whose signature was rejected, if a key that is no longer accepted has
 // signed it. Key IDs are not secret, so it verifies the signature. It reads the body unless body is given.
@@ -71,7 +77,7 @@ func (x *Exchange) reportRefusedToken(token string, inEndpoint bool) {
 // reportRefusal records on the request's queue or topic that the server has refused id, which must be verified.
 func (x *Exchange) reportRefusal(id *Identity, region string, body []byte, reason diagnose.RefusalReason, limit engine.Limit) {
 	s := x.s
-	if !s.reportsRefusals() || !s.o.Calls.MayExamine(cmp.Or(id.Role, id.KeyID)) {
+	if !s.reportsRefusals() || !s.o.Refusals.Log.MayExamine(cmp.Or(id.Role, id.KeyID)) {
 		return
 	}
 	if size := int64(len(body)); size > largeBodyBytes { // decoding may copy it
@@ -92,7 +98,8 @@ func (x *Exchange) reportRefusal(id *Identity, region string, body []byte, reaso
 	x.trace.RefusedEarly(target, reason, limit)
 }
 
-// reportFailure records on the request's queue or topic that the request failed because of a limit or the store.
+// reportFailure records on the request's queue or topic that the request failed because of a limit, the
+// store or a migration.
 func (x *Exchange) reportFailure() {
 	if x.injected.ExplainsError() {
 		return
@@ -108,5 +115,9 @@ func (x *Exchange) reportFailure() {
 		x.requestTrace().Refused(diagnose.OverLimit, engine.LimitMemory)
 	case engine.HasCode(cause, engine.Unavailable):
 		x.requestTrace().Refused(diagnose.StoreFailing, 0)
+	case engine.HasCode(cause, engine.UpstreamFailed):
+		x.requestTrace().Refused(diagnose.NotForwarded, 0)
+	case engine.HasCode(cause, engine.NotLocal):
+		x.requestTrace().Refused(diagnose.NotLocal, 0)
 	}
 }

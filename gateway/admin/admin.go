@@ -52,6 +52,8 @@ type Options struct {
 	Sessions   Sessions
 	// MayReadMetrics returns nil if the token's owner may read /metrics.
 	MayReadMetrics func(context.Context, *gateway.Identity, engine.RequestInfo) error
+	// Refusals is optional, and reports refused producers and consumers to their queues and topics.
+	Refusals gateway.Refusals
 	// OpenID signs people in through a provider; nil on a server without tokens.
 	OpenID *openid.Service
 	// Endpoint returns the SQS endpoint for a caller who used that Host. It is required.
@@ -114,7 +116,7 @@ func New(o Options) *gateway.Server {
 	return gateway.New(gateway.Options{
 		Log: o.Log, Limits: limits, APIChecksOrigin: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
 		Certificate: o.Certificate, RequireTLS: o.RequireTLS, StrictTLS: o.Strict, TrustedProxies: o.TrustedProxies, Drain: admin.drain,
-		ChangeLog: o.ChangeLog, Audit: o.Audit,
+		ChangeLog: o.ChangeLog, Audit: o.Audit, Refusals: o.Refusals,
 		API: gateway.APISelector(func(x *gateway.Exchange) gateway.API {
 			// Probes and the console poll constantly, so requests are not logged by default. Handlers
 			// enable logging for denials, failures, changes and reads of bodies. Every request that may

@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	// maxRefusedQueues bounds the queues and topics whose refusals are kept. Each has at most one entry for
-	// each combination of action and reason.
-	maxRefusedQueues = 10_000
+	// maxRefusedQueues bounds the queues and topics whose refusals are kept, and maxRefusedCallers the
+	// entries of each for one combination of action and reason.
+	maxRefusedQueues  = 10_000
+	maxRefusedCallers = 8
 	// refusalQuiet is how long refusals are reported after the last one, if they were due to a limit or such
 	// requests have succeeded since. Otherwise the caller may be backing off, and refusalPatience applies.
 	refusalQuiet    = time.Minute
@@ -70,12 +71,12 @@ func (rs *refusals) add(queue engine.QueueID, r diagnose.Refusal, address string
 			break
 		}
 	}
-	i := slices.IndexFunc(list, func(old refusal) bool { return old.Compare(r) == 0 && old.Stranger == r.Stranger })
+	next := refusal{Refusal: r, address: address, last: now, count: 1}
+	i := next.entryIn(list)
 	if i < 0 {
 		i = len(list)
 		list = append(list, refusal{})
 	}
-	next := refusal{Refusal: r, address: address, last: now, count: 1}
 	next.Since = now
 	if old := &list[i]; old.isRecent(now) {
 		next.Since = old.Since
@@ -83,6 +84,28 @@ func (rs *refusals) add(queue engine.QueueID, r diagnose.Refusal, address string
 	}
 	list[i] = next
 	rs.set(queue, list)
+}
+
+// entryIn returns the index of the entry that r continues, or -1 if r needs a new entry. Callers who are refused
+// for their own key or permissions get an entry each, so that fixing one caller does not hide the others.
+func (r *refusal) entryIn(list []refusal) int {
+	oldest, callers := -1, 0
+	for i, old := range list {
+		if old.Compare(r.Refusal) != 0 || old.Stranger != r.Stranger {
+			continue
+		}
+		if r.Reason > diagnose.Denied || old.Key == r.Key && old.address == r.address {
+			return i
+		}
+		callers++
+		if oldest < 0 || old.last.Before(list[oldest].last) {
+			oldest = i
+		}
+	}
+	if callers < maxRefusedCallers {
+		return -1
+	}
+	return oldest
 }
 
 // set replaces a queue's refusals. rs.mu must be held.
@@ -205,6 +228,25 @@ func (t *Trace) allow(action engine.Action, queue engine.QueueID) {
 		rs.allowed(queue, action, t.Key, t.who.Value().Address)
 	}
 }
+
+// OnlyRefusals returns an observer that records refusals and their end in t, but no callers or messages.
+func (t *Trace) OnlyRefusals() engine.Observer { return refusalObserver{t} }
+
+type refusalObserver struct{ *Trace }
+
+func (o refusalObserver) Opened(action engine.Action, _ engine.QueueName, q *engine.Queue) {
+	if q != nil {
+		o.queue, o.engineAction = q, action
+		o.allow(action, q.ID)
+	}
+}
+
+func (refusalObserver) Sent([]engine.NewMessage)           {}
+func (refusalObserver) Received([]engine.Delivery)         {}
+func (refusalObserver) Undone([]engine.Delivery)           {}
+func (refusalObserver) Acknowledged([]engine.Ref, []error) {}
+func (refusalObserver) Changed([]engine.Change, []error)   {}
+func (refusalObserver) Caller() string                     { return "" }
 
 // hasUsed reports whether who's principal is a recent producer of the queue if action is a send, a recent
 // producer or consumer if action is a lookup, and otherwise a recent consumer.

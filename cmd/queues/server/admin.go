@@ -13,6 +13,7 @@ import (
 	"queues/engine/auth"
 	"queues/engine/monitor/recent"
 	"queues/engine/topic"
+	"queues/gateway"
 	"queues/gateway/admin"
 	"queues/gateway/admin/api"
 	"queues/gateway/admin/console"
@@ -48,6 +49,9 @@ func (s *Server) openAdmin(proxies []netip.Prefix) {
 		Console:        console.New(docs.JSON),
 		IsConsole:      console.Owns,
 	}
+	o.Refusals = s.refusals(func(x *gateway.Exchange, who engine.Principal, _ string, _ []byte) (engine.Access, bool) {
+		return o.API.AccessOf(x, who)
+	})
 	if s.config.Like == awsapi.ElasticMQ && s.credentials.keys == nil {
 		o.ElasticMQStats = s.engine.OperatorStats
 	}

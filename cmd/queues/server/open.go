@@ -176,7 +176,7 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 		Drain:          s.drain,
 		Busy:           s.store.Busy,
 		Settles:        settles,
-		Refusals:       gateway.Refusals{Key: s.credentials.revokedKey, Token: s.credentials.genuineToken, Target: s.targetOf},
+		Refusals:       s.refusals(s.accessOf),
 		LimitLog:       s.engine.LimitLog(),
 		LockWait:       lockWait,
 		Nodes:          s.nodes,

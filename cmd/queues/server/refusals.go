@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"time"
 
 	"queues/engine"
@@ -42,18 +43,33 @@ func (c *credentials) genuineToken(text string, inEndpoint bool) (*gateway.Ident
 	return id, refusalReasons[why]
 }
 
-// targetOf implements [gateway.Refusals].Target.
-func (s *Server) targetOf(x *gateway.Exchange, who engine.Principal, region string, body []byte) (none requestlog.Target, found bool) {
-	var a engine.Access
+// accessFunc returns the action and the queue or topic of a refused request, like [gateway.Refusals].Target.
+type accessFunc func(x *gateway.Exchange, who engine.Principal, region string, body []byte) (engine.Access, bool)
+
+// refusals returns the hooks that report the refused requests of a port.
+func (s *Server) refusals(accessOf accessFunc) gateway.Refusals {
+	return gateway.Refusals{
+		Log: s.calls, Key: s.credentials.revokedKey, Token: s.credentials.genuineToken,
+		Target: func(x *gateway.Exchange, who engine.Principal, region string, body []byte) (requestlog.Target, bool) {
+			a, found := accessOf(x, who, region, body)
+			if !found {
+				return requestlog.Target{}, false
+			}
+			return s.targetOf(x.Request.Context(), who, a)
+		},
+	}
+}
+
+// accessOf is the [accessFunc] of the API port.
+func (s *Server) accessOf(x *gateway.Exchange, who engine.Principal, region string, body []byte) (engine.Access, bool) {
 	if _, hasToken := x.Token(); hasToken && !x.HasEndpointToken() {
-		a, found = rest.AccessOf(x, s.engine, who)
-	} else {
-		a, found = awsapi.AccessOf(x.Request, body, engine.Namespace{Account: who.Account, Region: region})
+		return rest.AccessOf(x, s.engine, who)
 	}
-	if !found {
-		return none, false
-	}
-	ctx := x.Request.Context()
+	return awsapi.AccessOf(x.Request, body, engine.Namespace{Account: who.Account, Region: region})
+}
+
+// targetOf looks up the queue or topic of an access. It returns false unless the policies allow who the access.
+func (s *Server) targetOf(ctx context.Context, who engine.Principal, a engine.Access) (none requestlog.Target, found bool) {
 	if a.Topic {
 		t, err := s.topics.Open(ctx, engine.Principal{Identity: auth.Server{}}, engine.ActionInspect, topic.Name(a.Name))
 		if err != nil {

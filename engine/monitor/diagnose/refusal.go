@@ -21,6 +21,10 @@ const (
 	Denied
 	SessionExpired
 	StoreFailing
+	// NotForwarded means that the request had to go to an upstream, and could not.
+	NotForwarded
+	// NotLocal means that the request needs a queue in the migration stage local.
+	NotLocal
 	// OverLimit means that the request exceeded [Refusal].Limit.
 	OverLimit
 )
@@ -34,6 +38,8 @@ var reasonTexts = map[RefusalReason]string{
 	Denied:         `because the policies do not allow them. Run "queues key explain" to find the reason, and correct the caller's role or the policy.`,
 	SessionExpired: "because the caller's temporary credentials have expired. Make the caller renew them.",
 	StoreFailing:   "because the server cannot write its data. Check the free disk space or the database, and the server log.",
+	NotForwarded:   `because they cannot be forwarded to AWS. Run "queues migrate status" to see the reason and the next step.`,
+	NotLocal:       `because a migrating queue accepts neither messages from topics nor messages beyond the limits of SQS. Find the queue with "queues migrate status", and switch it to the stage local.`,
 }
 
 // RefusedActions are the actions whose refusal a queue or topic reports, in the order in which they are reported.
@@ -86,7 +92,7 @@ func (r Refusal) notice(subject string) *Notice {
 		n.Text = subject + " throttled. " + r.Limit.Advice()
 	}
 	if r.Caller != "" {
-		n.Detail = "The latest caller is " + r.Caller + ", with " + r.Key + "."
+		n.Detail = "A refused caller is " + r.Caller + ", with " + r.Key + "."
 	}
 	if r.Reason == KeyDisabled {
 		n.Detail += ` To enable it, run "queues key enable ` + r.Key + `".`
@@ -124,8 +130,7 @@ func withRefusals(q Queue, now time.Time, n *Notice) *Notice {
 	var cause *Notice
 	for _, r := range q.Refusals {
 		isCredible := !r.Stranger || r.Action == engine.ActionReceive && isUnserved(q, now)
-		repeatsNotice := r.Limit == engine.LimitStoredBytes && n != nil && n.Code == Full
-		if !r.Ongoing || !isCredible || repeatsNotice {
+		if !r.Ongoing || !isCredible || r.repeats(n) {
 			continue
 		}
 		found := r.notice(actionNouns[r.Action] + " are")
@@ -144,6 +149,17 @@ func withRefusals(q Queue, now time.Time, n *Notice) *Notice {
 		}
 	}
 	return n
+}
+
+// repeats reports whether n, which may be nil, already explains the refusal.
+func (r Refusal) repeats(n *Notice) bool {
+	if n == nil {
+		return false
+	}
+	if r.Reason == NotForwarded {
+		return n.Code == UpstreamFailing
+	}
+	return r.Limit == engine.LimitStoredBytes && n.Code == Full
 }
 
 // withCause appends cause to n, or returns cause if n is nil or less severe. cause may be nil.

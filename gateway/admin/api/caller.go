@@ -26,18 +26,8 @@ func (r *request) identify() error {
 	if id != nil {
 		r.space.Account = id.Account
 	}
-	if in := r.query.Get("in"); in != "" {
-		region, account, both := strings.Cut(in, ",")
-		invalidAccount := both && !engine.IsAccount(account)
-		if !gateway.IsRegion(region) || invalidAccount {
-			return jsonapi.Invalid("The parameter in must be a region, or a region and an account, such as eu-west-1,000000000000.")
-		}
-		if !r.api.o.OneRegion {
-			r.space.Region = region
-		}
-		if both {
-			r.space.Account = account
-		}
+	if err := r.readNamespace(); err != nil {
+		return err
 	}
 	r.who = engine.Principal{Account: r.space.Account, ID: anonymousCaller, Request: r.x.Info()}
 	if id == nil {
@@ -60,6 +50,26 @@ func (r *request) identify() error {
 		return jsonapi.Errorf(http.StatusForbidden, "read_only", textReadOnly)
 	case id != nil && id.Account != r.space.Account:
 		return r.requireOperator()
+	}
+	return nil
+}
+
+// readNamespace applies the parameter in to r.space.
+func (r *request) readNamespace() error {
+	in := r.query.Get("in")
+	if in == "" {
+		return nil
+	}
+	region, account, both := strings.Cut(in, ",")
+	invalidAccount := both && !engine.IsAccount(account)
+	if !gateway.IsRegion(region) || invalidAccount {
+		return jsonapi.Invalid("The parameter in must be a region, or a region and an account, such as eu-west-1,000000000000.")
+	}
+	if !r.api.o.OneRegion {
+		r.space.Region = region
+	}
+	if both {
+		r.space.Account = account
 	}
 	return nil
 }

@@ -1,0 +1,235 @@
+package server
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"queues/engine"
+	"queues/engine/monitor/alarm"
+	"queues/engine/testbench/clock"
+	"queues/gateway/admin/apitypes"
+)
+
+// shop is a server with access keys, the queue jobs, the topic news, an application and an alarm.
+type shop struct {
+	*running
+	t     *testing.T
+	clock *clock.Clock
+	// console reaches the admin port as an operator.
+	console string
+	// secret is the secret of the application's key APP, and token and endpointToken are its tokens.
+	secret, token, endpointToken string
+	notified                     chan alarm.Notification
+	// sendError, if set, makes the store fail sends.
+	sendError atomic.Pointer[engine.Error]
+}
+
+type failingSends struct {
+	engine.Store
+	err *atomic.Pointer[engine.Error]
+}
+
+func (s failingSends) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
+	if err := s.err.Load(); err != nil && p.Messages[0].Body == "job" {
+		return nil, err
+	}
+	return s.Store.Send(ctx, p)
+}
+
+func newShop(t *testing.T, configure func(*Config)) *shop {
+	s := &shop{t: t, secret: "first", clock: clock.NewFrozen(time.Now()), notified: make(chan alarm.Notification, 100)}
+	c := onFreePorts(t)
+	c.LogLevel = "info"
+	c.Clock = s.clock
+	c.Keys = filepath.Join(t.TempDir(), "keys.yaml")
+	c.Declare = "{queues: {jobs: {}}, topics: {news: {subscribers: [{queue: jobs}]}}}"
+	c.Hooks.WrapStore = func(store engine.Store, _ *engine.Options) (engine.Store, error) {
+		return failingSends{Store: store, err: &s.sendError}, nil
+	}
+	noErrors(t, saveText(c.Keys, `principals:
+- {name: app, id: AIDAZBFWX4MC4SHCBV5XW, account: "000000000000", role: [producer, consumer], keys: [{id: APP, secret: first}]}
+- {name: stranger, id: AIDAECCPTEXJLOLFQG4IA, account: "000000000000", role: [consumer], queues: [other], keys: [{id: STRANGER, secret: first}]}
+`))
+	issue := func(args string) string {
+		return strings.TrimSpace(s.must(strings.Fields("key create " + args + " --keys " + c.Keys)...))
+	}
+	operator := issue("operator --token --role operator")
+	s.token = issue("app --token")
+	s.endpointToken = issue("app --endpoint-token --from 127.0.0.1/32")
+	if configure != nil {
+		configure(&c)
+	}
+	s.running = run(t, c)
+	s.console = s.consoleOf(operator)
+	webhook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var n alarm.Notification
+		json.NewDecoder(r.Body).Decode(&n)
+		s.notified <- n
+	}))
+	t.Cleanup(webhook.Close)
+	s.command("alarm channel create team --url " + webhook.URL)
+	s.command("alarm create problems --notices --notify team")
+	return s
+}
+
+// consoleOf returns the address of a proxy that adds a token to requests for the admin port.
+func (s *shop) consoleOf(token string) string {
+	proxy := httptest.NewServer(&httputil.ReverseProxy{Transport: s.client.Transport, Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(&url.URL{Scheme: "http", Host: s.AdminAddr()})
+		r.Out.Header.Set("Authorization", "Bearer "+token)
+	}})
+	s.t.Cleanup(proxy.Close)
+	return proxy.Listener.Addr().String()
+}
+
+func (s *shop) must(args ...string) string {
+	s.t.Helper()
+	code, stdout, stderr := execute(s.t, args...)
+	if code != exitOK {
+		s.t.Fatalf("%v: exit %d: %s%s", args, code, stdout, stderr)
+	}
+	return stdout
+}
+
+// command runs a command as an operator. The server loads any change to its keys before it returns.
+func (s *shop) command(line string) string {
+	s.t.Helper()
+	if !strings.HasPrefix(line, "key ") {
+		return s.must(strings.Fields(line + " --server " + s.console)...)
+	}
+	defer s.hangUp()
+	return s.must(strings.Fields(line + " --keys " + s.config.Keys)...)
+}
+
+// editKeys replaces a text in the keys file.
+func (s *shop) editKeys(old, replacement string) {
+	s.t.Helper()
+	text, err := os.ReadFile(s.config.Keys)
+	if err != nil || !strings.Contains(string(text), old) {
+		s.t.Fatalf("no %q in the keys file: %v\n%s", old, err, text)
+	}
+	noErrors(s.t, saveText(s.config.Keys, strings.Replace(string(text), old, replacement, 1)))
+	s.hangUp()
+}
+
+// signed makes a signed request to SNS if action is empty, and otherwise to SQS. It returns the response's body.
+func (s *shop) signed(key, secret, action, body string) string {
+	s.t.Helper()
+	r, err := http.NewRequest(http.MethodPost, "http://"+s.Addr()+"/", strings.NewReader(body))
+	noErrors(s.t, err)
+	service := "sns"
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	if action != "" {
+		service = "sqs"
+		r.Header = http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}
+	}
+	credentials := aws.Credentials{AccessKeyID: key, SecretAccessKey: secret}
+	noErrors(s.t, v4.NewSigner().SignHTTP(s.t.Context(), credentials, r, fmt.Sprintf("%x", sha256.Sum256([]byte(body))), service, "us-east-1", time.Now()))
+	resp, err := s.client.Do(r)
+	noErrors(s.t, err)
+	defer resp.Body.Close()
+	text, _ := io.ReadAll(resp.Body)
+	return string(text)
+}
+
+const (
+	ofJobs  = `{"QueueUrl":"jobs"}`
+	sendJob = `{"QueueUrl":"jobs","MessageBody":"job"}`
+)
+
+func (s *shop) produce() { s.signed("APP", s.secret, "SendMessage", sendJob) }
+
+func (s *shop) produceBurst() {
+	for range 15 {
+		s.produce()
+	}
+}
+
+func (s *shop) publish() {
+	s.signed("APP", s.secret, "", "Action=Publish&Message=x&TopicArn=arn:aws:sns:us-east-1:000000000000:news")
+}
+
+func (s *shop) consume() {
+	var got struct {
+		Messages []struct{ ReceiptHandle string }
+	}
+	json.Unmarshal([]byte(s.signed("APP", s.secret, "ReceiveMessage", `{"QueueUrl":"jobs","MaxNumberOfMessages":10}`)), &got)
+	for _, m := range got.Messages {
+		s.signed("APP", s.secret, "DeleteMessage", fmt.Sprintf(`{"QueueUrl":"jobs","ReceiptHandle":%q}`, m.ReceiptHandle))
+	}
+}
+
+func (s *shop) work() {
+	s.produce()
+	s.consume()
+}
+
+func (s *shop) pollWithToken() {
+	s.send(s.t, "POST", "http://"+s.Addr()+"/v1/projects/default/queues/jobs/messages/receive", "{}", "Authorization", "Bearer "+s.token)
+}
+
+func (s *shop) pollWithEndpointToken() {
+	s.send(s.t, "POST", "http://"+s.Addr()+"/t/"+s.endpointToken, ofJobs, "Content-Type", "application/x-amz-json-1.0", "X-Amz-Target", "AmazonSQS.ReceiveMessage")
+}
+
+// deny gives jobs a policy that denies an action to everyone.
+func (s *shop) deny(action string) {
+	policy := `{"Statement":{"Effect":"Deny","Principal":"*","Resource":"*","Action":"sqs:` + action + `"}}`
+	path := filepath.Join(s.t.TempDir(), "queues.yaml")
+	noErrors(s.t, saveText(path, "queues: {jobs: {policy: "+policy+"}}"))
+	s.command("config apply " + path)
+}
+
+func (s *shop) advance(d time.Duration) {
+	s.t.Helper()
+	_, err := s.clock.Advance(s.t.Context(), d)
+	noErrors(s.t, err)
+}
+
+// notice returns the notice of jobs, or else of a topic, on the first page of a console. It is zero if there is none.
+func (s *shop) notice(console string) apitypes.Notice {
+	s.t.Helper()
+	var page apitypes.Changes
+	noErrors(s.t, json.Unmarshal([]byte(s.askAt(s.t, console, "GET /api/changes?view=queues&find=jobs", "", 200, "")), &page))
+	switch {
+	case page.Queues[0].Notice != nil:
+		return *page.Queues[0].Notice
+	case page.TopicNotices != nil:
+		return page.TopicNotices[0].Notice
+	}
+	return apitypes.Notice{}
+}
+
+// playUntil repeats the application's traffic until a notification reports a cause that pick finds.
+func (s *shop) playUntil(traffic func(*shop), pick func(alarm.Notification) []alarm.Cause) alarm.Cause {
+	s.t.Helper()
+	for range 60 {
+		traffic(s)
+		s.advance(20 * time.Second)
+		for len(s.notified) > 0 {
+			for _, c := range pick(<-s.notified) {
+				if c.Kind != alarm.KindServer {
+					return c
+				}
+			}
+		}
+	}
+	s.t.Fatalf("no notification in 20 minutes; the notice is %+v", s.notice(s.console))
+	return alarm.Cause{}
+}
