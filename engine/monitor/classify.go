@@ -21,7 +21,7 @@ func (mon *Monitor) classify(q *Queue, now time.Time) {
 		Returned: q.lastMinute(Returned, now), Dead: q.lastMinute(DeadLettered, now),
 	}
 	facts := diagnose.Queue{
-		Name: q.Queue.Name.Name, Refusals: q.refusals,
+		Name: q.Queue.Name.Name, Refusals: q.refusals, RedriveFault: q.redriveFault,
 		FIFO: q.Queue.Kind == engine.FIFO, Paused: q.Queue.Paused, IsDeadLetterQueue: len(q.Sources) > 0,
 		Visible: q.Counts.Visible, InFlight: q.Counts.InFlight, Delayed: q.Counts.Delayed, InFlightLimit: mon.engine.InFlightLimit(),
 		Oldest: q.Counts.Oldest, Retention: q.Queue.Retention, Delay: q.longestDelay(), LastReceive: q.LastReceive,

@@ -3,6 +3,7 @@ package monitor
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"queues/engine"
@@ -93,7 +94,7 @@ func (v *View) attachConsumers() {
 	}
 }
 
-// Orphaned returns the Lambda function consumers whose queues do not exist, in any order, each with a
+// Orphaned returns the Lambda function consumers whose queues do not exist, ordered by name, each with a
 // Notice that says so.
 func (v *View) Orphaned() (orphaned []Consumer) {
 	for name, consumers := range v.consumers {
@@ -104,6 +105,7 @@ func (v *View) Orphaned() (orphaned []Consumer) {
 			}
 		}
 	}
+	slices.SortFunc(orphaned, func(a, b Consumer) int { return strings.Compare(a.Name, b.Name) })
 	return orphaned
 }
 
@@ -117,6 +119,10 @@ func (mon *Monitor) ConsumerStates(q *Queue) (facts []diagnose.Consumer) {
 		}
 		if c.Kind != consumer.KindSubscription {
 			f.Title += " " + c.Name
+		}
+		if c.Kind == consumer.KindSubscription && q.Queue.Redrive == nil {
+			stopsGroups := c.Settings.Exhausted == consumer.ExhaustedStopGroup
+			f.RetriesForever = stopsGroups == (c.Settings.MaxRetries == nil)
 		}
 		if f.Condition == diagnose.WithoutWorkers && q.Counts.InFlight > 0 && mon.engine.Nodes() > 1 {
 			f.Condition = diagnose.Delivering // its workers may be busy on another node

@@ -60,3 +60,17 @@ func (v *View) Explain(q *Queue, problem Misconfiguration) (about, text string) 
 	return target, fmt.Sprintf("%s keeps messages for %s, no longer than %s does. A dead letter keeps its original timestamp, so it can expire as soon as it arrives.",
 		target, diagnose.Period(v.Target(q).Queue.Retention), name)
 }
+
+// redriveFault returns the text of a queue's notice about its dead-letter configuration, or "". A short
+// retention is only advice, because SQS's defaults have it, and messages that do expire cause their own notice.
+func (v *View) redriveFault(q *Queue) string {
+	switch problem := v.Misconfiguration(q); problem {
+	case TargetMissing:
+		_, text := v.Explain(q, problem)
+		return text + " Create that queue, or change the redrive policy."
+	case RedriveLoop:
+		_, text := v.Explain(q, problem)
+		return text + " Remove a redrive policy from the loop."
+	}
+	return ""
+}

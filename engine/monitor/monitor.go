@@ -175,6 +175,7 @@ func (v *View) merge(res engine.StatsResult, minutes map[engine.QueueID]hour) (r
 			old := v.Queues[i]
 			v.Queues[i] = q
 			q.Sources = old.Sources
+			q.redriveFault = old.redriveFault
 			if old.Queue.ID == stats.Queue.ID {
 				q.hour = old.hour
 				q.probed = old.probed
@@ -215,7 +216,7 @@ func (v *View) insert(added []*Queue) {
 	v.Queues = append(all, v.Queues[from:]...)
 }
 
-// linkSources recomputes the sources of each dead-letter queue.
+// linkSources recomputes the sources of each dead-letter queue, and the faults of these links.
 func (v *View) linkSources() {
 	sources := map[engine.QueueName][]string{}
 	for _, q := range v.Queues {
@@ -224,9 +225,11 @@ func (v *View) linkSources() {
 		}
 	}
 	for i, q := range v.Queues {
-		if names := sources[q.Queue.Name]; !slices.Equal(names, q.Sources) {
+		names, fault := sources[q.Queue.Name], v.redriveFault(q)
+		if !slices.Equal(names, q.Sources) || fault != q.redriveFault {
 			q = v.mutable(i)
 			q.Sources = names
+			q.redriveFault = fault
 			q.due = time.Time{}
 		}
 	}

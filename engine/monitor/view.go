@@ -70,6 +70,8 @@ type Queue struct {
 	account     diagnose.Usage
 	keys        diagnose.Keys
 	upstream    upstreamState
+	// redriveFault is the result of [View.redriveFault].
+	redriveFault string
 	// unreadableVersion is [Keys.UnreadableVersion] when it was last classified.
 	unreadableVersion uint64
 	// dlq is the state of its dead-letter queue.

@@ -123,7 +123,7 @@ func TestDemoFlag(t *testing.T) {
 	check(t, os.WriteFile(browser, []byte("#!/bin/sh\nprintf %s \"$1\" >\"$0.url\"\n"), 0o700))
 	cmd := exec.Command(*binary, "dev", "--demo", "--open", "--port=0", "--admin="+anyPort, "--region=eu-west-1", "--account=111122223333")
 	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir(), "BROWSER="+browser)
-	_, kill, err := launch(cmd, "the demo is ready")
+	_, kill, err := launch(cmd, "The demo is ready")
 	defer kill()
 	check(t, err)
 	var url []byte

@@ -73,11 +73,11 @@ func (t demoFlags) serve(ctx context.Context, c dev.Config, env Env) error {
 func (t demoFlags) show(ctx context.Context, s *server.Server, shop *demo.Shop, env Env) error {
 	console := s.ConsoleURL("localhost")
 	if shop != nil {
-		printLines(env.Err, "generating sample data for the demo")
+		printLines(env.Err, "Generating sample data for the demo.")
 		if err := shop.GenerateHistory(ctx, s); err != nil {
-			return fmt.Errorf("--demo: %w", err)
+			return fmt.Errorf("cannot generate the demo's sample data: %w", err)
 		}
-		printLines(env.Err, "the demo is ready, and three of its queues need attention: "+console)
+		printLines(env.Err, "The demo is ready, and three of its queues need attention: "+console)
 	}
 	if t.Open {
 		// The launcher may block until the browser exits, which can be after the server does.

@@ -18,7 +18,6 @@ import (
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/cmd/queues/server"
-	"queues/engine/monitor/alarm"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/awsapi"
 )
@@ -44,7 +43,7 @@ type serverStatus struct {
 	Incidents []apitypes.Incident `json:"incidents,omitempty"`
 }
 
-// problem is something that needs attention. Kind is "server", "queue", "topic", "alarm" or, for the
+// problem is something that needs attention. Kind is "server", "queue", "topic" or, for the
 // problems of another region or account, "region".
 type problem struct {
 	Kind    string `json:"kind"`
@@ -98,15 +97,18 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 		s.now = func() time.Time { return list.Now.Time }
 		times = s.timeFormat
 		status.Incidents = list.Incidents
+		if !list.Can.Operate {
+			s.errOut.Say(terminal.Warn, "Without queue:Operate, most problems of the server itself are not checked, such as failed backups.")
+		}
 		status.Problems, err = s.problems(ctx, &list)
 		return err
 	})
 	out.done(status, "The server at %s is ready.", c.Client.Server)
 	switch {
 	case err != nil && c.Check:
-		return errors.New("cannot list current problems: " + err.Error())
+		return fmt.Errorf("cannot list current problems: %w", err)
 	case err != nil:
-		printLines(env.Err, "cannot list current problems: "+err.Error())
+		printError(env.Err, fmt.Errorf("cannot list current problems: %w", err), nil)
 	case !out.json:
 		c.printProblems(out.out, status.Problems)
 		times.printIncidents(out.out, "Recently resolved", status.Incidents)
@@ -129,18 +131,6 @@ func (s *session) problems(ctx context.Context, list *queueList) ([]problem, err
 		return nil, err
 	}
 	found = append(found, elsewhere...)
-	var alarms apitypes.AlarmList
-	if err := s.Get(ctx, "/alarms", nil, &alarms); err != nil {
-		return nil, err
-	}
-	for _, a := range alarms.Alarms {
-		for _, c := range a.Causes {
-			// The other kinds of causes are listed as problems of their queue, topic or server.
-			if c.Kind == alarm.KindFunction || c.Kind == alarm.KindChannel {
-				found = append(found, problem{Kind: "alarm", Name: a.Name, Message: s.local(c.Text)})
-			}
-		}
-	}
 	for _, n := range list.TopicNotices {
 		found = append(found, problem{Kind: "topic", Name: n.Topic, Message: s.notice(&n.Notice), details: "topic show " + n.Topic})
 	}

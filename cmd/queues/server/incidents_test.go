@@ -3,6 +3,8 @@ package server
 import (
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -13,44 +15,97 @@ import (
 	"queues/engine/monitor/alarm"
 )
 
-func commandIn(text string) string {
-	return regexp.MustCompile(`un "queues ([^"]+)"`).FindStringSubmatch(text)[1]
+// incident is a way in which the server refuses, throttles or withholds the messages of a correct application.
+type incident struct {
+	configure func(*Config)
+	// cause starts the incident, and traffic is repeated throughout.
+	cause, traffic func(*shop)
+	// code and text describe the notice, which is about the whole server if ofServer is true.
+	code, text string
+	ofServer   bool
+	// fix follows the advice. If it is nil, the test runs the command in the notice.
+	fix func(*shop)
+	// slowsDown is true if the application follows the advice by sending less.
+	slowsDown bool
 }
 
-func TestServerReportsItselfAsTheCause(t *testing.T) {
+// play checks that the notification, the console and "queues status" agree about the cause of each incident,
+// and that following the advice ends it.
+func play(t *testing.T, incidents map[string]incident) {
 	t.Parallel()
-	run := func(line string) func(*shop) { return func(s *shop) { s.command(line) } }
-	edit := func(old, replacement string) func(*shop) { return func(s *shop) { s.editKeys(old, replacement) } }
-	failSends := func(err *engine.Error) func(*shop) { return func(s *shop) { s.sendError.Store(err) } }
-	const key = "{id: APP, secret: first}"
+	for name, test := range incidents {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShop(t, test.configure)
+			if test.cause != nil {
+				test.traffic(s)
+				test.cause(s)
+			}
+			fired := s.playUntil(test.traffic, test.ofServer, func(n alarm.Notification) []alarm.Cause { return n.Fired })
+			shown := s.notice(s.console)
+			if string(fired.Notice) != test.code || !strings.Contains(fired.Text, test.text) || shown.Code != fired.Notice || !strings.HasPrefix(shown.Text, fired.Text) {
+				t.Fatalf("the notification has %+v and the console %+v, want %s with %q", fired, shown, test.code, test.text)
+			}
+			wantExit(t, exitFailed, shown.Text, "status", "--check", "--table", "--server", s.console)
+
+			switch {
+			case test.fix != nil:
+				test.fix(s)
+			case !test.slowsDown:
+				s.command(regexp.MustCompile(`un "queues ([^"]+)"`).FindStringSubmatch(shown.Text)[1])
+			}
+			carryOn := func(s *shop) {
+				if !test.slowsDown {
+					test.traffic(s)
+				}
+				for range 3 {
+					s.advance(time.Second)
+					s.consume()
+				}
+			}
+			if test.ofServer { // a restarted server does not know that it has sent a notification about itself
+				carryOn(s)
+			} else {
+				s.playUntil(carryOn, false, func(n alarm.Notification) []alarm.Cause { return n.Ended })
+			}
+			wantExit(t, exitOK, "is ready", "status", "--check", "--table", "--server", s.console)
+		})
+	}
+}
+
+func command(line string) func(*shop) { return func(s *shop) { s.command(line) } }
+
+func edit(old, replacement string) func(*shop) { return func(s *shop) { s.editKeys(old, replacement) } }
+
+func failSends(err *engine.Error) func(*shop) { return func(s *shop) { s.sendError.Store(err) } }
+
+func restartWith(change func(*Config)) func(*shop) { return func(s *shop) { s.restart(change) } }
+
+func disableToken(s *shop) { s.command("key disable " + s.token[:20]) }
+
+const appKey = "{id: APP, secret: first}"
+
+func TestIncidentsOfAccess(t *testing.T) {
 	const expiredKey = "{id: APP, secret: first, expires: 2020-01-01}"
-	for name, test := range map[string]struct {
-		configure func(*Config)
-		// cause starts the incident, and traffic is repeated throughout.
-		cause, traffic func(*shop)
-		code, text     string
-		// fix follows the advice. If it is nil, the test runs the command in the notice.
-		fix func(*shop)
-		// slowsDown is true if the application follows the advice by sending less.
-		slowsDown bool
-	}{
-		"DisabledKey": {cause: run("key disable APP"), traffic: (*shop).work, code: "refused", text: "Receives are refused because the caller's key or token is disabled"},
+	const expiredSession = "{id: APP, secret: first, session_token: old, expires: 2020-01-01}"
+	play(t, map[string]incident{
+		"DisabledKey": {cause: command("key disable APP"), traffic: (*shop).work, code: "refused", text: "Receives are refused because the caller's key or token is disabled"},
 		"DisabledKeyOfPublisher": {
-			cause: run("key disable APP"), traffic: (*shop).publish,
+			cause: command("key disable APP"), traffic: (*shop).publish,
 			code: "refused", text: "Publishes are refused because the caller's key or token is disabled",
 		},
 		"DisabledKeyAtStartup": {
-			cause: run("key disable APP"), traffic: func(s *shop) { s.signed("APP", s.secret, "GetQueueUrl", `{"QueueName":"jobs"}`) },
+			cause: command("key disable APP"), traffic: func(s *shop) { s.signed("APP", s.secret, "GetQueueUrl", `{"QueueName":"jobs"}`) },
 			code: "refused", text: "Requests for the queue's URL are refused",
 		},
-		"ExpiredKey": {cause: edit(key, expiredKey), traffic: (*shop).work, code: "refused", text: "has expired", fix: edit(expiredKey, key)},
-		"DeletedKey": {cause: edit(key, "{id: NEW, secret: s}"), traffic: (*shop).work, code: "refused", text: "was deleted", fix: edit("{id: NEW, secret: s}", key)},
+		"ExpiredKey": {cause: edit(appKey, expiredKey), traffic: (*shop).work, code: "refused", text: "has expired", fix: edit(expiredKey, appKey)},
+		"DeletedKey": {cause: edit(appKey, "{id: NEW, secret: s}"), traffic: (*shop).work, code: "refused", text: "was deleted", fix: edit("{id: NEW, secret: s}", appKey)},
 		"ReplacedSecret": {
-			cause: edit(key, "{id: APP, secret: second}"), traffic: (*shop).work, code: "refused", text: "deleted or replaced",
+			cause: edit(appKey, "{id: APP, secret: second}"), traffic: (*shop).work, code: "refused", text: "deleted or replaced",
 			fix: func(s *shop) { s.secret = "second" },
 		},
 		"DisabledToken": {
-			cause: func(s *shop) { s.command("key disable " + s.token[:20]) }, traffic: (*shop).pollWithToken, code: "refused", text: "is disabled",
+			cause: disableToken, traffic: (*shop).pollWithToken, code: "refused", text: "is disabled",
 		},
 		"DeletedToken": {
 			cause: func(s *shop) { s.command("key delete --yes " + s.token[:20]) }, traffic: (*shop).pollWithToken, code: "refused", text: "was deleted",
@@ -71,19 +126,86 @@ func TestServerReportsItselfAsTheCause(t *testing.T) {
 			cause: edit("[producer, consumer]", "[consumer]"), traffic: (*shop).publish, code: "refused", text: "Publishes are refused because the policies",
 			fix: edit("[consumer]", "[producer, consumer]"),
 		},
-		"KeyRate": {
-			cause: edit(key, "{id: APP, secret: first, limit: {rate: 1}}"), traffic: (*shop).produceBurst, code: "throttled", text: "--key-rate or the keys file",
-			fix: edit(", limit: {rate: 1}", ""),
-		},
-		"QueueRate": {configure: func(c *Config) { c.StandardRate = 1 }, traffic: (*shop).produceBurst, code: "throttled", text: "--standard-rate", slowsDown: true},
-		"QueueBytes": {
-			configure: func(c *Config) { c.MaxQueueBytes = 1 << 20 }, code: "refused", text: "--max-queue-bytes", slowsDown: true,
-			traffic: func(s *shop) {
-				s.signed("APP", s.secret, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"`+strings.Repeat("x", 1<<20)+`"}`)
+		"ExpiredSession": {
+			cause: func(s *shop) {
+				s.editKeys(appKey, expiredSession)
+				s.session = "old"
+			},
+			traffic: (*shop).produceBurst, code: "refused", text: "temporary credentials have expired",
+			fix: func(s *shop) {
+				s.editKeys(expiredSession, "{id: APP, secret: first, session_token: new, expires: 2999-01-01}")
+				s.session = "new"
 			},
 		},
+		"DisabledTokenOfSendCommand": {
+			cause: disableToken, traffic: func(s *shop) { s.sendCommand("send jobs") },
+			code: "refused", text: "Sends are refused because the caller's key or token is disabled",
+		},
+		"DisabledTokenOfPublishCommand": {
+			cause: disableToken, traffic: func(s *shop) { s.sendCommand("topic publish news") },
+			code: "refused", text: "Publishes are refused because the caller's key or token is disabled",
+		},
+		"DisabledTokenOfWorker": {
+			cause: disableToken, traffic: (*shop).joinAsWorker, code: "refused", text: "Receives are refused because the caller's key or token is disabled",
+		},
+		"DeniedWorker": {
+			cause: func(s *shop) { s.deny("ReceiveMessage") }, traffic: (*shop).joinAsWorker, code: "refused", text: "Receives are refused because the policies",
+			fix: func(s *shop) {
+				s.deny("TagQueue")
+				s.command("topic subscribe news jobs --update-policy")
+			},
+		},
+	})
+}
+
+func TestIncidentsOfLimits(t *testing.T) {
+	sendMebibyte := func(s *shop) {
+		s.signed("APP", s.secret, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"`+strings.Repeat("x", 1<<20)+`"}`)
+	}
+	relieve := func(s *shop) {
+		s.sendError.Store(nil)
+		s.advance(5 * time.Minute) // the server reports a limit for that long
+	}
+	overloaded := func(limit engine.Limit) func(*shop) {
+		return failSends(&engine.Error{Code: engine.Overloaded, Limit: limit})
+	}
+	play(t, map[string]incident{
+		"KeyRate": {
+			cause: edit(appKey, "{id: APP, secret: first, limit: {rate: 1}}"), traffic: (*shop).produceBurst, code: "throttled", text: "--key-rate or the keys file",
+			fix: edit(", limit: {rate: 1}", ""),
+		},
+		"QueueRate": {
+			configure: func(c *Config) { c.StandardRate = 1 }, traffic: (*shop).produceBurst, code: "throttled", text: "--standard-rate",
+			fix: restartWith(func(c *Config) { c.StandardRate = 1000 }),
+		},
+		"QueueBytes": {
+			configure: func(c *Config) { c.MaxQueueBytes = 1 << 20 }, traffic: sendMebibyte, code: "refused", text: "--max-queue-bytes",
+			fix: restartWith(func(c *Config) { c.MaxQueueBytes = 1 << 30 }),
+		},
+		"AccountBytes": {
+			configure: func(c *Config) { c.MaxAccountBytes = 1 << 20 }, traffic: sendMebibyte, code: "refused", text: "--max-account-bytes",
+			fix: restartWith(func(c *Config) { c.MaxAccountBytes = 1 << 30 }),
+		},
+		"AccountBytesOfPublisher": {
+			configure: func(c *Config) { c.MaxAccountBytes = 1000 }, traffic: (*shop).publishBurst, code: "full", text: "--max-account-bytes",
+			fix: restartWith(func(c *Config) { c.MaxAccountBytes = 1 << 30 }),
+		},
+		"Connections": {
+			configure: func(c *Config) { c.MaxConnections = 2 }, ofServer: true, code: "limit_reached", text: "--max-connections",
+			traffic: func(s *shop) {
+				defer func(usual *http.Client) { s.client = usual }(s.client)
+				for range 4 {
+					s.client = &http.Client{Transport: &http.Transport{}}
+					defer s.client.CloseIdleConnections()
+					s.work()
+				}
+			},
+			fix: restartWith(func(c *Config) { c.MaxConnections = 100 }),
+		},
+		"PendingWrites": {cause: overloaded(engine.LimitPendingWrites), traffic: (*shop).produceBurst, code: "throttled", text: "pending writes", fix: relieve},
+		"TopicWork":     {cause: overloaded(engine.LimitTopicWork), traffic: (*shop).publishBurst, code: "throttled", text: "large publishes", fix: relieve},
 		"InFlight": {
-			configure: func(c *Config) { c.InFlightLimit = 1 }, code: "in_flight_limit", text: "which is the limit", fix: run("purge jobs --yes"), slowsDown: true,
+			configure: func(c *Config) { c.InFlightLimit = 1 }, code: "in_flight_limit", text: "which is the limit", fix: command("purge jobs --yes"), slowsDown: true,
 			traffic: func(s *shop) {
 				s.produce()
 				s.signed("APP", s.secret, "ReceiveMessage", `{"QueueUrl":"jobs","VisibilityTimeout":3600}`)
@@ -94,6 +216,11 @@ func TestServerReportsItselfAsTheCause(t *testing.T) {
 			cause: failSends(&engine.Error{Code: engine.Unavailable, Err: engine.ErrDiskFull}), traffic: (*shop).produceBurst, code: "refused", text: "free disk space",
 			fix: failSends(nil),
 		},
+	})
+}
+
+func TestIncidentsOfWithheldMessages(t *testing.T) {
+	play(t, map[string]incident{
 		"DisabledEncryptionKey": {
 			configure: func(c *Config) { c.EncryptionKeys = keyed(t).EncryptionKeys },
 			cause: func(s *shop) {
@@ -104,47 +231,82 @@ func TestServerReportsItselfAsTheCause(t *testing.T) {
 			},
 			traffic: (*shop).work, code: "key_unavailable", text: "is disabled", fix: func(s *shop) { s.changeKeys(s.t, "enable", "own") },
 		},
-		"PausedQueue": {cause: run("pause jobs"), traffic: (*shop).work, code: "paused", text: "The queue is paused"},
+		"PausedQueue": {cause: command("pause jobs"), traffic: (*shop).work, code: "paused", text: "The queue is paused"},
 		"PausedSubscription": {
 			cause: func(s *shop) {
-				endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-				s.t.Cleanup(endpoint.Close)
-				s.command("consumer create jobs --url " + endpoint.URL)
+				s.subscribe()
 				s.command("consumer pause jobs")
 			},
 			traffic: (*shop).produce, code: "paused", text: "The subscription is paused",
 		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := newShop(t, test.configure)
-			if test.cause != nil {
-				test.traffic(s)
-				test.cause(s)
-			}
-			fired := s.playUntil(test.traffic, func(n alarm.Notification) []alarm.Cause { return n.Fired })
-			shown := s.notice(s.console)
-			if string(fired.Notice) != test.code || !strings.Contains(fired.Text, test.text) || shown.Code != fired.Notice || !strings.HasPrefix(shown.Text, fired.Text) {
-				t.Fatalf("the notification has %+v and the console %+v, want %s with %q", fired, shown, test.code, test.text)
-			}
-			wantExit(t, exitFailed, shown.Text, "status", "--check", "--table", "--server", s.console)
+	})
+}
 
-			switch {
-			case test.fix != nil:
-				test.fix(s)
-			case !test.slowsDown:
-				s.command(commandIn(shown.Text))
-			}
-			s.playUntil(func(s *shop) {
-				if !test.slowsDown {
-					test.traffic(s)
-				}
-				for range 3 {
-					s.advance(time.Second)
-					s.consume()
-				}
-			}, func(n alarm.Notification) []alarm.Cause { return n.Ended })
-			wantExit(t, exitOK, "is ready", "status", "--check", "--table", "--server", s.console)
-		})
+// attach gives jobs an upstream on another server, in the stage proxy.
+func (s *shop) attach() {
+	c := onFreePorts(s.t)
+	c.Declare = "queues: {jobs: {}}"
+	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: run(s.t, c).Addr()})
+	forward.Transport = s.client.Transport
+	upstream := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if s.upstreamIsDown.Load() {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	s.t.Cleanup(func() {
+		noErrors(s.t, s.end(s.t)) // its long polls would hold up the upstream
+		upstream.Close()
+	})
+	s.command("purge jobs --yes")
+	s.command("migrate attach --profile upstream --upstream-region us-east-1 jobs " + upstream.URL + "/000000000000/jobs")
+}
+
+func TestSendsThatCannotBeForwardedAreReported(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, nil)
+	s.attach()
+	s.upstreamIsDown.Store(true)
+	s.produceBurst()
+	if n := s.notice(s.console); n.Code != "refused" || !strings.Contains(n.Text, "cannot be forwarded") {
+		t.Errorf("got %+v", n)
 	}
+}
+
+func TestIncidentsOfMigration(t *testing.T) {
+	withoutTopic := func(c *Config) {
+		c.Declare = "{queues: {jobs: {tags: {'queues:max-delay': 1h}}}, topics: {news: {}}}"
+	}
+	switchTo := func(stage string) func(*shop) {
+		return command("migrate switch jobs --yes --force --no-wait --to " + stage)
+	}
+	play(t, map[string]incident{
+		"UpstreamIsDown": {
+			configure: withoutTopic, traffic: (*shop).produce, code: "upstream_failing", text: "Requests to the upstream are failing",
+			cause: func(s *shop) {
+				s.attach()
+				s.upstreamIsDown.Store(true)
+			},
+			fix: func(s *shop) { s.upstreamIsDown.Store(false) },
+		},
+		"SubscriptionInProxy": {
+			configure: withoutTopic, traffic: (*shop).produce, code: "switch_waits", text: "Switch the queue to pull or local", fix: switchTo("local"),
+			cause: func(s *shop) {
+				s.attach()
+				s.subscribe()
+			},
+		},
+		"SendBeyondSQS": {
+			configure: withoutTopic, cause: (*shop).attach, code: "refused", text: "Sends are refused because a migrating queue", fix: switchTo("local"),
+			traffic: func(s *shop) {
+				for range 15 {
+					s.signed("APP", s.secret, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"job","DelaySeconds":1000}`)
+				}
+			},
+		},
+		"TopicWithQueueInProxy": {
+			cause: (*shop).attach, traffic: (*shop).publishBurst, code: "refused", text: "Publishes are refused because a migrating queue", fix: switchTo("local"),
+		},
+	})
 }

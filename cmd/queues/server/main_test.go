@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -18,7 +19,8 @@ func TestMain(m *testing.M) {
 	for _, name := range []string{"AWS_REGION", "AWS_DEFAULT_REGION", "AWS_PROFILE", "AWS_DEFAULT_PROFILE"} {
 		os.Unsetenv(name)
 	}
-	os.Setenv("AWS_CONFIG_FILE", os.DevNull)
+	profiles, _ := filepath.Abs("testdata/aws-config")
+	os.Setenv("AWS_CONFIG_FILE", profiles)
 	os.Setenv("AWS_EC2_METADATA_DISABLED", "true") // an upstream must not look for the machine's credentials
 	server.Execute = cli.Execute
 	server.AddTestBench = func(c server.Config) (server.Config, error) { return dev.Config{Config: c}.Build() }

@@ -38,6 +38,121 @@ func TestRefusedRequestsCannotForgeANotice(t *testing.T) {
 	}
 }
 
+func TestRefusedAdminRequestsCannotForgeANotice(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, nil)
+	viewer := strings.TrimSpace(s.command("key create viewer --token --role viewer"))
+	guessed := s.token[:21] + viewer[21:]
+	for _, state := range []string{"enable", "disable"} {
+		s.command("key " + state + " " + viewer[:20])
+		for _, s.token = range []string{viewer, guessed} {
+			s.sendCommand("send jobs")
+			s.sendCommand("topic publish news")
+			s.joinAsWorker()
+		}
+		if n := s.notice(s.console); n.Code != "" {
+			t.Errorf("after %s: got %+v", state, n)
+		}
+	}
+}
+
+func TestRunningWorkerIsReportedWhenItsTokenIsDisabled(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, nil)
+	args := []string{"run", "jobs", "--url", s.endpoint(), "--server", s.consoleOf(s.token)}
+	exited := make(chan string, 1)
+	go func() {
+		_, stdout, stderr := execute(t, args...)
+		exited <- stdout + stderr
+	}()
+	s.waitOutput(t, "works for")
+	disableToken(s)
+	output := <-exited
+	if n := s.notice(s.console); n.Code != "refused" {
+		t.Errorf("got %+v after the worker's exit with %s", n, output)
+	}
+}
+
+func TestNoticeLastsUntilEveryRefusedCallerSucceeds(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, nil)
+	disableToken(s)
+	s.command("key disable APP")
+	s.pollWithToken()
+	s.consume()
+	s.command("key enable APP")
+	s.consume()
+	if n := s.notice(s.console); !strings.Contains(n.Text, "key enable "+s.token[:20]) {
+		t.Errorf("got %+v, want the token that is still refused", n)
+	}
+	s.command("key enable " + s.token[:20])
+	s.joinAsWorker()
+	if n := s.notice(s.console); n.Code != "" {
+		t.Errorf("got %+v, want no notice", n)
+	}
+}
+
+func TestFirstPageCountsTheWarningsOfOtherPages(t *testing.T) {
+	t.Parallel()
+	withDLQ := func(s *shop) {
+		s.command("create dead")
+		s.command("update jobs --dead-letter-queue dead")
+	}
+	for name, test := range map[string]struct {
+		configure  func(*Config)
+		prepare    func(*shop)
+		cause, fix string
+		code, text string
+	}{
+		"MissingDeadLetterQueue": {
+			prepare: withDLQ, cause: "delete dead --yes", code: "misconfigured", text: "which does not exist", fix: "update jobs --no-dead-letter-queue",
+		},
+		"RedriveLoop": {
+			prepare: withDLQ, cause: "update dead --dead-letter-queue jobs", code: "misconfigured", text: "its own dead letters", fix: "update dead --no-dead-letter-queue",
+		},
+		"SubscriptionWithoutDeadLetterQueue": {
+			prepare: func(s *shop) {
+				withDLQ(s)
+				s.command("consumer create jobs --max-retries 2 --url " + s.endpoint())
+			},
+			cause: "update jobs --no-dead-letter-queue", code: "misconfigured", text: "until they expire", fix: "update jobs --dead-letter-queue dead",
+		},
+		"FunctionWithoutQueue": {
+			configure: func(c *Config) { c.Declare = "queues: {jobs: {}, other: {functions: {resize: {}}}}" }, prepare: func(*shop) {},
+			cause: "delete other --yes", code: "no_queue", text: "resize", fix: "create other",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShop(t, test.configure)
+			s.command("alarm delete problems --yes")
+			status := []string{"status", "--check", "--table", "--server", s.console}
+			test.prepare(s)
+			wantExit(t, exitOK, "No problems found", status...)
+			s.command(test.cause)
+			s.advance(2 * time.Minute)
+			if n := s.notice(s.console); string(n.Code) != test.code {
+				t.Errorf("got %+v, want %s", n, test.code)
+			}
+			wantExit(t, exitFailed, test.text, status...)
+			s.command(test.fix)
+			wantExit(t, exitOK, "No problems found", status...)
+		})
+	}
+}
+
+func TestStatusSaysWhatItCannotWatch(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, nil)
+	s.command("alarm create typo --notices --queue jbos --notify team")
+	wantExit(t, exitOK, "Check the alarm typo", "status", "--check", "--table", "--server", s.console)
+	viewer := s.consoleOf(strings.TrimSpace(s.command("key create viewer --token --role viewer")))
+	code, stdout, stderr := execute(t, "status", "--check", "--server", viewer)
+	if code != exitOK || strings.Contains(stdout, "typo") || !strings.Contains(stderr, "Without queue:Operate") {
+		t.Errorf("a viewer gets exit %d: %s%s", code, stdout, stderr)
+	}
+}
+
 func TestQueuePolicyThatDeniesANewProducerIsReported(t *testing.T) {
 	t.Parallel()
 	for action, body := range map[string]string{"SendMessage": sendJob, "GetQueueUrl": `{"QueueName":"jobs"}`} {
@@ -81,7 +196,7 @@ func TestTopicReportsPresentFailuresFirst(t *testing.T) {
 		s.command("create " + queue)
 		s.command("topic subscribe news " + queue)
 	}
-	fired := s.playUntil((*shop).publish, func(n alarm.Notification) []alarm.Cause { return n.Fired })
+	fired := s.playUntil((*shop).publish, false, func(n alarm.Notification) []alarm.Cause { return n.Fired })
 	if !strings.Contains(fired.Text, "queue a") || !strings.Contains(fired.Text, "queue b") {
 		t.Errorf("the notification says %q, want both queues", fired.Text)
 	}

@@ -31,12 +31,18 @@ type shop struct {
 	*running
 	t     *testing.T
 	clock *clock.Clock
+	// settings is the configuration with which the server was started.
+	settings Config
 	// console reaches the admin port as an operator.
 	console string
 	// secret is the secret of the application's key APP, and token and endpointToken are its tokens.
 	secret, token, endpointToken string
 	notified                     chan alarm.Notification
-	// sendError, if set, makes the store fail sends.
+	// session is the session token that accompanies the key, or is empty.
+	session string
+	// upstreamIsDown makes the upstream of jobs fail.
+	upstreamIsDown atomic.Bool
+	// sendError, if set, makes the store fail sends and publishes.
 	sendError atomic.Pointer[engine.Error]
 }
 
@@ -50,6 +56,13 @@ func (s failingSends) Send(ctx context.Context, p engine.SendParams) ([]engine.S
 		return nil, err
 	}
 	return s.Store.Send(ctx, p)
+}
+
+func (s failingSends) Publish(ctx context.Context, p engine.PublishParams) ([]engine.Published, error) {
+	if err := s.err.Load(); err != nil {
+		return nil, err
+	}
+	return s.Store.Publish(ctx, p)
 }
 
 func newShop(t *testing.T, configure func(*Config)) *shop {
@@ -75,6 +88,7 @@ func newShop(t *testing.T, configure func(*Config)) *shop {
 	if configure != nil {
 		configure(&c)
 	}
+	s.settings = c
 	s.running = run(t, c)
 	s.console = s.consoleOf(operator)
 	webhook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -86,6 +100,14 @@ func newShop(t *testing.T, configure func(*Config)) *shop {
 	s.command("alarm channel create team --url " + webhook.URL)
 	s.command("alarm create problems --notices --notify team")
 	return s
+}
+
+// restart starts the server again on the same data, with changed settings.
+func (s *shop) restart(change func(*Config)) {
+	s.client.CloseIdleConnections()
+	noErrors(s.t, s.end(s.t), s.Close())
+	change(&s.settings)
+	s.running = run(s.t, s.settings)
 }
 
 // consoleOf returns the address of a proxy that adds a token to requests for the admin port.
@@ -139,7 +161,7 @@ func (s *shop) signed(key, secret, action, body string) string {
 		service = "sqs"
 		r.Header = http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}
 	}
-	credentials := aws.Credentials{AccessKeyID: key, SecretAccessKey: secret}
+	credentials := aws.Credentials{AccessKeyID: key, SecretAccessKey: secret, SessionToken: s.session}
 	noErrors(s.t, v4.NewSigner().SignHTTP(s.t.Context(), credentials, r, fmt.Sprintf("%x", sha256.Sum256([]byte(body))), service, "us-east-1", time.Now()))
 	resp, err := s.client.Do(r)
 	noErrors(s.t, err)
@@ -158,6 +180,12 @@ func (s *shop) produce() { s.signed("APP", s.secret, "SendMessage", sendJob) }
 func (s *shop) produceBurst() {
 	for range 15 {
 		s.produce()
+	}
+}
+
+func (s *shop) publishBurst() {
+	for range 15 {
+		s.publish()
 	}
 }
 
@@ -188,6 +216,27 @@ func (s *shop) pollWithEndpointToken() {
 	s.send(s.t, "POST", "http://"+s.Addr()+"/t/"+s.endpointToken, ofJobs, "Content-Type", "application/x-amz-json-1.0", "X-Amz-Target", "AmazonSQS.ReceiveMessage")
 }
 
+// sendCommand runs "queues send" or "queues topic publish" with the application's token.
+func (s *shop) sendCommand(line string) {
+	execute(s.t, strings.Fields(line+" job --server "+s.consoleOf(s.token))...)
+}
+
+// joinAsWorker makes the first and the last call of "queues run".
+func (s *shop) joinAsWorker() {
+	worker := "http://" + s.AdminAddr() + "/api/workers/w"
+	s.send(s.t, "PUT", worker, `{"name":"jobs","format":"queues"}`, "Authorization", "Bearer "+s.token, "Content-Type", "application/json")
+	s.send(s.t, "DELETE", worker, "", "Authorization", "Bearer "+s.token)
+}
+
+// subscribe gives jobs a push subscription whose endpoint accepts everything.
+func (s *shop) subscribe() { s.command("consumer create jobs --url " + s.endpoint()) }
+
+func (s *shop) endpoint() string {
+	endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	s.t.Cleanup(endpoint.Close)
+	return endpoint.URL
+}
+
 // deny gives jobs a policy that denies an action to everyone.
 func (s *shop) deny(action string) {
 	policy := `{"Statement":{"Effect":"Deny","Principal":"*","Resource":"*","Action":"sqs:` + action + `"}}`
@@ -202,7 +251,8 @@ func (s *shop) advance(d time.Duration) {
 	noErrors(s.t, err)
 }
 
-// notice returns the notice of jobs, or else of a topic, on the first page of a console. It is zero if there is none.
+// notice returns the notice of jobs, or else of a topic or the server, on the first page of a console. It is
+// zero if there is none.
 func (s *shop) notice(console string) apitypes.Notice {
 	s.t.Helper()
 	var page apitypes.Changes
@@ -212,19 +262,29 @@ func (s *shop) notice(console string) apitypes.Notice {
 		return *page.Queues[0].Notice
 	case page.TopicNotices != nil:
 		return page.TopicNotices[0].Notice
+	case page.ServerNotice != nil && !page.ServerNotice.Informational:
+		return *page.ServerNotice
 	}
 	return apitypes.Notice{}
 }
 
-// playUntil repeats the application's traffic until a notification reports a cause that pick finds.
-func (s *shop) playUntil(traffic func(*shop), pick func(alarm.Notification) []alarm.Cause) alarm.Cause {
+// playUntil repeats the application's traffic until a notification reports a cause that pick finds. The
+// cause is the server itself if ofServer is true, and otherwise a queue or a topic.
+func (s *shop) playUntil(traffic func(*shop), ofServer bool, pick func(alarm.Notification) []alarm.Cause) alarm.Cause {
 	s.t.Helper()
 	for range 60 {
 		traffic(s)
 		s.advance(20 * time.Second)
+		if ofServer { // the server watches itself in real time
+			select {
+			case n := <-s.notified:
+				s.notified <- n
+			case <-time.After(time.Second):
+			}
+		}
 		for len(s.notified) > 0 {
 			for _, c := range pick(<-s.notified) {
-				if c.Kind != alarm.KindServer {
+				if (c.Kind == alarm.KindServer) == ofServer {
 					return c
 				}
 			}

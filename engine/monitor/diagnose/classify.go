@@ -84,7 +84,8 @@ func worstSymptom(q Queue, now time.Time) *Notice {
 	}
 	var worst *Notice
 	for _, rule := range []func(Queue, time.Time) *Notice{
-		expiring, strandedByRollback, rollbackBlocked, lateDeletes, failing, noConsumer, groupBlocked, inFlightLimit, tooSlow, poisonMessages, deadLetters, expired,
+		expiring, strandedByRollback, rollbackBlocked, lateDeletes, failing, noConsumer, groupBlocked, inFlightLimit, tooSlow, poisonMessages,
+		deadLetters, expired, misconfigured,
 	} {
 		worst = rule(q, now)
 		if worst != nil {
@@ -207,6 +208,13 @@ func expired(q Queue, _ time.Time) *Notice {
 		return nil
 	}
 	return &Notice{Code: Expired, Text: fmt.Sprintf("Messages were lost: %s expired before a consumer deleted them.", Number(q.Expired))}
+}
+
+func misconfigured(q Queue, _ time.Time) *Notice {
+	if q.RedriveFault == "" {
+		return nil
+	}
+	return &Notice{Code: Misconfigured, Text: q.RedriveFault}
 }
 
 // lacksConsumers reports whether messages have waited for a long time without any receive. It is false for

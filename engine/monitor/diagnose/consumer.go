@@ -25,6 +25,8 @@ type Consumer struct {
 	Delivered     bool
 	// Succeeds is true if this node saw its latest deliveries, and none of them failed.
 	Succeeds bool
+	// RetriesForever is true if the consumer's retries should end, but depend on a redrive policy that was removed.
+	RetriesForever bool
 	// StuckMessage is the sequence number of a message that the endpoint has throttled since
 	// StuckSince, or zero if there is none.
 	StuckMessage uint64
@@ -100,6 +102,8 @@ func OfConsumer(q Queue, c Consumer, now time.Time) *Notice {
 			Number(q.Minute.Returned), Number(q.Minute.Returned+q.Minute.Deleted))
 	case c.FilterDeleted > 0 && !c.Delivered:
 		return say(FilterDeletes, time.Time{}, "has received nothing yet: its filter has deleted every message, %s so far. Check the pattern.", Number(c.FilterDeleted))
+	case c.RetriesForever:
+		return say(Misconfigured, time.Time{}, "retries failed messages until they expire, because the queue has lost its dead-letter queue. Give the queue a redrive policy.")
 	}
 	return nil
 }

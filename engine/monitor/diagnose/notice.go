@@ -46,6 +46,8 @@ const (
 	Expired     Code = "expired"
 	// PauseHolds means that messages are waiting because of an operator's pause.
 	PauseHolds Code = "paused"
+	// Misconfigured means that a setting cannot work, such as a dead-letter queue that does not exist.
+	Misconfigured Code = "misconfigured"
 	// UpstreamIdle is only advice.
 	UpstreamIdle Code = "upstream_idle"
 	// ChannelFailing applies to an alarm channel. It has no rank.
@@ -97,7 +99,7 @@ func (n *Notice) Rank() int {
 	order := []Code{
 		Store, QueueLocked, VacuumBlocked, Corrupt, Full, KeyUnavailable, UpstreamFailing, Expiring, ConsumerPaused, ConsumerFailing, GroupStopped, NoWorkers, NoQueue,
 		Refused, LateDeletes, Failing, NoConsumer, GroupBlocked, InFlightLimit, Throttled, TooSlow, PoisonMessages, UpstreamBehind, SwitchWaits, FilterDeletes, Alarm,
-		NotDelivering, CopiesLost, DeadLetters, Expired, PauseHolds, UpstreamIdle,
+		NotDelivering, CopiesLost, DeadLetters, Expired, PauseHolds, Misconfigured, UpstreamIdle,
 	}
 	if n == nil {
 		return len(order)
@@ -123,7 +125,7 @@ func (c Code) Severity() Severity {
 	switch c {
 	case Corrupt, Full, KeyUnavailable, UpstreamFailing, Expiring, ConsumerPaused:
 		return Critical
-	case CopiesLost, DeadLetters, Expired, PauseHolds, UpstreamIdle:
+	case CopiesLost, DeadLetters, Expired, PauseHolds, Misconfigured, UpstreamIdle:
 		return Minor
 	default:
 		return Degraded

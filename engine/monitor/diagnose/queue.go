@@ -17,6 +17,8 @@ type Queue struct {
 	// IsDeadLetterQueue is true when other queues send their dead letters here.
 	IsDeadLetterQueue          bool
 	Visible, InFlight, Delayed int64
+	// RedriveFault describes why dead letters do not reach or stay in the dead-letter queue, or is empty.
+	RedriveFault string
 	// InFlightLimit is the maximum number of in-flight messages.
 	InFlightLimit int64
 	// Bytes is the size of the messages, and MaxBytes its limit, or zero if there is none.

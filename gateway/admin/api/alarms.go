@@ -57,21 +57,6 @@ func channelOf(r *request, c alarm.Channel) apitypes.Channel {
 	return out
 }
 
-// channelNotice returns the notice of the first failing or paused alarm channel in the request's
-// namespace. It returns nil unless the caller is an operator.
-func channelNotice(r *request) *apitypes.Notice {
-	if !r.operator {
-		return nil
-	}
-	_, channels := r.api.o.Alarms.Known()
-	for _, c := range channels {
-		if notice := channelOf(r, c).Notice; notice != nil && c.Name.Namespace == r.space {
-			return notice
-		}
-	}
-	return nil
-}
-
 // firingAlarms counts the firing alarms that the caller may see.
 func firingAlarms(s *callerView) (n int) {
 	alarms, _ := s.api.o.Alarms.Known()

@@ -105,6 +105,10 @@ func (s *callerView) noticeWithLink(q *monitor.Queue, n *diagnose.Notice) *apity
 	switch n.Code {
 	case diagnose.Alarm:
 		link = "/alarms"
+	case diagnose.Misconfigured:
+		if n.Consumer == "" {
+			link = "/topology"
+		}
 	case diagnose.GroupBlocked, diagnose.PoisonMessages:
 		link += "/m/" + strconv.FormatUint(n.Message, 10)
 	case diagnose.SwitchWaits:
@@ -128,20 +132,49 @@ func (r *request) textOf(n *diagnose.Notice) string {
 }
 
 // serverNotice returns the notice shown on every page, or nil. It is the most severe server
-// notice that the caller may see. A failing alarm channel outranks informational notices.
-func serverNotice(r *request) *apitypes.Notice {
-	for _, n := range r.api.o.Status().Notices() {
-		if !n.Public && !r.operator {
+// notice that the caller may see. The result of otherNotice outranks informational notices.
+func (s *callerView) serverNotice() *apitypes.Notice {
+	for _, n := range s.api.o.Status().Notices() {
+		if !n.Public && !s.operator {
 			continue
 		}
 		notice := &apitypes.Notice{Code: n.Code, Text: n.Text, Informational: n.Informational}
-		if r.operator && n.Detail != "" {
+		if s.operator && n.Detail != "" {
 			notice.Text += " " + n.Detail
 		}
 		if n.Informational {
-			return cmp.Or(channelNotice(r), notice)
+			return cmp.Or(s.otherNotice(), notice)
 		}
 		return notice
 	}
-	return channelNotice(r)
+	return s.otherNotice()
+}
+
+// otherNotice returns a problem in the namespace that belongs to no queue or topic: a failing alarm channel,
+// a function without its queue, or an alarm that cannot fire. It returns nil unless the caller is an operator.
+func (s *callerView) otherNotice() *apitypes.Notice {
+	if !s.operator {
+		return nil
+	}
+	alarms, channels := s.api.o.Alarms.Known()
+	for _, c := range channels {
+		if notice := channelOf(s.request, c).Notice; notice != nil && c.Name.Namespace == s.space {
+			return notice
+		}
+	}
+	for _, c := range s.view.Orphaned() {
+		if c.Queue.Namespace == s.space {
+			return &apitypes.Notice{Code: c.Notice.Code, Text: c.Notice.Text}
+		}
+	}
+	var unused *apitypes.Notice
+	for _, a := range alarms {
+		if a.Name.Namespace != s.space || unused != nil && !a.Unreadable {
+			continue
+		}
+		if text := a.Warning(s.view); text != "" {
+			unused = &apitypes.Notice{Code: diagnose.Misconfigured, Text: "Check the alarm " + a.Name.Name + ". " + text, Informational: !a.Unreadable}
+		}
+	}
+	return unused
 }

@@ -28,7 +28,7 @@ type page func(*callerView, *renderedPage)
 // render builds the data for a page, including the summary that all pages share, and computes its
 // revision.
 func (s *callerView) render(p page) *renderedPage {
-	c := &renderedPage{Changes: apitypes.Changes{Summary: s.summary(), ServerNotice: serverNotice(s.request), Can: s.permissions()}}
+	c := &renderedPage{Changes: apitypes.Changes{Summary: s.summary(), ServerNotice: s.serverNotice(), Can: s.permissions()}}
 	p(s, c)
 	for i := range c.Queues {
 		c.rev.rows = append(c.rev.rows, checksum(&c.Queues[i]))
@@ -159,7 +159,7 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 			return nil, err
 		}
 		isCurrent := c != nil && s.view.Version == rendered && c.Summary.AlarmsFiring == firingAlarms(s)
-		if !isCurrent || !reflect.DeepEqual(serverNotice(r), c.ServerNotice) {
+		if !isCurrent || !reflect.DeepEqual(s.serverNotice(), c.ServerNotice) {
 			c = s.render(p)
 			rendered = s.view.Version
 		}

@@ -1672,10 +1672,10 @@ components:
       additionalProperties: false
       required: [code, text]
       properties: &notice
-        code: {type: string, enum: [store, queue_locked, vacuum_blocked, commits_lost, replication, clock, keys_file, encryption_keys_file, certificate_file, certificate_expired, certificate_expiring, corrupt_messages, migration, queues_file, audit_log, backup, undelivered, deleted_topic, limit_reached, test_bench, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, refused, throttled, paused, late_deletes, failing, no_consumer, group_blocked, in_flight_limit, too_slow, poison_messages, filter_deletes, alarm, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
+        code: {type: string, enum: [store, queue_locked, vacuum_blocked, commits_lost, replication, clock, keys_file, encryption_keys_file, certificate_file, certificate_expired, certificate_expiring, corrupt_messages, migration, queues_file, audit_log, backup, undelivered, deleted_topic, limit_reached, test_bench, damaged, full, key_unavailable, expiring, consumer_paused, consumer_failing, group_stopped, no_workers, no_queue, refused, throttled, paused, misconfigured, late_deletes, failing, no_consumer, group_blocked, in_flight_limit, too_slow, poison_messages, filter_deletes, alarm, dead_letters, expired, copies_lost, not_delivering, upstream_failing, upstream_behind, switch_waits, upstream_idle, channel_failing]}
         text: {type: string}
         since: {type: string, format: date-time}
-        link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID, /q/NAME/c/CONSUMER, /t/TOPIC or /alarms, without `in`."}
+        link: {type: string, description: "The console's page of the cause: /q/NAME, /q/NAME/m/ID, /q/NAME/c/CONSUMER, /t/TOPIC, /topology or /alarms, without `in`."}
         alarm: {type: string, description: "The name of the firing alarm, if `code` is `alarm`."}
         dismissible: {type: boolean, description: True if dismissNotice or dismissTopicNotice can end it.}
         informational: {type: boolean, description: True for a notice about the server that requires no action.}

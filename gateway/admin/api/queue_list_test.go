@@ -106,7 +106,7 @@ func TestSuggestedFixResolvesEachMisconfiguration(t *testing.T) {
 	e.send("busy", "m")
 	e.must(e.open("gone.fifo", engine.ActionDelete).Delete(t.Context()))
 	var w apitypes.Topology
-	e.get("/api/topology").has("queues.*.name", "[emails loop returns.fifo sms busy a.fifo]", "queues.2.target.missing", true,
+	e.get("/api/topology").has("queues.*.name", "[loop returns.fifo emails sms busy a.fifo]", "queues.1.target.missing", true,
 		"faults.*.code", "[short_retention redrive_loop target_missing]", "faults.*.queue", "[short loop returns.fifo]",
 		"faults.2.text", "returns.fifo sends its dead letters to gone.fifo, which does not exist. They stay in returns.fifo until it does.").into(&w)
 	for i, f := range w.Faults {

@@ -14,7 +14,7 @@ func getServer(r *request) (any, error) {
 	}
 	out := apitypes.Server{
 		Version: r.api.o.Version, Now: stamp(s.view.Now), Endpoint: r.api.o.Endpoint(r.x.Host()), Region: r.space.Region, Account: r.space.Account,
-		Namespaces: s.namespaces(), Keys: r.api.engine.HasAuthorizer(), Can: r.permissions(), ServerNotice: serverNotice(r),
+		Namespaces: s.namespaces(), Keys: r.api.engine.HasAuthorizer(), Can: r.permissions(), ServerNotice: s.serverNotice(),
 		TestBench: r.api.o.HasBench, Recent: r.api.o.Recent != nil, Attached: r.api.engine.IsAttached(r.space),
 	}
 	out.Migrating = out.Attached || s.hasUpstreams()

@@ -114,7 +114,7 @@ function Row({ alarm, canEdit }: { alarm: Alarm; canEdit: boolean }) {
           <p class="soft above-1">And {formatInteger(firing - causes.length)} more.</p>
         )}
         {silence && (
-          <p class="warn above-1">
+          <p class="above-1">
             Silenced by {silence.by} until{' '}
             {silence.until ? <Time at={silence.until} /> : 'the alarm is resolved'}.
           </p>

@@ -30,7 +30,6 @@ export function ConsumerPage({ queue, name }: { queue: Queue; name: string }) {
     <>
       <ConsumerHeader consumer={consumer} />
       {queue.paused && <p class="note calm above-2">The queue is paused, so no messages are delivered.</p>}
-      {consumer.warning && <p class="note above-2">{consumer.warning}</p>}
       <div class="split consumer">
         <div>
           <StoppedGroups consumer={consumer} />

@@ -53,6 +53,7 @@ function headline(
   }
   const callsFail = serverNotice?.code === 'store' || serverNotice?.code === 'queue_locked'
   if (callsFail) return { title: 'The database needs attention' }
+  if (serverNotice && !serverNotice.informational) return { title: 'The server needs attention' }
   if (elsewhere.length) return { title: 'Another region or account needs attention' }
   return {
     title: 'All queues are healthy',

@@ -14,7 +14,7 @@ export const Declared = ({ queue: { declared } }: { queue: Queue }) =>
         {declared.settings.includes('consumer') && ', and the push subscription'}.
       </p>
       {declared.differences.map(({ setting, server, file }) => (
-        <p class="warn above-1">
+        <p class="above-1">
           {setting} is {server || 'not set'}, but the file specifies {file || 'none'}.
         </p>
       ))}

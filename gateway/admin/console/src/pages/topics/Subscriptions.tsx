@@ -140,7 +140,7 @@ function Settings({ subscription }: { subscription: Subscription }) {
   return (
     <p class="soft">
       {state !== 'confirmed' && (
-        <span class="warn">
+        <span class="ink">
           Not receiving messages: {STATES[state]}
           {expires && (
             <>

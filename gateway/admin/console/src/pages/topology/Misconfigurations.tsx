@@ -72,7 +72,11 @@ function Line({ faults, can, isTruncated, unfold }: Props & { isTruncated: boole
   const runFix = () => run(() => (isMany ? applyAll(faults.flatMap(fault => fault.fix ?? [])) : apply(fix!)))
   return (
     <li class="notice">
-      <Icon name="warning" tone="warn" label="Warning" />
+      {code === 'short_retention' ? (
+        <span class="soft">Tip:</span>
+      ) : (
+        <Icon name="warning" tone="warn" label="Warning" />
+      )}
       {isMany ? (
         <p>
           <b>

@@ -21,6 +21,9 @@ function labelOf({ kind, path }: Field) {
   return kind === 'source' ? 'source queue' : path.replace(/^attribute:/, 'attribute ')
 }
 
+/** Quotes a value that is empty, or begins or ends with white space, which would otherwise be invisible. */
+const quoteBlanks = (value: string) => (value && value === value.trim() ? value : JSON.stringify(value))
+
 /** Returns the query parameter that filters by a field's value, in both console and API URLs. */
 function selector({ kind, path }: Field, value: string) {
   if (kind === 'source') return { name: 'from', term: value }
@@ -41,7 +44,13 @@ export function dominantValue(shared?: Schema['Shared']) {
     fields.find(({ values }) => values.length > 1 && values[0]!.count > 0.9 * shared.sampled) ??
     fields[0]
   const top = field?.values[0]
-  return top && { ...top, text: `${labelOf(field)} ${top.value}`, where: selector(field, top.value).term }
+  return (
+    top && {
+      ...top,
+      text: `${labelOf(field)} ${quoteBlanks(top.value)}`,
+      where: selector(field, top.value).term,
+    }
+  )
 }
 
 /** Lists the values that messages have in common. Checking a value filters and selects its messages. */
@@ -102,7 +111,7 @@ function ValueCheckbox({
     <label class="check share" style={{ backgroundSize: `${(100 * count) / of}%` }}>
       <input type="checkbox" checked={checked} onChange={toggle} />
       <span class={field.kind === 'error' ? 'pattern grow' : 'cut grow'} title={value}>
-        {value || '""'}
+        {quoteBlanks(value)}
       </span>{' '}
       {formatInteger(count)}
     </label>
