@@ -41,7 +41,7 @@ func newEnv(t *testing.T, o engine.Options) *env {
 func newStoredEnv(t *testing.T, o engine.Options) *env {
 	t.Helper()
 	open := func(clock engine.Clock, wakeups *engine.Wakeups) engine.Store {
-		store, err := sqlite.Open(t.Context(), sqlite.Options{Dir: sqlitetest.Dir(t), Clock: clock, Report: wakeups.Report, Sync: sqlite.Off})
+		store, err := sqlite.Open(t.Context(), sqlite.Options{Dir: sqlitetest.Dir(t), Clock: clock, Report: wakeups.Report, Wakeups: wakeups, Sync: sqlite.Off})
 		if err != nil {
 			t.Fatalf("Open: %v", err)
 		}

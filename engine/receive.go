@@ -6,7 +6,7 @@ import (
 )
 
 // Receive returns up to p.Max messages and hides them for the visibility timeout. To delete them
-// afterwards, open the queue for ActionAcknowledge. The engine sets p.Queue and p.InFlightLimit.
+// afterwards, open the queue for ActionAcknowledge. The engine sets p.Queue, p.InFlightLimit and p.Waiter.
 //
 // If p.Wait is positive, Receive waits until a message is available, the wait time expires, ctx is
 // canceled, the queue is deleted, the engine drains or a [Poller] ends the wait. An empty result is not
@@ -64,8 +64,13 @@ func (e *Engine) receive(ctx context.Context, p *ReceiveParams) (res ReceiveResu
 	timeout := e.clock.BeginReceive(ctx, *p)
 	defer timeout.Stop()
 	x := e.wakeups.join(p.Queue, p.Max)
+	p.Waiter = x
 	more := false
-	defer func() { e.wakeups.leave(x, more) }()
+	defer func() {
+		if unused := e.wakeups.leave(x, more); unused != nil {
+			unused.Abandon(ctx)
+		}
+	}()
 	poller, _ := p.Receiver.(Poller)
 	if poller != nil {
 		defer poller.EndPoll()

@@ -47,6 +47,9 @@ type ReceiveParams struct {
 	BodyOptions BodyOptions
 	// Wait is how long the engine waits for a first message; stores ignore it.
 	Wait time.Duration
+	// Waiter is set by the engine for the attempts of a long poll. A store may use it for a [Handoff], or
+	// ignore it. A wrapper that must act before messages are claimed sets it to nil in every call.
+	Waiter *Waiter
 }
 
 // Receiver connects a receive to its request, for memory accounting and to report when the request is

@@ -37,15 +37,15 @@ type Wakeups struct {
 
 // waitList holds the receives that are waiting on one queue, longest waiting first.
 type waitList struct {
-	waiters *list.List // of *waiter
+	waiters *list.List // of *Waiter
 	// due is when the timer fires; zero for no timer. cancel ends its wait.
 	due    time.Time
 	cancel chan struct{}
 }
 
-// waiter is one receive that may wait. All fields but wake are guarded by
-// Wakeups.mu.
-type waiter struct {
+// Waiter is a long poll's entry in the wait list of its queue.
+type Waiter struct {
+	wakeups  *Wakeups // its mutex guards all other fields but wake
 	queue    QueueID
 	waitList *waitList
 	element  *list.Element
@@ -55,8 +55,14 @@ type waiter struct {
 	woken bool
 	// deleted is true once its queue is deleted.
 	deleted bool
-	// wake holds a token while woken or deleted.
+	// wake holds a token while woken or deleted, and after a handoff.
 	wake chan struct{}
+	// parked is the receive that the store may repeat for the waiter, or nil.
+	parked *ReceiveParams
+	// handoff is the receive that the store has begun for the waiter, until an attempt takes it.
+	handoff Handoff
+	// hadHandoff stays true afterwards.
+	hadHandoff bool
 }
 
 // NewWakeups returns an empty Wakeups that uses clock for its timers.
@@ -93,8 +99,8 @@ func (w *Wakeups) Report(reports []Report) {
 		}
 		if r.Deleted {
 			for e := l.waiters.Front(); e != nil; e = e.Next() {
-				e.Value.(*waiter).deleted = true
-				e.Value.(*waiter).notify()
+				e.Value.(*Waiter).deleted = true
+				e.Value.(*Waiter).notify()
 			}
 		}
 		l.wakeFor(r.Ready)
@@ -122,7 +128,7 @@ func (w *Wakeups) forgetDue() {
 
 // join appends a receive to its queue's wait list. Call it before the first attempt, so that no commit is
 // missed between the attempt and the wait.
-func (w *Wakeups) join(queue QueueID, max int) *waiter {
+func (w *Wakeups) join(queue QueueID, max int) *Waiter {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	l := w.waitLists[queue]
@@ -131,31 +137,35 @@ func (w *Wakeups) join(queue QueueID, max int) *waiter {
 		w.waitLists[queue] = l
 		signal(w.firstWaiter)
 	}
-	x := &waiter{queue: queue, waitList: l, max: max, wake: make(chan struct{}, 1)}
+	x := &Waiter{wakeups: w, queue: queue, waitList: l, max: max, wake: make(chan struct{}, 1)}
 	x.element = l.waiters.PushBack(x)
 	return x
 }
 
 // beginAttempt clears a long poll's pending wake-up before it tries to receive, so that only a later
 // wake-up causes another try. It returns false if the queue has been deleted.
-func (w *Wakeups) beginAttempt(x *waiter) bool {
+func (w *Wakeups) beginAttempt(x *Waiter) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	x.woken = false
+	if x.handoff == nil {
+		x.woken = false
+	} else if x.woken {
+		x.notify() // the handoff may be older than the wake-up, so it cannot use the wake-up
+	}
 	return !x.deleted
 }
 
 // scheduleWakeup schedules a wake-up of the waiter's list at due, which is the next deadline that its attempt saw.
 // It does not block.
-func (w *Wakeups) scheduleWakeup(x *waiter, due time.Time) {
+func (w *Wakeups) scheduleWakeup(x *Waiter, due time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.arm(x.waitList, due)
 }
 
 // leave removes a receive from its wait list. It wakes the next waiter if more messages are available, or
-// if this waiter had an unused wake-up.
-func (w *Wakeups) leave(x *waiter, more bool) {
+// if this waiter had an unused wake-up. It returns the handoff that no attempt has taken, or nil.
+func (w *Wakeups) leave(x *Waiter, more bool) Handoff {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	l := x.waitList
@@ -163,11 +173,10 @@ func (w *Wakeups) leave(x *waiter, more bool) {
 	if l.waiters.Len() == 0 {
 		l.disarm()
 		delete(w.waitLists, x.queue)
-		return
-	}
-	if more || x.woken {
+	} else if more || x.woken {
 		l.wakeNext()
 	}
+	return x.handoff
 }
 
 // drain ends all current waits and prevents future waits.
@@ -185,7 +194,7 @@ func (w *Wakeups) drain() {
 // messages.
 func (l *waitList) wakeFor(n int) {
 	for e := l.waiters.Front(); e != nil && n > 0; e = e.Next() {
-		if x := e.Value.(*waiter); !x.woken {
+		if x := e.Value.(*Waiter); !x.woken {
 			x.woken = true
 			x.notify()
 			n -= x.max
@@ -197,7 +206,7 @@ func (l *waitList) wakeFor(n int) {
 // pass the wake-up on.
 func (l *waitList) wakeNext() {
 	for e := l.waiters.Front(); e != nil; e = e.Next() {
-		if e.Value.(*waiter).woken {
+		if e.Value.(*Waiter).woken {
 			return
 		}
 	}
@@ -205,7 +214,7 @@ func (l *waitList) wakeNext() {
 }
 
 // notify wakes the waiter's goroutine without blocking.
-func (x *waiter) notify() { signal(x.wake) }
+func (x *Waiter) notify() { signal(x.wake) }
 
 // arm sets the wait list's timer to due, unless due is zero or the timer would fire by then anyway.
 func (w *Wakeups) arm(l *waitList, due time.Time) {

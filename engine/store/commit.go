@@ -18,6 +18,8 @@ type callGroup struct {
 	callerWaits bool
 	// closed prevents more calls from joining a group that is being retried or was split.
 	closed bool
+	// handedOff does the same for the receives of waiting long polls.
+	handedOff bool
 }
 
 // commit runs a group of calls in a transaction and delivers each call's outcome. If a single call may
@@ -39,7 +41,7 @@ func (s *Store) commit(ctx context.Context, g *callGroup) error {
 		// One corrupt row, or one call that is too large, must not fail the other calls.
 		half := len(g.calls) / 2
 		for _, calls := range [...][]*call{g.calls[:half], g.calls[half:]} {
-			_ = s.commit(ctx, &callGroup{calls: calls, worker: g.worker, closed: true}) // each call receives its own error
+			_ = s.commit(ctx, &callGroup{calls: calls, worker: g.worker, closed: true, handedOff: true}) // each call receives its own error
 		}
 		return nil
 	}
@@ -170,8 +172,9 @@ func (g *callGroup) run(t *Transaction) error {
 				t.runCall(c)
 			}
 		}
-		rules.Fill(t.queues)
 	}
+	g.handOff(t)
+	rules.Fill(t.queues)
 	return t.commit()
 }
 

@@ -100,10 +100,23 @@ func (s *Store) Receive(ctx context.Context, p engine.ReceiveParams) (result eng
 	if err != nil {
 		return result, err
 	}
+	if h, ok := p.Waiter.Unpark().(handoff); ok {
+		// If the handoff had no effect, the poll makes its own attempt.
+		claimed, err := h.await(ctx)
+		if err != nil {
+			return result, err
+		}
+		if claimed {
+			return h.result(ctx, s, e)
+		}
+	}
 	if e.Partitions() == 1 {
 		r := newReceive(e.Number, &p)
 		if err := s.submit(ctx, &r.call); err != nil {
 			return result, err
+		}
+		if r.claim.Partitions == 1 && r.claim.IsEmpty() {
+			p.Waiter.Park(&p)
 		}
 		if r.claim.Partitions == 1 || !r.claim.IsEmpty() {
 			return r.result(ctx, s, e)

@@ -30,7 +30,9 @@ type Options struct {
 	Limits   rules.Limits
 	// Report is called after commits, to wake waiting receivers and schedule sweeps.
 	Report engine.ReportFunc
-	Log    *slog.Logger
+	// Wakeups has the long polls that a transaction hands its messages to.
+	Wakeups *engine.Wakeups
+	Log     *slog.Logger
 }
 
 // Store implements [engine.Store] over a [Driver].

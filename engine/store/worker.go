@@ -205,7 +205,10 @@ func (w *worker) tryRunInline(c *call) bool {
 		return false
 	}
 	c.Begin()
-	_ = w.store.commit(context.Background(), &callGroup{calls: []*call{c}, worker: w, callerWaits: true}) // the error is also in c.Err
+	// The worker is asleep, so the caller also runs the undo of a handoff whose long poll has left.
+	for calls := []*call{c}; len(calls) > 0; calls, w.next = w.next, nil {
+		_ = w.store.commit(context.Background(), &callGroup{calls: calls, worker: w, callerWaits: true}) // the error is also in c.Err
+	}
 	return true
 }
 

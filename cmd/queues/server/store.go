@@ -66,7 +66,7 @@ func (c *Config) hasNoData() bool {
 func (s *Server) openStore(ctx context.Context) (*engine.Wakeups, error) {
 	if !s.config.Database.Given() {
 		wakeups := engine.NewWakeups(s.config.Clock)
-		return wakeups, s.openSQLite(ctx, wakeups.Report)
+		return wakeups, s.openSQLite(ctx, wakeups)
 	}
 	// The store needs the wakeups, and they need its clock, but only once a receive waits.
 	var later struct{ engine.Clock }
@@ -84,7 +84,7 @@ func (s *Server) openStore(ctx context.Context) (*engine.Wakeups, error) {
 }
 
 // openSQLite opens the SQLite store, in a temporary directory if no data directory is configured.
-func (s *Server) openSQLite(ctx context.Context, report engine.ReportFunc) error {
+func (s *Server) openSQLite(ctx context.Context, wakeups *engine.Wakeups) error {
 	c := &s.config
 	if c.Data == "" {
 		removeStaleDirs(os.TempDir(), time.Now())
@@ -97,7 +97,7 @@ func (s *Server) openSQLite(ctx context.Context, report engine.ReportFunc) error
 		c.Data = dir
 	}
 	opened, err := sqlite.Open(ctx, sqlite.Options{
-		Dir: c.Data, Clock: c.Clock, Report: report, OnCommit: s.onCommit(), Log: s.log, OnFatal: s.onFatal,
+		Dir: c.Data, Clock: c.Clock, Report: wakeups.Report, Wakeups: wakeups, OnCommit: s.onCommit(), Log: s.log, OnFatal: s.onFatal,
 		Sync: syncModes[c.Sync], ExpiryGrace: ExpiryGrace, ExactExpiry: c.TestBench, Fault: c.Fault, CacheBytes: thisMachine().pageCache(),
 	})
 	if err != nil {

@@ -82,7 +82,7 @@ func newDriver(o Options) (*driver, error) {
 func (d *driver) storeOptions() store.Options {
 	o := store.Options{
 		Cluster: d, Workers: d.o.Workers, MinPartitions: d.o.MinPartitions, Limits: rules.Limits{ReadRows: d.o.ReadRows},
-		Report: d.o.Report, Log: d.log,
+		Report: d.o.Report, Wakeups: d.o.Wakeups, Log: d.log,
 	}
 	if !d.o.NoCache {
 		o.CacheBytes = int(d.o.CacheBytes)

@@ -61,7 +61,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{o: o, log: o.logger()}
-	core := store.Options{CacheBytes: workingSetBytes, Compress: true, Limits: limits, Report: o.Report, Log: o.Log}
+	core := store.Options{CacheBytes: workingSetBytes, Compress: true, Limits: limits, Report: o.Report, Wakeups: o.Wakeups, Log: o.Log}
 	core.Limits.ExactExpiry = o.ExactExpiry
 	if o.adjust != nil {
 		o.adjust(&core)

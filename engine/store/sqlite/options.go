@@ -45,6 +45,8 @@ type Options struct {
 	Clock engine.Clock
 	// Report, if not nil, receives the reports of each commit.
 	Report engine.ReportFunc
+	// Wakeups, if not nil, lets waiting long polls receive a message in the commit that makes it available.
+	Wakeups *engine.Wakeups
 	// OnCommit, if not nil, receives the size and duration of each commit.
 	OnCommit engine.CommitFunc
 	// Log, if not nil, receives warnings.

@@ -65,7 +65,7 @@ func (e *env) start() {
 	e.engine = enginetest.New(e.T, enginetest.Options{
 		Engine: engine.Options{Clock: e.clock, NameCooldown: time.Minute, PurgeCooldown: time.Minute},
 		Open: func(clock engine.Clock, wakeups *engine.Wakeups) engine.Store {
-			e.store = must(sqlite.Open(e.Context(), sqlite.Options{Dir: e.dir, Clock: clock, Report: wakeups.Report, Sync: sqlite.Off}))
+			e.store = must(sqlite.Open(e.Context(), sqlite.Options{Dir: e.dir, Clock: clock, Report: wakeups.Report, Wakeups: wakeups, Sync: sqlite.Off}))
 			return e.store
 		},
 	}).Engine

@@ -135,6 +135,8 @@ func delayedBy(delay *time.Duration) func(engine.NewMessage) engine.NewMessage {
 }
 
 func (s *store) Receive(ctx context.Context, p engine.ReceiveParams) (res engine.ReceiveResult, err error) {
+	// A handoff would claim messages before a rule can apply, and while a reset makes receives wait.
+	p.Waiter = nil
 	if !s.in.HasRules() {
 		return s.Store.Receive(ctx, p)
 	}

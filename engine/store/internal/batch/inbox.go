@@ -68,6 +68,12 @@ func (t *Ticket) ticket() *Ticket { return t }
 // left.
 func (t *Ticket) Begin() bool { return t.phase.CompareAndSwap(waiting, taken) }
 
+// BeginForCaller claims a request that the worker has created itself, and that a caller will await.
+func (t *Ticket) BeginForCaller() {
+	t.done = make(chan struct{})
+	t.Begin()
+}
+
 // Complete completes the request with the given outcome and wakes the caller. It returns false if the caller
 // has left.
 func (t *Ticket) Complete(err error) bool {

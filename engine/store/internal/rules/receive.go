@@ -53,6 +53,9 @@ func (q *Queue) Receive(p *engine.ReceiveParams) (*Claim, error) {
 	return c, nil
 }
 
+// BecameReady reports whether the transaction has made messages available, and has left any for a receive.
+func (q *Queue) BecameReady() bool { return q.report.Ready > 0 && scanner{q: q}.hasReceivable() }
+
 // receive holds the state of one call of [Queue.Receive].
 type receive struct {
 	q       *Queue

@@ -1,0 +1,63 @@
+package engine
+
+import "context"
+
+// Handoff is a receive that a store has begun for a waiting long poll, in the transaction that made a message
+// available. The poll gets its result from the next call of [Store].Receive.
+type Handoff interface {
+	// Abandon releases the claimed messages, because the poll has ended without that call. ctx is the poll's
+	// context, which may be canceled.
+	Abandon(ctx context.Context)
+}
+
+// Park lets the store repeat the receive p, which has found no messages, through [Wakeups.HandOff]. It does
+// nothing if x is nil.
+func (x *Waiter) Park(p *ReceiveParams) {
+	if x == nil {
+		return
+	}
+	x.wakeups.mu.Lock()
+	defer x.wakeups.mu.Unlock()
+	x.parked = new(*p)
+}
+
+// Unpark reverses [Waiter.Park]. It returns the receive that the store has begun in the meantime, or nil if
+// there is none or x is nil. The caller must deliver or release the messages of that receive.
+func (x *Waiter) Unpark() Handoff {
+	if x == nil {
+		return nil
+	}
+	x.wakeups.mu.Lock()
+	defer x.wakeups.mu.Unlock()
+	h := x.handoff
+	x.parked = nil
+	x.handoff = nil
+	return h
+}
+
+// HandOff calls begin with the parked receive that has waited longest on the queue, and wakes its long poll
+// to wait for the result. It does nothing if no receive is parked. begin must not block.
+//
+// A poll gets only one handoff, because even a failed handoff reserves memory until the poll ends. If that
+// poll is still first, HandOff does nothing, and the commit's report wakes the poll.
+func (w *Wakeups) HandOff(queue QueueID, begin func(*ReceiveParams) Handoff) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := w.waitLists[queue]
+	if l == nil {
+		return
+	}
+	for e := l.waiters.Front(); e != nil; e = e.Next() {
+		x := e.Value.(*Waiter)
+		if x.parked == nil {
+			continue
+		}
+		if !x.hadHandoff {
+			x.handoff = begin(x.parked)
+			x.hadHandoff = true
+			x.parked = nil
+			x.notify()
+		}
+		return
+	}
+}
