@@ -214,6 +214,32 @@ func TestFIFOTopicNeedsForceAndRollsBackInOrder(t *testing.T) {
 	})
 }
 
+func TestPublishCannotOvertakeAReturn(t *testing.T) {
+	attached(t, func(w *world) {
+		w.app.must("sqs:CreateQueue {'QueueName':'a.fifo','Attributes':{'FifoQueue':'true'," + admitsTopics + "}}")
+		w.app.must("sns:CreateTopic {'Name':'a.fifo','Attributes':{'FifoTopic':'true','ContentBasedDeduplication':'true'}}")
+		w.app.subscribe("a.fifo", "a.fifo")
+		name := engine.QueueName{Namespace: home, Name: "a.fifo"}
+		const publish = "sns:Publish {'TopicArn':'$T:a.fifo','MessageGroupId':'g','Message':"
+		_, err := w.SwitchQueue(w.Context(), operator, name, upstream.SwitchParams{To: upstream.Pull, Force: true})
+		w.must(err)
+		w.app.must(publish + "'1'}")
+		w.app.must("sqs:ReceiveMessage {'QueueUrl':'a.fifo','WaitTimeSeconds':5,'VisibilityTimeout':90}", "Body")
+		w.must(w.switchQueue("a.fifo", upstream.Proxy))
+		returnAfterAMinute := func() {
+			time.Sleep(time.Minute)
+			_, err := w.upstreams.Return(w.Context(), operator, name, false)
+			w.must(err)
+		}
+
+		returnAfterAMinute() // the message is still in flight
+		w.app.fails(publish+"'2'}", "503", "would overtake")
+		returnAfterAMinute()
+		w.app.must(publish + "'2'}")
+		w.app.wantMessages("a.fifo", "1", "2")
+	})
+}
+
 func TestArchiveKeepsATopicOnAWS(t *testing.T) {
 	attached(t, func(w *world) {
 		w.direct.must(`sns:CreateTopic {'Name':'a.fifo','Attributes':{'FifoTopic':'true','ArchivePolicy':'{\'MessageRetentionPeriod\':1}'}}`)

@@ -240,6 +240,9 @@ func (b *statusBuilder) queueAdvice(q *engine.Queue, u upstream.Status, facts qu
 		advice.Next = "queues migrate return " + name
 	case facts.localMessages > 0:
 		block(fmt.Sprintf("Local messages: %d. Consumers of the upstream do not get them.", facts.localMessages))
+		if q.Kind == engine.FIFO {
+			block(upstream.BlockedByLocalMessages)
+		}
 		advice.Next = "queues migrate return " + name
 	case cannotPull != "" && u.Stage != upstream.Proxy:
 		block(cannotPull)

@@ -83,6 +83,10 @@ func (s *Service) Switch(ctx context.Context, who engine.Principal, name engine.
 	return done, err
 }
 
+// BlockedByLocalMessages tells an operator what local messages do to a FIFO queue in Proxy.
+const BlockedByLocalMessages = "Until the local messages are gone, no group gets messages from the upstream. " +
+	"If a local message keeps failing, remove it or switch the queue to pull."
+
 // rollbackNotes returns warnings for an operator who switches the queue back to proxying: about messages
 // that remain local, functions, FIFO deduplication, and local topics that deliver to the queue. It ignores
 // store errors, because nothing may block a rollback.
@@ -92,6 +96,9 @@ func (l *link) rollbackNotes(ctx context.Context) []Finding {
 	counts, err := l.local().Counts(ctx)
 	if err == nil && total(counts) > 0 {
 		f.add(Note, text, total(counts), l.name.Name)
+		if l.isFIFO {
+			f.add(Note, "%s", BlockedByLocalMessages)
+		}
 	}
 	f = append(f, l.consumerNotes(l.name)...)
 	if l.isFIFO {

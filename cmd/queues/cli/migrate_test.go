@@ -157,7 +157,10 @@ func TestSwitch(t *testing.T) {
 
 	m.run(typed(""), "migrate switch other --to pull --yes").ends(0)
 	m.run(typed(""), "send jobs new").ends(0)
-	m.run(typed(""), "migrate switch --queue jobs* --to proxy").ends(0, "Local messages: 1.", "Keep the producers").wantLastLine("To undo: queues migrate switch jobs.fifo --to local")
+	m.run(typed(""), "send jobs.fifo new --group g --dedup 1").ends(0)
+	m.run(typed(""), "migrate switch --queue jobs* --to proxy").ends(0, "Local messages: 1.", "no group gets messages", "Keep the producers").
+		wantLastLine("To undo: queues migrate switch jobs.fifo --to local")
+	m.run(typed(""), "migrate status").ends(0, "no group gets messages")
 	for _, row := range []string{"jobs proxy", "jobs.fifo proxy", "other pull"} {
 		m.wantListed(row)
 	}

@@ -65,7 +65,7 @@ func rollbackBlocked(q Queue, now time.Time) *Notice {
 		"Upstream messages are not delivered until all local messages are deleted or dead-lettered. Local messages: %s, the oldest sent at %s.", Number(local), timestamp(q.Oldest, q.ClockAhead))}
 	if q.Blocked != nil {
 		n.Message = q.Blocked.Head
-		n.Text += " The first message of group " + q.Blocked.Name + " keeps failing."
+		n.Text += " The first message of group " + q.Blocked.Name + " keeps failing. Remove it, or switch the queue to pull."
 	}
 	return n
 }
