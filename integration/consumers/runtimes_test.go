@@ -138,6 +138,20 @@ def handler(event, context):
 `},
 		want: []string{"[WARNING]\t20", "\tbody hello", "relative shop.orders.handler AWS_Lambda_python3 Root=1-", "36 TestRuntimes-Python True", "1 processed"},
 	},
+	"PythonReturnsBytes": {
+		handler: "app.handler",
+		files:   map[string]string{"app.py": `def handler(event, context): return b"\xff"`},
+		want:    []string{"1 processed"},
+	},
+	"PythonReturnsMoreThanJSON": {
+		handler: "app.handler",
+		files: map[string]string{"app.py": `import collections, decimal
+Response = collections.namedtuple("Response", "batchItemFailures price")
+def handler(event, context):
+    return Response([{b"itemIdentifier": event["Records"][0]["messageId"].encode()}], decimal.Decimal("1.5"))
+`},
+		want: []string{"1 of 1 listed in batchItemFailures"},
+	},
 	"PythonRaises": {
 		handler: "app.handler",
 		files:   map[string]string{"app.py": "def handler(event, context):\n    raise KeyError('customer')\n"},

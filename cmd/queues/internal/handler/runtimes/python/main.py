@@ -143,10 +143,20 @@ def start(file, name):
     os._exit(1)  # sys.exit would wait for threads that the module has started
 
 
-def encode_other(value):
-    """Converts a value that json.dumps cannot serialize, or raises TypeError."""
+def plain(value):
+    """Converts what Lambda accepts in a result to the types of json.dumps, or raises TypeError."""
+    if value is None or isinstance(value, (str, int, float)):
+        return value
+    if isinstance(value, bytes):
+        return value.decode()
     if isinstance(value, decimal.Decimal):  # boto3 returns them
         return float(value)
+    if hasattr(value, "_asdict"):  # a named tuple or a database row
+        value = value._asdict()
+    if isinstance(value, dict):
+        return {plain(key): plain(item) for key, item in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [plain(item) for item in value]
     if isinstance(value, types.CoroutineType):
         value.close()
         raise TypeError("Lambda does not await a handler: define it without async, and call asyncio.run")
@@ -154,9 +164,10 @@ def encode_other(value):
 
 
 def invoke(handler, event, context):
-    """Returns the last part of the path to post to, and the JSON to post."""
+    """Returns the last part of the path to post to, and the body to post."""
     try:
-        return "response", json.dumps(handler(event, context), default=encode_other)
+        result = handler(event, context)
+        return "response", result if isinstance(result, bytes) else json.dumps(plain(result))
     except Exception as error:
         sys.stderr.write(describe(error))
         return "error", json.dumps({"errorType": type(error).__name__, "errorMessage": str(error)})
