@@ -52,6 +52,9 @@ func (a *attempt) execute(ctx context.Context, slot Slot) {
 		slot.Cancel()
 		return
 	}
+	a.mu.Lock()
+	a.claims[a] = b.Messages[0].Deadline
+	a.mu.Unlock()
 	a.clock.SetExternalWait(true)
 	res, rec := a.deliver(a.registry.delivering.ctx, slot, b, a.timeout)
 	a.clock.SetExternalWait(false)
@@ -78,6 +81,7 @@ func (a *attempt) finish() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.inFlight--
+	delete(a.claims, a)
 	background.Signal(a.wake)
 }
 

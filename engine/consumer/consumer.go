@@ -41,6 +41,8 @@ type consumer struct {
 	// inFlight counts the batches between claim and settlement. delivering counts those that
 	// the target has.
 	inFlight, delivering int
+	// claims has the end of the visibility timeout of each batch that is being delivered or settled.
+	claims map[*attempt]time.Time
 	// releases are ordered by due time.
 	releases []delayedRelease
 	// stats holds the parts of the status that deliveries update. Recent is oldest first.
@@ -58,6 +60,7 @@ func newConsumer(r *Registry, spec *Spec, s storedState) *consumer {
 		changed: make(chan struct{}, 1), wake: make(chan struct{}, 1), stored: s,
 	}
 	c.stats = Status{Since: c.clock.Now(), Totals: Totals{Batches: map[ResultKind]int64{}}}
+	c.claims = map[*attempt]time.Time{}
 	c.spec.Store(spec)
 	return c
 }

@@ -140,7 +140,7 @@ func (d *dispatcher) next(now time.Time) (step, time.Time) {
 	held, _ := d.lease.held()
 	paused := d.stored.State == Paused || d.limiter.State == Paused
 	switch {
-	case !held || paused || d.inFlight >= d.limiter.concurrencyLimit(settings):
+	case !held || paused || d.inFlight >= d.limiter.concurrencyLimit(settings) || d.hasExpiredClaim(now):
 		return stepWait, time.Time{}
 	case d.limiter.waitUntil.After(now):
 		return stepWait, d.limiter.waitUntil
@@ -148,6 +148,18 @@ func (d *dispatcher) next(now time.Time) (step, time.Time) {
 		return d.batcher.next(1, 0, now)
 	}
 	return d.batcher.next(settings.BatchSize, settings.BatchTimeout, now)
+}
+
+// hasExpiredClaim reports whether a batch in flight has outlived its visibility timeout, so that a claim
+// would deliver it again. That happens if the clock jumps, because requests time out in real time. The
+// caller holds mu.
+func (c *consumer) hasExpiredClaim(now time.Time) bool {
+	for _, end := range c.claims {
+		if !now.Before(end) {
+			return true
+		}
+	}
+	return false
 }
 
 // count reads the queue's message counts and passes them to the batcher, which decides whether a batch is

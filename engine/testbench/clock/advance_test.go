@@ -128,6 +128,21 @@ func TestAdvancePushes(t *testing.T) {
 		want(e, e.ahead(), 10*sec)
 		want(e, e.stats("other").Counts.Visible, 1)
 	})
+	run(t, "once to an endpoint that outlasts the advance", func(e *env) {
+		e.push("q", 0, endpoint{20 * sec, consumer.Answered})
+		for range 3 { // the concurrency grows while there is a backlog
+			for range 50 {
+				e.send("q", 0)
+			}
+			time.Sleep(2 * time.Minute)
+		}
+		before := e.stats("q").Totals.Received
+		e.send("q", 0)
+		want(e, must(e.clock.Advance(e.Context(), time.Hour)), false)
+		time.Sleep(time.Minute)
+		want(e, e.stats("q").Totals.Received-before, 1)
+		want(e, e.stats("q").Totals.Deleted, 151)
+	})
 	run(t, "to an endpoint that fails for 14 days", func(e *env) {
 		e.push("q", 0, endpoint{0, consumer.Failed})
 		e.send("q", 0)

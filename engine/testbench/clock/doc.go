@@ -10,10 +10,9 @@
 // a signal. The clock therefore runs rounds in which each actor checks its channels and reports. The work
 // is finished when all actors stay idle for a whole round.
 //
-// An advance also waits for webhooks and functions, because their visibility timeouts would otherwise
-// expire and every batch would be delivered twice. This wait has a timeout, because the webhook itself may
-// be advancing the clock. A new long poll starts only after a running advance, so that a polling client
-// cannot keep the server busy forever.
+// An advance also waits for webhooks and functions, so that their retries and later batches happen within
+// it. This wait has a timeout, because the webhook itself may be advancing the clock. A new long poll starts
+// only after a running advance, so that a polling client cannot keep the server busy forever.
 //
 // A skip never goes past the end of the long poll that caused it. A receive that would be empty in real
 // time therefore stays empty.
