@@ -46,8 +46,8 @@ type StoreStatus struct {
 // Durability says whether a replicated database can lose acknowledged commits, or has lost some. It leaves
 // out what an operator has dismissed.
 type Durability struct {
-	// Asynchronous is true if commits do not wait for a standby, although there is a standby or although
-	// they used to wait. TurnedOff is true in the second case.
+	// Asynchronous is true if commits do not wait for a standby, although there is or was a standby, or
+	// although they used to wait. TurnedOff is true in the second case.
 	Asynchronous, TurnedOff bool
 	// CommitsLost is when a node last found that an acknowledged commit was missing, or zero.
 	CommitsLost time.Time

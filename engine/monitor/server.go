@@ -161,7 +161,7 @@ func (s ServerStatus) Notices() []ServerNotice {
 		add(ServerNotice{Code: diagnose.CorruptMessages, Text: text})
 	}
 	if durability.Asynchronous {
-		cause := "The database has a standby, but commits do not wait for it"
+		cause := "The database has or had a standby, but commits do not wait for it"
 		if durability.TurnedOff {
 			cause = "The database's synchronous replication has been turned off"
 		}

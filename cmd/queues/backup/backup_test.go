@@ -144,6 +144,19 @@ func TestRestartsNeitherAddNorSkipBackups(t *testing.T) {
 	})
 }
 
+func TestEmptyFileIsNeitherSkippedByARestoreNorKeptAsABackup(t *testing.T) {
+	withFixture(t, func(t *testing.T, f *fixture) {
+		f.put(series, 1, 2*time.Hour)
+		empty := f.put(series, 2, 0)
+		must(0, os.Truncate(empty, 0))
+		if got := must(Newest(f.Dir)); got != empty {
+			t.Errorf("a restore would silently use the older backup %s", got)
+		}
+		f.restart()
+		f.want("", 3, 2, 1)
+	})
+}
+
 func TestWrongClockNeitherDelaysNorRemovesBackups(t *testing.T) {
 	for _, age := range []time.Duration{1e5 * time.Hour, -1e5 * time.Hour} {
 		t.Run(age.String(), func(t *testing.T) {

@@ -48,7 +48,7 @@ func List(dir string) ([]File, error) {
 		}
 		info, statErr := entry.Info()
 		taken, timeErr := time.Parse(timeLayout, parts[3])
-		if statErr != nil || timeErr != nil || info.Size() == 0 { // see claimAndRename for empty files
+		if statErr != nil || timeErr != nil {
 			continue
 		}
 		number, _ := strconv.ParseInt(parts[2], 10, 64) // zero if the name has only a time

@@ -119,7 +119,8 @@ func (s *Schedule) attempt(ctx context.Context) (wait time.Duration, err error) 
 	dataFree, _ := system.FreeSpace(s.DataDir)
 	s.update(func() { s.status.SharesDisk = isKnown && max(free-dataFree, dataFree-free) < 4<<20 })
 
-	own := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return f.series != s.Series })
+	// An empty file, which claimAndRename can leave, must not take the place of a backup.
+	own := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return f.series != s.Series || f.size == 0 })
 	if len(own) > 0 && s.status.Newest.IsZero() {
 		// If every start took a backup, a restart loop would replace the whole series within minutes.
 		age := start.Sub(own[0].taken)

@@ -13,9 +13,10 @@ import (
 const (
 	// lossKey exists from a loss of commits until its dismissal. Its value is the time of the loss.
 	lossKey = "loss"
-	// replicationKey is wasSynchronous after a node has seen synchronous replication, and dismissed after an
-	// operator has accepted that there is none.
+	// replicationKey is hadStandby after a node has seen a standby, wasSynchronous after a node has seen
+	// synchronous replication, and dismissed after an operator has accepted that there is none.
 	replicationKey = "replication"
+	hadStandby     = "standby"
 	wasSynchronous = "synchronous"
 	dismissed      = "dismissed"
 
@@ -30,10 +31,13 @@ const (
 		(select value from record where kind = 'durability' and key = $1), (select value from record where kind = 'durability' and key = $2)`
 
 	transactionIDSQL = `select coalesce(pg_current_xact_id_if_assigned()::text::bigint, 0)`
-	// transactionLostSQL tells whether a renewed database lacks the transaction $1. The database reuses the
-	// IDs of lost transactions, so every ID since the renewal counts as lost. The witness has the low 32 bits
-	// of the renewal's ID.
+	// transactionLostSQL tells whether a renewed database lacks the transaction $1, which committed while
+	// meta.renewed was $2. If the renewal $2 was recorded ($3) and its record is missing, it happened on a former
+	// primary. The database reuses the IDs of lost transactions, so every ID since the next renewal counts as lost.
+	// v1.0.0-rc.2 does not record its renewals, but the witness has the low 32 bits of the latest renewal's ID.
 	transactionLostSQL = `select case when $1 >= next - ((next - writer::text::bigint) & 4294967295) then true
+			when $3 and not exists (select from record where kind = 'renewal' and key = int8send($2)) then true
+			when int8send($1) >= (select value from record where kind = 'renewal' and key > int8send($2) order by key limit 1) then true
 			else coalesce(pg_xact_status($1::bigint::text::xid8) <> 'committed', false) end
 		from witness, lateral (select pg_snapshot_xmax(pg_current_snapshot())::text::bigint next) snapshot where one`
 )
@@ -44,6 +48,8 @@ type incarnation struct {
 	// started is when the database server started, in microseconds since 1970.
 	started            int64
 	schemaOID, renewed int64
+	// recorded is true if the latest renewal has a record.
+	recorded bool
 }
 
 // acknowledgedCommit is a transaction that the database has confirmed to this node.
@@ -64,7 +70,7 @@ func (d *driver) detectLoss(ctx context.Context, c *conn) error {
 	}
 	lost := last.schemaOID != c.incarnation.schemaOID // a dump was restored
 	if !lost && last.started != c.incarnation.started {
-		if err := c.QueryRow(ctx, transactionLostSQL, last.transactionID).Scan(&lost); err != nil {
+		if err := c.QueryRow(ctx, transactionLostSQL, last.transactionID, last.renewed, last.recorded).Scan(&lost); err != nil {
 			return err
 		}
 	}
@@ -91,18 +97,23 @@ func (d *driver) checkDurability(ctx context.Context, c *conn) error {
 	d.followPromotion() // a former primary keeps committing if it needs no standby, or has kept one
 	var status engine.Durability
 	status.CommitsLost, _ = time.Parse(time.RFC3339, string(loss)) // zero without the record
-	if !synchronous && string(replication) != dismissed {
-		status.TurnedOff = string(replication) == wasSynchronous
-		status.Asynchronous = hasStandby || status.TurnedOff
+	seen := string(replication)
+	switch {
+	case synchronous:
+		seen = wasSynchronous
+	case hasStandby && seen == "":
+		seen = hadStandby // a standby that is down falls further behind, so the notice must stay
 	}
+	status.TurnedOff = !synchronous && seen == wasSynchronous
+	status.Asynchronous = status.TurnedOff || seen == hadStandby
 	if before := d.health.durability.Swap(&status); status.Asynchronous && !before.Asynchronous {
 		d.log.Warn("commits do not wait for a standby, so a failover can lose acknowledged messages")
 	}
-	if !synchronous || string(replication) == wasSynchronous {
+	if seen == string(replication) {
 		return nil
 	}
 	var b pgx.Batch
-	b.Queue(putDurabilitySQL, []byte(replicationKey), []byte(wasSynchronous))
+	b.Queue(putDurabilitySQL, []byte(replicationKey), []byte(seen))
 	b.Queue(asyncCommitSQL) // the next check repeats a lost write
 	return c.SendBatch(ctx, &b).Close()
 }

@@ -41,6 +41,11 @@ func TestAsynchronousReplicationIsReported(t *testing.T) {
 
 	standby, _ := standbyOf(t, primary, true)
 	p.wantDurability(engine.Durability{Asynchronous: true})
+	p.check(standby.Kill())
+	p.check(primary.Await(t.Context(), "select not exists (select from pg_stat_replication)"))
+	p.wantDurability(engine.Durability{Asynchronous: true})
+	p.check(standby.Start(t.Context()))
+	p.check(primary.Await(t.Context(), "select true from pg_stat_replication"))
 	p.check(p.DismissAsynchronous(t.Context()))
 	startPeer(t, o).wantDurability(engine.Durability{})
 
@@ -88,7 +93,45 @@ func TestOnlyALostChangeIsReported(t *testing.T) {
 				}
 			}
 			other.check(other.DismissLoss(t.Context()))
+			other.check(other.DismissAsynchronous(t.Context()))
 			p.wantDurability(engine.Durability{})
+		})
+	}
+}
+
+// The promoted server reuses the ID of the lost transaction, and recovers once more before the node arrives.
+func TestLossIsReportedAfterSeveralRecoveries(t *testing.T) {
+	t.Parallel()
+	for name, formerRecovers := range map[string]bool{"LateNode": false, "NodeOnARestartedFormerPrimary": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			former := peerServer(t)
+			network := networkTo(t, former)
+			p := startPeer(t, Options{URL: pgtest.URLOf(network.Addr())})
+			q := p.create("q")
+			promoted, replication := standbyOf(t, former, true)
+			replication.Cut()
+			p.check(promoted.Promote(t.Context()))
+			other := startPeer(t, Options{URL: promoted.URL()})
+			crash := func(server *pgtest.Server, node *peer) {
+				node.check(server.Kill())
+				node.check(server.Start(t.Context()))
+				node.awaitReady()
+			}
+			if formerRecovers {
+				crash(former, p)
+			}
+			p.check(p.trySend(q, "lost"))
+			p.check(former.Kill())
+			for range 100 {
+				other.check(other.trySend(q, "new"))
+			}
+			crash(promoted, other)
+			network.Retarget(promoted.Addr())
+			p.awaitReady()
+			if p.durability().CommitsLost.IsZero() {
+				t.Error("the loss was not reported")
+			}
 		})
 	}
 }
@@ -100,6 +143,7 @@ func TestRestartsAndRenewalsLoseNothing(t *testing.T) {
 	q := p.create("q")
 	for _, disturb := range []func(){
 		func() { p.check(server.Kill()); p.check(server.Start(t.Context())) },
+		func() { p.check(server.Kill()); p.check(server.Start(t.Context())) }, // now from a recorded renewal
 		func() { p.check(server.Stop()); p.check(server.Start(t.Context())) },
 		func() { p.check(Renew(t.Context(), p.o)); p.check(p.trySend(q, "after the renewal")) },
 	} {

@@ -14,10 +14,11 @@ import (
 )
 
 const (
-	// Receipt handle keys and the records of durability do not count as existing data, because a node creates
-	// them at startup.
+	// Receipt handle keys and the records of durability and renewals do not count as existing data, because a
+	// node creates them at startup.
 	importTargetSQL = `select exists (select from node where expires > clock_timestamp()),
-		exists (select from queue) or exists (select from record where kind > '\x00' and kind not in ('handle-keys', 'durability')) or exists (select from arrival), nextval('number')`
+		exists (select from queue) or exists (select from record where kind > '\x00' and kind not in ('handle-keys', 'durability', 'renewal'))
+		or exists (select from arrival), nextval('number')`
 	// Rows left by deleted queues may collide with the imported numbers.
 	importClearSQL = `delete from garbage; delete from message; delete from delivery; delete from grp; delete from memo;
 		delete from minute; delete from history; delete from dropped; delete from cleared; delete from upload; delete from piece;

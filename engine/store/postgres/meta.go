@@ -15,7 +15,7 @@ const (
 	readMetaSQL = `select secret, renewed, ahead, doubted, (select oid::bigint from pg_namespace where nspname = $1),
 		exists (select from witness where one and xmin = writer), pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
 		(select max(oldest) from migration where number > 0), (extract(epoch from pg_postmaster_start_time()) * 1e6)::bigint,
-		` + databaseNow + ` from meta where one`
+		exists (select from record where kind = 'renewal' and key = int8send(renewed)), ` + databaseNow + ` from meta where one`
 	shareClockSQL = `update meta set ahead = case when ahead = $1 then $2 else ahead end, 
 		doubted = case when doubted = $3 then $4 else greatest(doubted, $4) end where one`
 
@@ -25,6 +25,9 @@ const (
 			update meta set renewed = greatest(renewed + 1, $2), horizon = setval('number', greatest(nextval('number') + 1000, $2 * 16))
 			where one and renewed = $1 returning one)
 		insert into witness (one) select one from marked on conflict (one) do update set writer = default`
+	// recordRenewalSQL stores the renewal's transaction ID under the new value of meta.renewed.
+	recordRenewalSQL = `insert into record select 'renewal', int8send(renewed), nextval('number'), int8send(pg_current_xact_id()::text::bigint)
+		from meta where one on conflict do nothing`
 )
 
 // meta is the result of readMetaSQL: the store's identity, its shared clock state, and the values that
@@ -33,7 +36,7 @@ type meta struct {
 	secret                  []byte
 	renewed, ahead, doubted int64
 	schemaOID               int64
-	witnessed               bool
+	witnessed, recorded     bool
 	transactions            int64
 	oldestVersion           int
 	started, now            int64
@@ -41,7 +44,7 @@ type meta struct {
 
 func (d *driver) readMeta(ctx context.Context, c *conn) (m meta, err error) {
 	err = c.QueryRow(ctx, readMetaSQL, d.o.Schema).
-		Scan(&m.secret, &m.renewed, &m.ahead, &m.doubted, &m.schemaOID, &m.witnessed, &m.transactions, &m.oldestVersion, &m.started, &m.now)
+		Scan(&m.secret, &m.renewed, &m.ahead, &m.doubted, &m.schemaOID, &m.witnessed, &m.transactions, &m.oldestVersion, &m.started, &m.recorded, &m.now)
 	return m, err
 }
 
@@ -124,7 +127,7 @@ func (d *driver) verifyDatabase(ctx context.Context, c *conn) error {
 		}
 	}
 	d.timeline.transactions.Store(m.transactions)
-	c.incarnation = incarnation{m.started, m.schemaOID, m.renewed}
+	c.incarnation = incarnation{m.started, m.schemaOID, m.renewed, m.recorded}
 	if err := d.detectLoss(ctx, c); err != nil {
 		return err
 	}
@@ -147,6 +150,7 @@ func (d *driver) renew(ctx context.Context, c *conn, mark int64) error {
 	var b pgx.Batch
 	b.Queue(lockCatalogSQL, d.lockKey(0))
 	b.Queue(renewSQL, mark, max(d.now(), d.timeline.renewed.Load()+1))
+	b.Queue(recordRenewalSQL)
 	return c.commit(ctx, &b)
 }
 

@@ -34,7 +34,7 @@ var allowedPlanProblems = map[string][]string{
 	// It skips queues that have failed, and sorts the rows that have committed
 	// late since the last scan.
 	"findArrivalsSQL": {"filter on arrival_pkey (queue <> ALL", "filter on arrival_late (queue <> ALL", "filter on arrival_late (((number + 0)", "sort"},
-	// It stops at the first row, and skips at most three records.
+	// It stops at the first row, and skips only the few records that nodes create by themselves.
 	"importTargetSQL": {"no start", "filter on record_pkey (kind <>"},
 }
 
