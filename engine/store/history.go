@@ -80,7 +80,8 @@ func (s *Store) readPartitionPoints(from Reader, stored QueueState, p engine.Poi
 		return none, err
 	}
 
-	counts := inSeconds(state.Stats(oldest).Counts)
+	moment := s.driver.Now()
+	counts := inSeconds(state.Stats(oldest, rules.AgesFrom(moment.Now, moment.Skew)).Counts)
 	points := unpackPoints(blocks[0], p.Resolution, rows[queue])
 	if state.Ledger.Open.Number != 0 {
 		open := state.Ledger.Open.Point()
@@ -88,7 +89,7 @@ func (s *Store) readPartitionPoints(from Reader, stored QueueState, p engine.Poi
 		points = engine.AppendPoint(points, p.Resolution, open)
 	}
 	points = slices.DeleteFunc(points, func(point engine.Point) bool { return point.Start.Before(first) })
-	return engine.PointsResult{Points: points, Counts: counts, Now: max(state.Committed, s.driver.Now().Now).UTC()}, nil
+	return engine.PointsResult{Points: points, Counts: counts, Now: max(state.Committed, moment.Now).UTC()}, nil
 }
 
 // inSeconds truncates c.Oldest to whole seconds, which is the precision of a point.

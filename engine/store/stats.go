@@ -134,8 +134,9 @@ func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.Que
 	if err != nil {
 		return nil, err
 	}
+	moment := r.store.driver.Now()
 	statsOf := func(stored QueueState) engine.QueueStats {
-		stats := stored.State.Stats(oldest[stored.Number])
+		stats := stored.State.Stats(oldest[stored.Number], rules.AgesFrom(moment.Now, moment.Skew))
 		stats.Minutes = r.minutesOf(closed[stored.Number], stored.State.Ledger.Open, stats.Counts)
 		r.now = max(r.now, stored.State.Committed)
 		return stats

@@ -233,6 +233,32 @@ func TestRetentionRestartsOnceWhenTheStoredTimeIsFarAhead(t *testing.T) {
 	}
 }
 
+// After a wrong jump is corrected, backups must still pass their check, and no message may look old.
+func TestCorrectedClockLeavesConsistentDataAndAges(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	start := f.clock.Now()
+	var passed, wrong atomic.Int64
+	f.finish()
+	f.o.Clock = engine.NewSystemClockOf(func() (time.Time, time.Duration) {
+		return start.Add(time.Duration(passed.Load() + wrong.Load())), time.Duration(passed.Load())
+	})
+	f.open()
+	q := f.create("q")
+	f.send(q, 1)
+	wrong.Store(int64(365 * 24 * time.Hour))
+	f.send(q, 1)
+	wrong.Store(0)
+	passed.Store(int64(time.Hour))
+	f.send(q, 1)
+	f.sweep()
+	counts := f.counts(q)
+	if age := f.o.Clock.Now().Sub(counts.Oldest); counts.Visible != 3 || age > time.Hour {
+		t.Errorf("%d messages, the oldest %v old; want 3, at most an hour old", counts.Visible, age)
+	}
+	f.checkRows()
+}
+
 // heldClock is a clock that can be told to go on from a time.
 type heldClock struct {
 	*testClock

@@ -39,7 +39,7 @@ func (h History) record() (row codec.Minute) {
 // queue was empty.
 func (h History) oldestBefore() Time {
 	q := h.q
-	earliest := q.stored.Oldest
+	earliest := max(q.stored.Oldest, AgesFrom(q.now, q.tx.Skew))
 	switch {
 	case earliest == Never:
 		return 0

@@ -10,7 +10,7 @@ import (
 func (q *Queue) Measure() engine.Counts {
 	q.retention().findOldest()
 	counts := q.State.Counts()
-	counts.Oldest = q.State.Oldest.UTC()
+	counts.Oldest = max(q.State.Oldest, AgesFrom(q.now, q.tx.Skew)).UTC()
 	return counts
 }
 

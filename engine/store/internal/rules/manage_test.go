@@ -146,7 +146,7 @@ func TestOldestMessageIsKnownAfterItsPredecessorHasLeft(t *testing.T) {
 			q.acknowledge(c.leaves)
 			queries := q.state.OldestQueries()
 			equal(w, "the read", w.Read(queries), nil)
-			equal(w, "in the statistics", q.state.Stats(queries).Counts.Oldest, w.in(-c.age))
+			equal(w, "in the statistics", q.state.Stats(queries, 0).Counts.Oldest, w.in(-c.age))
 			equal(w, "in the counts", q.measure().Oldest, w.in(-c.age))
 		}
 	})
@@ -159,7 +159,7 @@ func TestStatisticsOfAQueue(t *testing.T) {
 	q.send("- - -")
 	w.advance(time.Second)
 	q.receive(1)
-	stats := q.state.Stats(nil)
+	stats := q.state.Stats(nil, 0)
 	equal(t, "Counts", stats.Counts, engine.Counts{Visible: 2, InFlight: 1})
 	equal(t, "Bytes", stats.Bytes, 3*q.message(1).Size)
 	equal(t, "Totals", stats.Totals, engine.Totals{Sent: 3, Received: 1, SentBytes: stats.Bytes})

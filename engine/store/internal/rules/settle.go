@@ -141,7 +141,9 @@ func (r retention) nextSweep() Time {
 	}
 	next := q.rows.firstDue()
 	if q.State.Oldest != Never {
-		end := max(q.State.Oldest, q.tx.retainFrom()).Add(q.Retention)
+		// The rows do not show that the clock delays expiry, so the consistency check allows only a short delay.
+		heldUntil := min(q.tx.retainFrom().Add(q.Retention), q.now.Add(distrustPause))
+		end := max(q.State.Oldest.Add(q.Retention), heldUntil)
 		switch {
 		case !q.tx.MayExpire:
 			end = max(end, q.now.Add(distrustPause))

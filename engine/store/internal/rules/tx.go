@@ -147,3 +147,7 @@ func Run(fn func() error) (err error) {
 }
 
 func reject(code engine.Code, text string) error { return &engine.Error{Code: code, Text: text} }
+
+// AgesFrom returns the earliest time from which the reported age of a message counts. It follows retention,
+// so that a corrected clock does not make messages look old or about to expire.
+func AgesFrom(now Time, skew engine.Skew) Time { return min(now, max(0, TimeOf(skew.RetainFrom()))) }

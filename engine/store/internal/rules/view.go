@@ -176,8 +176,8 @@ func (s *State) OldestQueries() (qs []*Query) {
 }
 
 // Stats returns the queue's statistics. oldest holds the queries from [State.OldestQueries], after they
-// have run.
-func (s *State) Stats(oldest []*Query) engine.QueueStats {
+// have run. agesFrom is the result of [AgesFrom].
+func (s *State) Stats(oldest []*Query, agesFrom Time) engine.QueueStats {
 	first := Time(Never)
 	for _, q := range oldest {
 		for _, m := range q.Messages {
@@ -188,6 +188,6 @@ func (s *State) Stats(oldest []*Query) engine.QueueStats {
 		Counts: s.Counts(), Bytes: s.Bytes, Totals: s.Ledger.Totals, Lifetime: s.Lifetime, LastPurge: s.Purged.UTC(),
 		LastSend: Time(s.Ledger.LastSendMS).UTC(), LastReceive: Time(s.Ledger.LastReceiveMS).UTC(),
 	}
-	stats.Counts.Oldest = first.UTC()
+	stats.Counts.Oldest = max(first, agesFrom).UTC()
 	return stats
 }
