@@ -24,7 +24,17 @@ func (s *Service) receiveMessage(ctx context.Context, c Caller, in *sqs.ReceiveM
 		return Result{}, err
 	}
 	res, failure := q.Receive(ctx, *p)
+	if p.Wait > 0 {
+		res.Messages = releaseIfRevoked(ctx, &c, &q, res.Messages)
+	}
 	return receiveResult(&c, q, in, res.Messages, failure)
+}
+
+// releaseIfRevoked is a separate function to keep the stack of a long poll small.
+//
+//go:noinline
+func releaseIfRevoked(ctx context.Context, c *Caller, q *engine.Grant, messages []engine.Delivery) []engine.Delivery {
+	return q.ReleaseIfRevoked(ctx, c.Who(), messages)
 }
 
 // receiveResult converts the engine's outcome to the ReceiveMessage result, with an Undo that releases the

@@ -303,6 +303,33 @@ func (e *Engine) May(ctx context.Context, who Principal, action Action, q *Queue
 	return e.options.Authorizer == nil || e.options.Authorizer.Authorize(ctx, a) == nil
 }
 
+// Reidentifier is a [RequestInfo] whose credentials can be revoked while the request waits.
+type Reidentifier interface {
+	// Reidentify returns the current [Principal].Identity, or false if the credentials are no longer accepted.
+	Reidentify() (identity any, accepted bool)
+}
+
+// ReleaseIfRevoked returns the deliveries of a long poll if the principal may still receive them. Otherwise
+// it releases the deliveries and returns none, and the caller's next request gets the error.
+func (g Grant) ReleaseIfRevoked(ctx context.Context, who Principal, deliveries []Delivery) []Delivery {
+	if len(deliveries) == 0 || !g.engine.HasAuthorizer() {
+		return deliveries
+	}
+	accepted := true
+	if r, ok := who.Request.(Reidentifier); ok {
+		who.Identity, accepted = r.Reidentify()
+	}
+	q, err := g.engine.store.FindQueue(ctx, g.Name)
+	if err != nil {
+		q = g.Queue // the policy at the start of the poll still applies
+	}
+	if accepted && g.engine.May(ctx, who, ActionReceive, q) {
+		return deliveries
+	}
+	_ = g.Release(context.WithoutCancel(ctx), deliveries) // if this fails, they return after their timeout
+	return nil
+}
+
 // requireAction returns Internal if the grant was opened for a different action.
 func (g Grant) requireAction(action Action) error {
 	if g.action != action {

@@ -32,6 +32,8 @@ type Caller struct {
 type proof struct {
 	// claim is the parsed signature. It is empty for a token.
 	claim sigv4.Claim
+	// endpointToken is the token from the request's path, if that authenticated the caller.
+	endpointToken string
 	// identity is nil until the signature is verified.
 	identity *Identity
 }

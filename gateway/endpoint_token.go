@@ -74,6 +74,7 @@ func (s *Server) readEndpointToken(x *Exchange, token string) *Rejection {
 		return reject(err.Error())
 	}
 	x.Identify(id)
+	x.Caller.proof.endpointToken = token
 	x.Caller.Region = cmp.Or(credentialOf(x.Request).region, s.o.Region)
 	return nil // the rate limit depends on the action, so verify applies it
 }

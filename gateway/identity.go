@@ -90,12 +90,21 @@ func (x *Exchange) RequireToken() *Rejection {
 	return rejection
 }
 
-// Reidentify reports whether the token or session of a long-running request is still
+// Reidentify reports whether the access key, token or session of a long-running request is still
 // valid, and refreshes the caller.
 func (x *Exchange) Reidentify() bool {
 	before := x.Caller.proof
-	if before == nil {
+	switch {
+	case x.Caller.Identity() == nil:
 		return true
+	case before.claim.Key != nil:
+		key := x.s.o.Signatures.CurrentKey(&before.claim)
+		if key != nil {
+			before.identity = key.Holder.(*Identity)
+		}
+		return key != nil
+	case before.endpointToken != "":
+		return x.s.readEndpointToken(x, before.endpointToken) == nil
 	}
 	// An expired session is not rejected, but leaves the proof unchanged.
 	return x.s.readToken(x) == nil && x.Caller.proof != before
@@ -249,6 +258,15 @@ type requestInfo Exchange
 
 // Time returns when the request arrived.
 func (i *requestInfo) Time() time.Time { return i.start }
+
+// Reidentify implements [engine.Reidentifier].
+func (i *requestInfo) Reidentify() (identity any, accepted bool) {
+	accepted = (*Exchange)(i).Reidentify()
+	if id := i.Caller.Identity(); id != nil {
+		identity = id.Principal
+	}
+	return identity, accepted
+}
 
 // Value returns the value of a condition key.
 func (i *requestInfo) Value(key string) (string, bool) {

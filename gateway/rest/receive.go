@@ -32,6 +32,7 @@ func (api *API) receiveMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	res.Messages = g.ReleaseIfRevoked(r.ctx, r.who, res.Messages)
 	if res.WaitSkipped {
 		r.x.SetHeader("Queues-Poll", "short")
 	}

@@ -68,10 +68,7 @@ func (v *Verifier) Claim(r *http.Request, now time.Time) (Claim, *Error) {
 	if err := v.readScope(&c); err != nil {
 		return Claim{}, err
 	}
-	c.Key = v.Key(c.KeyID)
-	if c.Key == nil && p.token != "" && v.SessionKey != nil {
-		c.Key = v.SessionKey(c.KeyID, p.token)
-	}
+	c.Key = v.findKey(&c)
 	if c.Key == nil {
 		return Claim{}, errUnknownKey("The access key is unknown or disabled.")
 	}
@@ -82,6 +79,24 @@ func (v *Verifier) Claim(r *http.Request, now time.Time) (Claim, *Error) {
 		return Claim{}, err
 	}
 	return c, nil
+}
+
+// findKey returns the permanent or temporary key that a claim names, or nil.
+func (v *Verifier) findKey(c *Claim) *Key {
+	key := v.Key(c.KeyID)
+	if key == nil && c.parts.token != "" && v.SessionKey != nil {
+		return v.SessionKey(c.KeyID, c.parts.token)
+	}
+	return key
+}
+
+// CurrentKey looks up the key of a verified claim again. It returns nil if the key has since been revoked or
+// given another secret.
+func (v *Verifier) CurrentKey(c *Claim) *Key {
+	if key := v.findKey(c); key != nil && key.secret == c.Key.secret {
+		return key
+	}
+	return nil
 }
 
 // checkTarget rejects a JSON request whose action or protocol could be altered in
