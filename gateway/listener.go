@@ -206,16 +206,21 @@ func (c *connections) closeLongestIdle(eligible func(conn *countedConn, idle tim
 // closeUnused closes the connections that have never carried a request. Most Go
 // clients have one, and net/http waits five seconds for it when it stops.
 func (c *connections) closeUnused() {
+	c.closeAll(func(conn *countedConn) bool { return conn.idle.Load() == unused })
+}
+
+// closeAll closes the connections for which eligible, which runs under c.mu, returns true.
+func (c *connections) closeAll(eligible func(*countedConn) bool) {
 	var found []*countedConn
 	c.mu.Lock()
 	for conn := range c.all {
-		if conn.idle.Load() == unused {
+		if eligible(conn) {
 			found = append(found, conn)
 		}
 	}
 	c.mu.Unlock()
 	for _, conn := range found {
-		_ = conn.Close() // no response can be lost
+		conn.evict()
 	}
 }
 

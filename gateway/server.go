@@ -213,8 +213,8 @@ func (s *Server) Connections() int64 { return s.conns.open.Load() }
 func (s *Server) Reserved() int64 { return s.memory.used.Load() }
 
 // Shutdown stops the server gracefully. It rejects new requests with 503, ends waiting
-// receives with no messages, and lets other requests finish. Streamed bodies get half the
-// time. If ctx ends or Limits.StopTimeout passes first, it aborts the rest and returns an error. Only
+// receives with no messages, and lets other requests finish. Streamed bodies and unverified callers get
+// half the time. If ctx ends or Limits.StopTimeout passes first, it aborts the rest and returns an error. Only
 // requests that ignore their context can outlive it.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.draining.Store(true)
@@ -223,7 +223,10 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	}
 	limited, cancel := context.WithTimeout(ctx, s.limits.StopTimeout)
 	defer cancel()
-	defer time.AfterFunc(s.limits.StopTimeout/2, s.abortTransfers).Stop()
+	defer time.AfterFunc(s.limits.StopTimeout/2, func() {
+		s.abortTransfers()
+		s.conns.closeAll((*countedConn).isUnverified)
+	}).Stop()
 	s.drain(limited)
 	err := s.http.Shutdown(limited)
 	if err != nil {

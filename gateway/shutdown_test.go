@@ -90,6 +90,24 @@ func TestShutdownUnusedConnection(t *testing.T) {
 	})
 }
 
+// Anyone can stall in the middle of a body, so that must not make a shutdown fail.
+func TestShutdownStalledBody(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newPipeListener(t)
+		b, served := l.serve(gatewaytest.Options{})
+		c := l.dial()
+		defer c.Close()
+		io.WriteString(c, receive[:len(receive)-1])
+		synctest.Wait()
+		if err := b.Shutdown(context.Background()); err != nil {
+			t.Errorf("Shutdown: %v", err)
+		}
+		if err := <-served; err != nil {
+			t.Errorf("Serve: %v", err)
+		}
+	})
+}
+
 // Requests that miss the timeout are aborted before Shutdown returns.
 func TestShutdownTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

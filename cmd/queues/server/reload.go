@@ -26,26 +26,6 @@ func hasTerminal() bool {
 	return true
 }
 
-// reloadOnHangup reloads the server's files on each SIGHUP until stop is called. It
-// does nothing if SIGHUP is a stop signal.
-func (s *Server) reloadOnHangup() (stop func()) {
-	if !ReloadsOnSIGHUP() {
-		return func() {}
-	}
-	hangups := make(chan os.Signal, 1)
-	done := make(chan struct{})
-	signal.Notify(hangups, syscall.SIGHUP)
-	go func() {
-		defer close(done)
-		s.reloadOn(hangups)
-	}()
-	return func() {
-		signal.Stop(hangups)
-		close(hangups)
-		<-done
-	}
-}
-
 // reloadOn reloads the server's files at every signal, until the channel is closed.
 func (s *Server) reloadOn(signals <-chan os.Signal) {
 	for range signals {

@@ -5,6 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"os/signal"
+	"sync"
+	"syscall"
 	"time"
 
 	"queues/cmd/queues/internal/activation"
@@ -15,6 +19,11 @@ import (
 // tunes the Go runtime and reloads its files on SIGHUP.
 // Windows has neither that signal nor inherited ports.
 func Serve(ctx context.Context, c Config) error {
+	hangups := make(chan os.Signal, 1)
+	if ReloadsOnSIGHUP() {
+		signal.Notify(hangups, syscall.SIGHUP) // first, because the signal would kill a starting server
+		defer signal.Stop(hangups)
+	}
 	ports, err := activation.Receive()
 	if err := errors.Join(err, c.inheritPorts(ports)); err != nil {
 		return err
@@ -27,8 +36,13 @@ func Serve(ctx context.Context, c Config) error {
 	if err != nil {
 		return err
 	}
-	defer s.reloadOnHangup()()
-	return s.Run(ctx)
+	var reloads sync.WaitGroup
+	reloads.Go(func() { s.reloadOn(hangups) })
+	err = s.Run(ctx)
+	signal.Stop(hangups)
+	close(hangups)
+	reloads.Wait()
+	return err
 }
 
 // inheritPorts uses inherited ports in place of --listen and --admin.
