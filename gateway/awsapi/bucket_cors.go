@@ -52,7 +52,11 @@ func addressesOneBucket(r *http.Request) bool {
 	if strings.HasPrefix(strings.TrimLeft(r.URL.Path, "/"), "moto-api") { // moto serves its control API under every host
 		return false
 	}
-	bucket, _ := bucketOf(r)
+	bucket, bucketPath := bucketOf(r)
+	// A bucket's settings, such as its notifications, reach queues and other buckets.
+	if r.Method == http.MethodPut && strings.Trim(r.URL.Path, "/") == strings.Trim(bucketPath, "/") {
+		return false
+	}
 	source := r.Header.Get("X-Amz-Copy-Source")
 	if source != "" && !strings.HasPrefix(strings.TrimPrefix(source, "/"), bucket+"/") {
 		return false

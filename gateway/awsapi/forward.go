@@ -196,7 +196,20 @@ func (f *Forwarder) proxy(service string, target *url.URL) http.Handler {
 			p.Out.URL.RawQuery = p.In.URL.RawQuery
 			p.Out.Header.Add("Via", f.via)
 		},
+		ModifyResponse: sandboxPage,
 	}
+}
+
+// scriptlessType matches the content types that browsers show with a viewer, which fails in a sandbox.
+var scriptlessType = regexp.MustCompile(`^(application/pdf|(audio|video)/[\w.-]+)$`)
+
+// sandboxPage gives a response its own origin if a browser opens it as a page. Otherwise a website that
+// may upload to one bucket could upload a page and open it, and that page could call every API of this server.
+func sandboxPage(response *http.Response) error {
+	if !scriptlessType.MatchString(strings.Join(response.Header.Values("Content-Type"), ",")) {
+		response.Header.Add("Content-Security-Policy", "sandbox allow-scripts allow-forms allow-downloads")
+	}
+	return nil
 }
 
 // fail logs a forwarding error and responds with status 502 in the service's error format.

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -78,6 +79,34 @@ func TestBucketCORSRulesAdmitWebsites(t *testing.T) {
 	s.expect("403 ", "PUT /uploads/a", shop, signedFor("lambda"))
 	s.expect("403 ", "PUT /uploads/a", shop, "Authorization: /s3/aws4_request Credential=a/b/c/lambda/aws4_request")
 	s.expect("403 ", "GET /moto-api/data.json", shop, "Host: uploads.s3.localhost")
+	s.expect("403 ", "PUT /uploads/?notification", shop)
+	s.expect("403 ", "PUT /?replication", shop, "Host: uploads.s3.localhost")
+}
+
+func TestForwardedPagesDoNotShareTheServersOrigin(t *testing.T) {
+	t.Parallel()
+	target := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header()["Content-Type"] = r.Header["Accept"]
+	}))
+	t.Cleanup(target.Close)
+	c := devLike(t, awsapi.LocalStack)
+	c.Forward = []string{target.URL}
+	s := transcribe(t, c)
+	for contentType, want := range map[string]bool{
+		"text/html": true, "image/svg+xml": true, "video/a+xml": true, "application/pdf, text/html": true, "": true,
+		"application/pdf": false, "video/mp4": false,
+	} {
+		request, err := http.NewRequest(http.MethodGet, "http://"+s.Addr()+"/files/a", nil)
+		noErrors(t, err)
+		request.Header.Set("Accept", contentType)
+		response, err := target.Client().Do(request)
+		noErrors(t, err)
+		response.Body.Close()
+		policy := response.Header.Get("Content-Security-Policy")
+		if got := strings.HasPrefix(policy, "sandbox") && !strings.Contains(policy, "allow-same-origin"); got != want {
+			t.Errorf("%q: got the policy %q, want a sandbox: %v", contentType, policy, want)
+		}
+	}
 }
 
 func TestForwardWarnsThatEventsCannotArrive(t *testing.T) {
