@@ -277,7 +277,7 @@ func (w *worker) leave(ctx context.Context) {
 func (w *worker) printIntro(ctx context.Context, doing string) {
 	if w.joined.Queue == "" {
 		w.log.say(terminal.Bold, "%s: %s", w.joined.Consumer, doing)
-		w.log.say(terminal.Dim, "Region %s. Up to %s for each event. Press Ctrl-C to stop.", w.joined.Region, period(w.joined.RequestTimeoutSeconds))
+		w.log.say(terminal.Dim, "Region %s. Up to %s for each event.", w.joined.Region, period(w.joined.RequestTimeoutSeconds))
 		return
 	}
 	var q apitypes.QueueDetail
@@ -287,7 +287,7 @@ func (w *worker) printIntro(ctx context.Context, doing string) {
 	}
 	w.log.say(terminal.Bold, "%s: %s%s", w.joined.Queue, visible, doing)
 	w.log.say(terminal.Plain, "%s", explainInFlight(&q))
-	w.log.say(terminal.Dim, "Region %s. Up to %s and %s for each batch. Press Ctrl-C to stop.", w.joined.Region, messages(w.joined.BatchSize), period(w.joined.RequestTimeoutSeconds))
+	w.log.say(terminal.Dim, "Region %s. Up to %s and %s for each batch.", w.joined.Region, messages(w.joined.BatchSize), period(w.joined.RequestTimeoutSeconds))
 	if q.Paused {
 		w.log.say(terminal.Warn, "The queue is paused, so nothing is delivered.")
 	}

@@ -266,6 +266,7 @@ class InQueues(Resource):
     def adopt(self, physical_id, attributes):
         """Applies the template to an existing resource. With PERSISTENCE=1, a resource outlives moto's record of its stack."""
         self.existed, self.physical_resource_id = True, physical_id
+        log.warning("%s takes over %s, which already exists; deleting the stack will delete it", self, physical_id)
         if physical_id not in self.known:  # otherwise two resources claim it, and different attributes must fail
             InQueues.update(self, {key: attributes[key] for key in ("FilterPolicy", "RawMessageDelivery", "RedrivePolicy") if key in attributes})
 

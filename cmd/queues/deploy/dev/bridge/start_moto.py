@@ -7,6 +7,7 @@ as file descriptor 3, its own endpoint as AWS_ENDPOINT_URL, and its account as M
 
 import logging
 import os
+import sys
 
 NOBODY = 65534
 
@@ -25,9 +26,12 @@ def deny_docker():
     docker.APIClient.__init__ = reject
     moto.settings.get_docker_host = lambda: "http://localhost"  # the original queries the socket with curl
     if os.getuid() == 0:
-        os.setgroups([])
-        os.setgid(NOBODY)
-        os.setuid(NOBODY)
+        try:
+            os.setgroups([])
+            os.setgid(NOBODY)
+            os.setuid(NOBODY)
+        except PermissionError:
+            sys.exit('moto cannot give up root: add SETUID and SETGID to "cap_add", or set "user"')
         os.environ["HOME"] = "/nonexistent"
 
 
