@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -68,6 +69,53 @@ func TestGolden(t *testing.T) {
 				t.Error(diff)
 			}
 		})
+	}
+}
+
+func TestServerlessFindsTheSourceOfAHandler(t *testing.T) {
+	const module = "import { a } from './a'\nexport const run = a"
+	for _, tc := range []struct{ settings, runtime, handler, file, source, want string }{
+		{"", "go1.x", "bin/worker", "worker/main.go", "package main", "folder: worker"},
+		{"", "go1.x", "./functions/worker", "functions/worker/main.go", "package main", "folder: functions/worker"},
+		{"", "provided.al2", "worker", "cmd/worker/main.go", "package main", "folder: cmd/worker"},
+		{"", "provided.al2", "worker/run.go", "worker/run.go", "package main", "folder: worker"},
+		{"plugins: [serverless-bundle]", "nodejs20.x", "index.run", "index.js", module, "runtime: esbuild"},
+		{"build: {esbuild: {}}", "nodejs20.x", "index.run", "index.js", module, "runtime: esbuild"},
+		{"plugins: [serverless-webpack]", "nodejs20.x", "index.run", "index.js", "exports.run = run", "runtime: node"},
+		{"", "nodejs20.x", "index.run", "index.js", module, "runtime: node"},
+	} {
+		dir := t.TempDir()
+		service := fmt.Sprintf("service: shop\n%s\nprovider: {name: aws}\nfunctions: {f: {runtime: %s, handler: %s, events: [sns: news]}}", tc.settings, tc.runtime, tc.handler)
+		if err := os.CopyFS(dir, fstest.MapFS{"serverless.yml": {Data: []byte(service)}, tc.file: {Data: []byte(tc.source)}}); err != nil {
+			t.Fatal(err)
+		}
+		r, err := Read(filepath.Join(dir, "serverless.yml"), options())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := queuefile.Marshal(r.File); !strings.Contains(string(got), tc.want) {
+			t.Errorf("%s with %q: got\n%s\nwant %q", tc.handler, tc.settings, got, tc.want)
+		}
+	}
+}
+
+func TestFunctionsGetLocalAddresses(t *testing.T) {
+	r, err := inFolder(t, "serverless.yml", `service: shop
+provider:
+  name: aws
+  region: eu-west-2
+  environment:
+    QUEUE: https://sqs.eu-west-1.amazonaws.com/123456789012/jobs
+    TOPIC: arn:aws:sns:eu-west-1:123456789012:news
+functions: {f: {handler: index.run, events: [sqs: "arn:aws:sqs:eu-west-1:123456789012:jobs"]}}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, _ := queuefile.Marshal(r.File)
+	for _, want := range []string{"https://sqs.eu-west-2.amazonaws.com/000000000000/jobs", "arn:aws:sns:eu-west-2:000000000000:news"} {
+		if !strings.Contains(string(got), want) {
+			t.Errorf("got\n%s\nwant %s", got, want)
+		}
 	}
 }
 

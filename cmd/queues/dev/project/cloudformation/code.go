@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -151,7 +150,9 @@ func (t *template) addVariables(to map[string]string, environment *yaml.Node) {
 		if err := t.decode(environment, &whole); err != nil {
 			t.Note(t.at(environment), "skipped Environment: %v", err)
 		}
-		maps.Copy(to, whole.Variables)
+		for name, value := range whole.Variables {
+			to[name] = t.localAddress(environment, value)
+		}
 		return
 	}
 	for key, node := range configfile.Fields(variables) {
@@ -161,7 +162,7 @@ func (t *template) addVariables(to map[string]string, environment *yaml.Node) {
 		} else if err != nil {
 			t.Note(t.at(key), "skipped the variable %s, so the function inherits it from your shell: %v", key.Value, err)
 		} else if value != nil {
-			to[key.Value] = *value
+			to[key.Value] = t.localAddress(key, *value)
 		}
 	}
 }

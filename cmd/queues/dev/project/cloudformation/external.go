@@ -3,6 +3,7 @@ package cloudformation
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -84,4 +85,26 @@ func (t *template) resolveARN(n *yaml.Node, service, suffix string, isDeclared f
 		t.Note(t.at(n), "%q is replaced by %q: set --region and --account if your clients use the original ARN", text, local)
 	}
 	return local, nil
+}
+
+// awsAddress matches the ARN or URL of a queue or a topic. Its groups are the service of an ARN, and the name.
+var awsAddress = regexp.MustCompile(`^(?:arn:aws:(sqs|sns):[\w-]+:\d{12}:|https://sqs\.[\w-]+\.amazonaws\.com/\d{12}/)([\w.-]+)$`)
+
+// localAddress moves the ARN or URL of a queue or a topic to the stack's own account and region, as
+// resolveARN does, unless a stack declares that resource. It returns any other text unchanged.
+func (t *template) localAddress(n *yaml.Node, text string) string {
+	match := awsAddress.FindStringSubmatch(text)
+	q := t.queues[text]
+	isDeclaredQueue := q != nil && (q.ARN == text || q.URL == text)
+	if match == nil || isDeclaredQueue || t.FindTopic(text) != nil {
+		return text
+	}
+	local := draft.QueueURL(t.home, match[2])
+	if match[1] != "" {
+		local = t.localARN(match[1], match[2]).String()
+	}
+	if local != text {
+		t.Note(t.at(n), "%q is replaced by %q in the function's environment", text, local)
+	}
+	return local
 }

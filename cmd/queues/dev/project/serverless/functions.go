@@ -28,11 +28,14 @@ func (s *service) addFunction(stack string, key, function *yaml.Node) {
 	properties := mapping(key)
 	set(properties, "FunctionName", cmp.Or(configfile.Field(function, "name"), scalar(key, stack+"-"+key.Value)))
 	set(properties, "Handler", configfile.Field(function, "handler"))
-	set(properties, "Runtime", inherited("runtime", defaultRuntime))
+	runtime := inherited("runtime", defaultRuntime)
+	set(properties, "Runtime", runtime)
 	set(properties, "Timeout", inherited("timeout", defaultTimeout))
 	set(properties, "ReservedConcurrentExecutions", configfile.Field(function, "reservedConcurrency"))
 	set(properties, "Layers", optional(cmp.Or(configfile.Field(function, "layers"), s.section("provider", "layers"))))
-	set(properties, "CodeUri", configfile.Field(function, "module")) // of the plugin serverless-python-requirements
+	method, directory := s.build(runtime.Value, configfile.Text(function, "handler"))
+	// module belongs to the plugin serverless-python-requirements.
+	set(properties, "CodeUri", cmp.Or(configfile.Field(function, "module"), scalar(key, directory)))
 	variables := s.merged(list(key, optional(s.section("provider", "environment")), optional(configfile.Field(function, "environment"))))
 	set(properties, "Environment", singleField("Variables", variables))
 	set(properties, "Events", s.events(key, configfile.Field(function, "events")))
@@ -41,9 +44,7 @@ func (s *service) addFunction(stack string, key, function *yaml.Node) {
 
 	resource := typed("AWS::Serverless::Function", properties)
 	set(resource, "Condition", configfile.Field(function, "condition"))
-	if s.isTypeScript(configfile.Text(function, "handler")) {
-		set(resource, "Metadata", singleField("BuildMethod", scalar(key, "esbuild")))
-	}
+	set(resource, "Metadata", singleField("BuildMethod", scalar(key, method)))
 	set(s.resources, logicalID(key.Value, "LambdaFunction"), resource)
 }
 
@@ -96,10 +97,34 @@ func capitalized(name string) string {
 	return strings.ToUpper(name[:first]) + name[first:]
 }
 
-func (s *service) isTypeScript(handler string) bool {
-	source := strings.TrimSuffix(handler, path.Ext(handler)) + ".ts"
-	_, err := s.ReadFile(s.at(s.root).Beside(source))
-	return err == nil
+var moduleSyntax = regexp.MustCompile(`(?m)^(import|export)\s`)
+
+// build returns SAM's BuildMethod and CodeUri for a handler, which are "" if the handler runs as it is.
+func (s *service) build(runtime, handler string) (method, directory string) {
+	read := func(name string) []byte {
+		data, _ := s.ReadFile(s.at(s.root).Beside(name)) // a missing handler is reported when it starts
+		return data
+	}
+	if runtime == "go1.x" || strings.HasPrefix(runtime, "provided") {
+		if path.Ext(handler) == ".go" {
+			return "go1.x", path.Dir(handler)
+		}
+		// The handler is a package, or an executable such as bin/worker that is named after its package.
+		name := path.Base(handler)
+		for _, candidate := range []string{handler, name, "cmd/" + name} {
+			if handler != "" && read(candidate+"/main.go") != nil {
+				return "go1.x", path.Clean(candidate)
+			}
+		}
+		return "", ""
+	}
+	source := strings.TrimSuffix(handler, path.Ext(handler))
+	// Node cannot load most ES modules that were written for a bundler, because their imports lack extensions.
+	needsBundler := s.hasBundler && moduleSyntax.Match(read(source+".js"))
+	if needsBundler || read(source+".ts") != nil {
+		return "esbuild", ""
+	}
+	return "", ""
 }
 
 // events converts a function's list of events to SAM's Events property.

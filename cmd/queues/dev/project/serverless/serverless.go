@@ -10,6 +10,7 @@ package serverless
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -32,6 +33,8 @@ type service struct {
 	dotEnv map[string]string
 	// resources is the mapping Resources of the template.
 	resources *yaml.Node
+	// hasBundler is whether the framework or a plugin bundles the service's JavaScript.
+	hasBundler bool
 }
 
 // Read adds the queues, topics and functions of a service to d. Options stand for the framework's
@@ -52,7 +55,7 @@ func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 	d.ReadVariables(top.Beside(".env"), s.dotEnv)
 	stage := s.stage()
 	d.ReadVariables(top.Beside(".env."+stage), s.dotEnv)
-	s.notePlugins()
+	s.readPlugins()
 	d.Home.Region = cmp.Or(options["region"], s.text("provider", "region"))
 	d.Region = cmp.Or(d.Home.Region, d.Region)
 	stack := s.name() + "-" + stage
@@ -79,8 +82,9 @@ func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 
 func (s *service) at(n *yaml.Node) draft.Place { return draft.Place{File: s.path, Line: n.Line} }
 
-// notePlugins lists the service's plugins in one warning, except the plugins that this package imitates.
-func (s *service) notePlugins() {
+// readPlugins sets hasBundler, and lists the service's plugins in one warning, except the plugins that this
+// package imitates.
+func (s *service) readPlugins() {
 	plugins := s.section("plugins")
 	var names []string
 	for _, plugin := range configfile.Items(cmp.Or(configfile.Field(plugins, "modules"), plugins)) {
@@ -88,6 +92,9 @@ func (s *service) notePlugins() {
 			names = append(names, plugin.Value)
 		}
 	}
+	s.hasBundler = configfile.Field(s.root, "build", "esbuild") != nil || slices.ContainsFunc(names, func(name string) bool {
+		return name == "serverless-bundle" || name == "serverless-esbuild" || name == "serverless-webpack"
+	})
 	if len(names) > 0 {
 		s.Note(s.at(plugins), "plugins are not run, so any variables, resources and build steps that these add are missing: %s", strings.Join(names, ", "))
 	}
