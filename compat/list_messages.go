@@ -55,7 +55,7 @@ func (s *Service) ListMessages(ctx context.Context, c Caller, l Listing) (Result
 		case engine.StateDelayed:
 			shown = l.Delayed
 		}
-		if shown && m.KeyError == nil { // a receive also skips messages that cannot be decrypted
+		if shown && m.ReadError == nil { // a receive also skips messages that cannot be read
 			out.Messages = append(out.Messages, l.message(q.Queue, m))
 		}
 	}

@@ -46,8 +46,8 @@ func (g Grant) PeekedBody(m *Peeked) (*Body, error) {
 	if err := g.requireAction(ActionPeek); err != nil {
 		return nil, err
 	}
-	if m.KeyError != nil {
-		return nil, m.KeyError
+	if m.ReadError != nil {
+		return nil, m.ReadError
 	}
 	return newBody(g.engine.store, &m.Message), nil
 }

@@ -92,9 +92,9 @@ type Peeked struct {
 	// neither field.
 	Redacted bool
 	Fields   []string
-	// KeyError says why the message cannot be decrypted. It then has no body, attributes,
-	// trace header or last error. The layer that encrypts sets it.
-	KeyError error
+	// ReadError says why the body cannot be decrypted or decompressed. The message then has no body. If it is
+	// encrypted, it also has no attributes, trace header or last error.
+	ReadError error
 }
 
 // DeliveryStatus describes what delays a message's next receive.

@@ -43,10 +43,10 @@ func (mon *Monitor) decryptionFailure(ctx context.Context, q *engine.Queue) (str
 		return "", err
 	}
 	res, err := grant.Peek(ctx, engine.PeekParams{State: engine.StateVisible, Limit: 1})
-	if len(res.Messages) == 0 || !engine.IsKeyError(res.Messages[0].KeyError) {
+	if len(res.Messages) == 0 || !engine.IsKeyError(res.Messages[0].ReadError) {
 		return "", err
 	}
-	return res.Messages[0].KeyError.Error(), nil
+	return res.Messages[0].ReadError.Error(), nil
 }
 
 // keyProblems returns the current problems with the queue's encryption keys.

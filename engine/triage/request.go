@@ -80,7 +80,7 @@ var reasonTexts = map[Reason]string{
 	NotJSON:       "the body is not a JSON object or array",
 	NoField:       "the body lacks the field, or has it twice",
 	Encoding:      payload.ErrEncoding.Error(),
-	Unreadable:    "they cannot be decrypted, and so cannot be changed",
+	Unreadable:    "they cannot be read, and so cannot be changed",
 	LargeBody:     "the body is binary or over 1 MiB, or would be, and such a body cannot be changed",
 	TooLarge:      "too large for the destination queue",
 	NoSource:      "no source queue is recorded, so choose a destination queue",

@@ -161,7 +161,7 @@ func (s *selector) change(it *item, m *engine.Peeked) Reason {
 	if s.Set == nil {
 		return ""
 	}
-	if m.KeyError != nil {
+	if m.ReadError != nil {
 		return Unreadable
 	}
 	if m.Large != nil {

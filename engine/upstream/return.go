@@ -355,9 +355,9 @@ func (r *returnStep) toUpstreamMessage(m *engine.Peeked) (out engine.NewMessage,
 		delay = max(0, m.Until.Sub(r.engine.Clock().Now())+time.Second-1).Truncate(time.Second)
 	}
 	switch {
-	case m.KeyError != nil:
-		return refuse("it cannot be decrypted: %s", strings.TrimSuffix(textOf(m.KeyError), "."))
-	case m.ID == engine.MessageID{}:
+	case engine.IsKeyError(m.ReadError):
+		return refuse("it cannot be decrypted: %s", strings.TrimSuffix(textOf(m.ReadError), "."))
+	case m.ReadError != nil, m.ID == engine.MessageID{}:
 		return refuse("it is corrupt")
 	case m.Large != nil:
 		return refuse("its body is binary or larger than 1 MiB")

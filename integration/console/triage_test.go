@@ -158,7 +158,7 @@ func TestPurgeKeepsMessagesIfExportFails(t *testing.T) {
 	p.click("button", "Purge")
 	p.fill("textbox", "Type jobs to confirm", "jobs")
 	p.click("button", "Purge 3 messages")
-	p.see(`Message \d+ cannot be decrypted`)
+	p.see(`Message \d+ cannot be read`)
 	if n := s.count("jobs"); n != 3 {
 		t.Errorf("%d messages are left, want 3", n)
 	}

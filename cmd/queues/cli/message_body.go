@@ -14,7 +14,7 @@ import (
 // and field names instead.
 func bodyText(m *apitypes.Message) string {
 	if m.Unreadable != "" {
-		return "(cannot be decrypted)"
+		return "(cannot be read)"
 	}
 	return cmp.Or(m.Body, m.Start, "("+strings.Join(append([]string{count(m.Size, "byte", "bytes")}, m.Fields...), ", ")+")")
 }

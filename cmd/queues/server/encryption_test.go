@@ -67,7 +67,7 @@ func TestOperatorsSeeAMissingKey(t *testing.T) {
 	r.want(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 400, "KmsDisabled")
 	r.ask(t, "GET /metrics", "", 200, `code="key_unavailable"`)
 	wantExit(t, exitOK, "Receives skip messages", "list", "--table", "--server", r.AdminAddr())
-	wantExit(t, exitOK, "The message cannot be decrypted", "show", "q", "1", "--table", "--server", r.AdminAddr())
+	wantExit(t, exitOK, "The message cannot be read", "show", "q", "1", "--table", "--server", r.AdminAddr())
 	r.ask(t, "GET "+q+"/messages", "", 200, `"unreadable":"`+why)
 	r.ask(t, "GET "+q+"/messages.jsonl", "", 200, `"unreadable":"`+why)
 	r.ask(t, "GET "+q+"/messages.jsonl?format=csv", "", 200, `"unreadable"`)
@@ -166,7 +166,7 @@ func TestPurgeKeepsWhatItCannotSave(t *testing.T) {
 	r.want(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"precious"}`, 200, "")
 	r.changeKeys(t, "disable", "own")
 	r.waitOutput(t, "messages under a data key cannot be read")
-	wantExit(t, exitFailed, "could not be saved.\nqueues: "+`Message 1 cannot be decrypted. The encryption key "own" is disabled.`, purge...)
+	wantExit(t, exitFailed, "could not be saved.\nqueues: "+`Message 1 cannot be read. The encryption key "own" is disabled.`, purge...)
 
 	r.changeKeys(t, "enable", "own")
 	wantExit(t, exitOK, `"purged":true`, purge...)

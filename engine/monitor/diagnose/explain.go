@@ -58,7 +58,7 @@ type Message struct {
 	// Ahead counts the messages that will be delivered first. It is a lower bound if AndMore is true.
 	Ahead   int64
 	AndMore bool
-	// Unreadable says why it cannot be decrypted; empty if it can.
+	// Unreadable says why it cannot be read; empty if it can.
 	Unreadable string
 }
 
@@ -66,7 +66,7 @@ type Message struct {
 func ExplainMessage(q Queue, m Message, now time.Time) Explanation {
 	switch {
 	case m.Unreadable != "":
-		return Explanation{Reason: Unreadable, Text: "The message cannot be decrypted, so receives skip it. " + m.Unreadable}
+		return Explanation{Reason: Unreadable, Text: "The message cannot be read, so receives skip it. " + m.Unreadable}
 	case q.Paused:
 		return Explanation{Reason: QueuePaused, Text: "The queue is paused, so receives return no messages until it is resumed."}
 	case stopsGroup(q, m.Sequence):

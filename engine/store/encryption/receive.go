@@ -140,7 +140,7 @@ func (s *Store) Received(ctx context.Context, queue engine.QueueID, ref engine.R
 }
 
 // Peek returns one page of a queue's messages, decrypted, without receiving them. A message that cannot be
-// decrypted has its KeyError set and no content.
+// decrypted has its ReadError set and no content.
 func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResult, error) {
 	maxBodyBytes := p.BodyBytes
 	if s.o.Keys != nil {
@@ -162,11 +162,11 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 	return res, nil
 }
 
-// openPeeked decrypts a peeked message in place and truncates its body. On failure it sets KeyError and
+// openPeeked decrypts a peeked message in place and truncates its body. On failure it sets ReadError and
 // clears the content.
 func (r *keyRing) openPeeked(m *engine.Peeked, maxBodyBytes int) {
 	key := m.Key
-	if m.KeyError = r.open(&m.Message); m.KeyError != nil {
+	if m.ReadError = r.open(&m.Message); m.ReadError != nil {
 		clearContent(&m.Message)
 		m.LastError = ""
 		return

@@ -39,7 +39,7 @@ func TestContentIsEncryptedAndDecrypted(t *testing.T) {
 	_, err := n.Received(ctx, q.ID, d.Ref)
 	wantCode(t, err, engine.KeyDisabled)
 	peeked = must(n.Peek(ctx, engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 100})).Messages[0]
-	wantCode(t, peeked.KeyError, engine.KeyDisabled)
+	wantCode(t, peeked.ReadError, engine.KeyDisabled)
 	equal(t, peeked.Body+peeked.Dedup+peeked.Large.Secret, "")
 }
 
@@ -128,7 +128,7 @@ func TestMissingOrWrongKeyFile(t *testing.T) {
 
 	bare := n.startPeer("")
 	wantCode(t, bare.want(q, "").KeyError, engine.KeyNotFound)
-	wantCode(t, must(bare.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 9})).Messages[0].KeyError, engine.KeyNotFound)
+	wantCode(t, must(bare.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 9})).Messages[0].ReadError, engine.KeyNotFound)
 	bare.rejectsSends(q, engine.KeyNotFound)
 
 	wrong := n.startPeer(keyFile(t))
@@ -299,7 +299,7 @@ func TestCorruptMessageBlocksOnlyItsGroup(t *testing.T) {
 	equal(t, n.Status().Corrupt, 1)
 	n.clock.Advance(corruptVisibilityTimeout)
 	n.want(q, "a2")
-	equal(t, must(n.Peek(t.Context(), engine.PeekParams{Queue: dead.ID, Limit: 1})).Messages[0].KeyError, error(errCorrupt))
+	equal(t, must(n.Peek(t.Context(), engine.PeekParams{Queue: dead.ID, Limit: 1})).Messages[0].ReadError, error(errCorrupt))
 
 	many := n.queue("many", "")
 	for range maxReceiveAttempts + 1 {

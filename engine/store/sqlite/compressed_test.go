@@ -81,6 +81,10 @@ func TestCorruptCompressedBodyIsReportedAndSkipped(t *testing.T) {
 	if n := len(f.peekAll(q)); n != 2 {
 		t.Errorf("a peek shows %d messages, want 2, so that an operator can remove the corrupt one", n)
 	}
+	page, err := f.Peek(t.Context(), engine.PeekParams{Queue: q.ID, Limit: 2, BodyBytes: engine.WholeBody})
+	if err != nil || page.Messages[0].ReadError == nil || page.Messages[1].ReadError != nil {
+		t.Errorf("Peek gave %v, want it to mark only the first message as unreadable, so that no export omits its body silently", err)
+	}
 	f.ack(q, f.expect(q, 10, time.Minute, compressibleBody)...)
 	wantCode(t, "Health", f.Health(t.Context()), engine.Unavailable)
 

@@ -104,12 +104,12 @@ func (f *matcher) admits(m *engine.Peeked) bool {
 // lacksBody reports whether the filter asks about a body that the peek did not return, or that exceeds the
 // limits of decoding. m must be the message that was last passed to matches.
 func (f *matcher) lacksBody(m *engine.Peeked) bool {
-	bodyInline := m.Large == nil && m.KeyError == nil
+	bodyInline := m.Large == nil && m.ReadError == nil
 	if bodyInline || m.Redacted || !f.admits(m) {
 		return f.incomplete
 	}
 	// The attributes of a large message are there, but those of an encrypted one are not.
-	lacksAttributes := m.KeyError != nil && len(f.Where) > 0
+	lacksAttributes := m.ReadError != nil && len(f.Where) > 0
 	return lacksAttributes || len(f.bodyFields) > 0 || f.Text != ""
 }
 

@@ -64,7 +64,7 @@ type Progress struct {
 	// Scanned is how many messages this step examined.
 	Scanned int
 	// Skipped is how many of those did not match, but have a body that the search needed
-	// and could not read: it is large, binary or cannot be decrypted.
+	// and could not read: it is large, binary, corrupt or cannot be decrypted.
 	Skipped int
 }
 

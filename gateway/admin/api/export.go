@@ -92,7 +92,7 @@ func exportMessages(r *request) (any, error) {
 type export struct {
 	skew engine.Skew
 	exportFormat
-	// complete makes a message that cannot be decrypted an error.
+	// complete makes a message that cannot be read an error.
 	complete bool
 	// begin sends the headers. The first flush calls it, so that an earlier error gets a status and a text.
 	begin func() http.ResponseWriter
@@ -134,11 +134,11 @@ func (e *export) run(r *request, g engine.Grant, q search.Query) error {
 
 // add buffers a message and reports whether the search step should continue.
 func (e *export) add(m *engine.Peeked) bool {
-	if m.KeyError != nil && e.complete {
-		e.unreadable = undecryptable(m)
+	if m.ReadError != nil && e.complete {
+		e.unreadable = unreadableError(m)
 		return false
 	}
-	if m.Large != nil && m.KeyError == nil {
+	if m.Large != nil && m.ReadError == nil {
 		e.large = m
 		return false
 	}
@@ -146,10 +146,10 @@ func (e *export) add(m *engine.Peeked) bool {
 	return e.part.Len() < exportPart
 }
 
-// undecryptable returns the API error for a message that cannot be decrypted.
-func undecryptable(m *engine.Peeked) error {
-	e := translate(m.KeyError)
-	return jsonapi.Errorf(e.Status, e.Code, "Message %d cannot be decrypted. %s", m.Sequence, e.Message)
+// unreadableError returns the API error for a message that cannot be read.
+func unreadableError(m *engine.Peeked) error {
+	e := translate(m.ReadError)
+	return jsonapi.Errorf(e.Status, e.Code, "Message %d cannot be read. %s", m.Sequence, e.Message)
 }
 
 func (e *export) addLine(m *engine.Peeked) {

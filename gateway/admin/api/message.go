@@ -29,7 +29,7 @@ func getMessage(r *request) (any, error) {
 	d.Content = contentOf(m)
 	d.Decoding = r.decodingOf(m, true)
 	d.Payload = payload.Extract(m.Body)
-	if m.Large == nil && !m.Redacted && m.KeyError == nil {
+	if m.Large == nil && !m.Redacted && m.ReadError == nil {
 		d.MD5 = m.BodyMD5()
 	}
 	d.Why, err = whyNotDelivered(r, g, m, known[m.Receives].Who, d.MaxReceiveCount)
@@ -45,8 +45,8 @@ func getMessageBody(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.KeyError != nil {
-		return nil, m.KeyError
+	if m.ReadError != nil {
+		return nil, m.ReadError
 	}
 	r.x.AuditMessage(m.ID.String())
 	if err := AuditRead(r.x); err != nil {
@@ -131,8 +131,8 @@ func whyNotDelivered(r *request, g engine.Grant, m *engine.Peeked, holder string
 		Holder: holder, Received: m.LastReceived, Receives: m.ReceivesHere, MaxReceives: maxReceives, Group: m.Group,
 		Blocked: status.WaitsFor != 0, Noisy: status.Noisy, Late: status.Late, Ahead: int64(status.Ahead), AndMore: status.More,
 	}
-	if m.KeyError != nil {
-		facts.Unreadable = m.KeyError.Error()
+	if m.ReadError != nil {
+		facts.Unreadable = m.ReadError.Error()
 	}
 	if maxReceives > 0 {
 		facts.Target = g.Redrive.Target.Name

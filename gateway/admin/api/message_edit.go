@@ -110,8 +110,8 @@ func encodePayload(r *request, content *apitypes.Content) error {
 	switch {
 	case err != nil:
 		return err
-	case m.KeyError != nil:
-		return m.KeyError
+	case m.ReadError != nil:
+		return m.ReadError
 	case m.Large != nil:
 		return jsonapi.Invalid("The payload of a large or binary body cannot be replaced.")
 	case content.Body == "" || content.ContentType == engine.ContentBytes:
@@ -125,7 +125,7 @@ func encodePayload(r *request, content *apitypes.Content) error {
 
 // messageTrace returns the trace header of the message named in the request path. It returns "" if the
 // caller may not read the message, because copying the header to another queue could leak it. It fails if
-// the message cannot be decrypted.
+// the message cannot be read.
 func messageTrace(r *request, edit engine.Grant) (string, error) {
 	if !r.api.engine.May(r.ctx, r.who, engine.ActionPeek, edit.Queue) {
 		return "", nil
@@ -134,7 +134,7 @@ func messageTrace(r *request, edit engine.Grant) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return m.Trace, m.KeyError // an undecryptable message must not be replaced
+	return m.Trace, m.ReadError // an unreadable message must not be replaced
 }
 
 // messageHead returns the message named in the request path without its body, and does not receive it.

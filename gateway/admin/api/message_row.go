@@ -28,8 +28,8 @@ func rowOf(m *engine.Peeked) apitypes.Message {
 		// A copy, or each row would keep its whole body in memory.
 		Start: strings.Clone(strings.ToValidUTF8(m.Body[:min(len(m.Body), previewBytes)], "")),
 	}
-	if m.KeyError != nil {
-		row.Unreadable = m.KeyError.Error()
+	if m.ReadError != nil {
+		row.Unreadable = m.ReadError.Error()
 		row.LargeBody = nil
 	}
 	if row.DeadLetterSourceName != "" {
@@ -56,7 +56,7 @@ func (r *request) decodingOf(m *engine.Peeked, full bool) apitypes.Decoding {
 
 // contentOf returns the attributes of a message, and as much of its body as was read.
 func contentOf(m *engine.Peeked) apitypes.Content {
-	if m.KeyError != nil {
+	if m.ReadError != nil {
 		return apitypes.Content{}
 	}
 	isLarge := m.Large != nil

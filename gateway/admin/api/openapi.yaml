@@ -849,7 +849,7 @@ paths:
       description: >-
         Streams the messages that the queue has at the start. A line is a MessageRow with `body`, `attributes`, `dedupId`, `sender` and `traceHeader`.
         If `contentType` is `bytes`, the body is base64.
-        A message that cannot be decrypted has the field `unreadable`, and in CSV that state.
+        A message that cannot be decrypted or decompressed has the field `unreadable`, and in CSV that state.
         `Accept: text/csv` returns CSV, with an apostrophe before each cell that a spreadsheet would run or that begins with one.
         If the export fails, the connection is aborted: the file is complete only if the transfer ends without an error. Requires queue:Peek.
         `sequences` and `except` take up to 1,000 sequence numbers each, provided that the URL and the headers fit in 16 KiB.
@@ -861,7 +861,7 @@ paths:
         - {name: sequences, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
         - {name: except, in: query, schema: {type: array, items: {$ref: '#/components/schemas/Sequence'}}}
         - {name: format, in: query, schema: {type: string, enum: [jsonl, csv]}, description: "For links, which cannot set Accept."}
-        - {name: complete, in: query, schema: {type: boolean}, description: "Fail at a message that cannot be decrypted. Set it if you delete the messages afterward."}
+        - {name: complete, in: query, schema: {type: boolean}, description: "Fail at a message that cannot be decrypted or decompressed. Set it if you delete the messages afterward."}
       responses:
         '200':
           description: The file.
@@ -2365,7 +2365,7 @@ components:
         fields: {type: array, items: {type: string}, description: "Field names, in place of `start` for a caller without queue:Peek."}
         body: {type: string, description: Only in a full tail.}
         largeBody: {$ref: '#/components/schemas/LargeBody'}
-        unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
+        unreadable: {type: string, description: "Why the message cannot be decrypted or decompressed. It then has no body, attributes or trace header."}
         lastError: {type: string, description: "Why its last delivery by push or to a function failed, in 1 KB at most. Requires queue:Peek."}
         cut: {type: boolean, description: "True if `body` is truncated."}
         contentType: {$ref: '#/components/schemas/ContentType'}
@@ -2417,7 +2417,7 @@ components:
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/MessageRow'}}
         scanned: {type: integer, description: The number of messages that this call scanned.}
-        skipped: {type: integer, description: "How many of them might match, but their bodies are large, binary or cannot be decrypted. Omitted if zero."}
+        skipped: {type: integer, description: "How many of them might match, but their bodies are large, binary or unreadable. Omitted if zero."}
         of: {type: integer}
         next: {type: string}
         can: {$ref: '#/components/schemas/Can'}
@@ -2458,7 +2458,7 @@ components:
         maxReceiveCount: {type: integer}
         body: {type: string}
         largeBody: {$ref: '#/components/schemas/LargeBody'}
-        unreadable: {type: string, description: "Why the message cannot be decrypted. It then has no body, attributes or trace header."}
+        unreadable: {type: string, description: "Why the message cannot be decrypted or decompressed. It then has no body, attributes or trace header."}
         lastError: {type: string, description: As in a list.}
         start: {type: string, description: The first KB of a large body that is text.}
         summary: {$ref: '#/components/schemas/BodySummary'}

@@ -38,7 +38,7 @@ type Message struct {
 	LargeBody *LargeBody `json:"largeBody,omitempty"`
 	// LastError says why its last delivery by push or to a function has failed.
 	LastError string `json:"lastError,omitempty"`
-	// Unreadable says why the message cannot be decrypted.
+	// Unreadable says why the message cannot be read.
 	Unreadable string `json:"unreadable,omitempty"`
 }
 

@@ -89,7 +89,7 @@ func (s *search) check(ctx context.Context, store *recent.Store, queue engine.Qu
 			return "", err
 		}
 		for _, m := range page.Messages {
-			if m.KeyError == nil {
+			if m.ReadError == nil {
 				s.consider(m.Message)
 			}
 			s.sequence = m.Sequence

@@ -187,7 +187,7 @@ func (c content) decode() (engine.Message, error) {
 	if c.dedupByID {
 		m.Dedup = m.ID.String()
 	}
-	return m, cmp.Or(c.originErr, err, bodyErr)
+	return m, cmp.Or(bodyErr, c.originErr, err)
 }
 
 // Delivery is the mutable state of a message. A [Fresh] message has no delivery row, and a zero Delivery.

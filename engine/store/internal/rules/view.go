@@ -1,10 +1,14 @@
 package rules
 
 import (
+	"errors"
 	"strings"
 
 	"queues/engine"
+	"queues/engine/internal/codec"
 )
+
+var errCorruptBody = &engine.Error{Code: engine.Unavailable, Text: "The stored body is corrupt. Delete the message, or restore a backup."}
 
 // View gives read-only access to one queue in a database snapshot. It accounts for expirations and
 // timeouts that no transaction has applied yet. Its methods must be called inside [Run].
@@ -159,6 +163,9 @@ func (v View) peeked(m *Message, bodyBytes int) engine.Peeked {
 		Receives: int(history.Receives), ReceivesHere: int(m.Receives), FirstReceived: history.FirstReceived.UTC(),
 	}
 	p.Body = prefix
+	if errors.Is(err, codec.ErrBody) {
+		p.ReadError = errCorruptBody
+	}
 	if m.Receives > 0 {
 		p.LastReceived = m.LastReceived.UTC()
 	}

@@ -65,7 +65,7 @@ func parseLine(text []byte) (*line, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%w: %w", errNotSaved, err)
 	case l.Unreadable != "":
-		return nil, errors.New("its message could not be decrypted when it was saved")
+		return nil, errors.New("its message could not be read when it was saved")
 	case l.Cut, l.Large != nil && l.Large.URL != "":
 		return nil, errors.New(`it does not contain the whole body: save the message with "queues receive" or an export instead`)
 	}

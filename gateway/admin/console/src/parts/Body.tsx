@@ -34,7 +34,7 @@ export function Body({ queue, message }: { queue: string; message: Content }) {
     return (
       <>
         <h2>Body</h2>
-        <p class="soft">The body cannot be decrypted. {message.unreadable}</p>
+        <p class="soft">The body cannot be read. {message.unreadable}</p>
       </>
     )
   if (large) return <LargeBody queue={queue} message={message} large={large} />

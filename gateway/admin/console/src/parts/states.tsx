@@ -80,7 +80,7 @@ export function SearchProgress({
     return (
       <p class="note above-2">
         {pluralize(skipped, 'body was', 'bodies were')} not searched. Search skips bodies that are binary,
-        exceed 1 MiB or cannot be decrypted.
+        exceed 1 MiB or cannot be read.
       </p>
     )
   }

@@ -129,7 +129,7 @@ interface BodySummaryProps {
 
 /** Summarizes a message body in one line. */
 export function BodySummary({ row, fields, order, same = new Map() }: BodySummaryProps) {
-  if (row.unreadable) return <span class="soft">Cannot be decrypted</span>
+  if (row.unreadable) return <span class="soft">Cannot be read</span>
   if (!row.start?.trim())
     return (
       <>
