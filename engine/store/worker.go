@@ -194,8 +194,8 @@ func (w *worker) serve(calls []*call) (err error) {
 }
 
 // tryRunInline runs a call on the caller's goroutine if the worker is idle, and reports whether it did.
-// Avoiding the handoff saves a single caller about 10% of its latency. Such a call cannot be canceled, so
-// receives are excluded: they must be undone if the caller leaves during the commit.
+// Not switching goroutines saves a single caller about 10% of its latency. Such a call cannot be canceled,
+// so receives are excluded: they must be undone if the caller leaves during the commit.
 func (w *worker) tryRunInline(c *call) bool {
 	if c.undo != nil || w.callers.Load() > 1 || !w.mu.TryLock() {
 		return false

@@ -3,6 +3,7 @@ package sqlite
 import (
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -236,19 +237,28 @@ func TestHandoffWithoutMemoryClaimsNothing(t *testing.T) {
 func TestHandoffIsUndoneIfTheClientLeavesDuringTheCommit(t *testing.T) {
 	t.Parallel()
 	f := openWithEngine(t, engine.Standard)
-	first, second := f.poll(1), f.poll(1)
+	p := f.poll(1)
+	before := f.commits.Load()
 	h := f.faults.hold("commit")
 	var wg sync.WaitGroup
 	wg.Go(func() { f.send(f.q, 1) })
 	<-h.reached
-	first.cancel()
-	<-first.done
+	p.cancel()
+	<-p.done
 	close(h.resume)
 	wg.Wait()
-	if first.takes.Load() == 0 || !errors.Is(first.err, context.Canceled) {
-		t.Errorf("the first poll gave %v, want a canceled handoff", first.err)
+	if p.takes.Load() == 0 || !errors.Is(p.err, context.Canceled) {
+		t.Errorf("the poll gave %v, want a canceled handoff", p.err)
 	}
-	second.want("m0")
+	// Another call would wake the worker, and hide an undo that it has not started by itself.
+	for deadline := time.Now().Add(waitTimeout); f.commits.Load() < before+2; runtime.Gosched() {
+		if time.Now().After(deadline) {
+			t.Fatal("the undo was not committed")
+		}
+	}
+	if got := f.receive(f.q, 1); len(got) != 1 || got[0].Receives != 1 {
+		t.Errorf("got %+v", got)
+	}
 }
 
 func TestHandoffIsUndoneIfThePollEndsAfterTheCommit(t *testing.T) {
