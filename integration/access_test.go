@@ -264,7 +264,7 @@ func TestKeyRotationFailsNoRequest(t *testing.T) {
 	}
 }
 
-// An admitted receive completes normally, but its key makes no further calls.
+// The open poll ends without the message, and the next call gets the error.
 func TestKeyRemovedDuringALongPoll(t *testing.T) {
 	forEachAuthServer(t, func(t *testing.T, g *authServer, w wire) {
 		url := g.as(t, w, root).create(t, nil)
@@ -272,8 +272,8 @@ func TestKeyRemovedDuringALongPoll(t *testing.T) {
 		received := make(chan error, 1)
 		go func() {
 			out, err := e.sqs.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: &url, WaitTimeSeconds: 20})
-			if err == nil && len(out.Messages) != 1 {
-				err = errors.New("no message")
+			if err == nil && len(out.Messages) != 0 {
+				err = errors.New("a removed key got a message")
 			}
 			received <- err
 		}()
