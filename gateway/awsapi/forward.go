@@ -72,7 +72,8 @@ type Forwarder struct {
 	targets   Targets
 	log       *slog.Logger
 	transport *http.Transport
-	// via is the Via header of forwarded requests, which detects forwarding loops.
+	// via is the Via header of forwarded requests, which detects forwarding loops. The image's
+	// start_moto.py rejects requests without its prefix.
 	via string
 	// bundled and bundledURL are nil outside the development image.
 	bundled    Emulator

@@ -4,6 +4,7 @@ import hashlib
 import io
 import json
 import os
+import re
 import unittest
 import uuid
 import zipfile
@@ -504,6 +505,12 @@ class LikeLocalStack(Case):
         self.assertEqual(status(f"/{self.name}/a"), 200)
         self.assertEqual(status(f"/{self.name}/a", Origin="https://other.example"), 403)
         self.assertEqual(status("/moto-api/data.json", Host=f"{self.name}.s3.localhost.localstack.cloud:4566"), 403)
+
+    def test_web_pages_cannot_bypass_the_server(self):
+        with open("/proc/net/tcp") as sockets:
+            ports = re.findall(r": 0100007F:(\w+) 0+:0+ 0A ", sockets.read())  # of moto and of functions
+        urls = [f"http://127.0.0.1:{int(port, 16)}/moto-api/data.json" for port in ports]
+        self.assertEqual({requests.get(url, headers={"Origin": "https://app.example"}).ok for url in urls}, {False})
 
     def test_assumed_role_sees_the_queues(self):
         keys = sts.assume_role(RoleArn="arn:aws:iam::000000000000:role/app", RoleSessionName="test")["Credentials"]

@@ -35,6 +35,21 @@ def deny_docker():
         os.environ["HOME"] = "/nonexistent"
 
 
+def only_forwarded(application):
+    """Rejects requests that bypass the server's origin checks.
+
+    If the container uses the host's network, web pages can reach moto's port. They cannot set the Via header.
+    """
+
+    def check(environ, start_response):
+        if "1.1 queues-" in environ.get("HTTP_VIA", ""):
+            return application(environ, start_response)
+        start_response("403 Forbidden", [("Content-Type", "text/plain")])
+        return [b"This port is private. Send the request to the port of Queues.\n"]
+
+    return check
+
+
 def main():
     logging.basicConfig(format="moto: %(levelname)s %(message)s")
     logging.getLogger("werkzeug").setLevel(logging.ERROR)
@@ -76,7 +91,7 @@ def main():
             app.before_request(functions.publish_output)
         return app
 
-    make_server("127.0.0.1", 0, DomainDispatcherApplication(create_service), threaded=True, fd=3).serve_forever()
+    make_server("127.0.0.1", 0, only_forwarded(DomainDispatcherApplication(create_service)), threaded=True, fd=3).serve_forever()
 
 
 if __name__ == "__main__":
