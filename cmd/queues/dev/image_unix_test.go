@@ -84,7 +84,7 @@ func TestImageRunsHooksInOrder(t *testing.T) {
 		readyHooks+"1.sh", "#!/bin/sh -e\necho no such bucket >&2\nfalse\necho unreachable",
 		readyHooks+"2.py", "",
 		readyHooks+"3.sh", "echo overridden",
-		"/etc/floci/init/ready.d/3.sh", "echo floci",
+		"/etc/floci/init/ready.d/3.sh", "echo floci in $AWS_DEFAULT_REGION",
 		"/docker-entrypoint-initaws.d/3.sh", "#!/bin/false\nwords=(legacy); echo ${words[0]}",
 		readyHooks+"0/nested.sh", "printf 'no newline'",
 		readyHooks+"..data/1.sh", "echo hidden",
@@ -92,7 +92,7 @@ func TestImageRunsHooksInOrder(t *testing.T) {
 	)
 	noErrors(t, os.Mkdir(filepath.Join(c.Root, readyHooks, "mistyped.sh"), 0o700))
 	s := transcribe(t, c)
-	want := "billing http://" + s.Addr() + "\nno such bucket\npython in us-east-1\nfloci\nlegacy\ngenerated\nno newline\nReady.\n"
+	want := "billing http://" + s.Addr() + "\nno such bucket\npython in us-east-1\nfloci in us-east-1\nlegacy\ngenerated\nno newline\nReady.\n"
 	if got := s.waitStdout(t, "Ready."); got != want {
 		t.Errorf("got the output %q, want %q", got, want)
 	}

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	"queues/gateway/awsapi"
@@ -20,7 +21,7 @@ type HookOptions struct {
 	Root string
 	// Env is the environment of the hooks, as NAME=VALUE. The last value of a name wins.
 	Env []string
-	// Region is the region of Python hooks that configure none, without which boto3 fails.
+	// Region is the default region of Floci's hooks, and of Python hooks, where boto3 fails without one.
 	Region string
 	// Output receives everything that hooks print. It must be safe for concurrent use.
 	Output io.Writer
@@ -82,7 +83,10 @@ func (h *Hooks) execute(ctx context.Context, script *hook) (output string, err e
 	}
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Env = h.o.Env
-	if isPython(script.path) && !hasAWSConfig() {
+	switch {
+	case strings.HasPrefix(script.path, filepath.Join(h.o.Root, "/etc/floci")): // Floci's image presets these variables
+		cmd.Env = append([]string{"AWS_DEFAULT_REGION=" + h.o.Region, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test"}, cmd.Env...)
+	case isPython(script.path) && !hasAWSConfig():
 		cmd.Env = append([]string{"AWS_DEFAULT_REGION=" + h.o.Region}, cmd.Env...)
 	}
 	p, err := startProcess(cmd, h.o.Output)
