@@ -81,7 +81,7 @@ func readSource(stderr *terminal.Screen, path string, o project.Options) (projec
 
 func writeNotes(stderr io.Writer, notes []configfile.Problem) {
 	for _, note := range notes {
-		_, _ = fmt.Fprintln(stderr, note) // there is nowhere else to report
+		_, _ = fmt.Fprintln(stderr, terminal.Escape(fmt.Sprint(note))) // there is nowhere else to report
 	}
 }
 

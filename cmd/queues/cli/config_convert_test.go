@@ -38,6 +38,19 @@ func TestConvertRejectsInvalidInput(t *testing.T) {
 	}
 }
 
+func TestConvertEscapesErrorsAndWarnings(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "template.yaml")
+	for _, nested := range []string{"missing.yaml", "../outside.yaml"} {
+		template := `Resources: {"Nested\e[2J": {Type: AWS::CloudFormation::Stack, Properties: {TemplateURL: ` + nested + `}}, Jobs: {Type: AWS::SQS::Queue}}`
+		if err := os.WriteFile(path, []byte(template), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, _, stderr := execute(t, "config", "convert", path); strings.Contains(stderr, "\x1b") || !strings.Contains(stderr, `Nested\x1b[2J`) {
+			t.Errorf("%s: got %q, want the name escaped", nested, stderr)
+		}
+	}
+}
+
 // useAWSProfile makes "work" the only profile, and points it at an endpoint.
 func useAWSProfile(t *testing.T, endpoint string) {
 	t.Helper()

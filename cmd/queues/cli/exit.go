@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"queues/cmd/queues/cli/internal/terminal"
 )
 
 // The exit codes.
@@ -50,12 +52,12 @@ func require(ok bool, format string, args ...any) error {
 	return fmt.Errorf(format, args...)
 }
 
-// printLines prints each line of the texts after the program's name. It ignores write
-// errors, because there is nowhere to report them.
+// printLines prints each line of the texts after the program's name. It escapes them, because errors
+// can quote an untrusted project. It ignores write errors, because there is nowhere to report them.
 func printLines(w io.Writer, texts ...string) {
 	for _, text := range texts {
 		for line := range strings.Lines(text) {
-			_, _ = fmt.Fprintf(w, "queues: %s\n", strings.TrimSuffix(line, "\n"))
+			_, _ = fmt.Fprintf(w, "queues: %s\n", terminal.Escape(strings.ReplaceAll(strings.TrimSuffix(line, "\n"), "\t", "  ")))
 		}
 	}
 }
