@@ -51,7 +51,7 @@ var limitTexts = [LimitEnd]struct{ name, advice string }{
 	LimitStoredBytes:   {"stored_bytes", "A queue or an account has reached its storage limit, which --max-queue-bytes or --max-account-bytes sets."},
 	LimitInFlight:      {"in_flight", "A queue has reached its limit of messages in flight."},
 	LimitSubscriptions: {"subscriptions", "A topic has reached its limit of subscriptions or filter policies."},
-	LimitWorkers:       {"workers", "The admin port has reached its limit of workers."},
+	LimitWorkers:       {"workers", "The admin port has reached its limit of workers. Use fewer workers with more concurrency each, or add nodes."},
 }
 
 // String returns the limit's name in logs and metrics, such as "connections".

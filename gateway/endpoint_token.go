@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+
+	"queues/engine/monitor/diagnose"
 )
 
 // tokenInURL matches the "/t/TOKEN" of an endpoint. It also matches a token that is misplaced, truncated or of
@@ -58,7 +60,7 @@ func (s *Server) readEndpointToken(x *Exchange, token string) *Rejection {
 	x.Caller = Caller{Account: s.o.Account, Region: s.o.Region, Principal: anonymous}
 	from := addrOf(s.clientAddress(x.Request))
 	reject := func(reason string) *Rejection {
-		x.reportRefusedToken(token, true)
+		x.reportRefusedToken(token, true, diagnose.WrongNetwork)
 		id, _, _ := strings.Cut(token, "_")
 		return &Rejection{
 			Reason: UnknownKey, Status: http.StatusForbidden, Detail: "endpoint token " + id + ": " + reason,

@@ -132,6 +132,9 @@ func (s *Server) accept(x *Exchange, endpointToken string) *Rejection {
 		x.Caller = x.callerOf(credentialOf(x.Request))
 	}
 	if rejection := x.admit(); rejection != nil {
+		if rejection == tlsRequired {
+			x.reportPlaintext(endpointToken)
+		}
 		return rejection
 	}
 	return s.authenticate(x, endpointToken)

@@ -65,7 +65,7 @@ func (s *Server) readToken(x *Exchange) *Rejection {
 func (s *Server) checkToken(x *Exchange) *Rejection {
 	rejection := s.readToken(x)
 	if token, sent := x.Token(); sent && rejection != nil {
-		x.reportRefusedToken(token, false)
+		x.reportRefusedToken(token, false, 0)
 	}
 	return rejection
 }
@@ -122,7 +122,12 @@ func (s *Server) readSignature(x *Exchange) *Rejection {
 	claim, err := s.o.Signatures.Claim(x.Request, x.start)
 	switch {
 	case err != nil:
-		x.reportRevokedKey(nil)
+		// A presigned URL is meant to expire, and its holder need not have the key.
+		if !err.WrongTime.IsZero() && x.Request.Header.Get("Authorization") != "" {
+			x.reportSigned(s.o.Signatures, err.WrongTime, nil, new(diagnose.WrongClock))
+		} else {
+			x.reportRevokedKey(nil)
+		}
 		return badSignature(err, truncate(credentialOf(x.Request).key, maxUnknownKey))
 	case claim.Key == nil:
 		return nil
@@ -241,7 +246,7 @@ func badSignature(err *sigv4.Error, key string) *Rejection {
 	switch {
 	case err.WrongService:
 		r.mistake = requestlog.WrongService
-	case err.WrongTime:
+	case !err.WrongTime.IsZero():
 		r.mistake = requestlog.WrongClock
 	}
 	r.Text = err.Message

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"cmp"
+	"time"
 
 	"queues/engine"
 	"queues/engine/monitor/diagnose"
@@ -23,6 +24,9 @@ type Refusals struct {
 	// Target returns what the request is for. It returns false unless that exists and the policies allow
 	// who the action. region is the caller's region. body is nil for a caller with a bearer token.
 	Target func(x *Exchange, who engine.Principal, region string, body []byte) (requestlog.Target, bool)
+	// MaxBody is the size in bytes up to which a body over [Limits].MaxBody is read before it is refused,
+	// because only the whole body proves its signature and names its queue. Zero reads no such body.
+	MaxBody int64
 }
 
 func (s *Server) reportsRefusals() bool { return s.o.Refusals.Log != nil }
@@ -31,19 +35,67 @@ func (s *Server) reportsRefusals() bool { return s.o.Refusals.Log != nil }
 // denial or failure is reported, and its success ends an earlier report.
 func (x *Exchange) ObserveRefusals() { x.observesRefusals = x.s.reportsRefusals() }
 
-// reportRevokedKey reports a request whose signature was rejected, if a key that is no longer accepted has
-// signed it. Key IDs are not secret, so it verifies the signature. It reads the body unless body is given.
-func (x *Exchange) reportRevokedKey(body []byte) {
-	s := x.s
-	if !s.reportsRefusals() {
+// ReportLimit records on the queue that the request has opened that a limit has refused the request.
+func (x *Exchange) ReportLimit(limit engine.Limit) {
+	if x.observesRefusals {
+		x.requestTrace().Refused(diagnose.OverLimit, limit)
+	}
+}
+
+// EndRefusal ends the reports about the caller, for a successful request that opens no queue or topic.
+func (x *Exchange) EndRefusal() {
+	if !x.observesRefusals {
 		return
 	}
+	if target, found := x.s.o.Refusals.Target(x, x.principal(x.Caller.Identity()), x.Caller.Region, nil); found {
+		x.requestTrace().Allow(target.Action, target.ID)
+	}
+}
+
+// principal returns the principal of id, or of the unauthenticated caller if id is nil.
+func (x *Exchange) principal(id *Identity) engine.Principal {
+	if id == nil {
+		return engine.Principal{Account: x.Caller.Account, ID: x.Caller.Principal, Request: x.Info()}
+	}
+	return engine.Principal{Account: id.Account, ID: id.ID, Identity: id.Principal, Request: x.Info()}
+}
+
+// reportPlaintext reports a request that lacks TLS, if its token or signature is genuine.
+func (x *Exchange) reportPlaintext(endpointToken string) {
+	o := &x.s.o
+	token, hasToken := x.Token()
+	switch {
+	case x.Request.Header.Get("Expect") != "": // reading the body would ask the client to send it unencrypted
+	case x.hasEndpointToken && o.EndpointTokens != nil:
+		x.reportRefusedToken(endpointToken, true, diagnose.NoTLS)
+	case hasToken && o.Tokens != nil:
+		x.Caller.Region = o.Region // the caller has not been identified
+		x.reportRefusedToken(token, false, diagnose.NoTLS)
+	case o.Signatures != nil:
+		x.reportSigned(o.Signatures, x.start, nil, new(diagnose.NoTLS))
+	}
+}
+
+// reportRevokedKey reports a request whose signature was rejected, if a key that is no longer accepted has
+// signed it. It reads the body unless body is given.
+func (x *Exchange) reportRevokedKey(body []byte) {
+	s := x.s
 	var reason diagnose.RefusalReason
 	revoked := sigv4.Verifier{Services: s.o.Signatures.Services, IsRegion: s.o.Signatures.IsRegion, Key: func(id string) (key *sigv4.Key) {
 		key, reason = s.o.Refusals.Key(id)
 		return key
 	}}
-	claim, err := revoked.Claim(x.Request, x.start)
+	x.reportSigned(&revoked, x.start, body, &reason)
+}
+
+// reportSigned reports a refused request if v accepts its signature at the given time. Key IDs are not secret,
+// so anyone could otherwise cause a report. v may set reason when it finds the key.
+func (x *Exchange) reportSigned(v *sigv4.Verifier, at time.Time, body []byte, reason *diagnose.RefusalReason) {
+	s := x.s
+	if !s.reportsRefusals() {
+		return
+	}
+	claim, err := v.Claim(x.Request, at)
 	if err != nil || claim.Key == nil {
 		return
 	}
@@ -52,22 +104,24 @@ func (x *Exchange) reportRevokedKey(body []byte) {
 		body, rejection = x.readBody()
 	}
 	if rejection == nil && claim.Verify(body, s.signedHosts(x.peer, x.Request.Host)...) == nil {
-		x.reportRefusal(claim.Key.Holder.(*Identity), claim.Region, body, reason, 0)
+		x.reportRefusal(claim.Key.Holder.(*Identity), claim.Region, body, *reason, 0)
 	}
 }
 
 // reportRefusedToken reports a request whose bearer token or endpoint token was rejected, if the token is genuine.
-func (x *Exchange) reportRefusedToken(token string, inEndpoint bool) {
+// ifValid is the reason for a token that is still accepted, or zero to report no such token.
+func (x *Exchange) reportRefusedToken(token string, inEndpoint bool, ifValid diagnose.RefusalReason) {
 	if !x.s.reportsRefusals() {
 		return
 	}
 	id, reason := x.s.o.Refusals.Token(token, inEndpoint)
+	reason = cmp.Or(reason, ifValid)
 	switch {
 	case id == nil:
 		return
 	case inEndpoint:
 		if body, rejection := x.readBody(); rejection == nil {
-			x.reportRefusal(id, cmp.Or(credentialOf(x.Request).region, x.s.o.Region), body, cmp.Or(reason, diagnose.WrongNetwork), 0)
+			x.reportRefusal(id, cmp.Or(credentialOf(x.Request).region, x.s.o.Region), body, reason, 0)
 		}
 	case reason != 0:
 		x.reportRefusal(id, x.s.o.Region, nil, reason, 0)
@@ -75,9 +129,14 @@ func (x *Exchange) reportRefusedToken(token string, inEndpoint bool) {
 }
 
 // reportRefusal records on the request's queue or topic that the server has refused id, which must be verified.
+// id is nil on a server without access keys.
 func (x *Exchange) reportRefusal(id *Identity, region string, body []byte, reason diagnose.RefusalReason, limit engine.Limit) {
 	s := x.s
-	if !s.reportsRefusals() || !s.o.Refusals.Log.MayExamine(cmp.Or(id.Role, id.KeyID)) {
+	caller := anonymous
+	if id != nil {
+		caller = cmp.Or(id.Role, id.KeyID)
+	}
+	if !s.reportsRefusals() || !s.o.Refusals.Log.MayExamine(caller) {
 		return
 	}
 	if size := int64(len(body)); size > largeBodyBytes { // decoding may copy it
@@ -86,8 +145,7 @@ func (x *Exchange) reportRefusal(id *Identity, region string, body []byte, reaso
 		}
 		defer s.memory.release(size)
 	}
-	who := engine.Principal{Account: id.Account, ID: id.ID, Identity: id.Principal, Request: x.Info()}
-	target, found := s.o.Refusals.Target(x, who, region, body)
+	target, found := s.o.Refusals.Target(x, x.principal(id), region, body)
 	if !found {
 		return
 	}

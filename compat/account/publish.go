@@ -64,6 +64,9 @@ func (r *topicRequest) forwardPublish(ctx context.Context, wasInProxy bool) (com
 	if denied, ok := errors.AsType[*DeniedError](err); ok {
 		return result, unavailable("%v", denied) // publishers must retry, as senders do
 	}
+	if e, ok := errors.AsType[*protocol.Error](err); ok && e.Kind.Status >= 500 {
+		e.Cause = unavailable("AWS has failed the publish") // so that the topic reports it
+	}
 	if batch, ok := result.Output.(*sns.PublishBatchOutput); ok {
 		completeBatch(batch)
 	}

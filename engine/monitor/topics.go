@@ -155,9 +155,7 @@ func (v *View) addTopic(t *Topic) {
 	if n := NoticeOf(t.Removed.Health); n.Rank() < t.Worst.Rank() {
 		t.Worst = n
 	}
-	if n := diagnose.OfTopicRefusals(v.refusals[t.ID]); n.Rank() < t.Worst.Rank() {
-		t.Worst = n
-	}
+	t.Worst = diagnose.WithTopicRefusals(t.Worst, v.refusals[t.ID])
 }
 
 // Overview returns Worst with the names of the other failing subscribers, or nil. It is for places that

@@ -222,8 +222,8 @@ func (t *Trace) refuse(queue engine.QueueID, r diagnose.Refusal) {
 	}
 }
 
-// allow records that the request may perform the action on a queue or topic.
-func (t *Trace) allow(action engine.Action, queue engine.QueueID) {
+// Allow records that the request may perform the action on a queue or topic.
+func (t *Trace) Allow(action engine.Action, queue engine.QueueID) {
 	if rs := &t.log.refusals; rs.any.Load() {
 		rs.allowed(queue, action, t.Key, t.who.Value().Address)
 	}
@@ -237,7 +237,7 @@ type refusalObserver struct{ *Trace }
 func (o refusalObserver) Opened(action engine.Action, _ engine.QueueName, q *engine.Queue) {
 	if q != nil {
 		o.queue, o.engineAction = q, action
-		o.allow(action, q.ID)
+		o.Allow(action, q.ID)
 	}
 }
 

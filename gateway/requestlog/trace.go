@@ -63,7 +63,7 @@ func (t *Trace) Opened(action engine.Action, name engine.QueueName, q *engine.Qu
 		}
 		return
 	}
-	t.allow(action, q.ID)
+	t.Allow(action, q.ID)
 	if action == engine.ActionReceive { // a consumer counts as active during its long poll
 		t.askedMS = t.now()
 		t.log.callers.record(q.ID, t.who, t.askedMS, received, 0)
@@ -73,7 +73,7 @@ func (t *Trace) Opened(action engine.Action, name engine.QueueName, q *engine.Qu
 // OpenedTopic records that the request may publish to the topic that q holds.
 func (t *Trace) OpenedTopic(q *engine.Queue) {
 	t.publishesTo = q
-	t.allow(engine.ActionSend, q.ID)
+	t.Allow(engine.ActionSend, q.ID)
 	if t.Key != "" { // only a verified caller can be denied later
 		t.log.callers.record(q.ID, t.who, t.now(), sent, 0)
 	}

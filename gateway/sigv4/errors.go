@@ -35,9 +35,10 @@ type Error struct {
 	Message string
 	// Detail is optional and goes only to the log.
 	Detail string
-	// WrongTime and WrongService refine Invalid: the signature is too old or from the
-	// future, or its scope names another service.
-	WrongTime, WrongService bool
+	// WrongTime is the time of a signature that is too old or from the future, and is otherwise zero.
+	WrongTime time.Time
+	// WrongService is true if the signature's scope names another service.
+	WrongService bool
 	// private is an optional part of Message that must not be logged.
 	private string
 }
@@ -106,12 +107,12 @@ func errDate(date string) *Error {
 }
 
 func errExpired(signed, now time.Time) *Error {
-	return &Error{Code: Invalid, WrongTime: true, Message: fmt.Sprintf("Signature expired: %s is now earlier than %s (%s - 15 min.)",
+	return &Error{Code: Invalid, WrongTime: signed, Message: fmt.Sprintf("Signature expired: %s is now earlier than %s (%s - 15 min.)",
 		signed.Format(basicFormat), now.Add(-maxClockSkew).Format(basicFormat), now.Format(basicFormat))}
 }
 
 func errEarly(signed, now time.Time) *Error {
-	return &Error{Code: Invalid, WrongTime: true, Message: fmt.Sprintf("Signature not yet current: %s is still later than %s (%s + 15 min.)",
+	return &Error{Code: Invalid, WrongTime: signed, Message: fmt.Sprintf("Signature not yet current: %s is still later than %s (%s + 15 min.)",
 		signed.Format(basicFormat), now.Add(maxClockSkew).Format(basicFormat), now.Format(basicFormat))}
 }
 

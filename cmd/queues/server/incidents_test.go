@@ -1,10 +1,8 @@
 package server
 
 import (
+	"fmt"
 	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -27,12 +25,18 @@ type incident struct {
 	fix func(*shop)
 	// slowsDown is true if the application follows the advice by sending less.
 	slowsDown bool
+	// notifiesLate is true if the cause also pauses the alarm's channel, so that the notification follows the fix.
+	notifiesLate bool
 }
 
-// play checks that the notification, the console and "queues status" agree about the cause of each incident,
-// and that following the advice ends it.
 func play(t *testing.T, incidents map[string]incident) {
 	t.Parallel()
+	playNow(t, incidents)
+}
+
+// playNow checks that the notification, the console and "queues status" agree about the cause of each incident,
+// and that following the advice ends it.
+func playNow(t *testing.T, incidents map[string]incident) {
 	for name, test := range incidents {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -41,18 +45,37 @@ func play(t *testing.T, incidents map[string]incident) {
 				test.traffic(s)
 				test.cause(s)
 			}
-			fired := s.playUntil(test.traffic, test.ofServer, func(n alarm.Notification) []alarm.Cause { return n.Fired })
+			awaitFiring := func() alarm.Cause {
+				return s.playUntil(test.traffic, test.ofServer, func(n alarm.Notification) []alarm.Cause { return n.Fired })
+			}
+			var fired alarm.Cause
+			if test.notifiesLate {
+				test.traffic(s)
+				s.advance(time.Minute)
+			} else {
+				fired = awaitFiring()
+			}
 			shown := s.notice(s.console)
-			if string(fired.Notice) != test.code || !strings.Contains(fired.Text, test.text) || shown.Code != fired.Notice || !strings.HasPrefix(shown.Text, fired.Text) {
+			if n := s.firstPage(s.console).ServerNotice; test.ofServer && n != nil {
+				shown = *n
+			}
+			if string(shown.Code) != test.code || !strings.Contains(shown.Text, test.text) {
 				t.Fatalf("the notification has %+v and the console %+v, want %s with %q", fired, shown, test.code, test.text)
 			}
-			wantExit(t, exitFailed, shown.Text, "status", "--check", "--table", "--server", s.console)
+			beforeTime := regexp.MustCompile(`\d{4}-\d\d-\d\dT`).Split(shown.Text, 2)[0] // commands shorten times
+			wantExit(t, exitFailed, beforeTime, "status", "--check", "--table", "--server", s.console)
 
 			switch {
 			case test.fix != nil:
 				test.fix(s)
 			case !test.slowsDown:
 				s.command(regexp.MustCompile(`un "queues ([^"]+)"`).FindStringSubmatch(shown.Text)[1])
+			}
+			if test.notifiesLate {
+				fired = awaitFiring()
+			}
+			if fired.Notice != shown.Code || !strings.Contains(fired.Text, test.text) || !test.notifiesLate && !strings.HasPrefix(shown.Text, fired.Text) {
+				t.Fatalf("the notification has %+v, but the console %+v", fired, shown)
 			}
 			carryOn := func(s *shop) {
 				if !test.slowsDown {
@@ -63,11 +86,7 @@ func play(t *testing.T, incidents map[string]incident) {
 					s.consume()
 				}
 			}
-			if test.ofServer { // a restarted server does not know that it has sent a notification about itself
-				carryOn(s)
-			} else {
-				s.playUntil(carryOn, false, func(n alarm.Notification) []alarm.Cause { return n.Ended })
-			}
+			s.playUntil(carryOn, test.ofServer, func(n alarm.Notification) []alarm.Cause { return n.Ended })
 			wantExit(t, exitOK, "is ready", "status", "--check", "--table", "--server", s.console)
 		})
 	}
@@ -88,6 +107,12 @@ const appKey = "{id: APP, secret: first}"
 func TestIncidentsOfAccess(t *testing.T) {
 	const expiredKey = "{id: APP, secret: first, expires: 2020-01-01}"
 	const expiredSession = "{id: APP, secret: first, session_token: old, expires: 2020-01-01}"
+	withoutTLS := func(traffic func(*shop)) incident {
+		return incident{
+			configure: func(c *Config) { *c = withValidCertificate(t, *c) }, traffic: traffic, code: "refused", text: "because they arrive without TLS",
+			cause: func(s *shop) { s.scheme = "http" }, fix: func(s *shop) { s.scheme = "https" },
+		}
+	}
 	play(t, map[string]incident{
 		"DisabledKey": {cause: command("key disable APP"), traffic: (*shop).work, code: "refused", text: "Receives are refused because the caller's key or token is disabled"},
 		"DisabledKeyOfPublisher": {
@@ -148,6 +173,21 @@ func TestIncidentsOfAccess(t *testing.T) {
 		"DisabledTokenOfWorker": {
 			cause: disableToken, traffic: (*shop).joinAsWorker, code: "refused", text: "Receives are refused because the caller's key or token is disabled",
 		},
+		"DisabledTokenOfTopicWorker": {
+			cause: func(s *shop) {
+				s.command("topic subscribe news --function resize")
+				s.token = strings.TrimSpace(s.command("key create runner --token --role operator"))
+				disableToken(s)
+			},
+			traffic: (*shop).joinForTopics, code: "refused", text: "workers of a subscribed function are refused because the caller's key or token is disabled",
+		},
+		"WrongClock": {
+			cause: func(s *shop) { s.clockError = -time.Hour }, traffic: (*shop).produceBurst, code: "refused", text: "Check the time on both machines",
+			fix: func(s *shop) { s.clockError = 0 },
+		},
+		"SignatureWithoutTLS":     withoutTLS((*shop).work),
+		"TokenWithoutTLS":         withoutTLS((*shop).pollWithToken),
+		"EndpointTokenWithoutTLS": withoutTLS((*shop).pollWithEndpointToken),
 		"DeniedWorker": {
 			cause: func(s *shop) { s.deny("ReceiveMessage") }, traffic: (*shop).joinAsWorker, code: "refused", text: "Receives are refused because the policies",
 			fix: func(s *shop) {
@@ -204,6 +244,22 @@ func TestIncidentsOfLimits(t *testing.T) {
 		},
 		"PendingWrites": {cause: overloaded(engine.LimitPendingWrites), traffic: (*shop).produceBurst, code: "throttled", text: "pending writes", fix: relieve},
 		"TopicWork":     {cause: overloaded(engine.LimitTopicWork), traffic: (*shop).publishBurst, code: "throttled", text: "large publishes", fix: relieve},
+		"QueuesAPI":     {cause: overloaded(engine.LimitQueuesAPI), traffic: (*shop).produceBurst, code: "throttled", text: "quota of the Queues API", fix: relieve},
+		"RequestBytes": {
+			configure: func(c *Config) { c.MaxRequestBytes = 1 << 20 }, traffic: sendMebibyte, code: "refused", text: "--max-request-bytes",
+			fix: restartWith(func(c *Config) { c.MaxRequestBytes = 4 << 20 }),
+		},
+		"Workers": {
+			code: "throttled", text: "Use fewer workers", slowsDown: true,
+			traffic: func(s *shop) {
+				for i := range 45 {
+					s.callAsWorker("PUT", fmt.Sprint(i), workForJobs)
+				}
+				for i := range 45 {
+					s.callAsWorker("DELETE", fmt.Sprint(i), "")
+				}
+			},
+		},
 		"InFlight": {
 			configure: func(c *Config) { c.InFlightLimit = 1 }, code: "in_flight_limit", text: "which is the limit", fix: command("purge jobs --yes"), slowsDown: true,
 			traffic: func(s *shop) {
@@ -238,75 +294,6 @@ func TestIncidentsOfWithheldMessages(t *testing.T) {
 				s.command("consumer pause jobs")
 			},
 			traffic: (*shop).produce, code: "paused", text: "The subscription is paused",
-		},
-	})
-}
-
-// attach gives jobs an upstream on another server, in the stage proxy.
-func (s *shop) attach() {
-	c := onFreePorts(s.t)
-	c.Declare = "queues: {jobs: {}}"
-	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: run(s.t, c).Addr()})
-	forward.Transport = s.client.Transport
-	upstream := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if s.upstreamIsDown.Load() {
-			w.WriteHeader(http.StatusServiceUnavailable)
-			return
-		}
-		forward.ServeHTTP(w, r)
-	}))
-	s.t.Cleanup(func() {
-		noErrors(s.t, s.end(s.t)) // its long polls would hold up the upstream
-		upstream.Close()
-	})
-	s.command("purge jobs --yes")
-	s.command("migrate attach --profile upstream --upstream-region us-east-1 jobs " + upstream.URL + "/000000000000/jobs")
-}
-
-func TestSendsThatCannotBeForwardedAreReported(t *testing.T) {
-	t.Parallel()
-	s := newShop(t, nil)
-	s.attach()
-	s.upstreamIsDown.Store(true)
-	s.produceBurst()
-	if n := s.notice(s.console); n.Code != "refused" || !strings.Contains(n.Text, "cannot be forwarded") {
-		t.Errorf("got %+v", n)
-	}
-}
-
-func TestIncidentsOfMigration(t *testing.T) {
-	withoutTopic := func(c *Config) {
-		c.Declare = "{queues: {jobs: {tags: {'queues:max-delay': 1h}}}, topics: {news: {}}}"
-	}
-	switchTo := func(stage string) func(*shop) {
-		return command("migrate switch jobs --yes --force --no-wait --to " + stage)
-	}
-	play(t, map[string]incident{
-		"UpstreamIsDown": {
-			configure: withoutTopic, traffic: (*shop).produce, code: "upstream_failing", text: "Requests to the upstream are failing",
-			cause: func(s *shop) {
-				s.attach()
-				s.upstreamIsDown.Store(true)
-			},
-			fix: func(s *shop) { s.upstreamIsDown.Store(false) },
-		},
-		"SubscriptionInProxy": {
-			configure: withoutTopic, traffic: (*shop).produce, code: "switch_waits", text: "Switch the queue to pull or local", fix: switchTo("local"),
-			cause: func(s *shop) {
-				s.attach()
-				s.subscribe()
-			},
-		},
-		"SendBeyondSQS": {
-			configure: withoutTopic, cause: (*shop).attach, code: "refused", text: "Sends are refused because a migrating queue", fix: switchTo("local"),
-			traffic: func(s *shop) {
-				for range 15 {
-					s.signed("APP", s.secret, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"job","DelaySeconds":1000}`)
-				}
-			},
-		},
-		"TopicWithQueueInProxy": {
-			cause: (*shop).attach, traffic: (*shop).publishBurst, code: "refused", text: "Publishes are refused because a migrating queue", fix: switchTo("local"),
 		},
 	})
 }

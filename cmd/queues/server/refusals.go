@@ -16,6 +16,9 @@ import (
 	"queues/gateway/sigv4"
 )
 
+// maxSQSRequest is the size in bytes of a request with SQS's largest message, which encoding can triple.
+const maxSQSRequest = 4 << 20
+
 var refusalReasons = map[error]diagnose.RefusalReason{
 	keyring.ErrDisabled: diagnose.KeyDisabled, keyring.ErrExpired: diagnose.KeyExpired, keyring.ErrDeleted: diagnose.KeyDeleted,
 }
@@ -75,7 +78,11 @@ func (s *Server) targetOf(ctx context.Context, who engine.Principal, a engine.Ac
 		if err != nil {
 			return none, false
 		}
-		return requestlog.Target{Action: a.Action, ID: t.ID, Name: a.Name, Topic: true}, s.topics.May(ctx, who, a.Action, t.Topic)
+		target := requestlog.Target{Action: a.Action, ID: t.ID, Name: a.Name, Topic: true}
+		if a.Action == engine.ActionReceive { // by the worker of a function
+			return target, s.credentials.isOperator(ctx, who)
+		}
+		return target, s.topics.May(ctx, who, a.Action, t.Topic)
 	}
 	q, err := s.engine.LookupName(ctx, a.Name)
 	if err != nil {

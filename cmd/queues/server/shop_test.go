@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"crypto/sha256"
+	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -44,36 +45,60 @@ type shop struct {
 	upstreamIsDown atomic.Bool
 	// sendError, if set, makes the store fail sends and publishes.
 	sendError atomic.Pointer[engine.Error]
+	// upstreamFailsSends makes only the sends of the upstream fail.
+	upstreamFailsSends atomic.Bool
+	// corruptQueue and hasCorruptMessage make the store report corrupt data.
+	corruptQueue      atomic.Pointer[engine.QueueID]
+	hasCorruptMessage atomic.Bool
+	// scheme is the scheme of the application's endpoint, and clockError is how far its clock is ahead.
+	scheme     string
+	clockError time.Duration
 }
 
-type failingSends struct {
+type faultyStore struct {
 	engine.Store
-	err *atomic.Pointer[engine.Error]
+	shop *shop
 }
 
-func (s failingSends) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
-	if err := s.err.Load(); err != nil && p.Messages[0].Body == "job" {
+func (s faultyStore) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsResult, error) {
+	res, err := s.Store.Stats(ctx, p)
+	for i, q := range res.Queues {
+		if id := s.shop.corruptQueue.Load(); id != nil && *id == q.Queue.ID {
+			res.Queues[i] = engine.QueueStats{Queue: q.Queue, Corrupt: true}
+		}
+	}
+	return res, err
+}
+
+func (s faultyStore) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
+	res, err := s.Store.Receive(ctx, p)
+	res.SkippedCorrupt = s.shop.hasCorruptMessage.Swap(false)
+	return res, err
+}
+
+func (s faultyStore) Send(ctx context.Context, p engine.SendParams) ([]engine.Sent, error) {
+	if err := s.shop.sendError.Load(); err != nil && p.Messages[0].Body == "job" {
 		return nil, err
 	}
 	return s.Store.Send(ctx, p)
 }
 
-func (s failingSends) Publish(ctx context.Context, p engine.PublishParams) ([]engine.Published, error) {
-	if err := s.err.Load(); err != nil {
+func (s faultyStore) Publish(ctx context.Context, p engine.PublishParams) ([]engine.Published, error) {
+	if err := s.shop.sendError.Load(); err != nil {
 		return nil, err
 	}
 	return s.Store.Publish(ctx, p)
 }
 
 func newShop(t *testing.T, configure func(*Config)) *shop {
-	s := &shop{t: t, secret: "first", clock: clock.NewFrozen(time.Now()), notified: make(chan alarm.Notification, 100)}
+	s := &shop{t: t, secret: "first", scheme: "http", clock: clock.NewFrozen(time.Now()), notified: make(chan alarm.Notification, 100)}
 	c := onFreePorts(t)
 	c.LogLevel = "info"
 	c.Clock = s.clock
 	c.Keys = filepath.Join(t.TempDir(), "keys.yaml")
 	c.Declare = "{queues: {jobs: {}}, topics: {news: {subscribers: [{queue: jobs}]}}}"
 	c.Hooks.WrapStore = func(store engine.Store, _ *engine.Options) (engine.Store, error) {
-		return failingSends{Store: store, err: &s.sendError}, nil
+		return faultyStore{Store: store, shop: s}, nil
 	}
 	noErrors(t, saveText(c.Keys, `principals:
 - {name: app, id: AIDAZBFWX4MC4SHCBV5XW, account: "000000000000", role: [producer, consumer], keys: [{id: APP, secret: first}]}
@@ -90,6 +115,10 @@ func newShop(t *testing.T, configure func(*Config)) *shop {
 	}
 	s.settings = c
 	s.running = run(t, c)
+	if c.TLSCert != "" {
+		s.scheme = "https"
+		s.client.Transport.(*http.Transport).TLSClientConfig = &tls.Config{InsecureSkipVerify: true}
+	}
 	s.console = s.consoleOf(operator)
 	webhook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var n alarm.Notification
@@ -112,8 +141,9 @@ func (s *shop) restart(change func(*Config)) {
 
 // consoleOf returns the address of a proxy that adds a token to requests for the admin port.
 func (s *shop) consoleOf(token string) string {
+	scheme := s.scheme
 	proxy := httptest.NewServer(&httputil.ReverseProxy{Transport: s.client.Transport, Rewrite: func(r *httputil.ProxyRequest) {
-		r.SetURL(&url.URL{Scheme: "http", Host: s.AdminAddr()})
+		r.SetURL(&url.URL{Scheme: scheme, Host: s.AdminAddr()})
 		r.Out.Header.Set("Authorization", "Bearer "+token)
 	}})
 	s.t.Cleanup(proxy.Close)
@@ -153,7 +183,7 @@ func (s *shop) editKeys(old, replacement string) {
 // signed makes a signed request to SNS if action is empty, and otherwise to SQS. It returns the response's body.
 func (s *shop) signed(key, secret, action, body string) string {
 	s.t.Helper()
-	r, err := http.NewRequest(http.MethodPost, "http://"+s.Addr()+"/", strings.NewReader(body))
+	r, err := http.NewRequest(http.MethodPost, s.scheme+"://"+s.Addr()+"/", strings.NewReader(body))
 	noErrors(s.t, err)
 	service := "sns"
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -162,7 +192,7 @@ func (s *shop) signed(key, secret, action, body string) string {
 		r.Header = http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}
 	}
 	credentials := aws.Credentials{AccessKeyID: key, SecretAccessKey: secret, SessionToken: s.session}
-	noErrors(s.t, v4.NewSigner().SignHTTP(s.t.Context(), credentials, r, fmt.Sprintf("%x", sha256.Sum256([]byte(body))), service, "us-east-1", time.Now()))
+	noErrors(s.t, v4.NewSigner().SignHTTP(s.t.Context(), credentials, r, fmt.Sprintf("%x", sha256.Sum256([]byte(body))), service, "us-east-1", time.Now().Add(s.clockError)))
 	resp, err := s.client.Do(r)
 	noErrors(s.t, err)
 	defer resp.Body.Close()
@@ -209,11 +239,11 @@ func (s *shop) work() {
 }
 
 func (s *shop) pollWithToken() {
-	s.send(s.t, "POST", "http://"+s.Addr()+"/v1/projects/default/queues/jobs/messages/receive", "{}", "Authorization", "Bearer "+s.token)
+	s.send(s.t, "POST", s.scheme+"://"+s.Addr()+"/v1/projects/default/queues/jobs/messages/receive", "{}", "Authorization", "Bearer "+s.token)
 }
 
 func (s *shop) pollWithEndpointToken() {
-	s.send(s.t, "POST", "http://"+s.Addr()+"/t/"+s.endpointToken, ofJobs, "Content-Type", "application/x-amz-json-1.0", "X-Amz-Target", "AmazonSQS.ReceiveMessage")
+	s.send(s.t, "POST", s.scheme+"://"+s.Addr()+"/t/"+s.endpointToken, ofJobs, "Content-Type", "application/x-amz-json-1.0", "X-Amz-Target", "AmazonSQS.ReceiveMessage")
 }
 
 // sendCommand runs "queues send" or "queues topic publish" with the application's token.
@@ -223,9 +253,36 @@ func (s *shop) sendCommand(line string) {
 
 // joinAsWorker makes the first and the last call of "queues run".
 func (s *shop) joinAsWorker() {
-	worker := "http://" + s.AdminAddr() + "/api/workers/w"
-	s.send(s.t, "PUT", worker, `{"name":"jobs","format":"queues"}`, "Authorization", "Bearer "+s.token, "Content-Type", "application/json")
-	s.send(s.t, "DELETE", worker, "", "Authorization", "Bearer "+s.token)
+	s.callAsWorker("PUT", "w", workForJobs)
+	s.callAsWorker("DELETE", "w", "")
+}
+
+const workForJobs = `{"name":"jobs","format":"queues"}`
+
+// joinForTopics is like joinAsWorker, but for the function resize, which has no queue.
+func (s *shop) joinForTopics() {
+	s.callAsWorker("PUT", "w", `{"name":"resize","format":"function","topics":true}`)
+	s.callAsWorker("DELETE", "w", "")
+}
+
+func (s *shop) callAsWorker(method, id, body string) {
+	s.send(s.t, method, s.scheme+"://"+s.AdminAddr()+"/api/workers/"+id, body, "Authorization", "Bearer "+s.token)
+}
+
+// whileTimePasses advances the clock until the calls have returned, which run concurrently.
+func (s *shop) whileTimePasses(calls ...func()) {
+	var running atomic.Int64
+	running.Store(int64(len(calls)))
+	for _, call := range calls {
+		go func() {
+			defer running.Add(-1)
+			call()
+		}()
+	}
+	for running.Load() > 0 {
+		s.advance(100 * time.Millisecond)
+		time.Sleep(5 * time.Millisecond)
+	}
 }
 
 // subscribe gives jobs a push subscription whose endpoint accepts everything.
@@ -251,14 +308,19 @@ func (s *shop) advance(d time.Duration) {
 	noErrors(s.t, err)
 }
 
+func (s *shop) firstPage(console string) (page apitypes.Changes) {
+	s.t.Helper()
+	noErrors(s.t, json.Unmarshal([]byte(s.askAt(s.t, console, "GET /api/changes?view=queues&find=jobs", "", 200, "")), &page))
+	return page
+}
+
 // notice returns the notice of jobs, or else of a topic or the server, on the first page of a console. It is
 // zero if there is none.
 func (s *shop) notice(console string) apitypes.Notice {
 	s.t.Helper()
-	var page apitypes.Changes
-	noErrors(s.t, json.Unmarshal([]byte(s.askAt(s.t, console, "GET /api/changes?view=queues&find=jobs", "", 200, "")), &page))
+	page := s.firstPage(console)
 	switch {
-	case page.Queues[0].Notice != nil:
+	case len(page.Queues) > 0 && page.Queues[0].Notice != nil:
 		return *page.Queues[0].Notice
 	case page.TopicNotices != nil:
 		return page.TopicNotices[0].Notice
@@ -279,7 +341,7 @@ func (s *shop) playUntil(traffic func(*shop), ofServer bool, pick func(alarm.Not
 			select {
 			case n := <-s.notified:
 				s.notified <- n
-			case <-time.After(time.Second):
+			case <-time.After(200 * time.Millisecond):
 			}
 		}
 		for len(s.notified) > 0 {

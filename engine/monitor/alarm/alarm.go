@@ -64,6 +64,9 @@ type Alarm struct {
 	Silence *Silence `json:"silence,omitempty"`
 	// Notified is true if the channels were notified that the alarm is firing.
 	Notified bool `json:"notified,omitempty"`
+	// ServerCause is the notice about the server that the channels were last sent, or zero if it was resolved.
+	// Only a node that runs alone keeps it up to date.
+	ServerCause Cause `json:"serverCause,omitzero"`
 	// Log has the last changes, oldest first.
 	Log []Change `json:"log,omitempty"`
 	// Unreadable is true if the record is corrupt or was written by a newer version. Such an alarm never

@@ -1,6 +1,7 @@
 package alarm
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"maps"
@@ -26,6 +27,7 @@ func (d *definitions) hasServerRoute(r route) bool {
 func (s *Service) watchServer(ctx context.Context) {
 	clock := engine.NewSystemClock()
 	notified := map[route]Cause{}
+	hasStarted := false
 	for ctx.Err() == nil {
 		known := s.known.Load()
 		maps.DeleteFunc(notified, func(r route, _ Cause) bool { return !known.hasServerRoute(r) })
@@ -34,6 +36,12 @@ func (s *Service) watchServer(ctx context.Context) {
 			engine.Signals{ctx.Done(), s.reloads}.Select()
 			continue
 		}
+		// Among several nodes, a stored notice may be about a node that still has the problem.
+		isAlone := s.engine.Nodes() <= 1
+		if !hasStarted && isAlone {
+			notified = known.storedServerCauses()
+		}
+		hasStarted = true
 		now := clock.Skew().Wall(clock.Now()).Add(engine.SkewOf(s.engine.Clock()).Ahead) // comparable with the engine's times
 		s.readServerNotice(now)
 		for _, a := range known.alarms {
@@ -41,9 +49,48 @@ func (s *Service) watchServer(ctx context.Context) {
 				s.notifyOfServer(ctx, a, known.channelsOf(a), notified, now)
 			}
 		}
+		if isAlone {
+			s.storeServerCauses(ctx, known, notified)
+		}
 		timer := clock.NewTimer(clock.Now().Add(noticeInterval))
-		engine.Signals{ctx.Done(), timer.C()}.Select()
+		engine.Signals{ctx.Done(), timer.C(), s.reloads}.Select()
 		timer.Stop()
+	}
+}
+
+// storedServerCauses returns the notices that the channels were sent before this node started.
+func (d *definitions) storedServerCauses() map[route]Cause {
+	notified := map[route]Cause{}
+	for _, a := range d.alarms {
+		if a.ServerCause.Notice != "" {
+			for _, c := range d.channelsOf(a) {
+				notified[route{alarm: a.Name, channel: c.Name}] = a.ServerCause
+			}
+		}
+	}
+	return notified
+}
+
+// storeServerCauses stores what the channels were sent, so that it is still resolved if the fix needs a restart.
+func (s *Service) storeServerCauses(ctx context.Context, known *definitions, notified map[route]Cause) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second) // the store may be the problem
+	defer cancel()
+	for _, a := range known.alarms {
+		var cause Cause
+		for _, channel := range a.Rule.Notify {
+			cause = cmp.Or(cause, notified[route{alarm: a.Name, channel: a.Name.sibling(channel)}])
+		}
+		if cause.Notice == a.ServerCause.Notice {
+			continue
+		}
+		// If this fails, the next call tries again.
+		_, _ = alarmRecords.Update(ctx, s.engine, a.Name.key(), func(stored Alarm) (*Alarm, error) {
+			if stored.version == 0 || stored.Unreadable {
+				return nil, invalid("the alarm was deleted or replaced")
+			}
+			stored.ServerCause = cause
+			return &stored, nil
+		})
 	}
 }
 

@@ -18,8 +18,12 @@ const (
 	KeyDeleted
 	// WrongNetwork means that a valid endpoint token came without TLS, or from outside its source networks.
 	WrongNetwork
+	NoTLS
 	Denied
+	TooLarge
 	SessionExpired
+	// WrongClock means that a correct signature was made at a time too far from the server's.
+	WrongClock
 	StoreFailing
 	// NotForwarded means that the request had to go to an upstream, and could not.
 	NotForwarded
@@ -37,6 +41,9 @@ var reasonTexts = map[RefusalReason]string{
 	WrongNetwork:   `because the caller's endpoint token arrives without TLS or from another network. If the caller is yours, give it an https:// endpoint, and list its network under the token's "from" in the keys file.`,
 	Denied:         `because the policies do not allow them. Run "queues key explain" to find the reason, and correct the caller's role or the policy.`,
 	SessionExpired: "because the caller's temporary credentials have expired. Make the caller renew them.",
+	NoTLS:          "because they arrive without TLS. Give the caller an https:// endpoint, list any proxy that terminates TLS in --trusted-proxies, and replace any token that was sent unencrypted.",
+	TooLarge:       "because they are larger than --max-request-bytes. Raise it to at least 4MiB, because encoding can triple the size of a message.",
+	WrongClock:     "because the caller's clock and the server's clock differ by more than 15 minutes. Check the time on both machines.",
 	StoreFailing:   "because the server cannot write its data. Check the free disk space or the database, and the server log.",
 	NotForwarded:   `because they cannot be forwarded to AWS. Run "queues migrate status" to see the reason and the next step.`,
 	NotLocal:       `because a migrating queue accepts neither messages from topics nor messages beyond the limits of SQS. Find the queue with "queues migrate status", and switch it to the stage local.`,
@@ -84,7 +91,7 @@ func (r Refusal) notice(subject string) *Notice {
 		n.Text = subject + " refused " + reasonTexts[r.Reason]
 	case r.Limit == engine.LimitStoredBytes:
 		n.Text = subject + " refused. " + r.Limit.Advice() + " Delete messages, or raise the limit."
-	case r.Limit.IsQuota():
+	case r.Limit.IsQuota() && r.Limit != engine.LimitWorkers:
 		n.Code = Throttled
 		n.Text = subject + " throttled. " + r.Limit.Advice() + " Use batches, or raise the limit."
 	default:
@@ -100,15 +107,22 @@ func (r Refusal) notice(subject string) *Notice {
 	return n
 }
 
-// OfTopicRefusals returns a notice if a topic's publishers are being refused, or nil. refusals must be
-// sorted by [Refusal.Compare].
-func OfTopicRefusals(refusals []Refusal) *Notice {
+// WithTopicRefusals returns the worse of a topic's notice, which may be nil, and the refusal of its publishers
+// or workers. refusals must be sorted by [Refusal.Compare].
+func WithTopicRefusals(n *Notice, refusals []Refusal) *Notice {
 	for _, r := range refusals {
-		if r.Ongoing && !r.Stranger {
-			return r.notice("Publishes are")
+		isOfWorker := r.Action == engine.ActionReceive
+		subject := "Publishes are"
+		if isOfWorker {
+			subject = "The workers of a subscribed function are"
+		}
+		found := r.notice(subject)
+		explains := isOfWorker && n != nil && n.Code == NoWorkers
+		if r.Ongoing && !r.Stranger && (explains || found.Rank() < n.Rank()) {
+			return found
 		}
 	}
-	return nil
+	return n
 }
 
 // symptomsOf lists the notices that blame the consumers, but are a consequence of refusing an action.

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"strconv"
+	"strings"
 	"time"
 
 	"queues/engine"
@@ -131,9 +132,12 @@ func (r *request) textOf(n *diagnose.Notice) string {
 	return n.Text
 }
 
-// serverNotice returns the notice shown on every page, or nil. It is the most severe server
-// notice that the caller may see. The result of otherNotice outranks informational notices.
+// serverNotice returns the notice shown on every page, or nil. It is the most severe server notice that the
+// caller may see, followed by the texts of the other problems, so that a lasting problem cannot hide a new
+// problem. An informational notice is returned only if there is no problem.
 func (s *callerView) serverNotice() *apitypes.Notice {
+	var problems []*apitypes.Notice
+	var information *apitypes.Notice
 	for _, n := range s.api.o.Status().Notices() {
 		if !n.Public && !s.operator {
 			continue
@@ -143,11 +147,21 @@ func (s *callerView) serverNotice() *apitypes.Notice {
 			notice.Text += " " + n.Detail
 		}
 		if n.Informational {
-			return cmp.Or(s.otherNotice(), notice)
+			information = cmp.Or(information, notice)
+		} else {
+			problems = append(problems, notice)
 		}
-		return notice
 	}
-	return s.otherNotice()
+	if other := s.otherNotice(); other != nil {
+		problems = append(problems, other)
+	}
+	if problems == nil {
+		return information
+	}
+	for _, n := range problems[1:] {
+		problems[0].Text = strings.TrimSuffix(problems[0].Text, ".") + ". Also: " + n.Text
+	}
+	return problems[0]
 }
 
 // otherNotice returns a problem in the namespace that belongs to no queue or topic: a failing alarm channel,

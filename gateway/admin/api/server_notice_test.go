@@ -95,3 +95,12 @@ func TestOnlyOperatorsSeeARejectedFile(t *testing.T) {
 		"The keys file is not applied. Keys and permissions that you removed still work. keys.yaml:3: first (the log has more)")
 	e.as("sqs:*").get("/api/server").has("serverNotice.code", "test_bench")
 }
+
+func TestLastingServerNoticeDoesNotHideAnother(t *testing.T) {
+	t.Parallel()
+	status := monitor.ServerStatus{KeysFile: errors.New("keys.yaml:3: first"), Limits: []engine.Limit{engine.LimitMemory, engine.LimitKeyRate}}
+	e := setup{keys: true, api: func(o *api.Options) { o.Status = func() monitor.ServerStatus { return status } }}.start(t)
+	e.as("sqs:*", "queue:Operate").get("/api/server").has("serverNotice.code", "keys_file", "serverNotice.text",
+		"The keys file is not applied. Keys and permissions that you removed still work. keys.yaml:3: first. Also: "+engine.LimitMemory.Advice())
+	e.as("sqs:*").get("/api/server").has("serverNotice.text", engine.LimitMemory.Advice())
+}

@@ -33,21 +33,36 @@ func (a *API) AccessOf(x *gateway.Exchange, who engine.Principal) (engine.Access
 	case vars["topic"] != "":
 		access.Name, access.Topic = r.named(vars["topic"]), true
 	case vars["worker"] != "":
-		access.Name = queueOfWorker(r)
+		access.Name, access.Topic = sourceOfWorker(r)
 	}
 	return access, access.Name.Name != ""
 }
 
-// queueOfWorker returns the queue that the request's worker consumes or asks to consume, or the zero name.
-func queueOfWorker(r *request) engine.QueueName {
+// sourceOfWorker returns the queue that the request's worker consumes or asks to consume, or the first topic of
+// a function without a queue. The name is zero if there is neither.
+func sourceOfWorker(r *request) (name engine.QueueName, isTopic bool) {
 	if w := r.api.workers.find(workerKeyOf(r)); w != nil {
-		return w.queue
+		if w.queue.Name == "" {
+			return firstTopicOf(r, w.name), true
+		}
+		return w.queue, false
 	}
 	r.x.AllowEviction() // a refused caller must not hold a connection with a slow body
 	var in relay.Join
-	if size := r.x.Request.ContentLength; size <= 0 || size > maxRefusedJoin || r.decode(&in) != nil || isTopicOnlyJoin(r, in) {
-		return engine.QueueName{}
+	if size := r.x.Request.ContentLength; size <= 0 || size > maxRefusedJoin || r.decode(&in) != nil {
+		return name, false
+	}
+	if isTopicOnlyJoin(r, in) {
+		return firstTopicOf(r, in.Name), true
 	}
 	spec, _ := consumerToJoin(r, in)
-	return spec.Queue
+	return spec.Queue, false
+}
+
+// firstTopicOf assumes the worker's region, because a topic's consumer does not name the topic's region.
+func firstTopicOf(r *request, function string) engine.QueueName {
+	if found := topicConsumersOf(r, function); found != nil {
+		return engine.QueueName{Namespace: engine.Namespace{Account: found[0].Queue.Account, Region: r.space.Region}, Name: found[0].Name}
+	}
+	return engine.QueueName{}
 }

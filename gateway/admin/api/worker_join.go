@@ -205,6 +205,7 @@ func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, in relay.
 	}
 	if err := s.checkCapacity(key, r.operator); err != nil {
 		r.api.engine.LimitLog().Record(engine.LimitWorkers)
+		r.x.ReportLimit(engine.LimitWorkers)
 		return err
 	}
 	if s.all == nil {

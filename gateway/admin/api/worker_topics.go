@@ -61,17 +61,24 @@ func joinTopics(r *request, in relay.Join) error {
 		return err
 	}
 	functions.SetDefaultLimits(f)
+	r.x.EndRefusal()
 	return nil
+}
+
+// topicConsumersOf returns the consumers that deliver the messages of topics to a function.
+func topicConsumersOf(r *request, function string) (found []consumer.Status) {
+	for _, c := range r.api.o.Consumers.List() {
+		if _, callsFunction := c.Target.(consumer.WorkerTarget); callsFunction && c.Kind == consumer.KindTopic && c.Address == function {
+			found = append(found, c)
+		}
+	}
+	return found
 }
 
 // addTopics sets j.Topics to the topics that the function is subscribed to. If there are any, it returns
 // an error unless the caller may receive their events.
 func addTopics(r *request, j *relay.Joined) error {
-	for _, c := range r.api.o.Consumers.List() {
-		_, callsFunction := c.Target.(consumer.WorkerTarget)
-		if c.Kind != consumer.KindTopic || !callsFunction || c.Address != j.Consumer {
-			continue
-		}
+	for _, c := range topicConsumersOf(r, j.Consumer) {
 		j.Topics = append(j.Topics, c.Name)
 		if c.Reason == consumer.ReasonOtherNode {
 			j.Reason = cmp.Or(j.Reason, c.Reason)
