@@ -16,7 +16,9 @@ export async function load(file, needsBundle) {
   } catch (error) {
     if (missingModule.includes(error?.code)) {
       const [reason] = error.message.split("\n");
-      throw new LoadError(`${file} cannot be loaded: ${reason}: ${missingSDKAdvice(reason) || "run npm install, or correct the import"}`);
+      const isInLayer = /^Cannot find module '\/opt\//.test(reason);
+      const advice = isInLayer ? "Queues does not install layers, so put the layer's files in /opt" : "run npm install, or correct the import";
+      throw new LoadError(`${file} cannot be loaded: ${reason}: ${missingSDKAdvice(reason) || advice}`);
     }
     if (error instanceof SyntaxError) {
       throw new LoadError(`${file} cannot be loaded:\n${describe(error).includes("^") ? describe(error) : describeSyntaxError(path, error)}`);
