@@ -25,7 +25,7 @@ func TestFunctions(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Every origin is allowed, so that only the bridge keeps web pages from deploying code.
-	c := start(t, service{files: map[string]string{"/functions_test.py": string(tests)}, options: "-e DISABLE_CORS_CHECKS=1 -e SECRET=container -e MOTO_RECORDER_FILEPATH=/tmp/recording"})
+	c := start(t, service{files: map[string]string{"/functions_test.py": string(tests)}, options: "-e DISABLE_CORS_CHECKS=1 -e SECRET=container"})
 	t.Log(c.shell("python3 /functions_test.py -v"))
 	contains(t, c.log(), "because the image has no runtime for java21", "runs without its layers")
 }

@@ -352,9 +352,9 @@ class WebPages(Case):
     def test_recording(self):
         headers = {"Authorization": SIGNATURE % "lambda", "Connection": "Via"}
         request = {"method": "POST", "url": f"{ENDPOINT}/2015-03-31/functions", "headers": headers, "body": json.dumps(self.function())}
-        for action, body, status in [("upload-recording", json.dumps(request), 200), ("replay-recording", "", 501)]:
+        for path in ["recorder/upload-recording", "recorder/replay-recording", "config", "reset"]:
             headers = {"Origin": "https://example.com", "Content-Type": "text/plain"}
-            self.assertEqual(requests.post(f"{ENDPOINT}/moto-api/recorder/{action}", data=body, headers=headers).status_code, status)
+            self.assertEqual(requests.post(f"{ENDPOINT}/moto-api/{path}", data=json.dumps(request), headers=headers).status_code, 501)
         self.assert_fails("ResourceNotFoundException", functions.get_function, FunctionName=self.name)
 
 

@@ -18,7 +18,6 @@ import requests
 from moto.awslambda.exceptions import InvalidParameterValueException, LambdaClientError, UnknownFunctionException
 from moto.awslambda.models import EventSourceMapping, LambdaBackend, LambdaFunction, LambdaStorage, _validate_s3_bucket_and_key, lambda_backends
 from moto.logs.models import logs_backends
-from moto.moto_api._internal.recorder.models import Recorder
 
 from runner import Job, Runner, subscribed_functions, unread_output
 
@@ -315,10 +314,6 @@ def invoke(function, body, request_headers, response_headers):
     raise LambdaClientError("UnsupportedOperation", message)
 
 
-def replay_recording(recorder, target_host=None):
-    raise NotImplementedError("recordings are not replayed, because a web page could deploy code with them")
-
-
 def install(allows_docker):
     LambdaStorage.put_function = put_function
     LambdaFunction._set_function_code = set_function_code
@@ -334,5 +329,4 @@ def install(allows_docker):
         LambdaBackend.send_dynamodb_items = LambdaBackend.send_log_event = lambda *arguments: ""
     # Marks the requests that moto's services send, for reject_web_pages. The server removes the headers that Connection names.
     requests.adapters.HTTPAdapter.add_headers = lambda adapter, request, **options: request.headers.update({"Via": VIA, "Connection": "close"})
-    Recorder.replay_recording = replay_recording
     threading.Thread(target=supervisor.follow_subscriptions, daemon=True).start()

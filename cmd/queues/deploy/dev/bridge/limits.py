@@ -105,6 +105,9 @@ def explain_errors(app):
     """Makes the Flask application of a service name its limits, instead of responding with a bare 404 or 500."""
     app.before_request(reject_localstack_urls)
     app.register_error_handler(Exception, explain_error)
+    # moto's own API knows nothing of queues, and a web page could use its recorder to deploy code.
+    if app.service == "moto_api":
+        app.before_request(lambda: error_response(501, "NotImplemented", "It does not serve /moto-api."))
     # These services would look for a topic in moto's own SNS, and report that it does not exist.
     if app.service == "ses":
         from moto.ses.models import SESBackend
