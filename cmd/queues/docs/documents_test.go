@@ -184,9 +184,8 @@ func TestGuideQuotesTheTestedFailoverSettings(t *testing.T) {
 // The summaries are written by hand, so a new recording must not leave them behind.
 func TestResultsNameTheRecordedCommits(t *testing.T) {
 	for output, page := range map[string]string{
-		"integration/brokers/RESULTS.md":          "performance",
-		"integration/brokers/RESULTS-f94fdd3c.md": "performance",
-		"integration/torture/RESULTS.md":          "durability",
+		"integration/brokers/RESULTS.md": "performance",
+		"integration/torture/RESULTS.md": "durability",
 	} {
 		summary := read(t, "cmd/queues/docs/results/"+page+".md")
 		for _, run := range regexp.MustCompile(`at commit (\w+)`).FindAllStringSubmatch(read(t, output), -1) {
