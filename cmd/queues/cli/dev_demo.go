@@ -77,7 +77,7 @@ func (t demoFlags) show(ctx context.Context, s *server.Server, shop *demo.Shop, 
 		if err := shop.GenerateHistory(ctx, s); err != nil {
 			return fmt.Errorf("cannot generate the demo's sample data: %w", err)
 		}
-		printLines(env.Err, "The demo is ready, and three of its queues need attention: "+console)
+		printLines(env.Err, "The demo is ready, and some of its queues need attention: "+console)
 	}
 	if t.Open {
 		// The launcher may block until the browser exits, which can be after the server does.
