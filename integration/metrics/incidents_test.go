@@ -12,6 +12,7 @@ import (
 
 	"queues/cmd/queues/server"
 	"queues/engine/store/sqlite"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // inFlightLimit stands in for 120,000, which takes long to reach.
@@ -67,7 +68,7 @@ var troubles = map[string]incident{
 	"LongReader": {alerts: []string{"QueuesWALLarge"}, cause: func(s *testServer) {
 		must(s.openDatabase().QueryContext(s.t.Context(), "SELECT * FROM queues")).Next() // and stays open
 		for range 140 {
-			s.do("SendMessage", "orders", `"MessageBody":"`+strings.Repeat("x", 1e6)+`"`)
+			s.do("SendMessage", "orders", `"MessageBody":"`+sqlitetest.Incompressible(1e6)+`"`)
 		}
 	}},
 	"BrokenFile": {alerts: []string{"QueuesFileNotApplied"}, cause: func(*testServer) {}, series: map[string]float64{`queues_file_failing{file="keys"}`: 1}},
