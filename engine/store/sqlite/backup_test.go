@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -274,5 +275,26 @@ func TestRestoredStoreIsRenewedOnlyOnce(t *testing.T) {
 	}
 	if mode, err := r.writer.conn.Text("PRAGMA journal_mode"); err != nil || mode != "wal" {
 		t.Errorf("the journal mode is %s, %v", mode, err)
+	}
+}
+
+func TestChangedBodyInABackupIsDetected(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	if _, err := f.Send(t.Context(), engine.SendParams{Queue: f.create("q").ID, Messages: messages(1, "pay 100")}); err != nil {
+		t.Fatal(err)
+	}
+	path := f.backup()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, bytes.ReplaceAll(data, []byte("pay 100"), []byte("pay 900")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, err := range map[string]error{"CheckFile": CheckFile(t.Context(), path), "Restore": Restore(t.Context(), path, Options{Dir: t.TempDir(), Clock: f.clock})} {
+		if err == nil || !strings.Contains(err.Error(), "checksum") {
+			t.Errorf("%s: got %v, want a wrong checksum", name, err)
+		}
 	}
 }

@@ -83,5 +83,5 @@ func checkAll(ctx context.Context, c *sqlitedb.Conn, rules Rules) error {
 	if err := c.Exec("BEGIN"); err != nil {
 		return err
 	}
-	return errors.Join(checkSchema(c, version), checkCounters(c), checkMeta(c), rules.All(ctx, c), c.Exec("COMMIT"))
+	return errors.Join(checkSchema(c, version), checkCounters(c), checkMeta(c), verifyChecksum(ctx, c), rules.All(ctx, c), c.Exec("COMMIT"))
 }

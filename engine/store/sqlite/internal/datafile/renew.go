@@ -43,7 +43,7 @@ func renew(c *sqlitedb.Conn, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if err := inTransaction(c,
+	if err := inTransaction(c, deleteChecksumSQL,
 		fmt.Sprintf("REPLACE INTO meta VALUES ('%s', x'%016x')", metaRenewed, max(before+1, committed, now.UnixMilli())),
 		fmt.Sprintf("DELETE FROM meta WHERE key = '%s'", metaCopied)); err != nil {
 		return err

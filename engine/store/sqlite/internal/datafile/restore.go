@@ -160,6 +160,9 @@ func (f *Directory) prepareRestored(ctx context.Context, path string) (err error
 	if err := checkAll(ctx, c, f.o.Rules); err != nil {
 		return err
 	}
+	if err := c.Exec(deleteChecksumSQL); err != nil {
+		return err
+	}
 	if err := f.migrateCopy(ctx, c); err != nil {
 		return err
 	}
