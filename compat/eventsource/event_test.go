@@ -96,6 +96,8 @@ var (
 		{text: `{"batchItemFailures":[{"itemIdentifier":null}]}`, mistake: "empty"},
 		{text: `{"batchItemFailures":[{"itemIdentifier":"other"}]}`, mistake: "not match any messageId"},
 		{text: `{"batchItemFailures":["ID"]}`, mistake: "must be a list"},
+		{text: `{"batchItemFa`, mistake: "truncated"},
+		{text: `{"total":NaN}`},
 		{text: `{"processed":["ID"]}`},
 		{text: `{"itemIdentifier":"123e4567-e89b-12d3-a456-426614174000"}`},
 		{text: `[{"itemIdentifier":"ID"}]`, mistake: "top level"},

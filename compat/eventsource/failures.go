@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"iter"
 	"regexp"
 
@@ -12,7 +13,8 @@ import (
 )
 
 // Failures returns the messages listed in batchItemFailures, without duplicates. An error
-// means that the list is invalid and the whole batch failed. It never quotes the response.
+// means that the list is invalid and the whole batch failed. It never quotes the response,
+// which must come from [NormalizeResponse].
 func Failures(response []byte, batch []engine.Delivery) ([]engine.MessageID, error) {
 	// Keys match in any case, so a struct without JSON tags loses no failure.
 	var top struct{ BatchItemFailures json.RawMessage }
@@ -20,6 +22,9 @@ func Failures(response []byte, batch []engine.Delivery) ([]engine.MessageID, err
 		// Typical causes are Python's NaN and a response that was JSON-encoded twice.
 		if bytes.Contains(bytes.ToLower(response), []byte("batchitemfailures")) {
 			return nil, errors.New("the response mentions batchItemFailures but is not a JSON object")
+		}
+		if isTruncatedObject(response) {
+			return nil, errors.New("the response is a truncated JSON object, so its list of failures may be missing")
 		}
 	}
 	if top.BatchItemFailures == nil && namesFailedItem(response, batch) {
@@ -48,6 +53,24 @@ func Failures(response []byte, batch []engine.Delivery) ([]engine.MessageID, err
 		}
 	}
 	return failed, nil
+}
+
+// NormalizeResponse removes a byte order mark and the surrounding white space from a response. It also removes
+// zero bytes, which JSON forbids, so that keys and message IDs can be read in UTF-16 and UTF-32.
+func NormalizeResponse(response []byte) []byte {
+	if bytes.IndexByte(response, 0) >= 0 {
+		response = bytes.ReplaceAll(response, []byte{0}, nil)
+	}
+	for _, mark := range []string{"\uFEFF", "\xFF\xFE", "\xFE\xFF"} {
+		response = bytes.TrimPrefix(response, []byte(mark))
+	}
+	return bytes.TrimSpace(response)
+}
+
+// isTruncatedObject reports whether a response ends inside a JSON object, which may be in a list or a string.
+func isTruncatedObject(response []byte) bool {
+	beginsObject := bytes.HasPrefix(bytes.TrimLeft(response, `["`), []byte("{"))
+	return beginsObject && errors.Is(json.NewDecoder(bytes.NewReader(response)).Decode(&struct{}{}), io.ErrUnexpectedEOF)
 }
 
 // failedItem matches a key such as itemIdentifier in lower case, and captures the ID after it.

@@ -36,6 +36,7 @@ type ResponseOptions struct {
 // Result interprets a function's response body and decides which messages of the batch are retried. An
 // invalid response fails the whole batch. It logs a warning if the outcome may be surprising.
 func (o ResponseOptions) Result(body []byte, b consumer.Batch, log *slog.Logger) consumer.Result {
+	body = NormalizeResponse(body)
 	failed, err := Failures(body, b.Messages)
 	reportsFailures := err != nil || len(failed) > 0
 	switch {
@@ -43,7 +44,7 @@ func (o ResponseOptions) Result(body []byte, b consumer.Batch, log *slog.Logger)
 		log.Warn("a function listed batchItemFailures, and they are deleted because of item-failures=off")
 		failed = nil
 		err = nil
-	case o.ItemFailures == ItemFailuresOn && len(bytes.TrimSpace(body)) > 0 && json.Unmarshal(body, &struct{}{}) != nil:
+	case o.ItemFailures == ItemFailuresOn && len(body) > 0 && json.Unmarshal(body, &struct{}{}) != nil:
 		err = errors.New("the response is not a JSON object, which item-failures=on requires")
 	}
 	if err != nil {

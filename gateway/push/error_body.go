@@ -43,6 +43,6 @@ func readStart(body io.Reader, limit int64) string {
 }
 
 func isCompressed(response *http.Response) bool {
-	encoding := response.Header.Get("Content-Encoding")
+	encoding := strings.Join(response.Header.Values("Content-Encoding"), ",")
 	return encoding != "" && encoding != "identity"
 }

@@ -27,6 +27,8 @@ const (
 	maxResponseBytes   = 1 << 20
 	maxLongResponses   = 16
 
+	gzipMagic = "\x1f\x8b"
+
 	maxRetryAfter   = time.Hour
 	maxDelaySeconds = 86_400
 )
@@ -46,7 +48,7 @@ func (t *queueDialect) result(ctx context.Context, response *http.Response, b *c
 		return result, err
 	}
 	declaresJSON := strings.HasPrefix(strings.ToLower(response.Header.Get("Content-Type")), "application/json")
-	if len(body) == shortResponseBytes && (declaresJSON || mayBeObject(body)) {
+	if len(body) == shortResponseBytes { // a list of failures may follow any text, such as PHP's warnings
 		select {
 		case t.pusher.longResponses <- struct{}{}:
 			defer func() { <-t.pusher.longResponses }()
@@ -61,7 +63,7 @@ func (t *queueDialect) result(ctx context.Context, response *http.Response, b *c
 	}
 	var invalid error
 	switch {
-	case isCompressed(response) && len(body) > 0:
+	case isCompressed(response) && len(body) > 0, bytes.HasPrefix(body, []byte(gzipMagic)):
 		invalid = errors.New("the response is compressed, which the request did not allow")
 	case isFunctionError(response.Header, body, t.sub.Format):
 		invalid = errors.New("the response reports that the Lambda function failed")
@@ -85,7 +87,7 @@ var runtimeFailure = regexp.MustCompile(`^[^{\["<\n]*(Task timed out after|Runti
 //
 // https://docs.aws.amazon.com/lambda/latest/api/API_Invoke.html#API_Invoke_ResponseSyntax
 func isFunctionError(h http.Header, body []byte, format subscription.Format) bool {
-	body = trimBody(body)
+	body = eventsource.NormalizeResponse(body)
 	if h.Get("X-Amz-Function-Error") != "" || runtimeFailure.Match(body) {
 		return true
 	}
@@ -134,28 +136,19 @@ func parseRetryAfter(text string, now time.Time) time.Duration {
 	return 0
 }
 
-// trimBody drops white space, and the byte order mark that some frameworks write.
-func trimBody(body []byte) []byte { return bytes.TrimSpace(bytes.TrimPrefix(body, []byte("\uFEFF"))) }
-
-// mayBeObject reports whether a body with this beginning could be a JSON object.
-func mayBeObject(beginning []byte) bool {
-	beginning = trimBody(beginning)
-	return len(beginning) == 0 || beginning[0] == '{'
-}
-
 // parseOutcomes parses the per-message outcomes in the body of a 2xx response. An error fails the whole batch.
 // JSON is honored with any Content-Type, so that a missing header cannot delete failed messages.
 func parseOutcomes(body []byte, declaresJSON bool, format subscription.Format, batch []engine.Delivery) (map[engine.MessageID]consumer.Outcome, error) {
 	if len(body) > maxResponseBytes {
 		return nil, errors.New("the response is longer than 1 MiB")
 	}
-	body = trimBody(body)
+	body = eventsource.NormalizeResponse(body)
 	if len(body) == 0 {
 		return nil, nil
 	}
 	var top struct{ Results json.RawMessage }
 	malformed := isErrorType[*json.SyntaxError](json.Unmarshal(body, &top))
-	looksLikeResults := mayBeObject(body) && bytes.Contains(body, []byte(`"results"`))
+	looksLikeResults := body[0] == '{' && bytes.Contains(body, []byte(`"results"`))
 	if malformed && (declaresJSON || looksLikeResults) {
 		return nil, errors.New("the response is not valid JSON")
 	}

@@ -1,6 +1,7 @@
 package push
 
 import (
+	"encoding/binary"
 	"fmt"
 	"io"
 	"net/http"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf16"
 
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
@@ -39,7 +41,11 @@ var responses = []struct {
 	{"queues", "", `{"batchItemFailures":[{"itemIdentifier":"ID"}]}`, "answered retry"},
 	{"queues", "", strings.Repeat(" ", shortResponseBytes) + `{"batchItemFailures":[{"itemIdentifier":"ID"}]}`, "answered retry"},
 	{"queues", "", "{" + strings.Repeat(" ", maxResponseBytes) + "}", "failed"},
-	{"queues", "", "<html>" + strings.Repeat(" ", maxResponseBytes), "answered"},
+	{"queues", "", "<html>" + strings.Repeat(" ", maxResponseBytes), "failed"},
+	{"queues", "", "<html>" + strings.Repeat("x", shortResponseBytes), "answered"},
+	{"queues", "", "<b>" + strings.Repeat("x", shortResponseBytes) + `{"results":[{"messageId":"ID","outcome":"retry"}]}`, "failed"},
+	{"queues", "", "\x1f\x8b", "failed"},
+	{"queues", "", `"{\"results\":[{\"mess`, "failed"},
 	{"queues", isJSON, `[{"messageId":"ID","outcome":"retry"}]`, "failed"},
 	{"queues", isJSON, `"{\"results\":[{\"messageId\":\"ID\",\"outcome\":\"retry\"}]}"`, "failed"},
 	{"queues", isJSON, `{"messageId":"ID","outcome":"defer"}`, "failed"},
@@ -80,6 +86,19 @@ func TestResponses(t *testing.T) {
 		}
 		if err != nil || got != c.want || len(p.longResponses) > 0 {
 			t.Errorf("%s %.100s: got %q (%s), %v; want %q", c.format, c.body, got, r.Text, err, c.want)
+		}
+	}
+}
+
+func TestOutcomesInUTF16AreHonored(t *testing.T) {
+	batch := sample().Messages
+	for _, text := range []string{`{"results":[{"messageId":"%s","outcome":"retry"}]}`, "\uFEFF" + `{"batchItemFailures":[{"itemIdentifier":"%s"}]}`} {
+		for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
+			body, _ := binary.Append(nil, order, utf16.Encode([]rune(fmt.Sprintf(text, batch[0].ID))))
+			got, err := parseOutcomes(body, false, subscription.FormatQueues, batch)
+			if err != nil || got[batch[0].ID].Action != consumer.Retry {
+				t.Errorf("%s in %v: got %v, %v; want a retry", text, order, got, err)
+			}
 		}
 	}
 }
