@@ -78,6 +78,9 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 // existingQueue returns the queue with that name, or nil.
 func (s *Service) existingQueue(ctx context.Context, c Caller, name engine.QueueName, tags map[string]string) (*engine.Queue, *protocol.Error) {
 	q, err := s.engine.OpenWith(ctx, engine.Access{Who: c.Who(), Action: engine.ActionCreate, Name: name, Tags: tags})
+	if err == nil {
+		err = s.engine.ConfirmCreated(ctx, q.Name)
+	}
 	switch {
 	case err == nil:
 		return q.Queue, nil

@@ -14,6 +14,9 @@ import (
 // p.MaxMemory.
 func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueueParams) (CreateQueueResult, error) {
 	found, err := e.OpenWith(ctx, Access{Who: who, Action: ActionCreate, Name: p.Name, Tags: p.Tags})
+	if err == nil {
+		err = e.ConfirmCreated(ctx, found.Name)
+	}
 	switch {
 	case err == nil:
 		return CreateQueueResult{Queue: found.Queue}, nil
@@ -52,6 +55,21 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, p CreateQueuePa
 		e.LogChanges(ctx, "queue", p.Name, nil, settingTexts(made.Queue))
 	}
 	return made, err
+}
+
+// ConfirmCreated returns nil once the creation of a queue is durable, or QueueNotFound if the queue is gone. Call it
+// before reporting that a queue already exists, because a retry can see a commit that the standby lacks.
+// It checks no permissions.
+func (e *Engine) ConfirmCreated(ctx context.Context, name QueueName) error {
+	if e.Embedded() {
+		return nil
+	}
+	// A queue that requires itself is never created.
+	_, err := e.store.CreateQueue(ctx, CreateQueueParams{Name: name, Requires: name})
+	if HasCode(err, NoTarget) {
+		return &Error{Code: QueueNotFound, Text: "the queue does not exist"}
+	}
+	return err
 }
 
 // CheckRedrive checks that source may use target as its dead-letter queue. The target must exist in the

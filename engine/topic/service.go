@@ -122,7 +122,10 @@ func (s *Service) Create(ctx context.Context, who engine.Principal, name Name, d
 	if err := s.refresh(ctx); err != nil {
 		return nil, false, err
 	}
-	if t, err = s.find(ctx, name); !engine.HasCode(err, engine.TopicNotFound) {
+	if t, err = s.find(ctx, name); err == nil {
+		err = asTopicError(s.engine.ConfirmCreated(ctx, name.queue()))
+	}
+	if !engine.HasCode(err, engine.TopicNotFound) {
 		return t, false, err
 	}
 	q := &engine.Queue{Name: name.queue()}

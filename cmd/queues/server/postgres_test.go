@@ -41,6 +41,13 @@ func (r *running) wantPage(t *testing.T, path string, status int, text string) {
 	}
 }
 
+// awaitRenewal waits until the node has noticed a renewal. The node then closes its database connections, which
+// fails any running request with a retryable error.
+func (r *running) awaitRenewal(t *testing.T) {
+	t.Helper()
+	r.waitOutput(t, "sequence numbers skip ahead")
+}
+
 func TestPostgresSignOutReachesOtherNodes(t *testing.T) {
 	t.Parallel()
 	c := nodeOf(Database{pgtest.URL(t), pgtest.Schema(t)})
@@ -88,6 +95,7 @@ func TestPostgresFromMigrateToCheck(t *testing.T) {
 	wantExit(t, exitFailed, "pg_dump", "backup", "create", "--server", b.AdminAddr(), t.TempDir()+"/copy.db")
 	wantExit(t, exitFailed, "pg_dump", "backup", "create", "--server", b.AdminAddr(), "-")
 	wantExit(t, exitOK, "marked as restored", owner.args("admin", "postgres", "renew")...)
+	b.awaitRenewal(t)
 	b.want(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, http.StatusOK, "hello")
 	wantExit(t, exitOK, "no problems", owner.args("backup", "verify")...)
 	for _, r := range []*running{a, b} {
@@ -99,6 +107,28 @@ func TestPostgresFromMigrateToCheck(t *testing.T) {
 	}
 	pgtest.Exec(t, owner.Store, "delete from "+owner.StoreSchema+".message")
 	wantExit(t, exitFailed, "is corrupt", owner.args("backup", "verify")...)
+}
+
+// A retry may see a creation that has not reached the standby, so it must wait for a commit of its own.
+func TestPostgresRepeatedCreationCommits(t *testing.T) {
+	t.Parallel()
+	d := Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
+	r := run(t, nodeOf(d))
+	create := func(wantSuccess bool) {
+		t.Helper()
+		for _, query := range []string{"Action=CreateQueue&QueueName=jobs", "Action=CreateTopic&Name=news"} {
+			resp, err := r.client.Post("http://"+r.Addr(), "application/x-www-form-urlencoded", strings.NewReader(query))
+			noErrors(t, err)
+			resp.Body.Close()
+			if (resp.StatusCode == http.StatusOK) != wantSuccess {
+				t.Errorf("%s: got %s", query, resp.Status)
+			}
+		}
+	}
+	create(true)
+	create(true)
+	pgtest.Exec(t, d.Store, "alter table "+d.StoreSchema+".pulse add check (false)") // fails that commit
+	create(false)
 }
 
 func TestPostgresRenewPausesSubscriptions(t *testing.T) {
@@ -115,6 +145,7 @@ func TestPostgresRenewPausesSubscriptions(t *testing.T) {
 	r.wantPage(t, "/api/queues/jobs/consumers/subscription", http.StatusOK, `"restored"`)
 	wantExit(t, exitOK, `"resumed":1`, "admin", "resume", "--server", r.AdminAddr())
 	wantExit(t, exitOK, "marked as restored", d.args("admin", "postgres", "renew", "--resume")...)
+	r.awaitRenewal(t)
 	wantExit(t, exitOK, `"resumed":0`, "admin", "resume", "--server", r.AdminAddr())
 }
 
