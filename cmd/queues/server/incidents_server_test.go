@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -88,25 +89,22 @@ func TestIncidentsOfTheServer(t *testing.T) {
 	})
 }
 
-// This test is not parallel, because it replaces thisMachine. It allows 8 pushes and 8 polls of upstreams.
+// This test is not parallel, because it replaces thisMachine. It allows 40 pushes, 40 polls of upstreams
+// and 80 connections.
 func TestIncidentsOfASmallMachine(t *testing.T) {
 	usual := thisMachine
-	thisMachine = func() machine { return machine{files: 64} }
+	thisMachine = func() machine { return machine{files: 320} }
 	t.Cleanup(func() { thisMachine = usual })
-	configure := func(c *Config) {
-		withoutTopic(c)
-		c.MaxConnections = 100
-	}
 	outlast := func(s *shop) { s.advance(5 * time.Minute) } // the server reports a limit for that long
 	playNow(t, map[string]incident{
 		"Pushes": {
-			configure: configure, traffic: (*shop).produce, ofServer: true, code: "limit_reached", text: "Speed up the endpoints", fix: outlast,
+			configure: withoutTopic, traffic: (*shop).produce, ofServer: true, code: "limit_reached", text: "Speed up the endpoints", fix: outlast,
 			cause: func(s *shop) {
 				isFast := make(chan struct{})
 				defer close(isFast)
 				endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-isFast }))
 				s.t.Cleanup(endpoint.Close)
-				for i := range 10 { // each consumer starts with one request at a time
+				for i := range 42 { // each consumer starts with one request at a time
 					s.command(fmt.Sprint("create q", i))
 					s.command(fmt.Sprint("consumer create q", i, " --batch-size 1 --url ", endpoint.URL))
 					s.command(fmt.Sprint("send q", i, " job"))
@@ -115,13 +113,20 @@ func TestIncidentsOfASmallMachine(t *testing.T) {
 			},
 		},
 		"UpstreamPolls": {
-			configure: configure, traffic: (*shop).produce, ofServer: true, code: "limit_reached", text: "Switch queues to the stage pull",
+			configure: withoutTopic, traffic: (*shop).produce, ofServer: true, code: "limit_reached", text: "Switch queues to the stage pull",
 			cause: func(s *shop) {
 				s.attach()
-				poll := func() { s.signed("APP", s.secret, "ReceiveMessage", `{"QueueUrl":"jobs","WaitTimeSeconds":1}`) }
-				for i := 0; i < 20 && !slices.Contains(s.status().Limits, engine.LimitUpstreamPolls); i++ {
-					s.whileTimePasses(slices.Repeat([]func(){poll}, 12)...)
+				var polls sync.WaitGroup
+				isReached := func() bool { return slices.Contains(s.status().Limits, engine.LimitUpstreamPolls) }
+				for range 40 {
+					polls.Go(func() {
+						for i := 0; i < 20 && !isReached(); i++ {
+							s.signed("APP", s.secret, "ReceiveMessage", `{"QueueUrl":"jobs","WaitTimeSeconds":1}`)
+						}
+					})
 				}
+				s.waitOutput(s.t, "limit=upstream_polls")
+				s.whileTimePasses(polls.Wait)
 			},
 			fix: func(s *shop) {
 				switchTo("pull")(s)

@@ -94,7 +94,10 @@ func TestNotificationsOnFullDisk(t *testing.T) {
 	withFixture(t, nil, func(w *fixture) {
 		w.create("payments")
 		w.alarm("trouble", alarm.Rule{Notices: alarm.AllNotices})
-		w.alarm("late", late)
+		w.channel("other") // the two alarms notify at the same instant, in either order
+		rule := late
+		rule.Notify = []string{"other"}
+		w.alarm("late", rule)
 		w.send("payments", 1)
 		w.diskFull.Store(true)
 		w.after(30*time.Second, "firing +the server")
@@ -103,8 +106,10 @@ func TestNotificationsOnFullDisk(t *testing.T) {
 			t.Errorf("the alarm on notices is %s", got)
 		}
 		w.after(20*time.Minute + time.Second)
+		w.wantNotifications("other")
 		w.diskFull.Store(false)
-		w.after(30*time.Second, "firing +payments", "ok -the server")
+		w.after(30*time.Second, "ok -the server")
+		w.wantNotifications("other", "firing +payments")
 	})
 }
 
