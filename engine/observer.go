@@ -10,6 +10,7 @@ type Observer interface {
 	OpenedTopic(q *Queue)
 	// Denied reports that the policies deny the action on an existing queue, or on the topic that q holds.
 	// identityAllows is true if the principal's own policies allow the action, so that q's policy is the cause.
+	// It is also true for the holder of a receipt handle, which proves that the caller is a consumer of q.
 	Denied(action Action, name QueueName, q *Queue, identityAllows bool)
 	// Sent reports messages that were accepted.
 	Sent(messages []NewMessage)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/monitor/diagnose"
 )
 
 const (
@@ -45,12 +44,6 @@ func (x *Exchange) PeekBody() ([]byte, *Rejection) {
 	if rejection == nil {
 		rejection = x.verify(body)
 	}
-	if limit := x.s.limits.MaxBody; rejection == nil && int64(len(body)) > limit { // see Refusals.MaxBody
-		rejection = tooLarge(limit)
-		if id := x.Caller.Identity(); id != nil || x.s.o.Signatures == nil {
-			x.reportRefusal(id, x.Caller.Region, body, diagnose.TooLarge, 0)
-		}
-	}
 	x.rejection = rejection
 	if rejection == nil {
 		x.body = body
@@ -69,7 +62,7 @@ func (x *Exchange) readBody() ([]byte, *Rejection) {
 	if length == 0 {
 		return nil, nil
 	}
-	if length > max(limit, x.s.o.Refusals.MaxBody) {
+	if length > limit {
 		return nil, tooLarge(limit)
 	}
 	// Reject early. Reading and decoding a megabyte on every retry would take CPU from
@@ -86,7 +79,7 @@ func (x *Exchange) readBody() ([]byte, *Rejection) {
 	}
 	rc := http.NewResponseController(x.w)
 	_ = rc.SetReadDeadline(time.Now().Add(x.s.limits.BodyTimeout))
-	body, err := x.readAll(length, max(length, limit))
+	body, err := x.readAll(length, limit)
 	if err != nil {
 		return nil, err
 	}

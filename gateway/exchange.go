@@ -33,7 +33,7 @@ type Exchange struct {
 	// Undo, if set, releases the received messages when the response cannot be written. Irreversible
 	// steps, such as deleting a message, must come after Write.
 	Undo func(context.Context)
-	// State lets the API pass its own data from Serve to Reject.
+	// State lets the API pass its own data from Serve to Reject and [Refusals].Target.
 	State any
 
 	s *Server

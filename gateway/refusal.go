@@ -24,9 +24,6 @@ type Refusals struct {
 	// Target returns what the request is for. It returns false unless that exists and the policies allow
 	// who the action. region is the caller's region. body is nil for a caller with a bearer token.
 	Target func(x *Exchange, who engine.Principal, region string, body []byte) (requestlog.Target, bool)
-	// MaxBody is the size in bytes up to which a body over [Limits].MaxBody is read before it is refused,
-	// because only the whole body proves its signature and names its queue. Zero reads no such body.
-	MaxBody int64
 }
 
 func (s *Server) reportsRefusals() bool { return s.o.Refusals.Log != nil }
@@ -35,20 +32,14 @@ func (s *Server) reportsRefusals() bool { return s.o.Refusals.Log != nil }
 // denial or failure is reported, and its success ends an earlier report.
 func (x *Exchange) ObserveRefusals() { x.observesRefusals = x.s.reportsRefusals() }
 
-// ReportLimit records on the queue that the request has opened that a limit has refused the request.
-func (x *Exchange) ReportLimit(limit engine.Limit) {
-	if x.observesRefusals {
-		x.requestTrace().Refused(diagnose.OverLimit, limit)
-	}
-}
-
-// EndRefusal ends the reports about the caller, for a successful request that opens no queue or topic.
-func (x *Exchange) EndRefusal() {
+// ObserveTarget attributes an authorized request that opens no queue or topic to its [Refusals].Target. That
+// ends the reports about the caller's access, and a later failure of the request is reported on the target.
+func (x *Exchange) ObserveTarget() {
 	if !x.observesRefusals {
 		return
 	}
 	if target, found := x.s.o.Refusals.Target(x, x.principal(x.Caller.Identity()), x.Caller.Region, nil); found {
-		x.requestTrace().Allow(target.Action, target.ID)
+		x.requestTrace().OnlyRefusals().Opened(target.Action, target.Name, &engine.Queue{ID: target.ID})
 	}
 }
 
@@ -65,12 +56,12 @@ func (x *Exchange) reportPlaintext(endpointToken string) {
 	o := &x.s.o
 	token, hasToken := x.Token()
 	switch {
+	case hasToken && !x.hasEndpointToken && o.Tokens != nil:
+		x.Caller.Region = o.Region // the caller has not been identified
+		x.reportRefusedToken(token, false, diagnose.NoTLS)
 	case x.Request.Header.Get("Expect") != "": // reading the body would ask the client to send it unencrypted
 	case x.hasEndpointToken && o.EndpointTokens != nil:
 		x.reportRefusedToken(endpointToken, true, diagnose.NoTLS)
-	case hasToken && o.Tokens != nil:
-		x.Caller.Region = o.Region // the caller has not been identified
-		x.reportRefusedToken(token, false, diagnose.NoTLS)
 	case o.Signatures != nil:
 		x.reportSigned(o.Signatures, x.start, nil, new(diagnose.NoTLS))
 	}
@@ -129,14 +120,14 @@ func (x *Exchange) reportRefusedToken(token string, inEndpoint bool, ifValid dia
 }
 
 // reportRefusal records on the request's queue or topic that the server has refused id, which must be verified.
-// id is nil on a server without access keys.
 func (x *Exchange) reportRefusal(id *Identity, region string, body []byte, reason diagnose.RefusalReason, limit engine.Limit) {
 	s := x.s
-	caller := anonymous
-	if id != nil {
-		caller = cmp.Or(id.Role, id.KeyID)
+	if !s.reportsRefusals() {
+		return
 	}
-	if !s.reportsRefusals() || !s.o.Refusals.Log.MayExamine(caller) {
+	// Other requests are all examined, so that a key's busy queue does not hide its quiet queues.
+	isSampled := len(body) > firstBufferBytes || reason == diagnose.OverLimit
+	if isSampled && !s.o.Refusals.Log.MayExamine(cmp.Or(id.Role, id.KeyID)) {
 		return
 	}
 	if size := int64(len(body)); size > largeBodyBytes { // decoding may copy it

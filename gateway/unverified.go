@@ -5,8 +5,6 @@ import (
 	"context"
 	"sync"
 	"time"
-
-	"queues/engine"
 )
 
 // evictAfter is the minimum age at which an unverified request can be evicted for its memory. Legitimate
@@ -35,6 +33,8 @@ type reservation struct {
 	evict func()
 	bytes int64
 	place *list.Element
+	// hasEvicted is true if the request took the memory of another request. Only the request itself uses it.
+	hasEvicted bool
 }
 
 func newUnverifiedBudget(limit int64) *unverifiedBudget {
@@ -60,6 +60,7 @@ func (b *unverifiedBudget) reserve(ctx context.Context, r *reservation, total in
 		if wait <= 0 {
 			if b.release(slowest) {
 				slowest.evict()
+				r.hasEvicted = true
 			}
 			continue
 		}
@@ -129,10 +130,7 @@ func (x *Exchange) reserveUnverified(size int64) bool {
 		return false
 	}
 	if x.reservation == nil {
-		x.reservation = &reservation{began: x.start, evict: func() {
-			x.s.o.LimitLog.Record(engine.LimitMemory)
-			x.conn.evict()
-		}}
+		x.reservation = &reservation{began: x.start, evict: x.conn.evict}
 	}
 	return b.reserve(x.Request.Context(), x.reservation, size)
 }

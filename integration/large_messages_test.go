@@ -125,8 +125,8 @@ func TestLargeMessagesNeverWedgeASmallServer(t *testing.T) {
 		c := server.Config{Data: t.TempDir(), MaxMemory: 96 * mebibyte}
 		most := 12 * mebibyte
 		if testing.Short() {
-			c.MaxRequestBytes = mebibyte + 1
-			most = mebibyte + 1
+			most = 8 * mebibyte
+			c.MaxRequestBytes = server.Size(most)
 		}
 		s, _ := startInProcessWith(t, c)
 		e := newEnv(t, s, wireJSON.other())

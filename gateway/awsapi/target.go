@@ -15,7 +15,7 @@ var trafficActions = map[string]engine.Action{
 	"SendMessage": engine.ActionSend, "SendMessageBatch": engine.ActionSend, "ReceiveMessage": engine.ActionReceive,
 	"DeleteMessage": engine.ActionAcknowledge, "DeleteMessageBatch": engine.ActionAcknowledge,
 	"ChangeMessageVisibility": engine.ActionChangeVisibility, "ChangeMessageVisibilityBatch": engine.ActionChangeVisibility,
-	"GetQueueUrl": engine.ActionFind,
+	"GetQueueUrl": engine.ActionFind, "GetQueueAttributes": engine.ActionFind, // a framework may stop after either one fails
 }
 
 // AccessOf decodes the request of a producer or consumer without executing it, and returns its action and

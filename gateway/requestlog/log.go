@@ -16,10 +16,12 @@ const MaxCalls = 2000
 
 // Log holds one node's recent calls and their statistics. It is safe for concurrent use.
 type Log struct {
-	clock    engine.Clock
-	callers  callers
-	receives receives
-	refusals refusals
+	clock   engine.Clock
+	callers callers
+	// adminCallers have used a queue through the admin port. They are kept only to recognize their denials.
+	adminCallers callers
+	receives     receives
+	refusals     refusals
 
 	mu sync.Mutex
 	// ring stores each call at the index ID % Kept.
@@ -53,9 +55,10 @@ func New(clock engine.Clock) *Log {
 	return &Log{
 		first: first, last: first,
 		clock: clock, ring: make([]slot, MaxCalls), merged: map[mergeKey]*slot{}, actions: map[string]*ActionTotals{},
-		callers:  callers{young: map[engine.QueueID][]caller{}},
-		refusals: refusals{byQueue: map[engine.QueueID][]refusal{}},
-		receives: receives{seed: maphash.MakeSeed(), byRef: map[uint64]int32{}},
+		adminCallers: callers{young: map[engine.QueueID][]caller{}},
+		callers:      callers{young: map[engine.QueueID][]caller{}},
+		refusals:     refusals{byQueue: map[engine.QueueID][]refusal{}},
+		receives:     receives{seed: maphash.MakeSeed(), byRef: map[uint64]int32{}},
 	}
 }
 

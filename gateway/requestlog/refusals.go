@@ -207,8 +207,9 @@ func (t *Trace) Refused(reason diagnose.RefusalReason, limit engine.Limit) {
 // other accounts.
 func (t *Trace) Denied(action engine.Action, name engine.QueueName, q *engine.Queue, identityAllows bool) {
 	who := t.who.Value()
-	isStranger := !identityAllows && !t.log.callers.hasUsed(q.ID, who, action)
-	if t.Key == "" || isStranger && who.Account != name.Account {
+	isStranger := !identityAllows && !t.log.callers.hasUsed(q.ID, who, action) && !t.log.adminCallers.hasUsed(q.ID, who, action)
+	isAnonymous := t.Key == "" && !identityAllows
+	if isAnonymous || isStranger && who.Account != name.Account {
 		return
 	}
 	t.refuse(q.ID, diagnose.Refusal{Action: action, Reason: diagnose.Denied, Stranger: isStranger})
@@ -238,6 +239,9 @@ func (o refusalObserver) Opened(action engine.Action, _ engine.QueueName, q *eng
 	if q != nil {
 		o.queue, o.engineAction = q, action
 		o.Allow(action, q.ID)
+		if action == engine.ActionSend || action == engine.ActionReceive {
+			o.log.adminCallers.record(q.ID, o.who, o.now(), roleOf(action), 0)
+		}
 	}
 }
 
@@ -253,13 +257,17 @@ func (refusalObserver) Caller() string                     { return "" }
 func (cs *callers) hasUsed(queue engine.QueueID, who Who, action engine.Action) bool {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	role := received
-	if action == engine.ActionSend {
-		role = sent
-	}
 	return slices.ContainsFunc(cs.of(queue), func(c caller) bool {
 		known := c.who.Value()
-		hasRole := c.last[role] != 0 || action == engine.ActionFind
+		hasRole := c.last[roleOf(action)] != 0 || action == engine.ActionFind
 		return known.Name == who.Name && known.Account == who.Account && hasRole
 	})
+}
+
+// roleOf returns sent for the action of a producer, and received for the actions of a consumer.
+func roleOf(action engine.Action) verb {
+	if action == engine.ActionSend {
+		return sent
+	}
+	return received
 }

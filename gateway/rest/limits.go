@@ -58,9 +58,11 @@ func (api *API) throttleLive(r *request, forged bool) error {
 	if wait == 0 {
 		return nil
 	}
-	r.engine.LimitLog().Record(engine.LimitQueuesAPI)
-	err := jsonapi.Errorf(http.StatusTooManyRequests, "throttled", "This address is over its limit of %d %s per second.", rate, what)
+	err := jsonapi.Throttled(engine.LimitQueuesAPI, "This address is over its limit of %d %s per second.", rate, what)
 	err.RetryAfter = wait
+	if forged {
+		err.Cause = nil // anyone could otherwise cause a notice
+	}
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/monitor/diagnose"
 )
 
 const (
@@ -147,7 +148,12 @@ func TestRates(t *testing.T) {
 	e.call("POST", liveAcknowledge, `{"receiptHandle":"x"}`).fails(400, "receipt_handle_invalid")
 	e.call("POST", liveAcknowledge, `{"receiptHandle":"x"}`).fails(429, "throttled")
 	e.call("POST", liveAcknowledge, `{"receiptHandle":`+first+`}`).want(204)
-	e.call("POST", liveAcknowledge, `{"receiptHandle":`+second+`}`).fails(429, "throttled")
+	for range diagnose.MinCount {
+		e.call("POST", liveAcknowledge, `{"receiptHandle":`+second+`}`).fails(429, "throttled")
+	}
+	if got := e.calls.Refusals()[e.grant(engine.ActionReceive, "q").ID]; len(got) != 1 || got[0].Limit != engine.LimitQueuesAPI {
+		t.Errorf("the queue reports %+v, want its throttled deletes", got)
+	}
 	e.clock.Advance(time.Second)
 	e.call("POST", liveAcknowledge, `{"receiptHandle":`+second+`}`).want(204)
 }

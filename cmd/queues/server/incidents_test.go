@@ -102,6 +102,11 @@ func restartWith(change func(*Config)) func(*shop) { return func(s *shop) { s.re
 
 func disableToken(s *shop) { s.command("key disable " + s.token[:20]) }
 
+func liftDenial(s *shop) {
+	s.deny("TagQueue")
+	s.command("topic subscribe news jobs --update-policy")
+}
+
 const appKey = "{id: APP, secret: first}"
 
 func TestIncidentsOfAccess(t *testing.T) {
@@ -121,7 +126,7 @@ func TestIncidentsOfAccess(t *testing.T) {
 		},
 		"DisabledKeyAtStartup": {
 			cause: command("key disable APP"), traffic: func(s *shop) { s.signed("APP", s.secret, "GetQueueUrl", `{"QueueName":"jobs"}`) },
-			code: "refused", text: "Requests for the queue's URL are refused",
+			code: "refused", text: "Requests for the queue's URL or attributes are refused",
 		},
 		"ExpiredKey": {cause: edit(appKey, expiredKey), traffic: (*shop).work, code: "refused", text: "has expired", fix: edit(expiredKey, appKey)},
 		"DeletedKey": {cause: edit(appKey, "{id: NEW, secret: s}"), traffic: (*shop).work, code: "refused", text: "was deleted", fix: edit("{id: NEW, secret: s}", appKey)},
@@ -142,10 +147,7 @@ func TestIncidentsOfAccess(t *testing.T) {
 		},
 		"DeniedDeletes": {
 			cause: func(s *shop) { s.deny("DeleteMessage") }, traffic: (*shop).work, code: "refused", text: "Deletes are refused because the policies",
-			fix: func(s *shop) {
-				s.deny("TagQueue")
-				s.command("topic subscribe news jobs --update-policy")
-			},
+			fix: liftDenial,
 		},
 		"DeniedPublishes": {
 			cause: edit("[producer, consumer]", "[consumer]"), traffic: (*shop).publish, code: "refused", text: "Publishes are refused because the policies",
@@ -188,12 +190,17 @@ func TestIncidentsOfAccess(t *testing.T) {
 		"SignatureWithoutTLS":     withoutTLS((*shop).work),
 		"TokenWithoutTLS":         withoutTLS((*shop).pollWithToken),
 		"EndpointTokenWithoutTLS": withoutTLS((*shop).pollWithEndpointToken),
+		"NarrowedRoleOfSendCommand": {
+			cause: edit("[producer, consumer]", "[consumer]"), traffic: func(s *shop) { s.sendCommand("send jobs") },
+			code: "refused", text: "Sends are refused because the policies", fix: edit("role: [consumer]", "role: [producer, consumer]"),
+		},
+		"DeniedDeletesByHandle": {
+			cause: func(s *shop) { s.deny("DeleteMessage") }, traffic: (*shop).workWithHandles, code: "refused", text: "Deletes are refused because the policies",
+			fix: liftDenial,
+		},
 		"DeniedWorker": {
 			cause: func(s *shop) { s.deny("ReceiveMessage") }, traffic: (*shop).joinAsWorker, code: "refused", text: "Receives are refused because the policies",
-			fix: func(s *shop) {
-				s.deny("TagQueue")
-				s.command("topic subscribe news jobs --update-policy")
-			},
+			fix: liftDenial,
 		},
 	})
 }
@@ -205,6 +212,16 @@ func TestIncidentsOfLimits(t *testing.T) {
 	relieve := func(s *shop) {
 		s.sendError.Store(nil)
 		s.advance(5 * time.Minute) // the server reports a limit for that long
+	}
+	startWorkers := func(count int, join string) func(*shop) {
+		return func(s *shop) {
+			for i := range count {
+				s.callAsWorker("PUT", fmt.Sprint(i), join)
+			}
+			for i := range count {
+				s.callAsWorker("DELETE", fmt.Sprint(i), "")
+			}
+		}
 	}
 	overloaded := func(limit engine.Limit) func(*shop) {
 		return failSends(&engine.Error{Code: engine.Overloaded, Limit: limit})
@@ -245,21 +262,19 @@ func TestIncidentsOfLimits(t *testing.T) {
 		"PendingWrites": {cause: overloaded(engine.LimitPendingWrites), traffic: (*shop).produceBurst, code: "throttled", text: "pending writes", fix: relieve},
 		"TopicWork":     {cause: overloaded(engine.LimitTopicWork), traffic: (*shop).publishBurst, code: "throttled", text: "large publishes", fix: relieve},
 		"QueuesAPI":     {cause: overloaded(engine.LimitQueuesAPI), traffic: (*shop).produceBurst, code: "throttled", text: "quota of the Queues API", fix: relieve},
-		"RequestBytes": {
-			configure: func(c *Config) { c.MaxRequestBytes = 1 << 20 }, traffic: sendMebibyte, code: "refused", text: "--max-request-bytes",
-			fix: restartWith(func(c *Config) { c.MaxRequestBytes = 4 << 20 }),
+		"QueueBytesOfSendCommand": {
+			configure: func(c *Config) { c.MaxQueueBytes = 2 }, traffic: func(s *shop) { s.sendCommand("send jobs") }, code: "refused", text: "--max-queue-bytes",
+			fix: restartWith(func(c *Config) { c.MaxQueueBytes = 1 << 30 }),
 		},
-		"Workers": {
-			code: "throttled", text: "Use fewer workers", slowsDown: true,
-			traffic: func(s *shop) {
-				for i := range 45 {
-					s.callAsWorker("PUT", fmt.Sprint(i), workForJobs)
-				}
-				for i := range 45 {
-					s.callAsWorker("DELETE", fmt.Sprint(i), "")
-				}
+		"TopicWorkers": {
+			code: "throttled", text: "workers of a subscribed function are throttled", slowsDown: true,
+			cause: func(s *shop) {
+				s.command("topic subscribe news --function resize")
+				s.token = strings.TrimSpace(s.command("key create runner --token --role operator"))
 			},
+			traffic: startWorkers(80, workForTopics),
 		},
+		"Workers": {traffic: startWorkers(45, workForJobs), code: "throttled", text: "Use fewer workers", slowsDown: true},
 		"InFlight": {
 			configure: func(c *Config) { c.InFlightLimit = 1 }, code: "in_flight_limit", text: "which is the limit", fix: command("purge jobs --yes"), slowsDown: true,
 			traffic: func(s *shop) {

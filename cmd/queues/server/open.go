@@ -183,7 +183,6 @@ func (s *Server) openGateway(proxies []netip.Prefix) {
 		RateShares:     &s.rateShares,
 		Limits:         gateway.Limits{MaxBody: int64(c.MaxRequestBytes), MaxMemory: int64(c.MaxMemory), MaxConnections: c.MaxConnections},
 	}
-	o.Refusals.MaxBody = maxSQSRequest
 	if c.Hooks.ConfigureGateway != nil {
 		c.Hooks.ConfigureGateway(&o)
 	}

@@ -16,9 +16,6 @@ import (
 	"queues/gateway/sigv4"
 )
 
-// maxSQSRequest is the size in bytes of a request with SQS's largest message, which encoding can triple.
-const maxSQSRequest = 4 << 20
-
 var refusalReasons = map[error]diagnose.RefusalReason{
 	keyring.ErrDisabled: diagnose.KeyDisabled, keyring.ErrExpired: diagnose.KeyExpired, keyring.ErrDeleted: diagnose.KeyDeleted,
 }
@@ -88,5 +85,9 @@ func (s *Server) targetOf(ctx context.Context, who engine.Principal, a engine.Ac
 	if err != nil {
 		return none, false
 	}
-	return requestlog.Target{Action: a.Action, ID: q.ID, Name: q.Name}, s.engine.May(ctx, who, a.Action, q)
+	target := requestlog.Target{Action: a.Action, ID: q.ID, Name: q.Name}
+	if a.Action == engine.ActionFind { // which a viewer may do too
+		return target, s.engine.May(ctx, who, engine.ActionSend, q) || s.engine.May(ctx, who, engine.ActionReceive, q)
+	}
+	return target, s.engine.May(ctx, who, a.Action, q)
 }

@@ -40,37 +40,24 @@ func TestRefusedRequestsCannotForgeANotice(t *testing.T) {
 
 func TestRequestsRefusedBeforeAuthenticationCannotForgeANotice(t *testing.T) {
 	t.Parallel()
-	s := newShop(t, func(c *Config) {
-		*c = withValidCertificate(t, *c)
-		c.MaxRequestBytes = 1 << 20
-	})
+	s := newShop(t, func(c *Config) { *c = withValidCertificate(t, *c) })
 	s.command("topic subscribe news --function resize")
-	forge := func(body string, times int) {
+	forge := func(times int) {
 		for range times {
-			s.signed("APP", "guessed", "SendMessage", body)
-			s.signed("STRANGER", "first", "SendMessage", body)
+			s.signed("APP", "guessed", "SendMessage", sendJob)
+			s.signed("STRANGER", "first", "SendMessage", sendJob)
 		}
 	}
-	forge(`{"QueueUrl":"jobs","MessageBody":"`+strings.Repeat("x", 1<<20)+`"}`, 1)
 	s.clockError = time.Hour
-	forge(sendJob, 12)
+	forge(12)
 	s.advance(2 * time.Second)
 	s.clockError, s.scheme = 0, "http"
-	forge(sendJob, 1)
+	forge(1)
 	disableToken(s)
 	s.joinForTopics() // only operators may work for topics
 	if n := s.notice(s.console); n.Code != "" {
 		t.Errorf("got %+v", n)
 	}
-}
-
-func TestLargeRequestIsReportedWithoutKeys(t *testing.T) {
-	t.Parallel()
-	c := onFreePorts(t)
-	c.Declare, c.MaxRequestBytes = "queues: {jobs: {}}", 1<<20
-	r := run(t, c)
-	r.want(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"`+strings.Repeat("x", 1<<20)+`"}`, 400, "shorter than 1048577 bytes")
-	r.ask(t, "GET /api/queues", "", 200, "--max-request-bytes")
 }
 
 func TestRefusedAdminRequestsCannotForgeANotice(t *testing.T) {

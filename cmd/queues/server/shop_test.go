@@ -242,6 +242,19 @@ func (s *shop) pollWithToken() {
 	s.send(s.t, "POST", s.scheme+"://"+s.Addr()+"/v1/projects/default/queues/jobs/messages/receive", "{}", "Authorization", "Bearer "+s.token)
 }
 
+// workWithHandles is like work, but deletes under /live/v1, where the receipt handle is the credential.
+func (s *shop) workWithHandles() {
+	s.produce()
+	var got struct {
+		Messages []struct{ ReceiptHandle string }
+	}
+	_, body := s.send(s.t, "POST", "http://"+s.Addr()+"/v1/projects/default/queues/jobs/messages/receive", "{}", "Authorization", "Bearer "+s.token)
+	noErrors(s.t, json.Unmarshal([]byte(body), &got))
+	for _, m := range got.Messages {
+		s.send(s.t, "POST", "http://"+s.Addr()+"/live/v1/acknowledge", fmt.Sprintf(`{"receiptHandle":%q}`, m.ReceiptHandle))
+	}
+}
+
 func (s *shop) pollWithEndpointToken() {
 	s.send(s.t, "POST", s.scheme+"://"+s.Addr()+"/t/"+s.endpointToken, ofJobs, "Content-Type", "application/x-amz-json-1.0", "X-Amz-Target", "AmazonSQS.ReceiveMessage")
 }
@@ -257,11 +270,14 @@ func (s *shop) joinAsWorker() {
 	s.callAsWorker("DELETE", "w", "")
 }
 
-const workForJobs = `{"name":"jobs","format":"queues"}`
+const (
+	workForJobs   = `{"name":"jobs","format":"queues"}`
+	workForTopics = `{"name":"resize","format":"function","topics":true}`
+)
 
 // joinForTopics is like joinAsWorker, but for the function resize, which has no queue.
 func (s *shop) joinForTopics() {
-	s.callAsWorker("PUT", "w", `{"name":"resize","format":"function","topics":true}`)
+	s.callAsWorker("PUT", "w", workForTopics)
 	s.callAsWorker("DELETE", "w", "")
 }
 

@@ -50,7 +50,7 @@ func (c Config) Validate() error {
 		requireOnOrOff("--recent", c.Recent),
 		require(has(logLevels, c.LogLevel), "--log-level must be debug, info, warn or error, but got %q", c.LogLevel),
 		require(c.LogFormat == "text" || c.LogFormat == "json", "--log-format must be text or json, but got %q", c.LogFormat),
-		require(c.MaxRequestBytes >= 1<<20, "--max-request-bytes must be at least 1MiB, the size of the largest message, but got %s", c.MaxRequestBytes),
+		require(c.MaxRequestBytes >= 8<<20, "--max-request-bytes must be at least 8MiB, because an SDK can encode a valid message of 1MiB in over 6MiB, but got %s", c.MaxRequestBytes),
 		require(c.MaxMemory >= lowestMaxMemory(), "--max-memory must be at least %s, but got %s", lowestMaxMemory(), c.MaxMemory),
 		require(c.MaxMemory >= 2*c.MaxRequestBytes, "--max-memory %s is too small for --max-request-bytes %s; use at least %s, or lower the request limit", c.MaxMemory, c.MaxRequestBytes, 2*c.MaxRequestBytes),
 		require(c.MaxConnections >= 1, "--max-connections must be at least 1, but got %d", c.MaxConnections),
@@ -170,7 +170,7 @@ func requireOnOrOff(flag, mode string) error {
 // program, zero means the default.
 func (c Config) RejectZeros() error {
 	return errors.Join(
-		require(c.MaxRequestBytes != 0, "--max-request-bytes must be at least 1MiB; omit it to use the default"),
+		require(c.MaxRequestBytes != 0, "--max-request-bytes must be at least 8MiB; omit it to use the default"),
 		require(c.MaxMemory != 0, "--max-memory must be at least %s; omit it to use the default", lowestMaxMemory()),
 		require(c.MaxConnections != 0, "--max-connections must be at least 1"),
 		require(c.MetricsQueues != 0, "--metrics-queues must be at least 1"),

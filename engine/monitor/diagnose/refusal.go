@@ -20,7 +20,6 @@ const (
 	WrongNetwork
 	NoTLS
 	Denied
-	TooLarge
 	SessionExpired
 	// WrongClock means that a correct signature was made at a time too far from the server's.
 	WrongClock
@@ -42,8 +41,7 @@ var reasonTexts = map[RefusalReason]string{
 	Denied:         `because the policies do not allow them. Run "queues key explain" to find the reason, and correct the caller's role or the policy.`,
 	SessionExpired: "because the caller's temporary credentials have expired. Make the caller renew them.",
 	NoTLS:          "because they arrive without TLS. Give the caller an https:// endpoint, list any proxy that terminates TLS in --trusted-proxies, and replace any token that was sent unencrypted.",
-	TooLarge:       "because they are larger than --max-request-bytes. Raise it to at least 4MiB, because encoding can triple the size of a message.",
-	WrongClock:     "because the caller's clock and the server's clock differ by more than 15 minutes. Check the time on both machines.",
+	WrongClock:     "because the caller's clock and the server's clock differ by more than 15 minutes. Check the time on both machines. If both are correct, someone is replaying old requests.",
 	StoreFailing:   "because the server cannot write its data. Check the free disk space or the database, and the server log.",
 	NotForwarded:   `because they cannot be forwarded to AWS. Run "queues migrate status" to see the reason and the next step.`,
 	NotLocal:       `because a migrating queue accepts neither messages from topics nor messages beyond the limits of SQS. Find the queue with "queues migrate status", and switch it to the stage local.`,
@@ -54,7 +52,7 @@ var RefusedActions = []engine.Action{engine.ActionReceive, engine.ActionAcknowle
 
 var actionNouns = map[engine.Action]string{
 	engine.ActionReceive: "Receives", engine.ActionAcknowledge: "Deletes", engine.ActionChangeVisibility: "Visibility changes",
-	engine.ActionSend: "Sends", engine.ActionFind: "Requests for the queue's URL",
+	engine.ActionSend: "Sends", engine.ActionFind: "Requests for the queue's URL or attributes",
 }
 
 // Refusal summarizes the requests to one queue or topic that the server refused for one reason.

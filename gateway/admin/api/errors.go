@@ -95,6 +95,9 @@ func Fail(x *gateway.Exchange, err error) {
 // they may quote a message.
 func logCause(x *gateway.Exchange, e *jsonapi.Error, cause error) {
 	x.Entry.Code = e.Code
+	if engine.LimitOf(e.Cause) != 0 {
+		x.Entry.Cause = e.Cause // the gateway reports the limit
+	}
 	matters := e.Status >= http.StatusInternalServerError || e.Status == http.StatusForbidden
 	if !matters || x.Request.Context().Err() != nil {
 		return

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -85,9 +84,9 @@ func (s *workerRegistry) checkCapacity(key workerKey, isOperator bool) error {
 	hasFullShare := ofCaller >= free || ofAccount >= 3*free
 	switch {
 	case free == 0:
-		return jsonapi.Errorf(http.StatusTooManyRequests, "throttled", "This node has %d workers already.", maxWorkers)
+		return jsonapi.Throttled(engine.LimitWorkers, "This node has %d workers already.", maxWorkers)
 	case hasFullShare && !isOperator:
-		return jsonapi.Errorf(http.StatusTooManyRequests, "throttled",
+		return jsonapi.Throttled(engine.LimitWorkers,
 			"You have %d workers on this node and your account has %d, so the remaining slots are reserved for others. "+
 				"Use fewer workers with more concurrency each, or another node.", ofCaller, ofAccount)
 	}
@@ -204,8 +203,6 @@ func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, in relay.
 		return nil
 	}
 	if err := s.checkCapacity(key, r.operator); err != nil {
-		r.api.engine.LimitLog().Record(engine.LimitWorkers)
-		r.x.ReportLimit(engine.LimitWorkers)
 		return err
 	}
 	if s.all == nil {

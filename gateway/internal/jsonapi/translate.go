@@ -157,3 +157,11 @@ func FromRejection(r *gateway.Rejection) *Error {
 	}
 	return e
 }
+
+// Throttled returns an error with status 429 and a formatted message. Its cause names the limit, so that the
+// server and the request's queue report it.
+func Throttled(limit engine.Limit, format string, args ...any) *Error {
+	e := Errorf(http.StatusTooManyRequests, "throttled", format, args...)
+	e.Cause = &engine.Error{Code: engine.Throttled, Limit: limit, Text: e.Message}
+	return e
+}
