@@ -113,7 +113,7 @@ type EditResult struct {
 // Edit removes, releases and moves messages in one commit, as described for [Store].Edit. targets must
 // include an ActionSend grant for every target queue. New Content is validated as in [Grant.Send], and its
 // body must be text of at most [ChunkBytes]. Invalid Content fails the whole call. The engine sets p.Queue
-// and p.AccountLimit.
+// and p.AccountLimit. It returns NotLocal if [Upstreams].CheckMove rejects a move.
 func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditResult, error) {
 	if err := g.requireAction(ActionEdit); err != nil {
 		return EditResult{}, err
@@ -126,8 +126,14 @@ func (g Grant) Edit(ctx context.Context, p EditParams, targets ...Grant) (EditRe
 	}
 	p.Queue = g.ID
 	p.AccountLimit = g.engine.options.MaxBytes.Account
+	var checked QueueID
 	for _, e := range p.Edits {
-		if err := e.check(e.target(targets)); err != nil {
+		err := e.check(e.target(targets))
+		if err == nil && e.Op == EditMove && e.Target != checked {
+			checked = e.Target
+			err = g.engine.checkMove(ctx, g.Queue, e.target(targets))
+		}
+		if err != nil {
 			return EditResult{}, err
 		}
 	}

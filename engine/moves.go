@@ -25,8 +25,14 @@ func (g Grant) StartMove(ctx context.Context, who Principal, target *Grant, rate
 	if target != nil {
 		p.Target = &target.Name
 	}
-	if err := g.authorizeMove(ctx, who, target); err != nil {
+	targets, err := g.authorizeMove(ctx, who, target)
+	if err != nil {
 		return MoveTask{}, err
+	}
+	for _, to := range targets {
+		if err := g.engine.checkMove(ctx, g.Queue, to); err != nil {
+			return MoveTask{}, err
+		}
 	}
 	if err := g.engine.rejectInProxy(ctx, g.Queue, "a move task"); err != nil {
 		return MoveTask{}, err
@@ -36,16 +42,16 @@ func (g Grant) StartMove(ctx context.Context, who Principal, target *Grant, rate
 	return task, err
 }
 
-// authorizeMove checks that who may send to the queues that a move task would add to.
-func (g Grant) authorizeMove(ctx context.Context, who Principal, target *Grant) error {
+// authorizeMove returns the queues that a move task would add to, and checks that who may send to them.
+func (g Grant) authorizeMove(ctx context.Context, who Principal, target *Grant) ([]*Queue, error) {
 	if target != nil {
-		return target.requireAction(ActionSend)
+		return []*Queue{target.Queue}, target.requireAction(ActionSend)
 	}
 	sources, err := g.engine.Local(g.Queue).Sources(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return g.authorizeRedrive(ctx, who, sources)
+	return sources, g.authorizeRedrive(ctx, who, sources)
 }
 
 // CancelMove asks a running move task to stop. It returns MoveNotFound or MoveEnded.
@@ -64,4 +70,45 @@ func (g Grant) Moves(ctx context.Context, limit int) ([]MoveTask, error) {
 		return nil, err
 	}
 	return g.engine.store.ListMoves(ctx, ListMovesParams{Source: g.ID, Limit: limit})
+}
+
+// RunningMoves returns the running move tasks that take messages from this queue or may add messages to it. It
+// reads the tasks of every dead-letter queue of the same namespace and kind.
+func (l LocalQueue) RunningMoves(ctx context.Context) (running []MoveTask, _ error) {
+	store := l.g.engine.store
+	all, err := allQueues(func(after string) (ListQueuesResult, error) {
+		return store.ListQueues(ctx, ListQueuesParams{Namespace: l.g.Name.Namespace, After: after, Limit: queuePageSize})
+	})
+	if err != nil {
+		return nil, err
+	}
+	mayHaveTask := map[QueueName]bool{l.g.Name: true}
+	for _, q := range all {
+		if q.Redrive != nil && q.Kind == l.g.Kind {
+			mayHaveTask[q.Redrive.Target] = true
+		}
+	}
+	for _, q := range all {
+		if !mayHaveTask[q.Name] {
+			continue
+		}
+		newest, err := store.ListMoves(ctx, ListMovesParams{Source: q.ID, Limit: 1})
+		if err != nil && !HasCode(err, QueueNotFound) {
+			return nil, err
+		}
+		if len(newest) > 0 && newest[0].Status == MoveRunning && newest[0].affects(l.g.Queue) {
+			running = append(running, newest[0])
+		}
+	}
+	return running, nil
+}
+
+func (t MoveTask) affects(q *Queue) bool {
+	switch {
+	case t.Source == q.Name:
+		return true
+	case t.Target != nil:
+		return *t.Target == q.Name
+	}
+	return q.Redrive != nil && q.Redrive.Target == t.Source
 }

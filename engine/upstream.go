@@ -17,6 +17,9 @@ type Upstreams interface {
 	IsProxy(ctx context.Context, q *Queue) (bool, error)
 	// IsReturning reports whether the local messages are being moved to the upstream, so that no consumer may get them.
 	IsReturning(q *Queue) bool
+	// CheckMove returns NotLocal if moving local messages between two FIFO queues would break the order of either
+	// queue, because of the messages in its upstream.
+	CheckMove(ctx context.Context, from, to *Queue) error
 	// Send forwards messages and returns one result per message. It returns nil, nil if the messages must
 	// be stored locally instead.
 	Send(ctx context.Context, q *Queue, messages []NewMessage) ([]Sent, error)
@@ -115,6 +118,15 @@ func (e *Engine) rejectInProxy(ctx context.Context, q *Queue, change string) err
 	const text = `the queue %s is in the stage proxy, so %s would not affect the messages in its upstream: ` +
 		`call the upstream directly, or switch the queue to the stage pull`
 	return &Error{Code: NotLocal, Text: fmt.Sprintf(text, q.Name.Name, change)}
+}
+
+// checkMove calls [Upstreams].CheckMove if it applies.
+func (e *Engine) checkMove(ctx context.Context, from, to *Queue) error {
+	hasUpstream := from.HasUpstream || to.HasUpstream
+	if !hasUpstream || e.upstreams == nil || from.Kind != FIFO || from.Name.Hidden() {
+		return nil
+	}
+	return e.upstreams.CheckMove(ctx, from, to)
 }
 
 // sendUpstream forwards messages to the queue's upstream. It returns nil, nil if they must be stored

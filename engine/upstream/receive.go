@@ -115,7 +115,13 @@ func (r *receiver) attempt(ctx context.Context) (res engine.ReceiveResult, again
 	if err != nil || len(res.Messages) > 0 || again {
 		return res, again, err
 	}
-	return r.receiveLocal(ctx, stage, min(shortPollInterval, r.remaining()))
+	wait := min(shortPollInterval, r.remaining())
+	if r.isReturning() { // the poll ends early, because this wait cannot give up its connection
+		defer r.markWaiting()()
+		r.sleep(ctx, wait)
+		return res, false, ctx.Err()
+	}
+	return r.receiveLocal(ctx, stage, wait)
 }
 
 // mayPollLong reports whether the receive may wait in a long poll of the upstream. Such a poll is never

@@ -121,6 +121,11 @@ func (r *returnStep) run(ctx context.Context) error {
 	}
 	// The pull's last polls could add local messages or take returned messages, and the upstream's counts lag.
 	isSettling := r.clock.Now().Sub(known.Since) < r.o.Waits.Quiet && !known.LeftProxy.IsZero()
+	if r.keepsOrder() && r.result.Remaining > 0 && !known.PartlyReturned {
+		if err := r.pauseSends(ctx, known, isSettling); err != nil || r.result.WaitsFor != "" {
+			return err
+		}
+	}
 	if isSettling {
 		r.result.WaitsFor = fmt.Sprintf("the first %.0f s after the rollback to pass", r.o.Waits.Quiet.Seconds())
 		return nil
@@ -138,8 +143,36 @@ func (r *returnStep) run(ctx context.Context) error {
 	r.result.WaitsFor = ""
 	return r.updateInProxy(ctx, func(s *state) {
 		s.ReturningUntil = time.Time{}
+		s.SendsPausedUntil = time.Time{}
 		s.PartlyReturned = s.PartlyReturned && r.result.Remaining > 0
 	})
+}
+
+func (r *returnStep) keepsOrder() bool { return r.isFIFO && !r.force }
+
+// pauseSends makes a FIFO queue reject sends, and sets WaitsFor until it has done so for [Waits].Quiet. Only then
+// do the upstream's counts include every forwarded send. The pause lasts twice as long, so that the next step can
+// begin within it.
+func (r *returnStep) pauseSends(ctx context.Context, known state, isSettling bool) error {
+	quiet := r.o.Waits.Quiet
+	left := known.SendsPausedUntil.Sub(r.clock.Now())
+	if left > 0 && left <= quiet {
+		running, err := r.local().RunningMoves(ctx)
+		if len(running) > 0 {
+			r.result.WaitsFor = "the move task of " + running[0].Source.Name + " to end"
+		}
+		return err
+	}
+	r.result.WaitsFor = fmt.Sprintf("%.0f s without sends", quiet.Seconds())
+	if left > 0 {
+		return nil
+	}
+	if !isSettling { // do not disturb the senders for a return that must fail
+		if err := r.readUpstream(ctx, known); err != nil {
+			return err
+		}
+	}
+	return r.updateInProxy(ctx, func(s *state) { s.SendsPausedUntil = r.clock.Now().Add(2 * quiet) })
 }
 
 func (r *returnStep) errNotInProxy() error {
@@ -188,6 +221,10 @@ func (r *returnStep) moveExclusively(ctx context.Context, known state) error {
 	if err := r.begin(ctx, known); err != nil {
 		return err
 	}
+	if mustWait, err := r.waitsForDeadLetters(ctx); err != nil || mustWait {
+		r.result.WaitsFor = "the return of its dead-letter queue"
+		return err
+	}
 	if err := r.moveAll(ctx); err != nil {
 		return err
 	}
@@ -197,25 +234,56 @@ func (r *returnStep) moveExclusively(ctx context.Context, known state) error {
 	return r.countRemaining(ctx)
 }
 
-// begin checks that a FIFO queue will keep its order, and then keeps consumers from the local messages.
-func (r *returnStep) begin(ctx context.Context, known state) error {
+// waitsForDeadLetters reports whether a FIFO queue's dead-letter queue is being returned. A returned message that
+// fails on the upstream would otherwise overtake the older dead letters.
+func (r *returnStep) waitsForDeadLetters(ctx context.Context) (bool, error) {
+	if !r.keepsOrder() {
+		return false, nil
+	}
+	dead, err := r.deadLetterLink(ctx, r.currentQueue())
+	if err != nil || dead == nil || dead.currentQueue().Redrive != nil { // queues in a loop would wait for each other
+		return false, err
+	}
+	known, _ := dead.cached()
+	return known.isReturnRunning(r.clock.Now()), nil
+}
+
+// readUpstream sets r.target, and checks that a FIFO queue will keep its order.
+func (r *returnStep) readUpstream(ctx context.Context, known state) error {
 	d, err := retryingClient{r.remote()}.Describe(ctx)
 	if err != nil {
 		return invalid("the upstream cannot be read: %s", textOf(err))
 	}
 	r.target = d.Queue
-	keepsOrder := r.isFIFO && !r.force
-	if keepsOrder && !known.PartlyReturned && total(d.Counts) > 0 {
+	if r.keepsOrder() && !known.PartlyReturned && total(d.Counts) > 0 {
 		const text = `the upstream of the FIFO queue %s has %d newer messages, which would overtake the local messages. ` +
 			`Pause the senders, run "queues migrate switch %[1]s --to pull", wait until "queues migrate status" shows none upstream, and switch back to proxy. ` +
 			`Or give up the order with --force`
 		return invalid(text, r.name.Name, total(d.Counts))
 	}
+	return nil
+}
+
+// begin calls readUpstream, and then keeps consumers from the local messages.
+func (r *returnStep) begin(ctx context.Context, known state) error {
+	if err := r.readUpstream(ctx, known); err != nil {
+		_ = r.updateInProxy(ctx, func(s *state) { s.SendsPausedUntil = time.Time{} }) // or else it expires
+		return err
+	}
 	wasReturning := known.isReturning(r.clock.Now())
-	err = r.updateInProxy(ctx, func(s *state) {
-		s.ReturningUntil = r.clock.Now().Add(r.o.Waits.Quiet)
-		s.PartlyReturned = keepsOrder
+	var hasAcceptedSends bool
+	err := r.updateInProxy(ctx, func(s *state) {
+		isStillPaused := s.SendsPausedUntil.Equal(known.SendsPausedUntil) && s.rejectsSends(r.clock.Now())
+		hasAcceptedSends = r.keepsOrder() && !s.PartlyReturned && !isStillPaused
+		if !hasAcceptedSends {
+			s.ReturningUntil = r.clock.Now().Add(r.o.Waits.Quiet)
+			s.SendsPausedUntil = time.Time{}
+			s.PartlyReturned = r.keepsOrder()
+		}
 	})
+	if err == nil && hasAcceptedSends {
+		return invalid("the queue %s accepted sends again before its return could begin: run the command again", r.name.Name)
+	}
 	if err == nil && !wasReturning {
 		r.sleep(ctx, settingsLag) // for other nodes, and for the receives under way
 	}

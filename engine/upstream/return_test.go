@@ -139,6 +139,9 @@ func TestReturnLetsConsumersFinish(t *testing.T) {
 		n := w.start()
 		here, there := n.rolledBack("orders.fifo", "a1")
 		time.Sleep(time.Minute)
+		_, err := n.Return(w.Context(), anybody, here.name, false) // pauses the sends
+		w.must(err)
+		time.Sleep(time.Minute)
 		held := here.expect("a1")
 		here.store(engine.NewMessage{Message: engine.Message{Body: "a2", Group: "a", Dedup: "a2"}}, engine.NewMessage{Message: engine.Message{Body: "b1", Group: "b", Dedup: "b1"}})
 		step, err := n.Return(w.Context(), anybody, here.name, false)
@@ -168,6 +171,7 @@ func TestInterruptedFIFOReturnKeepsTheOrder(t *testing.T) {
 		w.wantError(err, engine.InvalidUpstream, "queues migrate return orders.fifo")
 		here.delete(here.expect("a1 a2"))
 		here.expect("")
+		here.expectFirstReceive(engine.ReceiveParams{Max: 1, Wait: time.Second, Receiver: spareConnection{}}, "")
 
 		second.wantReturn("orders.fifo", false, 3, 0)
 		here.send("a5")
@@ -293,5 +297,100 @@ func TestConcurrentReturnsSendEachMessageOnce(t *testing.T) {
 		operators.Wait()
 		here.wantCount(0)
 		there.wantCount(backlog)
+	})
+}
+
+func TestFIFOReturnNoticesAnUnfinishedSend(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, _ := n.rolledBack("orders.fifo", "a1")
+		time.Sleep(time.Minute)
+		w.aws.SetHook(func(action upstream.Action, isResponse bool) error {
+			if action == upstream.ActionSend && !isResponse {
+				time.Sleep(5 * time.Second)
+			}
+			return nil
+		})
+		go here.send("a2")
+		time.Sleep(time.Second)
+		_, err := n.tryReturn("orders.fifo", false)
+		w.wantError(err, engine.InvalidUpstream, "1 newer messages")
+		here.send("a3")
+		here.drain("a1 a2 a3")
+	})
+}
+
+func TestAbandonedFIFOReturnEndsItsPauseOfSends(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, _ := n.rolledBack("orders.fifo", "a1")
+		_, err := n.Return(w.Context(), anybody, here.name, false)
+		w.must(err)
+		_, err = here.trySend("a2")
+		w.wantError(err, engine.UpstreamFailed, "would overtake")
+		time.Sleep(2 * time.Minute)
+		here.send("a2")
+		here.drain("a1 a2")
+	})
+}
+
+// localWithDeadLetters returns a local FIFO queue, and its dead-letter queue with ten messages.
+func (n *node) localWithDeadLetters() (orders, dead queue) {
+	dead, _ = n.pair("dead.fifo", nil)
+	orders, _ = n.pair("orders.fifo", nil)
+	n.completeSwitch("dead.fifo", upstream.Local)
+	n.completeSwitch("orders.fifo", upstream.Local)
+	n.w.must(orders.open(engine.ActionConfigure).Update(n.w.Context(), false, func(q *engine.Queue) error {
+		q.Redrive = &engine.Redrive{Target: dead.name, MaxReceives: 5}
+		return nil
+	}))
+	dead.send("d0 d1 d2 d3 d4 d5 d6 d7 d8 d9")
+	return orders, dead
+}
+
+func TestNothingIsRedrivenToAFIFOQueueInProxy(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		orders, dead := n.localWithDeadLetters()
+		to := orders.open(engine.ActionSend)
+		startMove := func() error {
+			_, err := dead.open(engine.ActionStartMove).StartMove(w.Context(), anybody, &to, 1)
+			return err
+		}
+		w.must(startMove())
+		n.startSwitch("orders.fifo", upstream.Proxy)
+		time.Sleep(time.Minute)
+		left := dead.peek()
+		if len(left) < 8 {
+			w.Fatalf("the move task has left %d messages, so it continued after the rollback", len(left))
+		}
+		redrive := func() error {
+			_, err := dead.open(engine.ActionEdit).Edit(w.Context(), engine.EditParams{Edits: []engine.Edit{{Op: engine.EditMove, Sequence: left[0].Sequence, Target: to.ID}}}, to)
+			return err
+		}
+		w.wantError(startMove(), engine.NotLocal, "would overtake")
+		w.wantError(redrive(), engine.NotLocal, "would overtake")
+		_, err := n.Return(w.Context(), anybody, dead.name, false)
+		w.must(err)
+		w.wantError(startMove(), engine.NotLocal, "has succeeded")
+	})
+}
+
+func TestFIFODeadLettersAreReturnedFirst(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		orders, dead := n.localWithDeadLetters()
+		orders.send("a1")
+		n.completeSwitch("orders.fifo", upstream.Proxy)
+		for range 2 {
+			for _, q := range []queue{orders, dead} {
+				_, err := n.Return(w.Context(), anybody, q.name, false)
+				w.must(err)
+			}
+			time.Sleep(time.Minute)
+		}
+		dead.wantCount(0)
+		orders.wantCount(1)
+		n.wantReturn("orders.fifo", false, 1, 0)
 	})
 }

@@ -18,7 +18,7 @@ func (s *Service) Send(ctx context.Context, q *engine.Queue, messages []engine.N
 	if err := l.checkUsable(current); err != nil {
 		return nil, err
 	}
-	if current.PartlyReturned {
+	if current.rejectsSends(l.clock.Now()) {
 		return nil, errPartlyReturned(l.name)
 	}
 	if l.isFIFO {
@@ -37,7 +37,7 @@ func (s *Service) Send(ctx context.Context, q *engine.Queue, messages []engine.N
 // are being returned. It reads only memory.
 func (s *Service) CheckOrder(q *engine.Queue) error {
 	if l := s.knownLink(q.ID); l != nil {
-		if known, _ := l.cached(); known.PartlyReturned {
+		if known, _ := l.cached(); known.rejectsSends(l.clock.Now()) {
 			return errPartlyReturned(q.Name)
 		}
 	}

@@ -71,6 +71,8 @@ type state struct {
 	// ReturningUntil is when a return stops keeping consumers from the local messages, unless its next step extends
 	// that time. It is zero once the return has ended.
 	ReturningUntil time.Time `json:"returningUntil,omitzero"`
+	// SendsPausedUntil is when a FIFO queue that prepares a return accepts sends again, unless the return has begun.
+	SendsPausedUntil time.Time `json:"sendsPausedUntil,omitzero"`
 	// PartlyReturned is true while a FIFO queue's upstream may have older messages than the local queue.
 	PartlyReturned bool `json:"partlyReturned,omitempty"`
 
@@ -122,6 +124,16 @@ func (s *state) isReturning(now time.Time) bool {
 	return s.PartlyReturned || now.Before(s.ReturningUntil)
 }
 
+// rejectsSends reports whether a new message in the upstream could overtake the messages of a return.
+func (s *state) rejectsSends(now time.Time) bool {
+	return s.PartlyReturned || now.Before(s.SendsPausedUntil)
+}
+
+// isReturnRunning reports whether a return has recently taken a step, and has not ended.
+func (s *state) isReturnRunning(now time.Time) bool {
+	return now.Before(s.SendsPausedUntil) || now.Before(s.ReturningUntil)
+}
+
 // isSwitchingToLocal reports whether a switch to Local has been requested but has not completed.
 func (s *state) isSwitchingToLocal() bool { return s.Target == Local && s.Stage != Local }
 
@@ -133,6 +145,7 @@ func (s *state) enter(stage Stage, now time.Time) {
 	case Proxy:
 		s.LeftProxy = now
 		s.ReturningUntil = time.Time{}
+		s.SendsPausedUntil = time.Time{}
 		s.PartlyReturned = false
 	case Local:
 		s.LeftLocal = now

@@ -103,6 +103,10 @@ func (l *link) rollbackNotes(ctx context.Context) []Finding {
 	f = append(f, l.consumerNotes(l.name)...)
 	if l.isFIFO {
 		f.add(Note, "Keep the producers on this server for 5 more minutes: the upstream would treat a retry of a local send as a new message.")
+		running, _ := l.local().RunningMoves(ctx)
+		for _, task := range running {
+			f.add(Note, "The move task of %s is canceled to keep the order. Its remaining messages stay in that queue.", task.Source.Name)
+		}
 	}
 	if l.o.Topics != nil && !l.engine.IsAttached(l.name.Namespace) {
 		topics, _ := l.o.Topics(ctx, l.name)
@@ -157,8 +161,10 @@ func (l *link) setTarget(ctx context.Context, who engine.Principal, target Stage
 		return invalid("the queue %s cannot leave the stage proxy while its messages are being returned", l.name.Name)
 	}
 	l.logEvent(slog.LevelInfo, "an upstream is switched", slog.String("to", string(target)), slog.String("by", who.ID), slog.Bool("force", force))
-	_, err = l.refresh(ctx, l.id)
-	return err
+	if _, err := l.refresh(ctx, l.id); err != nil || !l.isFIFO || target != Proxy {
+		return err
+	}
+	return l.cancelMoves(ctx)
 }
 
 // deadLetterTarget returns the dead-letter queue's link and the stage that it needs once this queue

@@ -86,8 +86,7 @@ func (c *migrateReturnCommand) queuesInProxy(ctx context.Context, s *session) (n
 	return names, require(names != nil, `no queue has an upstream; see "queues migrate status"`)
 }
 
-// returnAll takes one step of each queue in turn. A FIFO dead-letter queue thus begins before the returned
-// messages of its source can be dead-lettered upstream, and no queue waits for another queue's consumers.
+// returnAll takes one step of each queue in turn, so that no queue waits for another queue's consumers.
 func (c *migrateReturnCommand) returnAll(ctx context.Context, s *session, names []string) (all []*queueReturn, _ error) {
 	defer s.errOut.EndProgress()
 	include := func(name string) {
