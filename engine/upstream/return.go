@@ -33,6 +33,9 @@ type Returned struct {
 	IsDone bool `json:"done"`
 	// WaitsFor completes the sentence "The return waits for …", or is empty.
 	WaitsFor string `json:"waitsFor,omitempty"`
+	// Needs names the queues whose returns must advance before this return can: a FIFO queue's dead-letter queues
+	// or source queues. The caller must return them too, and give up if one of them fails.
+	Needs []string `json:"needs,omitempty"`
 	// Refused lists up to 100 messages that cannot be returned. Later messages of their FIFO groups stay local too.
 	Refused []Refusal `json:"refused,omitempty"`
 	// DeadLetterQueue names the queue's dead-letter queue if that has local messages.
@@ -96,6 +99,8 @@ type returnStep struct {
 	force          bool
 	// target has the upstream's settings.
 	target engine.Queue
+	// followsPartialReturn is true if one of the queue's dead-letter queues is partly returned.
+	followsPartialReturn bool
 
 	mu     sync.Mutex
 	result Returned
@@ -119,9 +124,13 @@ func (r *returnStep) run(ctx context.Context) error {
 	if err := r.countRemaining(ctx); err != nil {
 		return err
 	}
+	if err := r.findNeeds(ctx); err != nil {
+		return err
+	}
+	hasWork := r.result.Remaining > 0 || r.result.Needs != nil
 	// The pull's last polls could add local messages or take returned messages, and the upstream's counts lag.
 	isSettling := r.clock.Now().Sub(known.Since) < r.o.Waits.Quiet && !known.LeftProxy.IsZero()
-	if r.keepsOrder() && r.result.Remaining > 0 && !known.PartlyReturned {
+	if r.keepsOrder() && hasWork && !known.PartlyReturned {
 		if err := r.pauseSends(ctx, known, isSettling); err != nil || r.result.WaitsFor != "" {
 			return err
 		}
@@ -130,10 +139,14 @@ func (r *returnStep) run(ctx context.Context) error {
 		r.result.WaitsFor = fmt.Sprintf("the first %.0f s after the rollback to pass", r.o.Waits.Quiet.Seconds())
 		return nil
 	}
-	if r.result.Remaining > 0 {
+	if hasWork {
 		if err := r.moveExclusively(ctx, known); err != nil {
 			return err
 		}
+	}
+	if r.result.Needs != nil {
+		r.result.WaitsFor = "the return of " + strings.Join(r.result.Needs, ", ")
+		return nil
 	}
 	hasOnlyRefused := r.result.Refused != nil && !r.isIncomplete
 	if r.result.Remaining > 0 && !hasOnlyRefused {
@@ -218,11 +231,7 @@ func (r *returnStep) moveExclusively(ctx context.Context, known state) error {
 		defer cancel()
 		_, _ = r.engine.Lease(ctx, engine.LeaseParams{Name: lease.Name, Holder: lease.Holder}) // or else it expires
 	}()
-	if err := r.begin(ctx, known); err != nil {
-		return err
-	}
-	if mustWait, err := r.waitsForDeadLetters(ctx); err != nil || mustWait {
-		r.result.WaitsFor = "the return of its dead-letter queue"
+	if err := r.begin(ctx, known); err != nil || r.result.Needs != nil {
 		return err
 	}
 	if err := r.moveAll(ctx); err != nil {
@@ -234,20 +243,6 @@ func (r *returnStep) moveExclusively(ctx context.Context, known state) error {
 	return r.countRemaining(ctx)
 }
 
-// waitsForDeadLetters reports whether a FIFO queue's dead-letter queue is being returned. A returned message that
-// fails on the upstream would otherwise overtake the older dead letters.
-func (r *returnStep) waitsForDeadLetters(ctx context.Context) (bool, error) {
-	if !r.keepsOrder() {
-		return false, nil
-	}
-	dead, err := r.deadLetterLink(ctx, r.currentQueue())
-	if err != nil || dead == nil || dead.currentQueue().Redrive != nil { // queues in a loop would wait for each other
-		return false, err
-	}
-	known, _ := dead.cached()
-	return known.isReturnRunning(r.clock.Now()), nil
-}
-
 // readUpstream sets r.target, and checks that a FIFO queue will keep its order.
 func (r *returnStep) readUpstream(ctx context.Context, known state) error {
 	d, err := retryingClient{r.remote()}.Describe(ctx)
@@ -256,7 +251,7 @@ func (r *returnStep) readUpstream(ctx context.Context, known state) error {
 	}
 	r.target = d.Queue
 	if r.keepsOrder() && !known.PartlyReturned && total(d.Counts) > 0 {
-		const text = `the upstream of the FIFO queue %s has %d newer messages, which would overtake the local messages. ` +
+		const text = `the upstream of the FIFO queue %s has %d newer messages, which would overtake the local messages or dead letters. ` +
 			`Pause the senders, run "queues migrate switch %[1]s --to pull", wait until "queues migrate status" shows none upstream, and switch back to proxy. ` +
 			`Or give up the order with --force`
 		return invalid(text, r.name.Name, total(d.Counts))
@@ -273,13 +268,18 @@ func (r *returnStep) begin(ctx context.Context, known state) error {
 	wasReturning := known.isReturning(r.clock.Now())
 	var hasAcceptedSends bool
 	err := r.updateInProxy(ctx, func(s *state) {
-		isStillPaused := s.SendsPausedUntil.Equal(known.SendsPausedUntil) && s.rejectsSends(r.clock.Now())
+		isStillPaused := known.rejectsSends(r.clock.Now()) && s.rejectsSends(r.clock.Now())
 		hasAcceptedSends = r.keepsOrder() && !s.PartlyReturned && !isStillPaused
-		if !hasAcceptedSends {
-			s.ReturningUntil = r.clock.Now().Add(r.o.Waits.Quiet)
-			s.SendsPausedUntil = time.Time{}
-			s.PartlyReturned = r.keepsOrder()
+		if hasAcceptedSends {
+			return
 		}
+		s.ReturningUntil = r.clock.Now().Add(r.o.Waits.Quiet)
+		if r.result.Needs != nil && !r.followsPartialReturn { // the queue recovers by itself if the other return fails
+			s.SendsPausedUntil = s.ReturningUntil
+			return
+		}
+		s.SendsPausedUntil = time.Time{}
+		s.PartlyReturned = r.keepsOrder()
 	})
 	if err == nil && hasAcceptedSends {
 		return invalid("the queue %s accepted sends again before its return could begin: run the command again", r.name.Name)

@@ -376,21 +376,33 @@ func TestNothingIsRedrivenToAFIFOQueueInProxy(t *testing.T) {
 	})
 }
 
-func TestFIFODeadLettersAreReturnedFirst(t *testing.T) {
+func TestFIFOQueueIsReturnedOnlyWithItsDeadLetters(t *testing.T) {
 	inWorld(t, func(w *world) {
 		n := w.start()
 		orders, dead := n.localWithDeadLetters()
 		orders.send("a1")
 		n.completeSwitch("orders.fifo", upstream.Proxy)
-		for range 2 {
-			for _, q := range []queue{orders, dead} {
-				_, err := n.Return(w.Context(), anybody, q.name, false)
-				w.must(err)
+		repeat := func(queues ...queue) (last upstream.Returned) {
+			for range 10 {
+				time.Sleep(10 * time.Second)
+				for _, q := range queues {
+					var err error
+					last, err = n.Return(w.Context(), anybody, q.name, false)
+					w.must(err)
+				}
+			}
+			return last
+		}
+		for _, pair := range [][2]queue{{orders, dead}, {dead, orders}} {
+			if got := repeat(pair[0]); got.IsDone || !slices.Equal(got.Needs, []string{pair[1].name.Name}) {
+				w.Errorf("%s alone: got %+v, want it to need the other queue", pair[0].name.Name, got)
 			}
 			time.Sleep(time.Minute)
 		}
+		dead.wantCount(10)
+		orders.expect("a1") // the abandoned return has released the queue
+		repeat(orders, dead)
 		dead.wantCount(0)
-		orders.wantCount(1)
-		n.wantReturn("orders.fifo", false, 1, 0)
+		orders.wantCount(0)
 	})
 }

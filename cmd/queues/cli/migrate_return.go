@@ -89,13 +89,14 @@ func (c *migrateReturnCommand) queuesInProxy(ctx context.Context, s *session) (n
 // returnAll takes one step of each queue in turn, so that no queue waits for another queue's consumers.
 func (c *migrateReturnCommand) returnAll(ctx context.Context, s *session, names []string) (all []*queueReturn, _ error) {
 	defer s.errOut.EndProgress()
-	include := func(name string) {
+	include := func(name string) (hasFailed bool) {
 		i := slices.IndexFunc(all, func(q *queueReturn) bool { return q.Queue == name })
 		if i < 0 {
 			all = append(all, &queueReturn{Queue: name})
 		} else if !all[i].hasFailed() {
 			all[i].IsDone = false
 		}
+		return i >= 0 && all[i].hasFailed()
 	}
 	for _, name := range names {
 		include(name)
@@ -113,6 +114,11 @@ func (c *migrateReturnCommand) returnAll(ctx context.Context, s *session, names 
 			}
 			if q.DeadLetterQueue != "" {
 				include(q.DeadLetterQueue)
+			}
+			for _, name := range q.Needs {
+				if hasFailed := include(name); hasFailed && q.Error == "" {
+					q.Error = "To keep the order of dead letters, it can be returned only together with " + name
+				}
 			}
 			s.showReturnProgress(all, moved)
 		}

@@ -475,6 +475,7 @@ paths:
                   remaining: {type: integer, description: The number of messages that are still local.}
                   done: {type: boolean, description: True if none of the remaining messages can be returned.}
                   waitsFor: {type: string, description: 'Completes "The return waits for".'}
+                  needs: {type: array, items: {type: string}, description: "The FIFO queues whose returns must advance first. Return them too, and give up if one of them fails."}
                   deadLetterQueue: {type: string, description: "The queue's dead-letter queue, if that has local messages."}
                   refused:
                     description: Up to 100 messages that cannot be returned. Later messages of their FIFO groups stay local too.
