@@ -134,7 +134,7 @@ func TestBadBackupsAreDetected(t *testing.T) {
 		}, "backup verify"},
 		"TornMessage": {func(data []byte) []byte {
 			clear(data[page(data):][:100])
-			return data
+			return bytes.ReplaceAll(data, []byte("checksum"), []byte("checksun")) // or "backup verify" would find it first
 		}, "without or with an altered ballast-1"},
 	} {
 		if got := b.judge(tc.spoil); !strings.Contains(got, tc.says) {
