@@ -155,8 +155,7 @@ func (r *returnStep) run(ctx context.Context) error {
 	r.result.IsDone = true
 	r.result.WaitsFor = ""
 	return r.updateInProxy(ctx, func(s *state) {
-		s.ReturningUntil = time.Time{}
-		s.SendsPausedUntil = time.Time{}
+		s.stopReturn()
 		s.PartlyReturned = s.PartlyReturned && r.result.Remaining > 0
 	})
 }
@@ -262,7 +261,7 @@ func (r *returnStep) readUpstream(ctx context.Context, known state) error {
 // begin calls readUpstream, and then keeps consumers from the local messages.
 func (r *returnStep) begin(ctx context.Context, known state) error {
 	if err := r.readUpstream(ctx, known); err != nil {
-		_ = r.updateInProxy(ctx, func(s *state) { s.SendsPausedUntil = time.Time{} }) // or else it expires
+		_ = r.updateInProxy(ctx, (*state).stopReturn) // or else it expires
 		return err
 	}
 	wasReturning := known.isReturning(r.clock.Now())

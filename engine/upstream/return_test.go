@@ -406,3 +406,24 @@ func TestFIFOQueueIsReturnedOnlyWithItsDeadLetters(t *testing.T) {
 		orders.wantCount(0)
 	})
 }
+
+func TestFailedFIFOReturnResumesSendsAndDeliveriesTogether(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		orders, _ := n.localWithDeadLetters()
+		orders.send("a1")
+		n.completeSwitch("orders.fifo", upstream.Proxy)
+		step := func() error {
+			_, err := n.Return(w.Context(), anybody, orders.name, false)
+			return err
+		}
+		w.must(step())
+		time.Sleep(time.Minute)
+		w.must(step()) // stops the deliveries, and waits for the dead letters
+		w.aws.SetHook(func(upstream.Action, bool) error { return &engine.Error{Code: engine.UpstreamRejected} })
+		w.wantError(step(), engine.InvalidUpstream, "cannot be read")
+		w.aws.SetHook(nil)
+		orders.send("a2")
+		orders.drain("a1 a2")
+	})
+}

@@ -134,6 +134,13 @@ func (s *state) isReturnRunning(now time.Time) bool {
 	return now.Before(s.SendsPausedUntil) || now.Before(s.ReturningUntil)
 }
 
+// stopReturn resumes sends and local deliveries, unless PartlyReturned is set. If sends resumed first, they would
+// overtake the local messages.
+func (s *state) stopReturn() {
+	s.ReturningUntil = time.Time{}
+	s.SendsPausedUntil = time.Time{}
+}
+
 // isSwitchingToLocal reports whether a switch to Local has been requested but has not completed.
 func (s *state) isSwitchingToLocal() bool { return s.Target == Local && s.Stage != Local }
 
@@ -144,8 +151,7 @@ func (s *state) enter(stage Stage, now time.Time) {
 		return
 	case Proxy:
 		s.LeftProxy = now
-		s.ReturningUntil = time.Time{}
-		s.SendsPausedUntil = time.Time{}
+		s.stopReturn()
 		s.PartlyReturned = false
 	case Local:
 		s.LeftLocal = now
