@@ -17,7 +17,7 @@ import (
 // which must come from [NormalizeResponse].
 func Failures(response []byte, batch []engine.Delivery) ([]engine.MessageID, error) {
 	// Keys match in any case, so a struct without JSON tags loses no failure.
-	var top struct{ BatchItemFailures json.RawMessage }
+	var top struct{ BatchItemFailures List }
 	if err := json.Unmarshal(response, &top); err != nil {
 		// Typical causes are Python's NaN and a response that was JSON-encoded twice.
 		if bytes.Contains(bytes.ToLower(response), []byte("batchitemfailures")) {
@@ -39,7 +39,7 @@ func Failures(response []byte, batch []engine.Delivery) ([]engine.MessageID, err
 	var failed []engine.MessageID
 	for i, item := range Items[struct{ ItemIdentifier string }](top.BatchItemFailures) {
 		if item == nil {
-			return nil, errors.New(`batchItemFailures must be a list like [{"itemIdentifier":"MESSAGE ID"}]`)
+			return nil, errors.New(`batchItemFailures must be a single list like [{"itemIdentifier":"MESSAGE ID"}]`)
 		}
 		id, known := ids[item.ItemIdentifier]
 		switch {
@@ -87,10 +87,24 @@ func namesFailedItem(response []byte, batch []engine.Delivery) bool {
 	return known
 }
 
+// List is the JSON text of a list in a response, or nil if its key is missing.
+type List []byte
+
+// UnmarshalJSON makes the list invalid for [Items] if its key is repeated with another value. Otherwise the last
+// value would win, and an empty list could hide failures.
+func (l *List) UnmarshalJSON(text []byte) error {
+	if *l != nil && !bytes.Equal(*l, text) {
+		*l = List{}
+		return nil
+	}
+	*l = bytes.Clone(text)
+	return nil
+}
+
 // Items yields the elements of a JSON list, and ends with nil if it is not a list of T.
 // Null is an empty list. It decodes one element at a time, because a decoded list of "{}"
 // is many times larger than its JSON.
-func Items[T any](list json.RawMessage) iter.Seq2[int, *T] {
+func Items[T any](list List) iter.Seq2[int, *T] {
 	return func(yield func(int, *T) bool) {
 		d := json.NewDecoder(bytes.NewReader(list))
 		first, err := d.Token()

@@ -146,7 +146,7 @@ func parseOutcomes(body []byte, declaresJSON bool, format subscription.Format, b
 	if len(body) == 0 {
 		return nil, nil
 	}
-	var top struct{ Results json.RawMessage }
+	var top struct{ Results eventsource.List }
 	malformed := isErrorType[*json.SyntaxError](json.Unmarshal(body, &top))
 	looksLikeResults := body[0] == '{' && bytes.Contains(body, []byte(`"results"`))
 	if malformed && (declaresJSON || looksLikeResults) {
@@ -197,7 +197,7 @@ func addResults(all map[engine.MessageID]consumer.Outcome, list []byte, batch []
 	ids := eventsource.IDs(batch)
 	for i, r := range eventsource.Items[result](list) {
 		if r == nil {
-			return errors.New(`results must be a list like [{"messageId":"ID","outcome":"retry","delaySeconds":60}]`)
+			return errors.New(`results must be a single list like [{"messageId":"ID","outcome":"retry","delaySeconds":60}]`)
 		}
 		id, knownID := ids[r.MessageID]
 		action, knownAction := actions[r.Outcome]
