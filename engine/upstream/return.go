@@ -121,6 +121,15 @@ func (r *returnStep) run(ctx context.Context) error {
 	if known.Stage != Proxy {
 		return r.errNotInProxy()
 	}
+	// A return would take a move task's messages, or succeed while the task still adds local messages.
+	running, err := r.local().RunningMoves(ctx)
+	if err != nil {
+		return err
+	}
+	if len(running) > 0 {
+		r.result.WaitsFor = "the move task of " + running[0].Source.Name + " to end"
+		return nil
+	}
 	if err := r.countRemaining(ctx); err != nil {
 		return err
 	}
@@ -169,11 +178,7 @@ func (r *returnStep) pauseSends(ctx context.Context, known state, isSettling boo
 	quiet := r.o.Waits.Quiet
 	left := known.SendsPausedUntil.Sub(r.clock.Now())
 	if left > 0 && left <= quiet {
-		running, err := r.local().RunningMoves(ctx)
-		if len(running) > 0 {
-			r.result.WaitsFor = "the move task of " + running[0].Source.Name + " to end"
-		}
-		return err
+		return nil
 	}
 	r.result.WaitsFor = fmt.Sprintf("%.0f s without sends", quiet.Seconds())
 	if left > 0 {

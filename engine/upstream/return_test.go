@@ -427,3 +427,20 @@ func TestFailedFIFOReturnResumesSendsAndDeliveriesTogether(t *testing.T) {
 		orders.drain("a1 a2")
 	})
 }
+
+func TestReturnWaitsForAMoveTask(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		dead, _ := n.pair("dead", nil)
+		to := n.withDeadLetters("orders", "orders").open(engine.ActionSend)
+		n.completeSwitch("orders", upstream.Local)
+		for range 100 {
+			dead.send("a")
+		}
+		_, err := dead.open(engine.ActionStartMove).StartMove(w.Context(), anybody, &to, 1)
+		w.must(err)
+		n.completeSwitch("orders", upstream.Proxy)
+		n.wantReturn("dead", false, 0, 0)
+		n.wantReturn("orders", false, 100, 0)
+	})
+}

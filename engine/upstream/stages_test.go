@@ -144,6 +144,24 @@ func TestDeadLetterQueueSwitchesWithItsSources(t *testing.T) {
 	})
 }
 
+func TestChainOfDeadLetterQueuesSwitchesTogether(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		n.pair("dead", nil)
+		n.withDeadLetters("retries", "retries")
+		address := w.aws.Create("q", redriveTo("retries", upstreamtest.Home, 3))
+		upstreamtest.Create(w, n.engine, named("q"), redriveTo("retries", home, 3))
+		_, err := n.Add(w.Context(), anybody, named("q"), address, upstream.Proxy)
+		w.must(err)
+		for _, stage := range []upstream.Stage{upstream.Local, upstream.Proxy} {
+			n.completeSwitch("q", stage)
+			if got := n.status("dead").Target; got != stage {
+				w.Errorf("the end of the chain has the target %s, want %s", got, stage)
+			}
+		}
+	})
+}
+
 func TestForceAlsoEndsTheWaitOfTheDeadLetterQueue(t *testing.T) {
 	inWorld(t, func(w *world) {
 		n := w.start()

@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"strings"
@@ -23,7 +24,7 @@ type Switched struct {
 	Status Status
 	// Findings are the results of [Check], or the notes for a rollback to Proxy.
 	Findings []Finding
-	// DeadLetterQueue names the dead-letter queue if it is switched together with the queue.
+	// DeadLetterQueue names the nearest dead-letter queue that is switched together with the queue, if any.
 	DeadLetterQueue string
 	// Removed is true if the switch has accepted that the resource was deleted in the attached account.
 	Removed bool
@@ -63,21 +64,23 @@ func (s *Service) Switch(ctx context.Context, who engine.Principal, name engine.
 	if stop := s.CannotPull(l.currentQueue()); stop != "" && p.To.rank() > known.Stage.rank() {
 		return done, invalid("the queue cannot be switched to %s. %s", p.To, strings.TrimSuffix(stop, "."))
 	}
-	dead, deadTarget, err := l.deadLetterTarget(ctx, p.To, p.Force)
+	changes, err := l.deadLetterChanges(ctx, p.To, p.Force)
 	if err != nil {
 		return done, err
 	}
-	if dead != nil {
-		done.DeadLetterQueue = dead.name.Name
-		if err := dead.checkDeadLetterSwitch(ctx, deadTarget, p.Force); err != nil {
+	for _, dead := range changes {
+		done.DeadLetterQueue = cmp.Or(done.DeadLetterQueue, dead.name.Name)
+		if err := dead.checkDeadLetterSwitch(ctx, dead.target, p.Force); err != nil {
 			return done, err
 		}
 	}
 	if !p.DryRun {
 		err = l.setTarget(ctx, who, p.To, p.Force)
-	}
-	if !p.DryRun && err == nil && dead != nil {
-		err = dead.setTarget(ctx, who, deadTarget, p.Force)
+		for _, dead := range changes {
+			if err == nil {
+				err = dead.setTarget(ctx, who, dead.target, p.Force)
+			}
+		}
 	}
 	done.Status = l.status()
 	return done, err
@@ -167,28 +170,44 @@ func (l *link) setTarget(ctx context.Context, who engine.Principal, target Stage
 	return l.cancelMoves(ctx)
 }
 
-// deadLetterTarget returns the dead-letter queue's link and the stage that it needs once this queue
-// switches to target, or nil if it needs no change. A dead-letter queue follows its least advanced source
-// queue. If force is set, a dead-letter queue that is still waiting to reach that stage also needs a change.
-func (l *link) deadLetterTarget(ctx context.Context, target Stage, force bool) (*link, Stage, error) {
-	dead, err := l.deadLetterLink(ctx, l.currentQueue())
-	if err != nil || dead == nil || dead == l {
-		return nil, "", err
+// stageChange is a queue and its new target stage.
+type stageChange struct {
+	*link
+	target Stage
+}
+
+// deadLetterChanges returns the changes that the queue's chain of dead-letter queues needs once the queue
+// switches to target. A dead-letter queue follows its least advanced source queue. If force is set, a
+// dead-letter queue that is still waiting to reach that stage also needs a change.
+func (l *link) deadLetterChanges(ctx context.Context, target Stage, force bool) (changes []stageChange, _ error) {
+	chain, _, err := l.deadLetterChain(ctx)
+	if err != nil {
+		return nil, err
 	}
-	sources, err := dead.local().Sources(ctx)
-	for _, source := range sources {
-		if other := l.knownLink(source.ID); other != nil && other != l {
-			if known, _ := other.cached(); known.Target.rank() < target.rank() {
-				target = known.Target
+	previous := l
+	for _, dead := range chain {
+		if dead == l {
+			break
+		}
+		sources, err := dead.local().Sources(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, source := range sources {
+			if other := l.knownLink(source.ID); other != nil && other != previous {
+				if known, _ := other.cached(); known.Target.rank() < target.rank() {
+					target = known.Target
+				}
 			}
 		}
+		known, _ := dead.cached()
+		endsWait := force && known.Stage != target
+		if known.Target != target || endsWait {
+			changes = append(changes, stageChange{dead, target})
+		}
+		previous = dead
 	}
-	known, _ := dead.cached()
-	endsWait := force && known.Stage != target
-	if known.Target == target && !endsWait {
-		return nil, "", err
-	}
-	return dead, target, err
+	return changes, nil
 }
 
 // deadLetterLink returns the link of q's dead-letter queue, or nil if q has no dead-letter queue with an

@@ -23,7 +23,7 @@ type migrateReturnCommand struct {
 }
 
 func (*migrateReturnCommand) Help() string {
-	return "The queues must be in stage proxy, and the return starts a minute after their rollback. Pause the senders of FIFO queues before you roll them back, and until this command has succeeded. " +
+	return "The queues must be in stage proxy, and the return starts no sooner than a minute after their rollback. A FIFO queue first rejects sends for a minute. Pause the senders of FIFO queues before you roll them back, and until this command has succeeded. " +
 		"Each message is sent before it is deleted, and gets a new ID and receive count. A message that AWS refuses stays on this server, and the command fails. " +
 		"If the command is interrupted, run it again." +
 		examples("queues migrate return", "queues migrate return orders")
