@@ -5,6 +5,7 @@ import (
 	"container/list"
 	"context"
 	"errors"
+	"math"
 	"net"
 	"net/http"
 	"strings"
@@ -90,8 +91,11 @@ type countedConn struct {
 	readDeadline, appliedReadDeadline time.Time
 }
 
-// unused is the value of idle before the first request.
-const unused = -1
+// The values of idle before the first request, and once the connection has been chosen for eviction.
+const (
+	unused  = -1
+	evicted = math.MinInt64
+)
 
 // maxHeaderLines is the number of header lines after which further reads fail. net/http
 // limits header bytes, but allocates about a hundred per line, however short.

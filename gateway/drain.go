@@ -47,7 +47,7 @@ func (c *connections) anyRecentlyActive(within time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for conn := range c.all {
-		if idle, _ := conn.idleFor(); idle > 0 && idle < within {
+		if idle, _ := conn.idleFor(conn.idle.Load()); idle > 0 && idle < within {
 			return true
 		}
 	}

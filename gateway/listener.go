@@ -173,20 +173,37 @@ func (c *connections) closeIdle(atLeast time.Duration) bool {
 // whether it found one. eligible runs under c.mu. The client reconnects, as after an idle
 // timeout. A request that races with the close has a canceled context and is not executed.
 func (c *connections) closeLongestIdle(eligible func(conn *countedConn, idle time.Duration) bool) bool {
-	var found *countedConn
+	for {
+		conn, state := c.longestIdle(eligible)
+		if conn == nil {
+			return false
+		}
+		// A request may have begun meanwhile. If it lost its response, its client would repeat the send.
+		if conn.idle.CompareAndSwap(state, evicted) {
+			conn.evict()
+			return true
+		}
+	}
+}
+
+// longestIdle returns the connection that closeLongestIdle should close, or nil, and the value of its idle field.
+func (c *connections) longestIdle(eligible func(conn *countedConn, idle time.Duration) bool) (found *countedConn, foundState int64) {
 	var longest time.Duration
 	var foundServed bool
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	sampled := 0
 	for conn := range c.all {
-		idle, served := conn.idleFor()
+		state := conn.idle.Load()
+		idle, served := conn.idleFor(state)
 		served = served && c.servedFirst
 		better := idle >= longest
 		if served != foundServed {
 			better = served
 		}
-		if idle > 0 && better && eligible(conn, idle) {
+		if idle > 0 && better && eligible(conn, idle) && !conn.hasUnreadRequest() {
 			found = conn
+			foundState = state
 			longest = idle
 			foundServed = served
 		}
@@ -195,18 +212,24 @@ func (c *connections) closeLongestIdle(eligible func(conn *countedConn, idle tim
 			break
 		}
 	}
-	c.mu.Unlock()
-	if found == nil {
-		return false
+	return found, foundState
+}
+
+// hasUnreadRequest reports whether a known client waits for the server to read its next request. After the server
+// has stalled, such a connection only appears to be idle.
+func (c *countedConn) hasUnreadRequest() bool {
+	conn := c.Conn
+	if secure, ok := conn.(*secureConn); ok {
+		conn = secure.raw.Conn
 	}
-	found.evict()
-	return true
+	socket, ok := conn.(syscall.Conn)
+	return ok && c.isKnown.Load() && !c.isUnverified() && system.Readable(socket) && !c.hungUp()
 }
 
 // closeUnused closes the connections that have never carried a request. Most Go
 // clients have one, and net/http waits five seconds for it when it stops.
 func (c *connections) closeUnused() {
-	c.closeAll(func(conn *countedConn) bool { return conn.idle.Load() == unused })
+	c.closeAll(func(conn *countedConn) bool { return conn.idle.CompareAndSwap(unused, evicted) })
 }
 
 // closeAll closes the connections for which eligible, which runs under c.mu, returns true.
@@ -225,13 +248,20 @@ func (c *connections) closeAll(eligible func(*countedConn) bool) {
 }
 
 // idleFor returns how long the connection has been idle, or zero during a request, and
-// whether it has been served before.
-func (c *countedConn) idleFor() (waited time.Duration, served bool) {
-	since := time.Duration(c.idle.Load())
-	if since == 0 {
+// whether it has been served before. state is a value of c.idle.
+func (c *countedConn) idleFor(state int64) (waited time.Duration, served bool) {
+	if state == 0 || state == evicted {
 		return 0, false
 	}
-	return time.Since(c.opened) - since.Abs(), since > 0
+	return time.Since(c.opened) - time.Duration(state).Abs(), state > 0
+}
+
+// setIdle sets c.idle. It completes an eviction that has begun, so that the current request is canceled before
+// it has any effect.
+func (c *countedConn) setIdle(state int64) {
+	if c.idle.Swap(state) == evicted {
+		c.evict()
+	}
 }
 
 // isUnverified reports whether the connection has no verified caller: it has not sent a request yet, its
@@ -244,12 +274,12 @@ func trackState(c net.Conn, state http.ConnState) {
 		switch state {
 		case http.StateActive:
 			conn.inHeaders = false
-			conn.idle.Store(0)
+			conn.setIdle(0)
 			conn.servedUnverified.Store(false)
 		case http.StateIdle:
 			conn.inHeaders = true
 			conn.lines = 0
-			conn.idle.Store(max(1, int64(time.Since(conn.opened))))
+			conn.setIdle(max(1, int64(time.Since(conn.opened))))
 		}
 	}
 }
@@ -257,14 +287,14 @@ func trackState(c net.Conn, state http.ConnState) {
 // allowEviction marks the connection as idle during a request, so that it can be evicted.
 func (c *countedConn) allowEviction() {
 	if c != nil {
-		c.idle.Store(min(unused-1, -int64(time.Since(c.opened))))
+		c.setIdle(min(unused-1, -int64(time.Since(c.opened))))
 	}
 }
 
 // preventEviction marks the connection as busy again after allowEviction.
 func (c *countedConn) preventEviction() {
 	if c != nil {
-		c.idle.Store(0)
+		c.setIdle(0)
 	}
 }
 
