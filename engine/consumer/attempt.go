@@ -164,6 +164,11 @@ func (a *attempt) updateLimiter(batch []engine.Delivery, s *settlement) {
 		s.blamed = l.causesGatewayError(batch, res, a.snapshot.Kind, now)
 		l.failed(settings, batch, res, a.round, a.inFlight-1, now)
 	}
+	if res.Kind == Answered && len(s.retry) > 1 && !settings.BlameMessages {
+		for i := range s.retry {
+			l.track(s.retry[i].ID, func(m *messageFailures) { m.sharedRetries++ })
+		}
+	}
 	if limit := a.registry.options.AutoPause; limit > 0 && l.failingFor(limit) {
 		l.enter(Paused, ReasonEndpointFailing, now)
 	}

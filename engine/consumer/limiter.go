@@ -76,6 +76,9 @@ type messageFailures struct {
 	// batches. A message that failed alone is isolated too, because its retry delay is already long and
 	// sharing a batch with a bad message would lengthen it.
 	batches int32
+	// sharedRetries counts the responses that asked to retry this message together with others. A target that
+	// stops at its first failure may not have tried the message.
+	sharedRetries int32
 	// uncounted is the number of failures that did not count as a receive.
 	uncounted int32
 	// alone counts the failed batches that had no other message.
@@ -277,7 +280,10 @@ func (l *limiter) track(id engine.MessageID, change func(*messageFailures)) {
 }
 
 // isolated reports whether a message has failed so often that it must be delivered alone.
-func (l *limiter) isolated(d *engine.Delivery) bool { return l.messages[d.ID].batches >= isolateAfter }
+func (l *limiter) isolated(d *engine.Delivery) bool {
+	m := l.messages[d.ID]
+	return m.batches+m.sharedRetries >= isolateAfter
+}
 
 // batchable returns how many leading messages may share a batch, and how many directly
 // after them must be delivered alone.

@@ -29,7 +29,7 @@ type settlement struct {
 	uncounted []uncountedRetry
 	// lastErrors say why messages have failed.
 	lastErrors []engine.Edit
-	// blockedGroups are the FIFO groups with a message that will be redelivered.
+	// blockedGroups are the FIFO groups with a message that has not succeeded.
 	blockedGroups map[string]bool
 
 	tally Tally
@@ -70,7 +70,7 @@ func (s *settlement) classify(batch []engine.Delivery, fallback Action) {
 		}
 		switch {
 		case o.Action == Ack && !listed && s.blockedGroups[d.Group]:
-			// It is redelivered only to keep the order, so this receive must not count.
+			// It has not failed itself, so this receive must not count.
 			s.undo = append(s.undo, *d)
 			s.tally.Retried++
 		case o.Action == Ack:
@@ -83,19 +83,20 @@ func (s *settlement) classify(batch []engine.Delivery, fallback Action) {
 		case o.Action == Undo:
 			s.undo = append(s.undo, *d)
 			s.tally.Undone++
-			s.blockGroup(d)
 		default:
 			if o.Action == DeadLetter && d.Receives == 1 {
 				s.log.Warn("a message is retried, since its queue has no dead-letter queue", slog.String("message_id", d.ID.String()))
 			}
 			s.retry = append(s.retry, *d)
+		}
+		if o.Action != Ack {
 			s.blockGroup(d)
 		}
 	}
 }
 
-// blockGroup records that d will be redelivered, so that later messages of its FIFO group are not processed
-// ahead of it.
+// blockGroup records that d has not succeeded. The target may have skipped the later messages of its FIFO
+// group, so they are deleted only if the target acknowledges them explicitly.
 func (s *settlement) blockGroup(d *engine.Delivery) {
 	if s.blockedGroups == nil {
 		s.blockedGroups = map[string]bool{}

@@ -120,6 +120,37 @@ func TestOnlyTheFailingGroupWaits(t *testing.T) {
 	})
 }
 
+func TestSkippedRestOfAGroupIsRedelivered(t *testing.T) {
+	for action, want := range map[consumer.Action]string{consumer.DeadLetter: "0s a3", consumer.Defer: "20s a3"} {
+		run(t, setup{kind: engine.FIFO, maxReceives: 1}, func(r *rig) {
+			e := r.consume(consumer.Settings{}, byBody{"a2": {Action: action}}.answer)
+			r.send("a1", "a2", "a3", "b1")
+			advance(time.Minute)
+			e.wantBatches("0s a1 a2 a3 b1", want)
+		})
+	}
+}
+
+func TestMessagesRetriedBehindABadMessageAreIsolated(t *testing.T) {
+	for _, kind := range []engine.Kind{engine.Standard, engine.FIFO} {
+		run(t, setup{kind: kind, maxReceives: 3}, func(r *rig) {
+			r.consume(consumer.Settings{}, func(ctx context.Context, b consumer.Batch) consumer.Result {
+				untried := byBody{}
+				for _, m := range b.Messages {
+					if m.Body == "a2" || len(untried) > 0 {
+						untried[m.Body] = retry
+					}
+				}
+				return untried.answer(ctx, b)
+			})
+			r.send("a1", "a2", "a3", "b1")
+			advance(time.Hour)
+			r.wantMessages("q")
+			r.wantMessages("dead", "a2#3")
+		})
+	}
+}
+
 func TestStoppedGroup(t *testing.T) {
 	for name, c := range map[string]struct {
 		free func(*rig) error

@@ -80,7 +80,7 @@ const (
 type Result struct {
 	Kind ResultKind
 	// Outcomes override Kind for individual messages. If Kind is Answered, an unlisted message
-	// is acknowledged, unless an earlier message of its FIFO group is retried.
+	// is acknowledged, unless an earlier message of its FIFO group has another outcome.
 	Outcomes map[engine.MessageID]Outcome
 	// RetryAfter is the delay that the target requested, or zero.
 	RetryAfter time.Duration

@@ -42,7 +42,10 @@ func readStart(body io.Reader, limit int64) string {
 	return string(start)
 }
 
+// plainEncoding matches a Content-Encoding that leaves the body readable. Some servers put a character set or
+// "none" in that header.
+var plainEncoding = regexp.MustCompile(`(?i)^(|identity|none|utf-?8|(us-)?ascii|iso-8859-\d+)$`)
+
 func isCompressed(response *http.Response) bool {
-	encoding := strings.Join(response.Header.Values("Content-Encoding"), ",")
-	return encoding != "" && encoding != "identity"
+	return !plainEncoding.MatchString(strings.Join(response.Header.Values("Content-Encoding"), ","))
 }

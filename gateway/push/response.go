@@ -2,6 +2,7 @@ package push
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
 	"encoding/json"
 	"errors"
@@ -48,7 +49,8 @@ func (t *queueDialect) result(ctx context.Context, response *http.Response, b *c
 		return result, err
 	}
 	declaresJSON := strings.HasPrefix(strings.ToLower(response.Header.Get("Content-Type")), "application/json")
-	if len(body) == shortResponseBytes { // a list of failures may follow any text, such as PHP's warnings
+	isGzip := bytes.HasPrefix(body, []byte(gzipMagic))
+	if isGzip || len(body) == shortResponseBytes { // a list of failures may follow any text, such as PHP's warnings
 		select {
 		case t.pusher.longResponses <- struct{}{}:
 			defer func() { <-t.pusher.longResponses }()
@@ -62,9 +64,13 @@ func (t *queueDialect) result(ctx context.Context, response *http.Response, b *c
 		}
 	}
 	var invalid error
+	if isGzip {
+		body, err = gunzip(body)
+	}
+	hasOtherCompression := !isGzip && isCompressed(response) && len(body) > 0
 	switch {
-	case isCompressed(response) && len(body) > 0, bytes.HasPrefix(body, []byte(gzipMagic)):
-		invalid = errors.New("the response is compressed, which the request did not allow")
+	case err != nil, hasOtherCompression, bytes.HasPrefix(body, []byte(gzipMagic)):
+		invalid = errors.New("the response cannot be decompressed: send it uncompressed or with gzip")
 	case isFunctionError(response.Header, body, t.sub.Format):
 		invalid = errors.New("the response reports that the Lambda function failed")
 		result.ResponseBody = string(body[:min(len(body), engine.MaxErrorBytes)])
@@ -76,6 +82,15 @@ func (t *queueDialect) result(ctx context.Context, response *http.Response, b *c
 		result.Text = invalid.Error()
 	}
 	return result, nil
+}
+
+// gunzip decompresses a response, up to one byte more than maxResponseBytes.
+func gunzip(body []byte) ([]byte, error) {
+	r, err := gzip.NewReader(bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(io.LimitReader(r, maxResponseBytes+1))
 }
 
 // runtimeFailure matches the plain text with which Lambda reports a timeout or a crash.
@@ -162,6 +177,9 @@ func parseOutcomes(body []byte, declaresJSON bool, format subscription.Format, b
 	}
 	// A handler written for Lambda may use "results" for its own purposes.
 	if format == subscription.FormatLambda {
+		if len(failed) == 0 && mentionsOutcome(body, batch) {
+			return nil, errors.New("the response has outcomes, which only the queues format reads: change the format, or respond with batchItemFailures")
+		}
 		return all, nil
 	}
 	if top.Results != nil {
@@ -175,10 +193,10 @@ func parseOutcomes(body []byte, declaresJSON bool, format subscription.Format, b
 	return all, nil
 }
 
-// outcomeField matches the outcome of a result in lower case, with any quoting.
-var outcomeField = regexp.MustCompile(`outcome\W+(?:ack|retry|dead_?letter|defer)\b`)
+// outcomeField matches an outcome that keeps a message, in lower case and with any quoting.
+var outcomeField = regexp.MustCompile(`outcome\W+(?:retry|dead_?letter|defer)\b`)
 
-// mentionsOutcome reports whether a response tries to list results for the batch, however the list
+// mentionsOutcome reports whether a response tries to keep a message of the batch, however its list
 // is nested or encoded.
 func mentionsOutcome(body []byte, batch []engine.Delivery) bool {
 	isMentioned := func(d engine.Delivery) bool { return bytes.Contains(body, []byte(d.ID.String())) }
@@ -188,7 +206,7 @@ func mentionsOutcome(body []byte, batch []engine.Delivery) bool {
 var actions = map[string]consumer.Action{"ack": consumer.Ack, "retry": consumer.Retry, "deadLetter": consumer.DeadLetter, "defer": consumer.Defer}
 
 // addResults parses the "results" array of a response into all. If a message has several outcomes, the
-// first wins.
+// first outcome that keeps the message wins.
 func addResults(all map[engine.MessageID]consumer.Outcome, list []byte, batch []engine.Delivery) error {
 	type result struct {
 		MessageID, Outcome                     string
@@ -218,7 +236,7 @@ func addResults(all map[engine.MessageID]consumer.Outcome, list []byte, batch []
 			}
 			outcome.Delay = new(min(time.Duration(*seconds*float64(time.Second)), consumer.MaxDelay))
 		}
-		if _, decided := all[id]; !decided {
+		if earlier, decided := all[id]; !decided || earlier.Action == consumer.Ack {
 			all[id] = outcome
 		}
 	}

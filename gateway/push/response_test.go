@@ -1,6 +1,7 @@
 package push
 
 import (
+	"compress/gzip"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -29,7 +30,14 @@ var responses = []struct {
 	{"queues", "", `{"results":[`, "failed"},
 	{"queues", "", `{"results":3}`, "failed"},
 	{"queues", "", "\uFEFF" + `{"results":[{"messageId":"ID","outcome":"retry"}]}`, "answered retry"},
-	{"queues", "", `{"results":[{"messageId":"ID","outcome":"ack"},{"messageId":"ID","outcome":"retry"}]}`, "answered ack"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"ack"},{"messageId":"ID","outcome":"retry"}]}`, "answered retry"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"retry"}],"results":[]}`, "failed"},
+	{"queues", "Content-Encoding: gzip", gzipped("{}"), "answered"},
+	{"queues", "", gzipped(`{"results":3}`), "failed"},
+	{"queues", "", gzipped(gzipped("{}")), "failed"},
+	{"queues", "", gzipped(strings.Repeat(" ", maxResponseBytes+1)), "failed"},
+	{"queues", "Content-Encoding: br", "OK", "failed"},
+	{"queues", "Content-Encoding: UTF-8", "OK", "answered"},
 	{"queues", "", `{"results":[{"messageId":"ID","outcome":"retry","delaySeconds":0}]}`, "answered retry 0s"},
 	{"queues", "", `{"results":[{"messageId":"ID","outcome":"retry","delaySeconds":86400}]}`, "answered retry 12h0m0s"},
 	{"queues", "", `{"results":[{"messageId":"ID","outcome":"retry","delaySeconds":-1}]}`, "failed"},
@@ -55,6 +63,8 @@ var responses = []struct {
 	{"queues", isJSON, `{"payment":7,"outcome":"retry"}`, "answered"},
 	{"lambda", isJSON, `[{"itemIdentifier":"ID"}]`, "failed"},
 	{"lambda", "", `{"results":[1],"batchItemFailures":[{"itemIdentifier":"ID"}]}`, "answered retry"},
+	{"lambda", "", `{"results":[{"messageId":"ID","outcome":"retry"}]}`, "failed"},
+	{"lambda", "", `{"results":[{"messageId":"ID","outcome":"ack"}]}`, "answered"},
 	{"lambda", "", `{"batchItemFailures":[{}]}`, "failed"},
 	{"lambda", "", `{"errorMessage":"boom","errorType":"Error","stackTrace":[]}`, "failed"},
 	{"lambda", "", `{"errorMessage":"","errorType":"Exception"}`, "failed"},
@@ -71,6 +81,14 @@ var responses = []struct {
 }
 
 const isJSON = "Content-Type: application/json; charset=utf-8"
+
+func gzipped(text string) string {
+	var b strings.Builder
+	w := gzip.NewWriter(&b)
+	_, _ = io.WriteString(w, text)
+	_ = w.Close()
+	return b.String()
+}
 
 func TestResponses(t *testing.T) {
 	batch := sample().Messages
