@@ -119,6 +119,21 @@ func TestUnsubscribeByLinkAndRestore(t *testing.T) {
 	})
 }
 
+func TestSubscribingAfterTheLinkKeepsTheDeadLetters(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		n := start(t)
+		n.queue("dead")
+		sub := n.confirmedHook(RawMessageDelivery, "true", RedrivePolicy, redriveTo("dead"))
+		n.hook.respondWith(consumer.Failed)
+		n.publish("waits")
+		n.posted()
+		check(t, n.UnsubscribeByLink(n.ctx(), orders, sub.ID, ""))
+		n.subscribeHook()
+		advanceTime(time.Hour)
+		n.wantBodies("dead", "waits")
+	})
+}
+
 // secondsBetween returns the seconds between posts, which must all be the same request.
 func secondsBetween(t *testing.T, posts []post) (seconds []int) {
 	t.Helper()

@@ -161,6 +161,24 @@ func (s *Service) endBacklog(ctx context.Context, t *Topic, sub *Subscription, r
 	return err
 }
 
+// deadLetterUnsubscribed moves the backlog of a subscription in the state Deleted to its dead-letter queue, if it
+// has one. A new subscription of the same endpoint inherits the backlog, but not the dead-letter queue.
+func (s *Service) deadLetterUnsubscribed(ctx context.Context, known *Subscription) error {
+	for more := known.Protocol.IsHTTP(); more; {
+		t, sub, err := s.currentSubscription(ctx, known.Topic, known.ID) // a token may restore it at any time
+		if engine.HasCode(err, engine.TopicSubscriptionNotFound) {
+			return nil
+		}
+		if err != nil || sub.State != Deleted || sub.Attributes[RedrivePolicy] == "" {
+			return err
+		}
+		if more, err = s.evict(ctx, t, sub.asRemoved(), anyAge, reasonUnsubscribed); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // StopDeliveries dead-letters or drops the copies that wait for a removed subscription. The principal needs
 // permission to unsubscribe in the topic's account, and the topic may have been deleted. It returns
 // TopicSubscriptionNotFound unless the subscription was removed and still has a backlog.

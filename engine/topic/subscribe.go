@@ -74,6 +74,9 @@ func (g Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (*Subscrip
 	newID := wanted.ID
 	if i >= 0 {
 		wanted.ID = known[i].ID
+		if err := s.deadLetterUnsubscribed(ctx, known[i]); err != nil {
+			return nil, err
+		}
 	}
 	secret := newSecret(g.ID)
 	var t *Topic
