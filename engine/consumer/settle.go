@@ -29,7 +29,7 @@ type settlement struct {
 	uncounted []uncountedRetry
 	// lastErrors say why messages have failed.
 	lastErrors []engine.Edit
-	// blockedGroups are the FIFO groups with a message that has not succeeded.
+	// blockedGroups are the FIFO groups with a message that will be redelivered.
 	blockedGroups map[string]bool
 
 	tally Tally
@@ -62,24 +62,32 @@ func (a *attempt) settlement(batch []engine.Delivery, res *Result) *settlement {
 // classify adds each message to the list for the action that the target requested. Messages that the
 // result does not mention get the fallback action.
 func (s *settlement) classify(batch []engine.Delivery, fallback Action) {
+	// In a FIFO group, the target may have skipped everything after a message that has not succeeded. And no dead
+	// letter may pass a message that stays in the queue.
+	hasFailed := map[string]bool{}
 	for i := range batch {
 		d := &batch[i]
 		o, listed := s.result.Outcomes[d.ID]
 		if !listed {
 			o.Action = fallback
 		}
+		if o.Action == Ack && (listed || !hasFailed[d.Group]) {
+			s.ack = append(s.ack, *d)
+			continue
+		}
+		hasFailed[d.Group] = s.snapshot.Kind == engine.FIFO
+		mayBecomeDeadLetter := o.Action == DeadLetter || o.Action == Retry && listed && !s.config.Settings.BlameMessages
 		switch {
-		case o.Action == Ack && !listed && s.blockedGroups[d.Group]:
-			// It has not failed itself, so this receive must not count.
+		case o.Action == Ack, mayBecomeDeadLetter && s.blockedGroups[d.Group]:
+			// It is redelivered only because of an earlier message, so this receive must not count.
 			s.undo = append(s.undo, *d)
 			s.tally.Retried++
-		case o.Action == Ack:
-			s.ack = append(s.ack, *d)
 		case o.Action == Defer:
 			s.deferFor(d, *cmp.Or(o.Delay, &s.snapshot.VisibilityTimeout))
 		case o.Action == DeadLetter && s.canDeadLetter():
 			s.deadLetters = append(s.deadLetters, *d)
 			s.setError(d, s.errorOf(d, false))
+			continue
 		case o.Action == Undo:
 			s.undo = append(s.undo, *d)
 			s.tally.Undone++
@@ -89,14 +97,12 @@ func (s *settlement) classify(batch []engine.Delivery, fallback Action) {
 			}
 			s.retry = append(s.retry, *d)
 		}
-		if o.Action != Ack {
-			s.blockGroup(d)
-		}
+		s.blockGroup(d)
 	}
 }
 
-// blockGroup records that d has not succeeded. The target may have skipped the later messages of its FIFO
-// group, so they are deleted only if the target acknowledges them explicitly.
+// blockGroup records that d will be redelivered, so that later messages of its FIFO group are not processed
+// ahead of it.
 func (s *settlement) blockGroup(d *engine.Delivery) {
 	if s.blockedGroups == nil {
 		s.blockedGroups = map[string]bool{}

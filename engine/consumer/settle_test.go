@@ -131,6 +131,20 @@ func TestSkippedRestOfAGroupIsRedelivered(t *testing.T) {
 	}
 }
 
+func TestDeadLettersOfAGroupKeepTheirOrder(t *testing.T) {
+	for _, outcomes := range []byBody{
+		{"a1": retry, "a2": {Action: consumer.DeadLetter}},
+		{"a1": {Action: consumer.Defer}, "a2": retry},
+	} {
+		run(t, setup{kind: engine.FIFO, maxReceives: 1}, func(r *rig) {
+			r.consume(consumer.Settings{}, outcomes.answer)
+			r.send("a1", "a2")
+			advance(time.Hour)
+			r.wantMessages("dead", "a1#1", "a2#1")
+		})
+	}
+}
+
 func TestMessagesRetriedBehindABadMessageAreIsolated(t *testing.T) {
 	for _, kind := range []engine.Kind{engine.Standard, engine.FIFO} {
 		run(t, setup{kind: kind, maxReceives: 3}, func(r *rig) {

@@ -22,7 +22,7 @@ type pushSettingFlags struct {
 	BatchTimeout   *Seconds              `group:"Batches" placeholder:"DURATION" help:"How long to wait for a batch to fill (default: 5s)."`
 	MaxConcurrency *int                  `group:"Batches" placeholder:"N" help:"Maximum number of concurrent requests (default: 10)."`
 	Timeout        *Seconds              `group:"Batches" placeholder:"DURATION" help:"Time limit for each request (default: 30s)."`
-	MaxRetries     numberOrDefault       `group:"Retries" placeholder:"N" help:"Maximum retries for a message, or \"default\" to follow the queue's redrive policy."`
+	MaxRetries     numberOrDefault       `group:"Retries" placeholder:"N" help:"Maximum retries for a message, or \"default\" to follow the queue's redrive policy. The lower limit applies."`
 	RetryDelay     secondsOrDefault      `group:"Retries" placeholder:"DURATION" help:"Delay before retrying a failed message, or \"default\" for 1s doubling up to 1m."`
 	RetryBackoff   *subscription.Backoff `group:"Retries" enum:"none,exponential" placeholder:"KIND" help:"Backoff between retries: none, or exponential to double the delay each time (default: none)."`
 	MaxRetryDelay  *Seconds              `group:"Retries" placeholder:"DURATION" help:"Maximum retry delay with exponential backoff (default: 1h)."`
