@@ -155,7 +155,7 @@ func (c *backupTrial) once(ctx context.Context, n int) error {
 	}
 	failure := client.Wait()
 	after := c.load.History.Now()
-	stillAborting := strings.Contains(said.String(), "another backup is in progress") && begun.Sub(c.abandoned) < abortTime
+	stillAborting := strings.Contains(said.String(), "Another backup is in progress") && begun.Sub(c.abandoned) < abortTime
 	if victim == "nobody" && stillAborting {
 		return c.once(ctx, n)
 	}
