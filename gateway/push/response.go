@@ -206,7 +206,7 @@ func mentionsOutcome(body []byte, batch []engine.Delivery) bool {
 var actions = map[string]consumer.Action{"ack": consumer.Ack, "retry": consumer.Retry, "deadLetter": consumer.DeadLetter, "defer": consumer.Defer}
 
 // addResults parses the "results" array of a response into all. If a message has several outcomes, the
-// first outcome that keeps the message wins.
+// first wins.
 func addResults(all map[engine.MessageID]consumer.Outcome, list []byte, batch []engine.Delivery) error {
 	type result struct {
 		MessageID, Outcome                     string
@@ -236,7 +236,7 @@ func addResults(all map[engine.MessageID]consumer.Outcome, list []byte, batch []
 			}
 			outcome.Delay = new(min(time.Duration(*seconds*float64(time.Second)), consumer.MaxDelay))
 		}
-		if earlier, decided := all[id]; !decided || earlier.Action == consumer.Ack {
+		if _, decided := all[id]; !decided {
 			all[id] = outcome
 		}
 	}

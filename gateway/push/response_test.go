@@ -30,7 +30,7 @@ var responses = []struct {
 	{"queues", "", `{"results":[`, "failed"},
 	{"queues", "", `{"results":3}`, "failed"},
 	{"queues", "", "\uFEFF" + `{"results":[{"messageId":"ID","outcome":"retry"}]}`, "answered retry"},
-	{"queues", "", `{"results":[{"messageId":"ID","outcome":"ack"},{"messageId":"ID","outcome":"retry"}]}`, "answered retry"},
+	{"queues", "", `{"results":[{"messageId":"ID","outcome":"ack"},{"messageId":"ID","outcome":"retry"}]}`, "answered ack"},
 	{"queues", "", `{"results":[{"messageId":"ID","outcome":"retry"}],"results":[]}`, "failed"},
 	{"queues", "Content-Encoding: gzip", gzipped("{}"), "answered"},
 	{"queues", "", gzipped(`{"results":3}`), "failed"},
