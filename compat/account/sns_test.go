@@ -96,7 +96,8 @@ func TestTopicReturnsToProxy(t *testing.T) {
 				other.app.must(publish("m"))
 				w.wantCalls(sns.Publish)
 				synctest.Wait()
-				w.wantText(w.Problems(), "The topic news has returned to proxy")
+				// Either node may have reverted the topic, and the model store does not notify the other node.
+				w.wantText(append(w.Problems(), other.Problems()...), "The topic news has returned to proxy")
 				w.must(w.switchTopic("news", upstream.Proxy))
 				w.wantNoProblems()
 			})
