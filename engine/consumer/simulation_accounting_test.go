@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -79,6 +80,9 @@ type world struct {
 	// processedCopies and processedMessages count the receivers' successes for topics and for queues.
 	processedCopies, processedMessages int64
 	tokens                             []string
+	// secondOutcomes counts the responses to copies that got an outcome during their request, because their
+	// endpoint had unsubscribed and its backlog was ended.
+	secondOutcomes int64
 }
 
 // status404 is final for a topic's endpoint, and an ordinary failure for other receivers.
@@ -125,6 +129,10 @@ func (w *world) respond(_ context.Context, b consumer.Batch) consumer.Result {
 	isPost := b.Verbatim && !strings.HasPrefix(body, `{"Records"`)
 	var confirmation struct{ Token string }
 	_ = json.Unmarshal([]byte(body), &confirmation) // other messages have no token
+	isFinal := w.failure == "" || w.failure == status404
+	if isPost && isFinal && confirmation.Token == "" && w.stillStored(w.backlogOf(b), b) == 0 {
+		w.secondOutcomes++
+	}
 	switch {
 	case w.failure == status404 && isPost:
 		return consumer.Result{Kind: consumer.Answered, Status: 404}
@@ -138,14 +146,34 @@ func (w *world) respond(_ context.Context, b consumer.Batch) consumer.Result {
 		w.processedCopies++
 	default:
 		// A message that has expired or was purged during the delivery already has its outcome.
-		p := engine.PeekParams{Queue: b.Queue.ID, Limit: engine.MaxPeek}
-		for _, m := range b.Messages {
-			p.Sequences = append(p.Sequences, m.Sequence)
-		}
-		stored, _ := w.store.Peek(w.ctx(), p) // the queue may be gone
-		w.processedMessages += int64(len(stored.Messages))
+		w.processedMessages += w.stillStored(b.Queue.ID, b)
 	}
 	return consumer.Result{Kind: consumer.Answered}
+}
+
+// backlogOf returns the hidden queue that a topic's HTTP request came from, or zero if that queue is gone.
+func (w *world) backlogOf(b consumer.Batch) engine.QueueID {
+	headers := b.Messages[0].Attributes
+	i := slices.IndexFunc(headers, func(a engine.Attribute) bool { return strings.EqualFold(a.Name, "x-amz-sns-subscription-arn") })
+	arn := string(headers[i].Value)
+	id := arn[strings.LastIndex(arn, ":")+1:]
+	stats, _ := w.store.Stats(w.ctx(), engine.StatsParams{}) // the test may have ended
+	for _, q := range stats.Queues {
+		if strings.Contains(q.Queue.Name.Name, id) {
+			return q.Queue.ID
+		}
+	}
+	return engine.QueueID{}
+}
+
+// stillStored returns how many messages of a batch are still in their queue.
+func (w *world) stillStored(queue engine.QueueID, b consumer.Batch) int64 {
+	p := engine.PeekParams{Queue: queue, Limit: engine.MaxPeek}
+	for _, m := range b.Messages {
+		p.Sequences = append(p.Sequences, m.Sequence)
+	}
+	stored, _ := w.store.Peek(w.ctx(), p) // the queue may be gone
+	return int64(len(stored.Messages))
 }
 
 func (w *world) setFailure(f failure) {
@@ -446,9 +474,10 @@ func (w *world) checkAccounts(when string) {
 	counts, reportsLoss, waiting := w.topicAccount()
 	w.mu.Lock()
 	processedCopies, processedMessages := w.processedCopies, w.processedMessages
+	outcomes := w.copies + w.secondOutcomes
 	w.mu.Unlock()
 
-	w.equal(when+": copies that wait or have an outcome", waiting+counts.Delivered+counts.Filtered+counts.DeadLettered+counts.Dropped, w.copies)
+	w.equal(when+": copies that wait or have an outcome", waiting+counts.Delivered+counts.Filtered+counts.DeadLettered+counts.Dropped, outcomes)
 	w.equal(when+": messages that reached queues", queues.offered, w.sent+counts.Delivered-processedCopies+counts.DeadLettered)
 	w.equal(when+": messages that left queues without an outcome", queues.unexplained, int64(0))
 	w.equal(when+": messages that consumers deleted", queues.deleted, processedMessages+w.filtered())
