@@ -189,6 +189,18 @@ func TestRedriveAfterARollbackMovesBothSides(t *testing.T) {
 	})
 }
 
+func TestSwitchWaitsForAMoveTaskOnAWS(t *testing.T) {
+	attached(t, func(w *world) {
+		for range 5 {
+			w.app.must(send("dead", "m"))
+		}
+		w.app.must("sqs:StartMessageMoveTask {'SourceArn':'$Q:dead','DestinationArn':'$Q:jobs','MaxNumberOfMessagesPerSecond':1}")
+		w.wantText(w.switchQueue("jobs", upstream.Pull), "move task of dead")
+		time.Sleep(time.Minute)
+		w.must(w.switchQueue("jobs", upstream.Pull))
+	})
+}
+
 func TestCancelGoesToTheIssuerOfTheHandle(t *testing.T) {
 	inEachStage(t, func(w *world, stage upstream.Stage) {
 		for range 5 {

@@ -8,9 +8,12 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/base/arn"
 	"queues/engine/base/audit"
 	"queues/engine/topic"
 	"queues/engine/upstream"
+	"queues/protocol"
+	"queues/protocol/sqs"
 )
 
 // fifoTopicAdvice explains why the switch of a FIFO topic must be forced.
@@ -96,6 +99,11 @@ func (s *Service) syncForSwitch(
 			return nil, err
 		}
 	}
+	if isForward && from == upstream.Proxy && name.Type == upstream.QueueResource && !p.Force {
+		if err := r.checkNoMoveTask(ctx, name.Name); err != nil {
+			return nil, err
+		}
+	}
 	if p.To != from || len(state.Missing) == 0 {
 		return nil, nil
 	}
@@ -114,6 +122,24 @@ func (s *Service) syncForSwitch(
 		return nil, invalid("the %s was deleted on AWS, but still holds messages on this server: consume them first, or call DeleteQueue", name)
 	}
 	return nil, invalid("the %s was changed in the last minute, so AWS may still report its old configuration: try again in a minute", name)
+}
+
+// checkNoMoveTask returns InvalidUpstream if AWS reports a running move task of the queue. The pull would take
+// the task's remaining messages, and the task would complete without moving them.
+func (r *request) checkNoMoveTask(ctx context.Context, queue string) error {
+	c, err := r.connect()
+	if err != nil {
+		return err
+	}
+	defer waitForAWS(r.caller.Request)()
+	in := &sqs.ListMessageMoveTasksInput{SourceARN: new(arn.New("sqs", c.account.Region, c.account.ID, queue).String())}
+	// A failure does not block the switch, because the messages are kept, and moto has no move tasks.
+	output, _ := c.do(ctx, sqs.Service, protocol.Call{Operation: sqs.ListMessageMoveTasks, Input: in}, "")
+	latest, _ := output.(*sqs.ListMessageMoveTasksOutput)
+	if latest != nil && len(latest.Results) > 0 && deref(latest.Results[0].Status) == "RUNNING" {
+		return invalid("the switch would cut short the move task of %s on AWS: wait until it has ended, or cancel it with CancelMessageMoveTask", queue)
+	}
+	return nil
 }
 
 // TopicSwitched is the result of a topic's switch. Its fields are as in [upstream.Switched].

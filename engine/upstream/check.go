@@ -331,7 +331,36 @@ func (s *Service) check(ctx context.Context, q *engine.Queue, client Client, for
 		f.add(Stop, "This server cannot read its own queues: %s.", textOf(err))
 		return f
 	}
+	subject.Risks = append(subject.Risks, s.deadLetterOrderRisks(ctx, q, dead)...)
 	return Check(ctx, retryingClient{client}, subject)
+}
+
+// deadLetterOrderRisks returns a sentence with a remedy if a FIFO queue that starts pulling could dead-letter a
+// message ahead of older dead letters that are still upstream. dead is its dead-letter queue, or nil.
+func (s *Service) deadLetterOrderRisks(ctx context.Context, q *engine.Queue, dead *link) []string {
+	if q.Kind != engine.FIFO || dead == nil {
+		return nil
+	}
+	if l := s.knownLink(q.ID); l != nil {
+		if known, _ := l.cached(); known.pulls() {
+			return nil
+		}
+	}
+	known, _ := dead.cached()
+	err := dead.checkUsable(known)
+	var d Description
+	if err == nil {
+		d, err = retryingClient{dead.remote()}.Describe(ctx)
+	}
+	switch {
+	case err != nil:
+		return []string{fmt.Sprintf("Its dead letters may be reordered, because the upstream of %s cannot be read: %s. Fix that first.", dead.name.Name, textOf(err))}
+	case total(d.Counts) > 0:
+		const text = `New dead letters would overtake the messages in the upstream of %s. ` +
+			`Run "queues migrate switch %[1]s --to pull" first, and wait until that upstream is empty.`
+		return []string{fmt.Sprintf(text, dead.name.Name)}
+	}
+	return nil
 }
 
 // CheckQueue returns the obstacles and warnings for pulling a queue's messages from its upstream to this

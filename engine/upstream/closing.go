@@ -10,23 +10,45 @@ import (
 // advanceToLocal runs until this node stops pulling. Whenever a switch to the Local stage is pending, it
 // moves the FIFO queue from Pull through Closing to Local as each step becomes safe.
 func (p *puller) advanceToLocal(ctx context.Context) {
+	interval := p.o.Waits.Arrival / 10
+	sawNoneInFlight := false
 	for p.term.Err() == nil {
 		changed := p.followed.next()
 		known, _ := p.cached()
 		if !known.isSwitchingToLocal() {
+			sawNoneInFlight = false
 			select {
 			case <-changed:
 			case <-p.term.Done():
 			}
 			continue
 		}
+		if blocker, _ := known.closingBlocker(p.o.Waits, p.clock.Now()); blocker == "" && !sawNoneInFlight {
+			sawNoneInFlight = p.checkInFlight(interval)
+		}
 		next := known
 		p.advance(&next)
 		if next != known {
 			_, _ = p.update(ctx, p.advance) // the next round tries again
 		}
-		p.sleep(p.term, p.o.Waits.Arrival/10)
+		p.sleep(p.term, interval)
 	}
+}
+
+// checkInFlight reports whether the upstream has no message in flight. If it has one although this puller has
+// received nothing for idleFor, that counts as a backlog, because a former consumer of the upstream may have
+// hidden the message. The count of a busier queue proves nothing, because it includes the puller's own batches.
+func (p *puller) checkInFlight(idleFor time.Duration) (hasNone bool) {
+	counts, err := p.upstreamCounts(p.term)
+	if err == nil && counts.InFlight == 0 {
+		return true
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if now := p.clock.Now(); len(p.deleting) == 0 && now.Sub(p.lastBatch) >= idleFor {
+		p.lastBacklog = now
+	}
+	return false
 }
 
 // advance updates the stage in s for a pending switch to Local, based on when this puller last saw a

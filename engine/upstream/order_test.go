@@ -209,3 +209,40 @@ func TestSwitchWaitsForHandlesAndOtherSenders(t *testing.T) {
 		here.drain("a1 a2 a3 a4 a5 a6 a7")
 	})
 }
+
+func TestSwitchToLocalWaitsForAMessageThatAFormerConsumerHid(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q.fifo", nil)
+		here.send("a1")
+		_, err := there.open(engine.ActionReceive).Receive(w.Context(), engine.ReceiveParams{Max: 1, Visibility: new(8 * time.Minute)})
+		w.must(err)
+		n.completeSwitch("q.fifo", upstream.Local)
+		here.send("a2")
+		here.drain("a1 a2")
+	})
+}
+
+func TestFIFODeadLettersArePulledBeforeNewOnesArrive(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		_, deadThere := n.pair("dead.fifo", nil)
+		for _, name := range []string{"first.fifo", "second.fifo"} {
+			address := w.aws.Create(name, redriveTo("dead.fifo", upstreamtest.Home, 3))
+			upstreamtest.Create(w, n.engine, named(name), redriveTo("dead.fifo", home, 3))
+			_, err := n.Add(w.Context(), anybody, named(name), address, upstream.Proxy)
+			w.must(err)
+		}
+		deadThere.send("a1")
+		_, err := n.Switch(w.Context(), anybody, named("first.fifo"), upstream.SwitchParams{To: upstream.Pull})
+		w.wantError(err, engine.InvalidUpstream, "queues migrate switch dead.fifo --to pull")
+		n.startSwitch("dead.fifo", upstream.Pull)
+		time.Sleep(time.Second)
+		for _, stage := range []upstream.Stage{upstream.Pull, upstream.Proxy, upstream.Pull} {
+			n.startSwitch("first.fifo", stage)
+			if got := n.status("dead.fifo").Stage; got != stage {
+				w.Errorf("the shared dead-letter queue is in %s, want %s", got, stage)
+			}
+		}
+	})
+}

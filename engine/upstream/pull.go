@@ -37,9 +37,11 @@ type puller struct {
 	polls atomic.Int32
 
 	mu sync.Mutex
-	// lastBacklog is the time of the last sign that an old message may be upstream. calm is the time of the
-	// last response without an old message.
+	// lastBacklog is the time of the last sign that an old message may be upstream. lastCaughtUp is the time
+	// of the last response without an old message.
 	lastBacklog, lastCaughtUp time.Time
+	// lastBatch is when a batch was last committed locally.
+	lastBatch time.Time
 	// self is this server's SenderId once isIdentified is true. It is empty if the upstream cannot report
 	// it.
 	self         string
@@ -265,6 +267,7 @@ func (p *puller) deleteWithRetries(ctx context.Context, b *batch) {
 	rest := &batch{messages: b.messages, receivedAt: b.receivedAt, claimEnds: b.claimEnds}
 	p.mu.Lock()
 	p.deleting[rest] = true
+	p.lastBatch = p.clock.Now()
 	p.mu.Unlock()
 	defer func() {
 		p.mu.Lock()

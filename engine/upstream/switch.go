@@ -177,13 +177,15 @@ type stageChange struct {
 }
 
 // deadLetterChanges returns the changes that the queue's chain of dead-letter queues needs once the queue
-// switches to target. A dead-letter queue follows its least advanced source queue. If force is set, a
-// dead-letter queue that is still waiting to reach that stage also needs a change.
+// switches to target. A dead-letter queue follows its least advanced source queue. A FIFO dead-letter queue
+// leaves Proxy with its first source queue, because local dead letters would overtake any that stayed upstream.
+// If force is set, a dead-letter queue that is still waiting to reach its stage also needs a change.
 func (l *link) deadLetterChanges(ctx context.Context, target Stage, force bool) (changes []stageChange, _ error) {
 	chain, _, err := l.deadLetterChain(ctx)
 	if err != nil {
 		return nil, err
 	}
+	mustPull := l.isFIFO && target != Proxy
 	previous := l
 	for _, dead := range chain {
 		if dead == l {
@@ -199,6 +201,9 @@ func (l *link) deadLetterChanges(ctx context.Context, target Stage, force bool) 
 					target = known.Target
 				}
 			}
+		}
+		if mustPull && target == Proxy {
+			target = Pull
 		}
 		known, _ := dead.cached()
 		endsWait := force && known.Stage != target
