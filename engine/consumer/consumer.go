@@ -29,6 +29,8 @@ type consumer struct {
 	losesErrors atomic.Bool
 	// filterFailed is true once a failure of the filter has been logged.
 	filterFailed atomic.Bool
+	// stopsRenewed is when [consumer.renewStops] last tried to renew. Only [consumer.run] uses it.
+	stopsRenewed time.Time
 
 	mu      sync.Mutex
 	stored  storedState
@@ -162,7 +164,7 @@ func (c *consumer) startDispatcher(spec *Spec, l *sharedLease) {
 func (c *consumer) maintain(ctx context.Context) time.Time {
 	next, releaseErr := c.releaseDue(ctx, c.clock.Now())
 	stopped, groupsErr := c.checkGroups(ctx)
-	err := errors.Join(releaseErr, groupsErr, c.storeHealth(ctx))
+	err := errors.Join(releaseErr, groupsErr, c.renewStops(ctx), c.storeHealth(ctx))
 	c.logStoreError(ctx, err)
 	if stopped || err != nil {
 		return engine.Earliest(next, c.clock.Now().Add(maintainInterval))

@@ -13,22 +13,23 @@ import (
 // immediately, so the consumer keeps the claim until the retry is due. If the node dies first, the claim
 // expires and counts as a receive.
 type delayedRelease struct {
-	source source
-	due    time.Time
+	source   source
+	due      time.Time
+	position engine.Position
 	// Only the Ref field of each delivery is set.
 	deliveries []engine.Delivery
 }
 
-// releaseAt schedules a claimed message to be released at due, or when the consumer stops if that is
-// earlier.
-func (c *consumer) releaseAt(from source, ref engine.Ref, due time.Time) {
+// scheduleRelease schedules a claimed message to be released when its retry is due, or when the consumer
+// stops if that is earlier.
+func (c *consumer) scheduleRelease(from source, retry uncountedRetry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	i, found := slices.BinarySearchFunc(c.releases, due, func(r delayedRelease, t time.Time) int { return r.due.Compare(t) })
-	if !found || c.releases[i].source != from {
-		c.releases = slices.Insert(c.releases, i, delayedRelease{source: from, due: due})
+	i, found := slices.BinarySearchFunc(c.releases, retry.due, func(r delayedRelease, t time.Time) int { return r.due.Compare(t) })
+	if !found || c.releases[i].source != from || c.releases[i].position != retry.position {
+		c.releases = slices.Insert(c.releases, i, delayedRelease{source: from, due: retry.due, position: retry.position})
 	}
-	c.releases[i].deliveries = append(c.releases[i].deliveries, engine.Delivery{Ref: ref})
+	c.releases[i].deliveries = append(c.releases[i].deliveries, engine.Delivery{Ref: retry.ref})
 	if i == 0 {
 		background.Signal(c.changed)
 	}
@@ -42,7 +43,7 @@ func (c *consumer) releaseDue(ctx context.Context, by time.Time) (time.Time, err
 		if r.deliveries == nil {
 			return next, nil
 		}
-		err := r.source.release(ctx, r.deliveries)
+		err := r.source.release(ctx, r.deliveries, r.position)
 		if err == nil || engine.HasCode(err, engine.QueueNotFound) {
 			continue
 		}

@@ -21,6 +21,9 @@ const (
 	// successesPerFailure requests for each other message that has failed.
 	minSuccesses        = 10
 	successesPerFailure = 20
+	// maxPartialOutage is how long several failing FIFO groups count as an outage while the other groups
+	// succeed. Without a limit, a few bad messages would block their groups until the messages expire.
+	maxPartialOutage = time.Hour
 )
 
 // successCounts counts the successful requests of a consumer.
@@ -74,7 +77,7 @@ func (l *limiter) causesGatewayError(batch []engine.Delivery, res *Result, kind 
 		return false
 	}
 	tolerated := successes/successesPerFailure - (l.successes.recovered - m.successesBefore.recovered)
-	if kind == engine.FIFO {
+	if kind == engine.FIFO && now.Sub(m.firstFailure) < maxPartialOutage {
 		// A blocked group shows only one failing message, so a partial outage looks smaller than it is.
 		const otherGroupsInAnOutage = outageMessages - 1
 		tolerated = min(tolerated, otherGroupsInAnOutage-1)

@@ -110,12 +110,15 @@ func TestOutageWithGatewayErrorsCostsNoMessage(t *testing.T) {
 	}
 }
 
-func TestGatewayErrorsInFiveGroupsAreAnOutage(t *testing.T) {
+func TestGatewayErrorsInFiveGroupsAreAnOutageForAnHour(t *testing.T) {
 	run(t, setup{kind: engine.FIFO, maxReceives: 1}, func(r *rig) {
 		r.consume(consumer.Settings{}, poisoned(throttleWith(504)))
 		r.send(numbered(5, "!")...)
 		r.sendEverySecond(300)
 		r.wantMessages("dead")
+		advance(time.Hour)
+		r.sendEverySecond(120)
+		r.equal("dead letters", len(r.peek("dead")), 5)
 	})
 }
 

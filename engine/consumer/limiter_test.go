@@ -127,6 +127,21 @@ func TestProbesGetPastBadMessages(t *testing.T) {
 	}
 }
 
+func TestUncountedRetriesDoNotStarveOtherMessages(t *testing.T) {
+	for name, failure := range map[string]handler{"Throttled": throttleWith(429), "LastReceive": fail} {
+		t.Run(name, func(t *testing.T) {
+			run(t, setup{maxReceives: 1, sqlite: true}, func(r *rig) {
+				r.consume(consumer.Settings{}, poisoned(failure))
+				r.send(numbered(200, "!")...)
+				advance(10 * time.Minute)
+				r.send("good")
+				advance(5 * time.Second)
+				r.equal("acknowledged", r.status().Totals.Acked, int64(1))
+			})
+		})
+	}
+}
+
 func TestBadHeadAfterAnOutage(t *testing.T) {
 	run(t, setup{kind: engine.FIFO, maxReceives: 3}, func(r *rig) {
 		e := r.consume(consumer.Settings{}, refuse)

@@ -9,8 +9,9 @@ import (
 
 // uncountedRetry is a scheduled retry that does not increase the message's receive count.
 type uncountedRetry struct {
-	ref engine.Ref
-	due time.Time
+	ref      engine.Ref
+	due      time.Time
+	position engine.Position
 }
 
 // classifyRetries decides for each message in s.retry whether to retry it, dead-letter it or stop its FIFO
@@ -128,7 +129,9 @@ func (s *settlement) retryCounted(d *engine.Delivery, delay time.Duration) {
 func (s *settlement) releaseAfter(d *engine.Delivery, delay time.Duration, now time.Time) time.Duration {
 	delay = min(delay, MaxDelay-ClaimMargin)
 	s.hideFor(d, delay+ClaimMargin)
-	s.uncounted = append(s.uncounted, uncountedRetry{ref: d.Ref, due: now.Add(delay)})
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.uncounted = append(s.uncounted, uncountedRetry{ref: d.Ref, due: now.Add(delay), position: s.limiter.retryPosition(d.ID)})
 	return delay
 }
 

@@ -136,14 +136,14 @@ func (s *settlement) settle() {
 	s.withRetry(len(s.retry), s.classifyRetries)
 	s.storeErrors()
 	s.withRetry(len(s.stop), s.stopGroups)
-	s.withRetry(len(s.undo), func(ctx context.Context) error { return s.release(ctx, s.undo) })
+	s.withRetry(len(s.undo), func(ctx context.Context) error { return s.release(ctx, s.undo, engine.PreviousPosition) })
 	s.withRetry(len(s.deadLetters), s.moveDeadLetters)
 	s.withRetry(len(s.hide), func(ctx context.Context) error {
 		_, err := s.changeVisibility(ctx, s.hide)
 		return err
 	})
 	for _, r := range s.uncounted {
-		s.releaseAt(s.source, r.ref, r.due)
+		s.scheduleRelease(s.source, r)
 	}
 }
 

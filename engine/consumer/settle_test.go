@@ -165,6 +165,22 @@ func TestMessagesRetriedBehindABadMessageAreIsolated(t *testing.T) {
 	}
 }
 
+func TestStoppedGroupEndsWithItsTemporaryConsumer(t *testing.T) {
+	run(t, setup{kind: engine.FIFO, maxReceives: 1}, func(r *rig) {
+		spec := consumer.Spec{ID: "q", Queue: named("q"), Temporary: true, Settings: consumer.Settings{Exhausted: consumer.ExhaustedStopGroup}}
+		e := r.put(spec, fail)
+		r.send("a1", "a2")
+		advance(10 * time.Minute)
+		r.equal("stopped groups", len(r.status().StoppedGroups), 1)
+		r.ok(r.Resume(r.t.Context(), "q"))
+		e.wantBatches("0s a1 a2", "10m0s a1 a2")
+		r.restart()
+		r.put(spec, accept)
+		advance(2 * time.Minute)
+		r.equal("acknowledged", r.status().Totals.Acked, int64(2))
+	})
+}
+
 func TestStoppedGroup(t *testing.T) {
 	for name, c := range map[string]struct {
 		free func(*rig) error

@@ -45,12 +45,12 @@ func (s source) peek(ctx context.Context, sequences []uint64) (map[uint64]engine
 }
 
 // release makes claimed messages visible again without counting the receive.
-func (s source) release(ctx context.Context, deliveries []engine.Delivery) error {
+func (s source) release(ctx context.Context, deliveries []engine.Delivery, at engine.Position) error {
 	q, err := s.open(ctx, engine.ActionReceive)
 	if err != nil {
 		return err
 	}
-	return q.Release(ctx, deliveries)
+	return q.ReleaseTo(ctx, deliveries, at)
 }
 
 // changeVisibility sets the visibility timeouts of claimed messages, and returns an error or nil for each.

@@ -17,6 +17,9 @@ const (
 	// stoppedFor is the visibility timeout of a stopped group's first message. It exceeds the maximum
 	// retention period.
 	stoppedFor = 30 * 24 * time.Hour
+	// temporaryStop replaces stoppedFor for a temporary consumer, which renews the timeout. Such a consumer
+	// stores nothing, so nobody could resume its groups after a crash.
+	temporaryStop = time.Minute
 	// maxStoppedGroups is the number of groups that always fit in one record.
 	maxStoppedGroups = 200
 	// maintainInterval is how often stopped groups are checked. Removing a message causes no
@@ -30,6 +33,17 @@ type stoppedHead struct {
 	// Ref and Deadline identify the message's last delivery.
 	Ref      []byte    `json:"ref"`
 	Deadline time.Time `json:"deadline"`
+	// handle and receives are set only by a temporary consumer, to renew the timeout of that delivery.
+	handle   string
+	receives int
+}
+
+// isStopped reports whether the group's first message, m, still has the timeout that stopped the group.
+func (h stoppedHead) isStopped(m engine.Peeked, now time.Time) bool {
+	if h.handle == "" {
+		return m.Until.After(now.Add(2 * MaxDelay))
+	}
+	return m.Receives == h.receives && m.Until.After(now) && !m.Until.Equal(h.Deadline)
 }
 
 func (h stoppedHead) same(o stoppedHead) bool {
@@ -55,7 +69,11 @@ func (s *settlement) stopGroups(ctx context.Context) error {
 	if err := s.storeGroups(ctx); err != nil || len(s.stop) == 0 {
 		return err
 	}
-	if _, err := s.changeVisibility(ctx, visibilityChanges(s.stop, stoppedFor)); err != nil {
+	timeout := stoppedFor
+	if s.config.Temporary {
+		timeout = temporaryStop
+	}
+	if _, err := s.changeVisibility(ctx, visibilityChanges(s.stop, timeout)); err != nil {
 		return err
 	}
 	if err := s.storeGroups(ctx); err != nil {
@@ -92,7 +110,12 @@ func (s *settlement) storeGroups(ctx context.Context) error {
 				break
 			}
 			group := StoppedGroup{Group: strings.Clone(d.Group), MessageID: d.ID.String(), Sequence: d.Sequence, Since: now}
-			st.Groups = append(st.Groups, stoppedHead{StoppedGroup: group, Ref: []byte(d.Ref), Deadline: d.Deadline})
+			head := stoppedHead{StoppedGroup: group, Ref: []byte(d.Ref), Deadline: d.Deadline}
+			if s.config.Temporary {
+				head.handle = d.Handle
+				head.receives = d.Receives
+			}
+			st.Groups = append(st.Groups, head)
 		}
 		return nil
 	})
@@ -120,9 +143,9 @@ func (r *Registry) partitionGroups(ctx context.Context, s storedState) (stopped,
 	if err != nil && !engine.HasCode(err, engine.QueueNotFound) {
 		return nil, nil, err
 	}
-	far := r.engine.Clock().Now().Add(2 * MaxDelay)
+	now := r.engine.Clock().Now()
 	for _, h := range s.Groups {
-		if found[h.Sequence].Until.After(far) {
+		if h.isStopped(found[h.Sequence], now) {
 			stopped = append(stopped, h)
 		} else if !found[h.Sequence].Until.Equal(h.Deadline) { // else it is about to be hidden
 			freed = append(freed, h)
@@ -149,6 +172,30 @@ func (c *consumer) checkGroups(ctx context.Context) (bool, error) {
 	return len(s.Groups) > 0, err
 }
 
+// renewStops keeps the groups of a temporary consumer stopped. See temporaryStop.
+func (c *consumer) renewStops(ctx context.Context) error {
+	c.mu.Lock()
+	hasGroups := len(c.stored.Groups) > 0
+	c.mu.Unlock()
+	now := c.clock.Now()
+	if !hasGroups || !c.spec.Load().Temporary || now.Sub(c.stopsRenewed) < temporaryStop/4 {
+		return nil
+	}
+	c.stopsRenewed = now
+	return c.registry.recordLock.With(ctx, func() error { // so that no renewal follows a resume
+		stopped, _, err := c.registry.partitionGroups(ctx, c.stored)
+		if len(stopped) == 0 {
+			return err
+		}
+		var changes []engine.HandleChange
+		for _, h := range stopped {
+			changes = append(changes, engine.HandleChange{Handle: h.handle, Timeout: temporaryStop})
+		}
+		_, err = c.stored.Queue.source(c.registry.engine).changeVisibility(ctx, changes)
+		return err
+	})
+}
+
 // restartGroups releases the first message of each stopped FIFO group. It undoes the last receive, so that
 // the message is tried once more instead of being dead-lettered.
 func (r *Registry) restartGroups(ctx context.Context, s storedState) error {
@@ -161,7 +208,7 @@ func (r *Registry) restartGroups(ctx context.Context, s storedState) error {
 		deliveries = append(deliveries, engine.Delivery{Ref: engine.Ref(h.Ref)})
 	}
 	queue := s.Queue.source(r.engine)
-	if err := queue.release(ctx, deliveries); err != nil {
+	if err := queue.release(ctx, deliveries, engine.PreviousPosition); err != nil {
 		return err
 	}
 	// Release the rest by sequence number, because a Ref is invalid after the data moves to another store.

@@ -200,10 +200,10 @@ func (r *reserveOnce) Take(bytes int64) bool {
 }
 
 // Release undoes receives: the messages become visible again, and the receives are not counted.
-func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref) error {
+func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref, at engine.Position) error {
 	_, err := onQueue(ctx, s, queue, func(e *Entry, _ *noResult) error {
 		_, err := submitRefs(ctx, s, e, "a release", refs, itself, func(q *rules.Queue, refs []engine.Ref) []error {
-			q.Release(refs)
+			q.Release(refs, at)
 			return nil
 		})
 		return err

@@ -30,7 +30,7 @@ type runCommand struct {
 	Filter         []string `group:"Filters and FIFO" sep:"none" placeholder:"PATTERN" help:"Deliver only messages that match this pattern, such as {\"body\":{\"type\":[\"paid\"]}}. Other messages are DELETED unless you set --filtered. Can be repeated."`
 	Filtered       string   `group:"Filters and FIFO" placeholder:"ACTION" help:"What to do with messages that match no filter: delete, dead-letter or leave (default: delete)."`
 	KeepOrder      string   `group:"Filters and FIFO" placeholder:"MODE" help:"When a FIFO message fails, \"on\" also retries the later messages of its group in the batch, and \"off\" deletes them as AWS does (default: on)."`
-	StopGroupAfter string   `group:"Filters and FIFO" placeholder:"N" help:"Stop a FIFO message group after its first message fails this many times, until you run \"queues consumer resume\"."`
+	StopGroupAfter string   `group:"Filters and FIFO" placeholder:"N" help:"Stop a FIFO message group after its first message fails this many times, or reaches the queue's maxReceiveCount. The message is tried again after \"queues consumer resume\" or a restart."`
 }
 
 func (*runCommand) Help() string {

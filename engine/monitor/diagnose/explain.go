@@ -101,6 +101,8 @@ func explainAvailable(q Queue, m Message, now time.Time) Explanation {
 			Reason: NoReceives,
 			Text:   fmt.Sprintf("No active consumer: the last receive was at %s, %s ago.", timestamp(q.LastReceive, q.ClockAhead), Age(now.Sub(q.LastReceive))),
 		}
+	case m.Late && m.Receives < 3: // the failures did not count as receives
+		return Explanation{Reason: Late, Text: "The message is available, but other messages are delivered first because its last delivery failed."}
 	case m.Late:
 		return Explanation{Reason: Late, Text: fmt.Sprintf("The message is available, but other messages are delivered first because it was received %s.", times(m.Receives))}
 	case m.Noisy:

@@ -128,11 +128,11 @@ func (s *Store) recordDeliveries(ctx context.Context, queue engine.QueueID, begu
 }
 
 // Release calls the underlying store and records that the deliveries were undone.
-func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref) error {
+func (s *Store) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref, at engine.Position) error {
 	s.gate.enter()
 	defer s.gate.leave()
 	e := s.event(Undone)
-	if err := s.Store.Release(ctx, queue, refs); err != nil {
+	if err := s.Store.Release(ctx, queue, refs, at); err != nil {
 		return err
 	}
 	for _, ref := range refs {

@@ -146,6 +146,7 @@ func copyMessage(msg engine.Message) engine.Message {
 // hide puts a message in flight for the timeout, or makes it visible when that
 // is zero.
 func (msg *modelMessage) hide(now time.Time, timeout time.Duration) {
+	msg.releasedToBack = time.Time{}
 	msg.place = visible
 	msg.due = now.Add(timeout)
 	if timeout > 0 {

@@ -83,14 +83,14 @@ func (m *Model) DeliveryStatus(ctx context.Context, queue engine.QueueID, sequen
 	group := q.messages[i].Group
 	fifo := q.Kind == engine.FIFO
 	for _, msg := range slices.Backward(q.messages[:i]) {
-		if msg.place == visible && (fifo || msg.receivesHere <= maxReceivesBeforeLate) {
+		if msg.place == visible && (fifo || !msg.isLate()) {
 			st.Ahead++
 		}
 		if msg.place != visible && fifo && msg.Group == group {
 			st.WaitsFor = msg.sequence
 		}
 	}
-	st.Late = !fifo && q.messages[i].receivesHere > maxReceivesBeforeLate
+	st.Late = !fifo && q.messages[i].isLate()
 	st.Noisy, st.Ahead, st.More = q.noisy(now)[group], min(st.Ahead, engine.MaxCounted), st.Ahead > engine.MaxCounted
 	return st, nil
 }

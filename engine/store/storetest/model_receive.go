@@ -36,7 +36,7 @@ func (m *Model) Receive(ctx context.Context, p engine.ReceiveParams) (engine.Rec
 	if p.Receiver.Take(int64(size)) {
 		return r, nil
 	}
-	if err := m.Release(context.WithoutCancel(ctx), p.Queue, refs); err != nil {
+	if err := m.Release(context.WithoutCancel(ctx), p.Queue, refs, engine.PreviousPosition); err != nil {
 		return engine.ReceiveResult{}, err
 	}
 	return engine.ReceiveResult{}, &engine.Error{Code: engine.Overloaded, Text: "the receiver has no memory for the messages"}
@@ -197,18 +197,23 @@ func (m *Model) offer(q *modelQueue, now time.Time) (offered []*modelMessage, he
 	return append(m.overdueFirst(offered[:quiet]), m.overdueFirst(offered[quiet:])...), held
 }
 
+// isLate reports whether a message of a standard queue yields to the others.
+func (msg *modelMessage) isLate() bool {
+	return !msg.releasedToBack.IsZero() || msg.receivesHere > maxReceivesBeforeLate
+}
+
 // overdueFirst moves the messages that have yielded long enough to the front. A store may
 // leave some of them for its next round, so in a randomized test the model follows the store's choice.
 func (m *Model) overdueFirst(offered []*modelMessage) []*modelMessage {
-	regular := slices.DeleteFunc(slices.Clone(offered), func(msg *modelMessage) bool { return msg.receivesHere > maxReceivesBeforeLate })
+	regular := slices.DeleteFunc(slices.Clone(offered), func(msg *modelMessage) bool { return msg.isLate() })
 	var front, rest []*modelMessage
 	isOverdue := func(msg *modelMessage) bool {
-		if msg.receivesHere <= maxReceivesBeforeLate || len(regular) == 0 {
+		if !msg.isLate() || len(regular) == 0 {
 			return false
 		}
 		mayOvertake := func(other *modelMessage) bool { return other.arrived.Sub(msg.last) > yieldTime }
 		if m.rank == nil {
-			return mayOvertake(regular[0])
+			return mayOvertake(regular[0]) && regular[0].arrived.Sub(msg.releasedToBack) > yieldTime
 		}
 		receivedEarlier := func(other *modelMessage) bool { return m.rank(other) >= 0 && m.rank(other) < m.rank(msg) }
 		staysAhead := func(other *modelMessage) bool { return receivedEarlier(other) && !slices.Contains(front, other) }
@@ -227,7 +232,7 @@ func (m *Model) overdueFirst(offered []*modelMessage) []*modelMessage {
 // priorityClass returns a message's priority class, lowest first. Noisy groups come after quiet groups.
 func (m *Model) priorityClass(msg *modelMessage, noisy map[string]bool) int {
 	switch {
-	case m.returnedLast && msg.receivesHere > maxReceivesBeforeLate:
+	case m.returnedLast && msg.isLate():
 		return 2
 	case noisy[msg.Group]:
 		return 1
@@ -238,8 +243,8 @@ func (m *Model) priorityClass(msg *modelMessage, noisy map[string]bool) int {
 // compareOrder compares the delivery order of two messages of a standard queue, ignoring whether their groups are
 // noisy.
 func (m *Model) compareOrder(a, b *modelMessage) int {
-	aLast := a.receivesHere > maxReceivesBeforeLate
-	bLast := b.receivesHere > maxReceivesBeforeLate
+	aLast := a.isLate()
+	bLast := b.isLate()
 	aPlace := cmp.Or(a.batch, a.sequence)
 	bPlace := cmp.Or(b.batch, b.sequence)
 	switch {

@@ -26,7 +26,7 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 	report := m.settleAndReport(target, now)
 	begin := target.turn(now)
 	var open uint64
-	anyLate := slices.ContainsFunc(dead, func(msg *modelMessage) bool { return msg.receivesHere > maxReceivesBeforeLate })
+	anyLate := slices.ContainsFunc(dead, func(msg *modelMessage) bool { return msg.isLate() })
 	for _, msg := range dead {
 		q.remove(msg)
 		letter := m.data.arrive(target, msg.Message, now)

@@ -37,7 +37,7 @@ func (w *modelData) resolve(q *modelQueue, ref engine.Ref, rule engine.StaleRule
 }
 
 // Release undoes receives.
-func (m *Model) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref) error {
+func (m *Model) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref, at engine.Position) error {
 	m.data.mu.Lock()
 	defer m.data.mu.Unlock()
 	q, now, err := m.queue(ctx, queue)
@@ -53,6 +53,9 @@ func (m *Model) Release(ctx context.Context, queue engine.QueueID, refs []engine
 		msg.place = visible
 		msg.due = now
 		q.uncommitted.Undone++
+		if at == engine.BackOfQueue && q.Kind != engine.FIFO {
+			msg.releasedToBack = now
+		}
 		msg.delivery = 0
 		msg.receives--
 		msg.receivesHere--

@@ -35,8 +35,8 @@ func (n *nodes) Secret() [32]byte { return n.next().Secret() }
 
 func (n *nodes) Health(ctx context.Context) error { return n.next().Health(ctx) }
 
-func (n *nodes) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref) error {
-	return n.next().Release(ctx, queue, refs)
+func (n *nodes) Release(ctx context.Context, queue engine.QueueID, refs []engine.Ref, at engine.Position) error {
+	return n.next().Release(ctx, queue, refs, at)
 }
 
 // Namespaces is for a caller who has just looked in the wrong namespace, on the same node.

@@ -21,6 +21,7 @@ func orderTests() []test {
 		{"PoisonDoesNotStarveRetries", testPoisonDoesNotStarveRetries},
 		{"ThirdReturnByDeadline", testThirdReturnByDeadline},
 		{"PoisonDoesNotStarve", testPoison},
+		{"ReleaseToTheBack", testReleaseToTheBack},
 		{"KeepsRankingLast", testRanksLast},
 		{"MixedPlaces", testMixedPlaces},
 		{"GapsDoNotHide", testGaps},
@@ -181,6 +182,16 @@ func testPoison(t testing.TB, e *env) {
 	if !slices.Equal(got, []string{"poison", "venom"}) {
 		t.Errorf("received %q, want the two that came back too often", got)
 	}
+}
+
+func testReleaseToTheBack(t testing.TB, e *env) {
+	q := e.create("q")
+	e.send(q, "a b")
+	if err := e.store.Release(t.Context(), q.ID, refsOf(e.receive(q, 1)), engine.BackOfQueue); err != nil {
+		t.Fatal(err)
+	}
+	e.send(q, "c")
+	e.expect(q, "b c a")
 }
 
 func testRanksLast(_ testing.TB, e *env) {

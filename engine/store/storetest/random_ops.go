@@ -280,8 +280,12 @@ func (w *randomTest) release() {
 		want = append(want, h.model)
 		w.inFlight.drop(h, engine.RejectStale)
 	}
-	w.log.note("Release %v: %v", q, handles)
-	w.compare.sameError(w.e.store.Release(w.t.Context(), q.real, got), w.model.Release(w.t.Context(), q.model, want))
+	at := engine.PreviousPosition
+	if w.gen.chance(3) {
+		at = engine.BackOfQueue
+	}
+	w.log.note("Release %v to position %d: %v", q, at, handles)
+	w.compare.sameError(w.e.store.Release(w.t.Context(), q.real, got, at), w.model.Release(w.t.Context(), q.model, want, at))
 }
 
 func (w *randomTest) advance() {

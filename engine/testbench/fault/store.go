@@ -176,7 +176,7 @@ func (s *store) receiveOutOfOrder(ctx context.Context, p engine.ReceiveParams) (
 	p.Max++
 	res, err := s.Store.Receive(ctx, p)
 	if len(res.Messages) == p.Max {
-		err = s.Release(context.WithoutCancel(ctx), p.Queue, []engine.Ref{res.Messages[0].Ref})
+		err = s.Release(context.WithoutCancel(ctx), p.Queue, []engine.Ref{res.Messages[0].Ref}, engine.PreviousPosition)
 		res.Messages = res.Messages[1:]
 		res.More = true
 	}

@@ -221,8 +221,7 @@ func addWorker(r *request, spec consumer.Spec, pool *consumer.Workers, in relay.
 	w.leave = sync.OnceFunc(func() {
 		if function.StopGroupAfter > 0 {
 			w.stopWaiting()
-			// Resume stopped groups now, because nobody can once the consumer is gone. Store failures are
-			// reported elsewhere.
+			// If this fails, the stopped groups continue when the consumer no longer renews their timeout.
 			_ = consumers.Resume(context.Background(), spec.ID)
 		}
 		s.mu.Lock()

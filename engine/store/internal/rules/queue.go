@@ -175,12 +175,20 @@ func (q *Queue) relocate(m *Message, to location) {
 }
 
 func (q *Queue) makeVisible(m *Message) {
-	place := VisiblePlace(q.Kind, m.Receives)
-	if place == Late && q.State.Lists[LateList].Size == 0 {
-		first := LateRound{Since: m.LastReceived}
+	if VisiblePlace(q.Kind, m.Receives) == Late {
+		q.makeLate(m, m.LastReceived)
+		return
+	}
+	q.relocate(m, location{place: Ready})
+}
+
+// makeLate makes a message visible behind the others. If no other message is [Late], it begins a round at since.
+func (q *Queue) makeLate(m *Message, since Time) {
+	if q.State.Lists[LateList].Size == 0 {
+		first := LateRound{Since: since}
 		q.State.LateRounds = LateRounds{Quiet: first, Noisy: first}
 	}
-	q.relocate(m, location{place: place})
+	q.relocate(m, location{place: Late})
 }
 
 // endHiding makes a message visible. If the message was in flight, the statistics count it as returned.

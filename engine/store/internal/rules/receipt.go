@@ -36,9 +36,9 @@ func (q *Queue) ChangeVisibility(p *engine.ChangeVisibilityParams) []error {
 }
 
 // Release makes received messages visible again without counting the receives; see [engine.Store].
-func (q *Queue) Release(refs []engine.Ref) {
+func (q *Queue) Release(refs []engine.Ref, at engine.Position) {
 	for _, ref := range refs {
-		receipts{q: q, stale: engine.RejectStale, rejectExpired: true}.release(ref)
+		receipts{q: q, stale: engine.RejectStale, rejectExpired: true}.release(ref, at)
 	}
 	readyGroups{q}.update()
 }
@@ -143,7 +143,7 @@ func (rs receipts) changeVisibility(c engine.Change, maxTotal time.Duration) err
 
 // release makes a received message visible and restores its receive count. It ignores a reference that
 // resolve rejects.
-func (rs receipts) release(ref engine.Ref) {
+func (rs receipts) release(ref engine.Ref, at engine.Position) {
 	m, err := rs.resolve(ref)
 	if err != nil {
 		return
@@ -156,6 +156,10 @@ func (rs receipts) release(ref engine.Ref) {
 	m.Stamp = q.State.newStamp(m)
 	m.LastReceived = m.PreviousReceived
 	q.totals.Undone++
+	if at == engine.BackOfQueue && !q.fifo() {
+		q.makeLate(m, q.now)
+		return
+	}
 	q.makeVisible(m)
 	if q.fifo() {
 		delays{q}.applyDelay(m)
