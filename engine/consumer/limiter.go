@@ -28,8 +28,6 @@ const (
 	minFailingTime = 5 * time.Minute
 	// isolateAfter is the number of failed batches after which a message is delivered alone.
 	isolateAfter = 2
-	// retriesInPlace is the number of uncounted failures for which a message may keep its position.
-	retriesInPlace = 2
 	// stuckAfter is how long a message is throttled before the status reports it.
 	stuckAfter = 5 * time.Minute
 	// maxTracked bounds the messages whose failures the limiter remembers.
@@ -241,16 +239,6 @@ func (l *limiter) mayExhaust(id engine.MessageID, now time.Time) bool {
 	}
 	l.nextExhaust = now.Add(exhaustInterval)
 	return true
-}
-
-// retryPosition returns where a message goes after a failure that does not count as a receive. The store
-// only moves messages back by their receive count, so a consumer that has slowed down would otherwise spend
-// all its requests on the same bad messages.
-func (l *limiter) retryPosition(id engine.MessageID) engine.Position {
-	if l.streak.length >= slowStreak || l.messages[id].uncounted >= retriesInPlace {
-		return engine.BackOfQueue
-	}
-	return engine.PreviousPosition
 }
 
 func (l *limiter) recordFailure(res *Result, now time.Time) {

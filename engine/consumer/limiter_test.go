@@ -142,6 +142,19 @@ func TestUncountedRetriesDoNotStarveOtherMessages(t *testing.T) {
 	}
 }
 
+func TestThrottledMessagesDoNotExpireBehindNewArrivals(t *testing.T) {
+	run(t, setup{retention: 2 * time.Minute}, func(r *rig) {
+		e := r.consume(consumer.Settings{BatchSize: 1, MaxConcurrency: 1}, throttleWith(429))
+		r.send("a", "b", "c")
+		advance(20 * time.Second)
+		e.answer(after(time.Second, accept))
+		r.send(numbered(10, "x")...)
+		r.sendEverySecond(120)
+		advance(time.Minute)
+		r.equal("acknowledged", r.status().Totals.Acked, int64(133))
+	})
+}
+
 func TestBadHeadAfterAnOutage(t *testing.T) {
 	run(t, setup{kind: engine.FIFO, maxReceives: 3}, func(r *rig) {
 		e := r.consume(consumer.Settings{}, refuse)

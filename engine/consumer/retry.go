@@ -129,10 +129,30 @@ func (s *settlement) retryCounted(d *engine.Delivery, delay time.Duration) {
 func (s *settlement) releaseAfter(d *engine.Delivery, delay time.Duration, now time.Time) time.Duration {
 	delay = min(delay, MaxDelay-ClaimMargin)
 	s.hideFor(d, delay+ClaimMargin)
+	s.uncounted = append(s.uncounted, uncountedRetry{ref: d.Ref, due: now.Add(delay), position: s.retryPosition(d)})
+	return delay
+}
+
+const (
+	// retriesInPlace is the number of uncounted failures for which a message may keep its position.
+	retriesInPlace = 2
+	// minRetentionToYield keeps messages from expiring at the back of a queue, where they yield to new
+	// arrivals for five minutes.
+	minRetentionToYield = 30 * time.Minute
+)
+
+// retryPosition returns where a message goes after a failure that does not count as a receive. The store
+// only moves messages back by their receive count, so a consumer that has slowed down would otherwise spend
+// all its requests on the same bad messages.
+func (s *settlement) retryPosition(d *engine.Delivery) engine.Position {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.uncounted = append(s.uncounted, uncountedRetry{ref: d.Ref, due: now.Add(delay), position: s.limiter.retryPosition(d.ID)})
-	return delay
+	failedAlone := len(s.retry) == 1
+	mayBlockOthers := s.limiter.streak.length >= slowStreak || s.limiter.messages[d.ID].uncounted >= retriesInPlace
+	if failedAlone && mayBlockOthers && s.snapshot.Retention >= minRetentionToYield {
+		return engine.BackOfQueue
+	}
+	return engine.PreviousPosition
 }
 
 // retryUncounted schedules a retry that does not increase the receive count.

@@ -32,7 +32,9 @@ type setup struct {
 	// maxReceives gives the queue "q" a redrive to "dead".
 	maxReceives    int
 	shared, sqlite bool
-	options        consumer.Options
+	// retention is 14 days if it is zero.
+	retention time.Duration
+	options   consumer.Options
 }
 
 // rig is one node under simulated time, with the queues "q" and "dead".
@@ -172,6 +174,9 @@ func named(name string) engine.QueueName {
 
 func (r *rig) create(name string) {
 	s := engine.Settings{Retention: 14 * 24 * time.Hour, VisibilityTimeout: 20 * time.Second}
+	if r.retention > 0 {
+		s.Retention = r.retention
+	}
 	if name == "q" && r.maxReceives > 0 {
 		s.Redrive = &engine.Redrive{Target: named("dead"), MaxReceives: r.maxReceives}
 	}
