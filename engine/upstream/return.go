@@ -235,7 +235,7 @@ func (r *returnStep) moveExclusively(ctx context.Context, known state) error {
 		defer cancel()
 		_, _ = r.engine.Lease(ctx, engine.LeaseParams{Name: lease.Name, Holder: lease.Holder}) // or else it expires
 	}()
-	if err := r.begin(ctx, known); err != nil || r.result.Needs != nil {
+	if err := r.begin(ctx, known); err != nil || r.result.Needs != nil || r.result.WaitsFor != "" {
 		return err
 	}
 	if err := r.moveAll(ctx); err != nil {
@@ -263,7 +263,8 @@ func (r *returnStep) readUpstream(ctx context.Context, known state) error {
 	return nil
 }
 
-// begin calls readUpstream, and then keeps consumers from the local messages.
+// begin calls readUpstream, and then keeps consumers from the local messages. It sets WaitsFor instead if the
+// pause of a FIFO queue's sends has ended meanwhile.
 func (r *returnStep) begin(ctx context.Context, known state) error {
 	if err := r.readUpstream(ctx, known); err != nil {
 		_ = r.updateInProxy(ctx, (*state).stopReturn) // or else it expires
@@ -286,7 +287,8 @@ func (r *returnStep) begin(ctx context.Context, known state) error {
 		s.PartlyReturned = r.keepsOrder()
 	})
 	if err == nil && hasAcceptedSends {
-		return invalid("the queue %s accepted sends again before its return could begin: run the command again", r.name.Name)
+		r.result.WaitsFor = "a new pause of its sends" // which the next step begins
+		return nil
 	}
 	if err == nil && !wasReturning {
 		r.sleep(ctx, settingsLag) // for other nodes, and for the receives under way

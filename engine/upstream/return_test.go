@@ -444,3 +444,24 @@ func TestReturnWaitsForAMoveTask(t *testing.T) {
 		n.wantReturn("orders", false, 100, 0)
 	})
 }
+
+func TestReturnPausesSendsAgainIfThePauseEndsDuringAStep(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		_, there := n.rolledBack("q.fifo", "a1 a2")
+		_, err := n.Return(w.Context(), anybody, named("q.fifo"), false)
+		w.must(err)
+		time.Sleep(2*upstream.DefaultWaits.Quiet - time.Second)
+		w.aws.SetHook(func(upstream.Action, bool) error {
+			time.Sleep(time.Second)
+			return nil
+		})
+		got, err := n.Return(w.Context(), anybody, named("q.fifo"), false)
+		if err != nil || got.Moved > 0 || got.WaitsFor != "a new pause of its sends" {
+			w.Fatalf("got %+v, %v; want the return to wait", got, err)
+		}
+		w.aws.SetHook(nil)
+		n.wantReturn("q.fifo", false, 2, 0)
+		there.drain("a1 a2")
+	})
+}

@@ -116,7 +116,7 @@ func (a *application) killDuringReturn() {
 	onAWS := a.urlOnAWS("ledger.fifo")
 	ctx, cancel := context.WithCancel(a.t.Context())
 	var command sync.WaitGroup
-	command.Go(func() { _ = a.tryUntil(ctx, "queues migrate return --yes") })
+	command.Go(func() { a.t.Log("the interrupted return:", a.tryUntil(ctx, "queues migrate return --yes")) })
 	defer command.Wait()
 	defer cancel()
 	eventually(a.t, "the return has begun", func() bool { return countMessages(a.t, a.account.sdk, onAWS) > 0 })
