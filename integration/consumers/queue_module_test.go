@@ -39,6 +39,7 @@ func TestQueueHandlerExample(t *testing.T) {
 	if out, err := curl.Output(); err != nil || string(out) != "queued /reports/7\nqueued /reports/fail\n" {
 		t.Fatalf("curl got %q, %v", out, err)
 	}
+	jobs.says("receive 3 of 3")
 	failed.says("1 processed")
 	printed := regexp.MustCompile(`(?m)^(finished|attempt|gave up) .*`).FindAllString(jobs.output.String()+failed.output.String(), -1)
 	if got := strings.Join(printed, "\n"); got != blocks[4] {

@@ -52,7 +52,7 @@ var damages = []struct {
 	{"the wrong group", `update delivery set grp = null`},
 	{"invalid delivery state", `update delivery set due = null`},
 	{"invalid delivery state", `update delivery set place = 9 where place = 3`},
-	{"invalid delivery state", `update delivery set place = 4 where place = 3`},
+	{"invalid delivery state", `update delivery set place = 2 where place = 3`},
 	{"the wrong list", `update delivery set list = null`},
 	{"message group belongs to no queue", `update grp set epoch = epoch + 999`},
 	{"the wrong version", `insert into grp select epoch, grp, version - 1, head, members, hidden from grp`},

@@ -53,7 +53,7 @@ var damages = []struct {
 	{"invalid delivery state", `UPDATE deliveries SET due = NULL`},
 	{"invalid delivery state", `UPDATE deliveries SET place = 1 WHERE place = 2`},
 	{"invalid delivery state", `UPDATE deliveries SET place = 11 WHERE place = 3`},
-	{"invalid delivery state", `UPDATE deliveries SET place = 4 WHERE place = 3`},
+	{"invalid delivery state", `UPDATE deliveries SET place = 2 WHERE place = 3`},
 	{"invalid delivery state", `UPDATE deliveries SET first_received = 0`},
 	{"the wrong list", `UPDATE deliveries SET list = NULL, group_number = NULL WHERE place = 3`},
 	{"the wrong list", `UPDATE deliveries SET list = NULL WHERE place = 11`},
