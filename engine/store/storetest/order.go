@@ -186,12 +186,15 @@ func testPoison(t testing.TB, e *env) {
 
 func testReleaseToTheBack(t testing.TB, e *env) {
 	q := e.create("q")
-	e.send(q, "a b")
+	e.send(q, "a")
 	if err := e.store.Release(t.Context(), q.ID, refsOf(e.receive(q, 1)), engine.BackOfQueue); err != nil {
 		t.Fatal(err)
 	}
-	e.send(q, "c")
-	e.expect(q, "b c a")
+	for _, body := range []string{"b", "c", "d"} {
+		e.send(q, body)
+		e.expectOne(q, body)
+	}
+	e.expectOne(q, "a")
 }
 
 func testRanksLast(_ testing.TB, e *env) {
