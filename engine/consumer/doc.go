@@ -36,7 +36,8 @@
 //  1. A message that fails waits for its retry, longer each time. After two failed batches it
 //     is delivered alone. A batch that was throttled or never arrived costs no receive.
 //  2. While nothing succeeds, the consumer slows down, until it sends one message a second.
-//     Without a connection it tries once a minute. Failed messages move to the back of the queue.
+//     Without a connection it tries once a minute. A message that fails alone may move to the
+//     back of a standard queue (see retryPosition).
 //  3. While nothing succeeds, only the messages that were in flight at first may run out of
 //     retries, and one more a minute. For the others the last receive does not count.
 //
