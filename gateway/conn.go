@@ -19,10 +19,9 @@ import (
 
 // countedConn is a connection that counts against the limit until closed.
 //
-// It sets deadlines lazily. net/http and the server ask for about ten per request. Each
+// It sets read deadlines lazily. net/http and the server ask for about ten per request. Each
 // would move a timer, yet most never matter because the data has already arrived. So a
-// read deadline is applied only when a read starts, and one write deadline covers many
-// responses.
+// read deadline is applied only when a read starts.
 type countedConn struct {
 	net.Conn
 	conns *connections
@@ -42,10 +41,8 @@ type countedConn struct {
 
 	// remote is the peer's address without its port.
 	remote string
-	// writeTimeout is the minimum time allowed for a write. writeDeadline is the current
-	// deadline. Only one goroutine writes.
-	writeTimeout  time.Duration
-	writeDeadline time.Time
+	// writeTimeout is the time allowed for a write.
+	writeTimeout time.Duration
 
 	// lastKey and lastPrincipal cache the last result of principalOf.
 	lastKey, lastPrincipal string
@@ -175,13 +172,10 @@ func (c *countedConn) SetDeadline(t time.Time) error {
 	return c.SetWriteDeadline(t)
 }
 
-// Write allows the peer writeTimeout to read p, or up to 10% more.
+// Write allows the peer writeTimeout to read p.
 func (c *countedConn) Write(p []byte) (int, error) {
-	if now := time.Now(); c.writeDeadline.Sub(now) < c.writeTimeout {
-		c.writeDeadline = now.Add(c.writeTimeout + c.writeTimeout/10)
-		if err := c.Conn.SetWriteDeadline(c.writeDeadline); err != nil {
-			return 0, err
-		}
+	if err := c.SetWriteDeadline(time.Now().Add(c.writeTimeout)); err != nil {
+		return 0, err
 	}
 	return c.Conn.Write(p)
 }

@@ -40,7 +40,7 @@ type Limits struct {
 	HeaderTimeout time.Duration
 	// BodyTimeout is how long a peer may take to send its body.
 	BodyTimeout time.Duration
-	// WriteTimeout is how long a peer may take to read its response, plus up to 10%. It
+	// WriteTimeout is how long a peer may take to read its response. It
 	// starts when the response is ready, so it does not affect long polls.
 	WriteTimeout time.Duration
 	// IdleTimeout is how long a connection is kept without a request.

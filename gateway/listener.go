@@ -27,7 +27,7 @@ const minIdle = time.Second
 type limitedListener struct {
 	net.Listener
 	conns *connections
-	// writeTimeout is the minimum time that a peer gets to read.
+	// writeTimeout is the time that a peer gets to read.
 	writeTimeout time.Duration
 	// tls is nil for plain HTTP. handshakeTimeout limits the server's writes during the
 	// handshake.

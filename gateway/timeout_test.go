@@ -171,16 +171,27 @@ func TestSlowReader(t *testing.T) {
 			Undo:   func(context.Context) { undone.Store(true) },
 		}, nil
 	}), func(t *testing.T, l *pipeListener) {
-		c := l.dial()
-		defer c.Close()
-		io.WriteString(c, receive)
-		time.Sleep(60*time.Second - time.Millisecond)
-		if undone.Load() {
-			t.Error("given back before the time was over")
-		}
-		time.Sleep(6*time.Second + 2*time.Millisecond)
-		if !undone.Load() {
-			t.Error("not given back when the time was over")
+		for earlier := range 2 { // a new connection, and then a reused connection
+			undone.Store(false)
+			c := l.dial()
+			for range earlier {
+				io.WriteString(c, receive)
+				resp, err := http.ReadResponse(bufio.NewReader(c), nil)
+				if err != nil {
+					t.Fatal(err)
+				}
+				io.Copy(io.Discard, resp.Body)
+			}
+			io.WriteString(c, receive)
+			time.Sleep(60*time.Second - time.Millisecond)
+			if undone.Load() {
+				t.Errorf("request %d: given back before the time was over", earlier+1)
+			}
+			time.Sleep(2 * time.Millisecond)
+			if !undone.Load() {
+				t.Errorf("request %d: not given back when the time was over", earlier+1)
+			}
+			c.Close()
 		}
 	})
 }
