@@ -201,6 +201,15 @@ func TestSwitchWaitsForAMoveTaskOnAWS(t *testing.T) {
 	})
 }
 
+func TestSwitchReportsThatMoveTasksCannotBeListed(t *testing.T) {
+	attached(t, func(w *world) {
+		w.fail(&account.DeniedError{}, sqs.ListMessageMoveTasks)
+		done, err := w.SwitchQueue(w.Context(), operator, engine.QueueName{Namespace: home, Name: "jobs"}, upstream.SwitchParams{To: upstream.Pull})
+		w.must(err)
+		w.wantText(done.Findings, "move tasks of dead on AWS could not be listed: AWS denied sqs:ListMessageMoveTasks")
+	})
+}
+
 func TestCancelGoesToTheIssuerOfTheHandle(t *testing.T) {
 	inEachStage(t, func(w *world, stage upstream.Stage) {
 		for range 5 {

@@ -12,7 +12,6 @@ import (
 	"queues/engine/base/audit"
 	"queues/engine/topic"
 	"queues/engine/upstream"
-	"queues/protocol"
 	"queues/protocol/sqs"
 )
 
@@ -45,12 +44,15 @@ func (s *Service) SwitchQueue(ctx context.Context, who engine.Principal, name en
 	}
 	if redrive := g.Redrive; redrive != nil && before.Target == upstream.Proxy && p.To != upstream.Proxy {
 		// The dead-letter queue leaves Proxy too.
-		if _, err := s.syncForSwitch(ctx, who, queueResource(redrive.Target.Name), before.Target, p); err != nil {
+		notes, err := s.syncForSwitch(ctx, who, queueResource(redrive.Target.Name), before.Target, p)
+		if err != nil {
 			return none, err
 		}
+		findings = append(findings, notes...)
 	}
 	done, err := s.o.Upstreams.Switch(ctx, who, name, p)
-	if findings != nil && engine.HasCode(err, engine.QueueNotFound) {
+	acceptsRemovals := p.To == before.Target && findings != nil
+	if acceptsRemovals && engine.HasCode(err, engine.QueueNotFound) {
 		return upstream.Switched{Status: before, Findings: findings, Removed: true}, nil
 	}
 	if err != nil {
@@ -81,8 +83,8 @@ func note(format string, args ...any) upstream.Finding {
 	return upstream.Finding{Level: upstream.Note, Text: fmt.Sprintf(format, args...)}
 }
 
-// syncForSwitch syncs a resource if the switch moves it forward or accepts removals, and returns a
-// note about those removals. A rollback makes no call, so that it works while AWS is failing.
+// syncForSwitch syncs a resource if the switch moves it forward or accepts removals, and returns notes about
+// those removals and about checks that could not run. A rollback makes no call, so that it works while AWS is failing.
 func (s *Service) syncForSwitch(
 	ctx context.Context, who engine.Principal, name upstream.ResourceName, from upstream.Stage, p upstream.SwitchParams,
 ) ([]upstream.Finding, error) {
@@ -100,9 +102,7 @@ func (s *Service) syncForSwitch(
 		}
 	}
 	if isForward && from == upstream.Proxy && name.Type == upstream.QueueResource && !p.Force {
-		if err := r.checkNoMoveTask(ctx, name.Name); err != nil {
-			return nil, err
-		}
+		return r.checkNoMoveTask(ctx, name.Name)
 	}
 	if p.To != from || len(state.Missing) == 0 {
 		return nil, nil
@@ -126,20 +126,24 @@ func (s *Service) syncForSwitch(
 
 // checkNoMoveTask returns InvalidUpstream if AWS reports a running move task of the queue. The pull would take
 // the task's remaining messages, and the task would complete without moving them.
-func (r *request) checkNoMoveTask(ctx context.Context, queue string) error {
+//
+// If the tasks cannot be listed, it only returns a note, because the messages are kept and moto has no move tasks.
+func (r *request) checkNoMoveTask(ctx context.Context, queue string) ([]upstream.Finding, error) {
 	c, err := r.connect()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer waitForAWS(r.caller.Request)()
 	in := &sqs.ListMessageMoveTasksInput{SourceARN: new(arn.New("sqs", c.account.Region, c.account.ID, queue).String())}
-	// A failure does not block the switch, because the messages are kept, and moto has no move tasks.
-	output, _ := c.do(ctx, sqs.Service, protocol.Call{Operation: sqs.ListMessageMoveTasks, Input: in}, "")
-	latest, _ := output.(*sqs.ListMessageMoveTasksOutput)
-	if latest != nil && len(latest.Results) > 0 && deref(latest.Results[0].Status) == "RUNNING" {
-		return invalid("the switch would cut short the move task of %s on AWS: wait until it has ended, or cancel it with CancelMessageMoveTask", queue)
+	latest, err := read[sqs.ListMessageMoveTasksOutput](ctx, c, sqs.Service, sqs.ListMessageMoveTasks, in)
+	if err != nil {
+		const format = "The move tasks of %s on AWS could not be listed: %s. If a task is running, start it again after the switch."
+		return []upstream.Finding{note(format, queue, textOf(err))}, nil
 	}
-	return nil
+	if len(latest.Results) > 0 && deref(latest.Results[0].Status) == "RUNNING" {
+		return nil, invalid("the switch would cut short the move task of %s on AWS: wait until it has ended, or cancel it with CancelMessageMoveTask", queue)
+	}
+	return nil, nil
 }
 
 // TopicSwitched is the result of a topic's switch. Its fields are as in [upstream.Switched].
