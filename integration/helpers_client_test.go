@@ -58,9 +58,9 @@ func newEnv(t *testing.T, s *testServer, w wire) *env {
 // client returns a client of an account and a region.
 func (s *testServer) client(t *testing.T, w wire, account, region string) *env {
 	t.Helper()
-	// The client drops an idle connection before the server does. In a bubble, a test may
-	// wake at the very instant of the server's timeout, and its request would get EOF.
-	transport := &http.Transport{DialContext: s.dial, MaxIdleConnsPerHost: 64, IdleConnTimeout: 30 * time.Second}
+	// The client does not retry, so it must drop an idle connection before the server does, or a request could
+	// get EOF. The pool also holds connections that were never used, which the server closes after 10 seconds.
+	transport := &http.Transport{DialContext: s.dial, MaxIdleConnsPerHost: 64, IdleConnTimeout: 4 * time.Second}
 	t.Cleanup(transport.CloseIdleConnections)
 	client := &http.Client{
 		Transport:     transport,

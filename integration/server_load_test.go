@@ -69,43 +69,46 @@ var reportsOfLoad = []bugReport{
 	// The measurement does not depend on the protocol, so the two protocols split
 	// the queues.
 	{22, "DepthCostsNothing", nil, func(t *testing.T, w wire) {
-		p := startBinary(t, "dev", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0")
-		e := newEnv(t, p.testServer(), w)
+		shallowServer := startBinary(t, "dev", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0")
+		deepServer := startBinary(t, "dev", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0")
+		shallow := newEnv(t, shallowServer.testServer(), w)
+		deep := newEnv(t, deepServer.testServer(), w)
 		tens := fullOrShort(100, 20)
-		deep := scaled(30_000)
+		depth := scaled(30_000)
 		shapes := map[int]int{1: 0, 100: 20} // groups, and the receives that hold some of them
 		if w.query {
-			shapes = map[int]int{deep: deep / 40}
+			shapes = map[int]int{depth: depth / 40}
 		}
-		cost := func(queue string) time.Duration {
+		queue := func(e *env, name string, n, groups int) string {
 			t.Helper()
-			from := p.cpu(t)
-			takeBatches(t, e, queue, tens)
-			return p.cpu(t) - from
-		}
-		queue := func(kind string, n, groups int) string {
-			t.Helper()
-			url := e.createNamed(t, fmt.Sprint(kind, groups, ".fifo"), attrs{"FifoQueue": "true", "VisibilityTimeout": "3600"})
+			url := e.createNamed(t, fmt.Sprint(name, groups, ".fifo"), attrs{"FifoQueue": "true", "VisibilityTimeout": "3600"})
 			fillGroups(t, e, url, n, groups)
 			return url
 		}
-		base := map[int]time.Duration{}
-		for groups := range shapes { // before the server holds much
-			base[groups] = cost(queue("small", tens*10, groups))
+		// The servers take turns, because the machine's speed varies with its load.
+		compare := func(state, big string, groups int) {
+			t.Helper()
+			small := queue(shallow, state, tens*10, groups)
+			shallowBefore, deepBefore := shallowServer.cpu(t), deepServer.cpu(t)
+			for range tens {
+				takeBatches(t, shallow, small, 1)
+				takeBatches(t, deep, big, 1)
+			}
+			base, cost := shallowServer.cpu(t)-shallowBefore, deepServer.cpu(t)-deepBefore
+			t.Logf("%d groups, %s: %v at a depth of %d, %v at a depth of %d", groups, state, base, tens*10, cost, depth)
+			if cost > 2*base+30*time.Millisecond {
+				t.Error("the deep queue costs more than twice as much")
+			}
 		}
 		for groups, holds := range shapes {
-			big := queue("big", deep, groups)
-			full := cost(big)
+			big := queue(deep, "big", depth, groups)
+			compare("visible", big, groups)
 			for range holds {
-				if len(e.receive(t, big)) == 0 {
+				if len(deep.receive(t, big)) == 0 {
 					t.Fatal("nothing came")
 				}
 			}
-			held := cost(big)
-			t.Logf("%d groups: %v of %d messages, %v of %d, %v with some in flight", groups, base[groups], tens*10, full, deep, held)
-			if limit := 2*base[groups] + 30*time.Millisecond; full > limit || held > limit {
-				t.Errorf("%d groups: %v for %d messages of a shallow queue, %v of a deep one, %v with some in flight", groups, base[groups], tens*10, full, held)
-			}
+			compare("in-flight", big, groups)
 		}
 	}},
 	{22, "MixedBatchesLoseNothing", func(t *testing.T, e *env) {
