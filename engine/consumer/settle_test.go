@@ -197,6 +197,14 @@ func TestStoppedGroup(t *testing.T) {
 			r.consume(consumer.Settings{}, accept).wantBatches("2m0s a1#2 a2")
 			return nil
 		}, nil},
+		"Abandon": {func(r *rig) error {
+			r.ok(r.RestartAbandonedGroups(r.t.Context(), "q"))
+			r.equal("stopped groups of a running consumer", len(r.status().StoppedGroups), 1)
+			r.Remove("q")
+			r.ok(r.RestartAbandonedGroups(r.t.Context(), "q"))
+			r.consume(consumer.Settings{}, accept).wantBatches("2m0s a1#2 a2")
+			return nil
+		}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run(t, setup{kind: engine.FIFO, maxReceives: 2, sqlite: name == "Resume"}, func(r *rig) {

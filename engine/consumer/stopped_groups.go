@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -194,6 +195,29 @@ func (c *consumer) renewStops(ctx context.Context) error {
 		_, err = c.stored.Queue.source(c.registry.engine).changeVisibility(ctx, changes)
 		return err
 	})
+}
+
+// RestartAbandonedGroups unblocks the FIFO groups of the consumers whose IDs begin with prefix and that this node
+// does not have, because nobody could resume them. If another node still has such a consumer, it retries the
+// first messages once. Before [Registry.Start], it does nothing.
+func (r *Registry) RestartAbandonedGroups(ctx context.Context, prefix string) error {
+	r.mu.Lock()
+	states := maps.Clone(r.states)
+	r.mu.Unlock()
+	for id, state := range states {
+		if !strings.HasPrefix(id, prefix) || len(state.Groups) == 0 || r.find(id) != nil {
+			continue
+		}
+		err := r.rewrite(ctx, id, func(s storedState) (*storedState, error) {
+			err := r.restartGroups(ctx, s)
+			s.Groups = nil
+			return &s, err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // restartGroups releases the first message of each stopped FIFO group. It undoes the last receive, so that

@@ -42,7 +42,14 @@ func (s *Server) openConsumers(functions []eventsource.Function) (err error) {
 func (s *Server) startConsumers(ctx context.Context) (giveUp func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var trying sync.WaitGroup
-	err := s.consumers.Start(ctx)
+	start := func() error {
+		if err := s.consumers.Start(ctx); err != nil {
+			return err
+		}
+		s.restartGroupsOfRemovedFunctions(ctx)
+		return nil
+	}
+	err := start()
 	if err != nil && ctx.Err() == nil {
 		s.log.LogAttrs(ctx, slog.LevelWarn, "subscriptions and functions cannot start until the store is available", slog.Any("error", err))
 		trying.Go(func() {
@@ -51,7 +58,7 @@ func (s *Server) startConsumers(ctx context.Context) (giveUp func()) {
 				case <-ctx.Done():
 					return
 				case <-time.After(time.Second):
-					err = s.consumers.Start(ctx)
+					err = start()
 				}
 			}
 		})
