@@ -54,8 +54,10 @@ func startHealthMonitor(ctx context.Context, admin string, file *os.File) *healt
 // poll polls a health endpoint, and appends the time of each check to good or bad.
 func (w *healthMonitor) poll(ctx context.Context, url string, good, bad *[]time.Duration) {
 	// Each on a connection of its own, as orchestrators do.
-	client := &http.Client{Timeout: healthTimeout, Transport: &http.Transport{DisableKeepAlives: true}}
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	for pause(ctx, healthInterval) == nil {
+		// The check shares this process with the load's clients, which can delay it by seconds on a busy machine.
+		client.Timeout = healthTimeout + w.slack()
 		status, body, err := httpGet(ctx, client, url, "")
 		switch {
 		case ctx.Err() != nil:
