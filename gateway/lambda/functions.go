@@ -6,6 +6,7 @@ import (
 	"net"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 
 	"queues/compat/eventsource"
@@ -80,8 +81,8 @@ func (s *Functions) Find(name string) (eventsource.Function, bool) {
 
 // Apply replaces the functions of this node. A function that keeps its name and address
 // keeps its workers. The batches in flight of a removed function are redelivered. An
-// invalid list changes nothing. A function whose port cannot be opened is skipped and
-// reported.
+// invalid list changes nothing, and neither does a list that moves a function to an unavailable address.
+// A new function whose port cannot be opened is skipped and reported.
 func (s *Functions) Apply(functions []eventsource.Function) error {
 	if err := eventsource.ValidateFunctions(functions); err != nil {
 		return err
@@ -90,6 +91,9 @@ func (s *Functions) Apply(functions []eventsource.Function) error {
 	defer s.mu.Unlock()
 	if s.closed {
 		return net.ErrClosed
+	}
+	if err := s.checkNewAddresses(functions); err != nil {
+		return err
 	}
 	var errs []error
 	kept := map[string]Port{}
@@ -109,6 +113,25 @@ func (s *Functions) Apply(functions []eventsource.Function) error {
 		errs = append(errs, s.put(f, kept[f.Name]))
 	}
 	return errors.Join(errs...)
+}
+
+// checkNewAddresses tries the new address of each running function that moves, before its old port is closed.
+// It skips the ports that functions hold, because Apply may free them. s.mu must be held.
+func (s *Functions) checkNewAddresses(functions []eventsource.Function) error {
+	for _, f := range functions {
+		_, port, _ := net.SplitHostPort(f.Listen) // it is validated
+		moves := slices.ContainsFunc(s.ports, func(p Port) bool { return p.Name == f.Name && p.Listen != f.Listen })
+		isHeld := slices.ContainsFunc(s.ports, func(p Port) bool { return strings.HasSuffix(p.Listener.Addr().String(), ":"+port) })
+		if !moves || isHeld {
+			continue
+		}
+		l, err := s.node.Listen(f)
+		if err != nil {
+			return err
+		}
+		_ = l.Close() // or opening it again fails
+	}
+	return nil
 }
 
 // put applies f's settings to port p and updates f's consumer. It opens a new port if p is the zero value.

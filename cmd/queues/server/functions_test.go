@@ -36,6 +36,11 @@ func TestFunctionsChangeWhileServing(t *testing.T) {
 	if err := a.functions.Apply(slices.Concat(list, list)); err == nil || !slices.Equal(a.functionListeners(), before) {
 		t.Errorf("an invalid list: %v", err)
 	}
+	moved := list[0]
+	moved.Listen = a.Addr()
+	if err := a.functions.Apply([]eventsource.Function{moved}); err == nil || !slices.Equal(a.functionListeners(), before) {
+		t.Errorf("a move to a port that is taken: %v", err)
+	}
 	if err := a.functions.Apply(list); !errors.Is(err, syscall.EADDRINUSE) {
 		t.Errorf("a port that is taken: %v", err)
 	}
