@@ -37,6 +37,11 @@ func (g Grant) StartMove(ctx context.Context, who Principal, target *Grant, rate
 	if err := g.engine.rejectInProxy(ctx, g.Queue, "a move task"); err != nil {
 		return MoveTask{}, err
 	}
+	if g.HasUpstream && g.engine.upstreams != nil {
+		if err := g.engine.upstreams.CheckPulled(ctx, g.Queue); err != nil {
+			return MoveTask{}, err
+		}
+	}
 	task, err := g.engine.store.StartMove(ctx, p)
 	g.engine.mover.kick()
 	return task, err

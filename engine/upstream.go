@@ -20,6 +20,9 @@ type Upstreams interface {
 	// CheckMove returns NotLocal if moving local messages between two FIFO queues would break the order of either
 	// queue, because of the messages in its upstream.
 	CheckMove(ctx context.Context, from, to *Queue) error
+	// CheckPulled returns NotLocal if the queue pulls from an upstream that still reports messages, which a move
+	// task would miss.
+	CheckPulled(ctx context.Context, q *Queue) error
 	// Send forwards messages and returns one result per message. It returns nil, nil if the messages must
 	// be stored locally instead.
 	Send(ctx context.Context, q *Queue, messages []NewMessage) ([]Sent, error)

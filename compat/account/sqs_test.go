@@ -196,8 +196,24 @@ func TestSwitchWaitsForAMoveTaskOnAWS(t *testing.T) {
 		}
 		w.app.must("sqs:StartMessageMoveTask {'SourceArn':'$Q:dead','DestinationArn':'$Q:jobs','MaxNumberOfMessagesPerSecond':1}")
 		w.wantText(w.switchQueue("jobs", upstream.Pull), "move task of dead")
+		forced := upstream.SwitchParams{To: upstream.Pull, Force: true, DryRun: true}
+		done, err := w.SwitchQueue(w.Context(), operator, engine.QueueName{Namespace: home, Name: "jobs"}, forced)
+		w.must(err)
+		w.wantText(done.Findings, "cuts short the move task of dead")
 		time.Sleep(time.Minute)
 		w.must(w.switchQueue("jobs", upstream.Pull))
+	})
+}
+
+func TestMoveTaskIsRefusedUntilItsMessagesArePulled(t *testing.T) {
+	attached(t, func(w *world) {
+		const start = "sqs:StartMessageMoveTask {'SourceArn':'$Q:dead','DestinationArn':'$Q:jobs'}"
+		w.must(w.switchQueue("jobs", upstream.Pull))
+		w.direct.must("sqs:SendMessage {'QueueUrl':'dead','MessageBody':'m','DelaySeconds':30}")
+		w.app.fails(start, "UnsupportedOperation", "still has messages")
+		time.Sleep(time.Minute)
+		w.app.must(start)
+		w.app.wantMessages("jobs", "m")
 	})
 }
 

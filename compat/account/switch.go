@@ -101,8 +101,8 @@ func (s *Service) syncForSwitch(
 			return nil, err
 		}
 	}
-	if isForward && from == upstream.Proxy && name.Type == upstream.QueueResource && !p.Force {
-		return r.checkNoMoveTask(ctx, name.Name)
+	if isForward && from == upstream.Proxy && name.Type == upstream.QueueResource {
+		return r.checkNoMoveTask(ctx, name.Name, p.Force)
 	}
 	if p.To != from || len(state.Missing) == 0 {
 		return nil, nil
@@ -127,8 +127,8 @@ func (s *Service) syncForSwitch(
 // checkNoMoveTask returns InvalidUpstream if AWS reports a running move task of the queue. The pull would take
 // the task's remaining messages, and the task would complete without moving them.
 //
-// If the tasks cannot be listed, it only returns a note, because the messages are kept and moto has no move tasks.
-func (r *request) checkNoMoveTask(ctx context.Context, queue string) ([]upstream.Finding, error) {
+// It only returns a note if force is set, or if the tasks cannot be listed, because moto has no move tasks.
+func (r *request) checkNoMoveTask(ctx context.Context, queue string, force bool) ([]upstream.Finding, error) {
 	c, err := r.connect()
 	if err != nil {
 		return nil, err
@@ -140,10 +140,13 @@ func (r *request) checkNoMoveTask(ctx context.Context, queue string) ([]upstream
 		const format = "The move tasks of %s on AWS could not be listed: %s. If a task is running, start it again after the switch."
 		return []upstream.Finding{note(format, queue, textOf(err))}, nil
 	}
-	if len(latest.Results) > 0 && deref(latest.Results[0].Status) == "RUNNING" {
-		return nil, invalid("the switch would cut short the move task of %s on AWS: wait until it has ended, or cancel it with CancelMessageMoveTask", queue)
+	switch {
+	case len(latest.Results) == 0 || deref(latest.Results[0].Status) != "RUNNING":
+		return nil, nil
+	case force:
+		return []upstream.Finding{note("The switch cuts short the move task of %s on AWS. Start the task again after the switch.", queue)}, nil
 	}
-	return nil, nil
+	return nil, invalid("the switch would cut short the move task of %s on AWS: wait until it has ended, or cancel it with CancelMessageMoveTask", queue)
 }
 
 // TopicSwitched is the result of a topic's switch. Its fields are as in [upstream.Switched].

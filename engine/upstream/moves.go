@@ -46,6 +46,23 @@ func (s *Service) CheckMove(ctx context.Context, from, to *engine.Queue) error {
 		`switch it to the stage pull, or run "queues migrate return %s" and redrive them on the upstream`, to.Name.Name, from.Name.Name)
 }
 
+// CheckPulled implements [engine.Upstreams]. It passes if the upstream is paused or failing, because a queue that
+// has left Proxy must keep working without its upstream.
+func (s *Service) CheckPulled(ctx context.Context, q *engine.Queue) error {
+	l, current, err := s.open(ctx, q)
+	if err != nil || !current.pulls() {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, countsTimeout)
+	defer cancel()
+	if d, err := l.remote().Describe(ctx); err == nil && total(d.Counts) > 0 {
+		const text = `the upstream of %s still has messages, which the move task would miss: ` +
+			`try again when they have been pulled, or move only the local messages with "queues redrive %[1]s"`
+		return &engine.Error{Code: engine.NotLocal, Text: fmt.Sprintf(text, q.Name.Name)}
+	}
+	return nil
+}
+
 // stateOf returns the current state of q's upstream, or zero if q has none.
 func (s *Service) stateOf(ctx context.Context, q *engine.Queue) (current state, err error) {
 	if q.HasUpstream {
