@@ -127,7 +127,7 @@ func (s *Service) syncForSwitch(
 // checkNoMoveTask returns InvalidUpstream if AWS reports a running move task of the queue. The pull would take
 // the task's remaining messages, and the task would complete without moving them.
 //
-// It only returns a note if force is set, or if the tasks cannot be listed, because moto has no move tasks.
+// With force, it returns a note instead. A failure to list the tasks is also a note, because moto has no move tasks.
 func (r *request) checkNoMoveTask(ctx context.Context, queue string, force bool) ([]upstream.Finding, error) {
 	c, err := r.connect()
 	if err != nil {

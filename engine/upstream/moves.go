@@ -55,7 +55,8 @@ func (s *Service) CheckPulled(ctx context.Context, q *engine.Queue) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, countsTimeout)
 	defer cancel()
-	if d, err := l.remote().Describe(ctx); err == nil && total(d.Counts) > 0 {
+	d, err := retryingClient{l.remote()}.Describe(ctx)
+	if err == nil && total(d.Counts) > 0 {
 		const text = `the upstream of %s still has messages, which the move task would miss: ` +
 			`try again when they have been pulled, or move only the local messages with "queues redrive %[1]s"`
 		return &engine.Error{Code: engine.NotLocal, Text: fmt.Sprintf(text, q.Name.Name)}

@@ -129,7 +129,7 @@ func (s *Functions) checkNewAddresses(functions []eventsource.Function) error {
 		if err != nil {
 			return err
 		}
-		_ = l.Close() // or opening it again fails
+		_ = l.Close() // Apply opens the port again, and reports if it is still in use
 	}
 	return nil
 }
