@@ -141,7 +141,11 @@ func freeAddress(t testing.TB) *net.TCPAddr {
 	return l.Addr().(*net.TCPAddr)
 }
 
+// otherServer runs local-aws-sqs, and ends its one-second polls early. Unlike SQS, it holds a partial batch until the
+// poll ends after 1,040 ms. With shortWaits, that batch would count as a backlog, and postpone a switch at random.
 const otherServer = `process.chdir(process.env.LOCAL_AWS_SQS)
+const schedule = setTimeout
+globalThis.setTimeout = (run, ms, ...rest) => schedule(run, ms === 1040 ? 400 : ms, ...rest)
 const { createSqsServer } = await import("node:module").then(m => m.createRequire(process.cwd() + "/")("local-aws-sqs"))
 await createSqsServer({ port: %d, hostname: "127.0.0.1" })
 console.log('{"msg":"serving"}')`
