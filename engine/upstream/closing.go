@@ -2,6 +2,7 @@ package upstream
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
 	"queues/engine"
@@ -10,45 +11,93 @@ import (
 // advanceToLocal runs until this node stops pulling. Whenever a switch to the Local stage is pending, it
 // moves the FIFO queue from Pull through Closing to Local as each step becomes safe.
 func (p *puller) advanceToLocal(ctx context.Context) {
-	interval := p.o.Waits.Arrival / 10
-	sawNoneInFlight := false
+	var check inFlightCheck
 	for p.term.Err() == nil {
 		changed := p.followed.next()
 		known, _ := p.cached()
 		if !known.isSwitchingToLocal() {
-			sawNoneInFlight = false
+			check = inFlightCheck{}
 			select {
 			case <-changed:
 			case <-p.term.Done():
 			}
 			continue
 		}
-		if blocker, _ := known.closingBlocker(p.o.Waits, p.clock.Now()); blocker == "" && !sawNoneInFlight {
-			sawNoneInFlight = p.checkInFlight(interval)
-		}
 		next := known
 		p.advance(&next)
-		if next != known {
+		switch {
+		case known.Stage == Pull && next.Stage == Closing && !check.hasPassed:
+			p.checkInFlight(&check)
+		case next != known:
 			_, _ = p.update(ctx, p.advance) // the next round tries again
 		}
-		p.sleep(p.term, interval)
+		p.sleep(p.term, p.o.Waits.Arrival/10)
 	}
 }
 
-// checkInFlight reports whether the upstream has no message in flight. If it has one although this puller has
-// received nothing for idleFor, that counts as a backlog, because a former consumer of the upstream may have
-// hidden the message. The count of a busier queue proves nothing, because it includes the puller's own batches.
-func (p *puller) checkInFlight(idleFor time.Duration) (hasNone bool) {
-	counts, err := p.upstreamCounts(p.term)
-	if err == nil && counts.InFlight == 0 {
-		return true
+// inFlightCheck is the wait for the upstream to report no message in flight. A former consumer of the upstream may
+// have hidden a message, which later local sends would overtake.
+type inFlightCheck struct {
+	hasPassed bool
+	// suspendAt is the earliest time for the next suspension of the pull. backoff is the time between suspensions.
+	suspendAt time.Time
+	backoff   time.Duration
+}
+
+// checkInFlight makes one attempt to pass the check. The count of a busy queue may never be zero, because it
+// includes the pull's own batches, so the pull is suspended if the check keeps failing.
+func (p *puller) checkInFlight(c *inFlightCheck) {
+	w := p.o.Waits
+	now := p.clock.Now()
+	if c.suspendAt.IsZero() {
+		c.suspendAt = now.Add(w.Quiet / 2)
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if now := p.clock.Now(); len(p.deleting) == 0 && now.Sub(p.lastBatch) >= idleFor {
-		p.lastBacklog = now
+	d, err := p.remote().Describe(p.term)
+	switch {
+	case err == nil && d.Counts.InFlight == 0:
+		c.hasPassed = true
+	case err == nil && now.After(c.suspendAt) && p.hasPulledSince(now.Add(-w.Quiet)):
+		// No message may expire upstream meanwhile. If the retention is not reported, assume the minimum of SQS.
+		limit := min(w.Claim+w.Quiet, max(d.Queue.Retention, time.Minute)/4)
+		c.hasPassed = p.suspendUntilNoneInFlight(limit)
+		c.backoff = max(2*c.backoff, w.Settle)
+		c.suspendAt = p.clock.Now().Add(c.backoff)
+	default:
+		p.sleep(p.term, w.Arrival)
+	}
+}
+
+// suspendUntilNoneInFlight keeps new polls from starting until the upstream reports no message in flight. It
+// returns false if that takes longer than limit, or if the switch is no longer pending.
+func (p *puller) suspendUntilNoneInFlight(limit time.Duration) bool {
+	p.logEvent(slog.LevelInfo, "the pull is suspended until the upstream reports no message in flight", slog.String("at_most", limit.String()))
+	p.suspendUntil(p.clock.Now().Add(limit))
+	defer p.suspendUntil(time.Time{})
+	for p.isSuspended() && p.sleep(p.term, p.o.Waits.Arrival) {
+		if d, err := p.remote().Describe(p.term); err == nil && d.Counts.InFlight == 0 {
+			return true
+		}
 	}
 	return false
+}
+
+func (p *puller) suspendUntil(end time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.suspendedUntil = end
+}
+
+func (p *puller) isSuspended() bool {
+	known, _ := p.cached()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return known.isSwitchingToLocal() && p.clock.Now().Before(p.suspendedUntil)
+}
+
+func (p *puller) hasPulledSince(t time.Time) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.lastBatch.After(t)
 }
 
 // advance updates the stage in s for a pending switch to Local, based on when this puller last saw a

@@ -1,6 +1,7 @@
 package upstream_test
 
 import (
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -244,5 +245,65 @@ func TestFIFODeadLettersArePulledBeforeNewOnesArrive(t *testing.T) {
 				w.Errorf("the shared dead-letter queue is in %s, want %s", got, stage)
 			}
 		}
+	})
+}
+
+// keepPullBusy sends to a FIFO queue until stop is called, so that the upstream always has a batch of the pull in
+// flight. stop returns the number of messages.
+func keepPullBusy(q queue) (stop func() int64) {
+	q.w.aws.SetHook(func(action upstream.Action, isResponse bool) error {
+		if action == upstream.ActionDelete && !isResponse {
+			time.Sleep(1500 * time.Millisecond)
+		}
+		return nil
+	})
+	sent := make(chan int64)
+	go func() {
+		for n := int64(1); ; n++ {
+			if _, err := q.trySend(fmt.Sprintf("%c%d", 'x'+n%3, n)); err != nil {
+				q.w.Error(err)
+			}
+			time.Sleep(time.Second)
+			select {
+			case sent <- n:
+				return
+			default:
+			}
+		}
+	}()
+	return func() int64 { return <-sent }
+}
+
+func TestBusyQueueWaitsForAMessageThatAFormerConsumerHid(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q.fifo", nil)
+		here.send("a1")
+		_, err := there.open(engine.ActionReceive).Receive(w.Context(), engine.ReceiveParams{Max: 1, Visibility: new(10 * time.Minute)})
+		w.must(err)
+		defer keepPullBusy(here)()
+		began := time.Now()
+		n.completeSwitch("q.fifo", upstream.Local)
+		if took := time.Since(began); took < 10*time.Minute {
+			w.Errorf("the queue became local after %s, while a1 was hidden upstream", took)
+		}
+	})
+}
+
+func TestSuspendedPullLetsNoMessageExpire(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		address := w.aws.Create("q.fifo", func(s *engine.Settings) { s.Retention = time.Minute })
+		upstreamtest.Create(w, n.engine, named("q.fifo"), nil)
+		_, err := n.Add(w.Context(), anybody, named("q.fifo"), address, upstream.Proxy)
+		w.must(err)
+		n.startSwitch("q.fifo", upstream.Local)
+		here := n.queue("q.fifo")
+		stop := keepPullBusy(here)
+		w.aws.StaleInFlight.Store(1)
+		time.Sleep(9 * time.Minute)
+		sent := stop()
+		time.Sleep(time.Minute)
+		here.wantCount(sent)
 	})
 }

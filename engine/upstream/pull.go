@@ -42,6 +42,8 @@ type puller struct {
 	lastBacklog, lastCaughtUp time.Time
 	// lastBatch is when a batch was last committed locally.
 	lastBatch time.Time
+	// suspendedUntil is when polls may start again during an [inFlightCheck].
+	suspendedUntil time.Time
 	// self is this server's SenderId once isIdentified is true. It is empty if the upstream cannot report
 	// it.
 	self         string
@@ -168,7 +170,7 @@ func (p *puller) addPoll(expectedBytes int64) {
 // poll moves one batch to the local queue, and returns its number of messages. It receives nothing unless
 // expectedBytes fit in memory, because rejecting a batch afterwards would use up a receive.
 func (p *puller) poll(ctx context.Context, wait time.Duration, expectedBytes int64) (int, error) {
-	for p.hasOverdueDelete() && p.sleep(p.term, minRetryDelay) {
+	for (p.hasOverdueDelete() || p.isSuspended()) && p.sleep(p.term, minRetryDelay) {
 		p.noteBacklog()
 	}
 	p.unfinished.begin()

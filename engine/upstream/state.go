@@ -204,7 +204,7 @@ func (s *state) waitsFor(w Waits, now time.Time) (text string, until time.Time) 
 	case text != "":
 		return text, until
 	case s.Stage == Pull:
-		return "the backlog of the upstream to be pulled", time.Time{}
+		return "the upstream to have no backlog and no message in flight", time.Time{}
 	}
 	return fmt.Sprintf("%.0f s in which no old message arrives", w.Quiet.Seconds()), s.QuietSince.Add(w.Quiet)
 }

@@ -6,6 +6,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -34,6 +35,9 @@ type Hook func(action upstream.Action, isResponse bool) error
 // disconnected.
 type Server struct {
 	*engine.Engine
+	// StaleInFlight is added to the number of messages in flight that clients are told.
+	StaleInFlight atomic.Int64
+
 	t    testing.TB
 	ctx  context.Context
 	mu   sync.Mutex
@@ -193,6 +197,7 @@ func (c *client) ChangeVisibility(ctx context.Context, changes []engine.HandleCh
 func (c *client) Describe(ctx context.Context) (upstream.Description, error) {
 	return call(ctx, c, upstream.ActionDescribe, func(ctx context.Context, g engine.Grant) (upstream.Description, error) {
 		counts, err := g.Counts(ctx)
+		counts.InFlight += c.server.StaleInFlight.Load()
 		return upstream.Description{Queue: *g.Queue, Counts: counts, Policy: g.Extra["Policy"]}, err
 	})
 }
