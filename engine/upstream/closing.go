@@ -44,6 +44,9 @@ type inFlightCheck struct {
 	backoff   time.Duration
 }
 
+// maxSuspension is long enough for the pull's batches to leave the upstream, and for the counts to catch up.
+func (w Waits) maxSuspension() time.Duration { return w.Claim + w.Quiet }
+
 // checkInFlight makes one attempt to pass the check. The count of a busy queue may never be zero, because it
 // includes the pull's own batches, so the pull is suspended if the check keeps failing.
 func (p *puller) checkInFlight(c *inFlightCheck) {
@@ -52,18 +55,34 @@ func (p *puller) checkInFlight(c *inFlightCheck) {
 	if c.suspendAt.IsZero() {
 		c.suspendAt = now.Add(w.Quiet / 2)
 	}
-	d, err := p.remote().Describe(p.term)
+	d, err := p.describeConfirmed()
 	switch {
 	case err == nil && d.Counts.InFlight == 0:
 		c.hasPassed = true
 	case err == nil && now.After(c.suspendAt) && p.hasPulledSince(now.Add(-w.Quiet)):
 		// No message may expire upstream meanwhile. If the retention is not reported, assume the minimum of SQS.
-		limit := min(w.Claim+w.Quiet, max(d.Queue.Retention, time.Minute)/4)
+		limit := min(w.maxSuspension(), max(d.Queue.Retention, time.Minute)/4)
 		c.hasPassed = p.suspendUntilNoneInFlight(limit)
 		c.backoff = max(2*c.backoff, w.Settle)
 		c.suspendAt = p.clock.Now().Add(c.backoff)
 	default:
 		p.sleep(p.term, w.Arrival)
+	}
+}
+
+// describeConfirmed describes the upstream. It reports no message in flight only if several readings in a row
+// agree, because the counts are approximate.
+func (p *puller) describeConfirmed() (Description, error) {
+	confirmedAt := p.clock.Now().Add(p.o.Waits.Quiet / 6)
+	for {
+		isLast := !p.clock.Now().Before(confirmedAt)
+		d, err := retryingClient{p.remote()}.Describe(p.term)
+		if err != nil || d.Counts.InFlight > 0 || isLast {
+			return d, err
+		}
+		if !p.sleep(p.term, p.o.Waits.Arrival) {
+			return d, p.term.Err()
+		}
 	}
 }
 
@@ -74,7 +93,7 @@ func (p *puller) suspendUntilNoneInFlight(limit time.Duration) bool {
 	p.suspendUntil(p.clock.Now().Add(limit))
 	defer p.suspendUntil(time.Time{})
 	for p.isSuspended() && p.sleep(p.term, p.o.Waits.Arrival) {
-		if d, err := p.remote().Describe(p.term); err == nil && d.Counts.InFlight == 0 {
+		if d, err := p.describeConfirmed(); err == nil && d.Counts.InFlight == 0 {
 			return true
 		}
 	}

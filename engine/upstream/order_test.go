@@ -307,3 +307,41 @@ func TestSuspendedPullLetsNoMessageExpire(t *testing.T) {
 		here.wantCount(sent)
 	})
 }
+
+func TestBriefZeroCountDoesNotStartClosing(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		n.pair("q.fifo", nil)
+		w.aws.StaleInFlight.Store(1)
+		n.startSwitch("q.fifo", upstream.Local)
+		time.Sleep(6 * time.Minute)
+		w.aws.StaleInFlight.Store(0)
+		time.Sleep(5 * time.Second)
+		w.aws.StaleInFlight.Store(1)
+		time.Sleep(time.Minute)
+		if got := n.status("q.fifo").Stage; got != upstream.Pull {
+			w.Errorf("the queue is in %s, want pull", got)
+		}
+	})
+}
+
+// Concurrent polls are empty while the group is locked, although the group has a backlog.
+func TestBacklogOfOneGroupPostponesClosing(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, _ := n.pair("q.fifo", nil)
+		n.startSwitch("q.fifo", upstream.Pull)
+		time.Sleep(engine.DedupWindow)
+		defer keepPullBusy(here)()
+		for i := range 600 {
+			here.send(fmt.Sprint("a", i))
+		}
+		time.Sleep(10 * time.Second)
+		n.startSwitch("q.fifo", upstream.Local)
+		time.Sleep(70 * time.Second)
+		if got := n.status("q.fifo").Stage; got != upstream.Pull {
+			w.Errorf("the queue is in %s, want pull", got)
+		}
+		n.completeSwitch("q.fifo", upstream.Local)
+	})
+}

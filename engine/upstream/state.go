@@ -204,7 +204,8 @@ func (s *state) waitsFor(w Waits, now time.Time) (text string, until time.Time) 
 	case text != "":
 		return text, until
 	case s.Stage == Pull:
-		return "the upstream to have no backlog and no message in flight", time.Time{}
+		const format = "the upstream to have no backlog and no message in flight (each check can stop deliveries for %.0f s)"
+		return fmt.Sprintf(format, w.maxSuspension().Seconds()), time.Time{}
 	}
 	return fmt.Sprintf("%.0f s in which no old message arrives", w.Quiet.Seconds()), s.QuietSince.Add(w.Quiet)
 }
@@ -230,7 +231,7 @@ func (s *state) advance(w Waits, now, lastBacklog, lastCaughtUp time.Time) {
 	switch {
 	case obstacle != "":
 		s.enter(Pull, now)
-	case s.Stage == Pull && lastCaughtUp.After(lastBacklog):
+	case s.Stage == Pull && lastCaughtUp.Sub(lastBacklog) >= 2*w.Arrival: // polls are also empty while a backlog's group is locked
 		s.enter(Closing, now)
 	case s.Stage == Closing && lastCaughtUp.Sub(s.QuietSince) >= w.Quiet:
 		s.enter(Local, now)
