@@ -115,7 +115,7 @@ func (a *application) declare(r release, settings aws.Config) map[string]string 
 	urls := map[string]string{}
 	for _, queue := range r.queues() {
 		a.createQueue(sdk, deadLetterQueueOf(queue), nil)
-		urls[queue] = a.createQueue(sdk, queue, map[string]string{"RedrivePolicy": a.redrivePolicy(queue, switchTestMaxReceiveCount)})
+		urls[queue] = a.createQueue(sdk, queue, map[string]string{"RedrivePolicy": a.redrivePolicy(queue, a.maxReceiveCount())})
 		policy := map[string]string{"Policy": a.queuePolicy(queue, r.topicsOf(queue))}
 		_, err := sdk.SetQueueAttributes(a.t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: new(urls[queue]), Attributes: policy})
 		check(a.t, err)

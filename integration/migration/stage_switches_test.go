@@ -47,6 +47,13 @@ const switchTestMaxReceiveCount = 3
 // ten seconds have led to five receives of one message. On a busy machine, the shortened claim of 2 s also expires before some commits.
 const killTestMaxReceiveCount = 8
 
+func (c *cluster) maxReceiveCount() int {
+	if c.killsNodes {
+		return killTestMaxReceiveCount
+	}
+	return switchTestMaxReceiveCount
+}
+
 // switchTestBehavior also hides messages from long polls, and shortens the lag of the counts like the waits.
 func switchTestBehavior() fakeaws.Behavior {
 	b := fakeaws.Realistic()
@@ -57,13 +64,10 @@ func switchTestBehavior() fakeaws.Behavior {
 
 func (c *cluster) newSwitchTest(isFIFO bool) *switchTest {
 	var name, url string
-	switch {
-	case c.origin.fake == nil:
+	if c.origin.fake == nil {
 		name, url = c.declare(isFIFO)
-	case c.killsNodes:
-		name, url = c.declareWithDeadLetters(isFIFO, killTestMaxReceiveCount)
-	default:
-		name, url = c.declareWithDeadLetters(isFIFO, switchTestMaxReceiveCount)
+	} else {
+		name, url = c.declareWithDeadLetters(isFIFO, c.maxReceiveCount())
 	}
 	return &switchTest{
 		cluster: c, name: name, isFIFO: isFIFO, direct: sdkClient{c.origin.sdk, url},
