@@ -47,8 +47,8 @@ type inFlightCheck struct {
 // maxSuspension is long enough for the pull's batches to leave the upstream, and for the counts to catch up.
 func (w Waits) maxSuspension() time.Duration { return w.Claim + w.Quiet }
 
-// checkInFlight makes one attempt to pass the check. The count of a busy queue may never be zero, because it
-// includes the pull's own batches, so the pull is suspended if the check keeps failing.
+// checkInFlight sets c.hasPassed if the upstream reports no message in flight. That count includes the pull's own
+// batches, so it may never be zero for a busy queue. The pull is therefore suspended if the check keeps failing.
 func (p *puller) checkInFlight(c *inFlightCheck) {
 	w := p.o.Waits
 	now := p.clock.Now()

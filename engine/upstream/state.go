@@ -231,7 +231,8 @@ func (s *state) advance(w Waits, now, lastBacklog, lastCaughtUp time.Time) {
 	switch {
 	case obstacle != "":
 		s.enter(Pull, now)
-	case s.Stage == Pull && lastCaughtUp.Sub(lastBacklog) >= 2*w.Arrival: // polls are also empty while a backlog's group is locked
+	case s.Stage == Pull && lastCaughtUp.Sub(lastBacklog) >= 2*w.Arrival:
+		// One empty poll is not enough, because a group's backlog is hidden while one of its batches is in flight.
 		s.enter(Closing, now)
 	case s.Stage == Closing && lastCaughtUp.Sub(s.QuietSince) >= w.Quiet:
 		s.enter(Local, now)
