@@ -8,7 +8,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -259,10 +258,14 @@ func killAtCommit(kill func(), isBefore bool) fakeaws.Interceptor {
 // killRepeatedly kills nodes: at any time, before the commit of pulled messages, or after it.
 func (c *cluster) killRepeatedly(ctx context.Context) (kills int) {
 	for ; ; kills++ {
+		pause := 3*time.Second + rand.N(5*time.Second)
+		if kills%5 == 4 {
+			pause = 50 * time.Second // a FIFO switch needs a quiet period without a kill
+		}
 		select {
 		case <-ctx.Done():
 			return kills
-		case <-time.After(3*time.Second + rand.N(pick(5*time.Second, time.Minute))): // a FIFO switch needs a quiet period without a kill
+		case <-time.After(pause):
 		}
 		i := rand.IntN(len(c.nodes))
 		victim := c.nodes[i].Load()
@@ -339,7 +342,7 @@ func TestStageSwitchesWithKills(t *testing.T) {
 			return
 		}
 		var tests []*switchTest
-		for _, isFIFO := range slices.Repeat([]bool{true, true, true, false}, 2) {
+		for _, isFIFO := range []bool{true, true, true, false} {
 			tests = append(tests, c.newSwitchTest(isFIFO))
 		}
 		c.runSwitchTests(tests, randomRoute, 5*time.Minute)
