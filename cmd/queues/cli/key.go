@@ -52,7 +52,7 @@ func (keyCreateCommand) Help() string {
 		examples(
 			"queues key create worker --role consumer --queue 'orders*'",
 			"queues key create oncall --role oncall --token",
-			`eval "$(queues key create root | grep ^export)"`,
+			`eval "$(queues key create root | grep -e ^export -e ^unset)"`,
 		)
 }
 
@@ -112,6 +112,7 @@ aws_secret_access_key = %s
 # Or for the environment:
 export AWS_ACCESS_KEY_ID=%[2]s
 export AWS_SECRET_ACCESS_KEY=%[3]s
+unset AWS_SESSION_TOKEN
 `, c.Name, issued.ID, secret)
 }
 

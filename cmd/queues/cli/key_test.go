@@ -22,7 +22,7 @@ func TestKeys(t *testing.T) {
 	keys := func(args ...string) []string { return append([]string{"key", args[0], "--keys", file}, args[1:]...) }
 
 	code, stdout, stderr := execute(t, keys("create", "root")...)
-	lines := regexp.MustCompile(`(?s)\n\[root\]\naws_access_key_id = (AKIA[A-Z2-7]{16})\naws_secret_access_key = (\w{40})\n.*\nexport AWS_ACCESS_KEY_ID=(\w+)\nexport AWS_SECRET_ACCESS_KEY=(\w+)\n$`)
+	lines := regexp.MustCompile(`(?s)\n\[root\]\naws_access_key_id = (AKIA[A-Z2-7]{16})\naws_secret_access_key = (\w{40})\n.*\nexport AWS_ACCESS_KEY_ID=(\w+)\nexport AWS_SECRET_ACCESS_KEY=(\w+)\nunset AWS_SESSION_TOKEN\n$`)
 	made := lines.FindStringSubmatch(stdout)
 	if code != exitOK || !strings.Contains(stderr, file) || made == nil || made[1] != made[3] || made[2] != made[4] {
 		t.Fatalf("exit %d, printed\n%s\nand\n%s", code, stdout, stderr)

@@ -64,7 +64,7 @@ func TestReachableWithKeys(t *testing.T) {
 	guarded := run(t, c)
 	guarded.waitOutput(t, "the connections are not encrypted")
 	guarded.waitOutput(t, "controlled by access keys")
-	if strings.Contains(guarded.output.String(), "there are no access keys") {
+	if log := guarded.output.String(); strings.Contains(log, "there are no access keys") || strings.Contains(log, "no key belongs") {
 		t.Errorf("it warns of what is not so:\n%s", guarded.output)
 	}
 	page, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+guarded.Addr()+"/", nil)
@@ -83,6 +83,14 @@ func TestReachableWithKeys(t *testing.T) {
 	if status, body := guarded.call(t, "ListQueues", "{}"); status != http.StatusForbidden || !strings.Contains(body, "AccessDeniedException") {
 		t.Errorf("an unsigned request gets %d %s", status, body)
 	}
+}
+
+func TestKeysOfAnotherAccountCauseAWarning(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	c.Keys, _, _ = keysFor(t)
+	c.Account = "123456789012"
+	run(t, c).waitOutput(t, "no key belongs to the server's account")
 }
 
 // A file that is emptied later lets nobody in.

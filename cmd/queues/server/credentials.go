@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"slices"
 
 	"queues/engine/auth"
 	"queues/engine/auth/keyring"
@@ -53,7 +54,20 @@ func (c *credentials) openKeys() (err error) {
 	c.authorizer.Accounts = c.accounts
 	c.authorizer.States = c.keys.States
 	c.authorizer.SetCacheBytes(c.config.memoryShare(16))
+	if err == nil {
+		c.warnIfAccountHasNoPrincipal()
+	}
 	return err
+}
+
+// warnIfAccountHasNoPrincipal warns of keys that were created without the server's --account. Their
+// clients would create and use other queues of the same names.
+func (c *credentials) warnIfAccountHasNoPrincipal() {
+	all := c.keys.Principals()
+	if len(all) > 0 && !slices.ContainsFunc(all, func(p *keyring.Principal) bool { return p.Who.Account == c.config.Account }) {
+		c.log.Warn(`no key belongs to the server's account, so clients see other queues; pass the same --account to "queues key create"`,
+			slog.String("account", c.config.Account), slog.String("account_of_keys", all[0].Who.Account))
+	}
 }
 
 // openEncryptionKeys loads the file of --encryption-keys, if there is one.
