@@ -307,7 +307,7 @@ func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, ba
 	servedElsewhere := !s.engine.Embedded() && backlog.Counts.InFlight > 0
 	switch {
 	case c.Reason == consumer.ReasonRestored:
-		return `No messages are delivered because the data was copied or restored from a backup. Run "queues admin resume" to resume all consumers.`, nil
+		return `No messages are delivered because the data was copied or restored from a backup. If this server replaces the original, run "queues admin resume" to resume all consumers.`, nil
 	case c.State == consumer.Paused:
 		return "No messages are delivered because its consumer is paused. Unsubscribe, and subscribe again.", nil
 	case c.Reason == consumer.ReasonNoWorkers && sub.Waiting > 0 && !servedElsewhere:

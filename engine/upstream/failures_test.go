@@ -218,7 +218,7 @@ func TestAddAndRemove(t *testing.T) {
 		time.Sleep(time.Second)
 		w.wantError(remove(), engine.InvalidUpstream, "stage pull")
 		n.completeSwitch("q", upstream.Proxy)
-		w.wantError(remove(), engine.InvalidUpstream, "1 local messages")
+		w.wantError(remove(), engine.InvalidUpstream, "stage proxy")
 		n.completeSwitch("q", upstream.Local)
 		w.wantError(remove(), engine.InvalidUpstream, "in use recently")
 		time.Sleep(7 * time.Minute)

@@ -204,15 +204,12 @@ func (l *link) checkRemoval(ctx context.Context) error {
 	if err := l.checkUsable(known); err != nil {
 		return invalid("%s", textOf(err))
 	}
-	if known.Stage == Proxy {
-		counts, err := l.local().Counts(ctx)
-		if err == nil && total(counts) > 0 {
-			err = invalid(`the queue %s has %d local messages that are not in its upstream: consume them first, or run "queues migrate return %[1]s"`, name, total(counts))
-		}
-		return err
+	if known.Stage == Proxy && l.o.OnlyProxy != "" { // such a server never takes over a queue
+		return nil
 	}
 	if known.Stage != Local {
-		return invalid("the queue %s is in the stage %s: switch it to local or proxy first", name, known.Stage)
+		const text = `the queue %s is in the stage %s, so messages may be upstream: switch it to local first, or leave them upstream with "queues migrate detach %[1]s --force"`
+		return invalid(text, name, known.Stage)
 	}
 	d, err := retryingClient{l.remote()}.Describe(ctx)
 	wait := l.removalWait(known)

@@ -136,7 +136,7 @@ func (c *migrateDetachCommand) Run(ctx context.Context, s *session) error {
 		return cmp.Or(getErr, err)
 	}
 	s.done(map[string]any{"queue": c.Name, "removed": true},
-		"Detached %s on the server at %s. Its messages are now stored locally, and %s is unchanged.", c.Name, s.Address(), cmp.Or(before.URL, "the upstream"))
+		"Detached %s on the server at %s. New messages are stored locally, and %s keeps any messages that it has.", c.Name, s.Address(), cmp.Or(before.URL, "the upstream"))
 	return nil
 }
 
@@ -159,7 +159,7 @@ func (c *migrateDetachCommand) detachAccount(ctx context.Context, s *session, qu
 
 type migrateResumeCommand struct {
 	Flags
-	Name string `arg:"" optional:"" queue:"" name:"queue" help:"Local queue to resume (default: the attached account and all its queues)."`
+	Name string `arg:"" optional:"" queue:"" name:"queue" help:"Local queue to resume (default: every queue, and the attached account)."`
 }
 
 func (*migrateResumeCommand) Help() string {
@@ -173,18 +173,34 @@ func (c *migrateResumeCommand) Validate(line *kong.Context) error {
 }
 
 func (c *migrateResumeCommand) Run(ctx context.Context, s *session) error {
-	if c.Name == "" {
-		if err := s.Post(ctx, accountPath+"/resume", struct{}{}, &struct{}{}); err != nil {
-			return err
-		}
-		s.done(map[string]any{"resumed": true}, "Resumed the attached AWS account and its queues.")
-		return nil
+	if c.Name != "" {
+		return s.resumeUpstream(ctx, c.Name)
 	}
-	var got verbatim[apitypes.Upstream]
-	if err := s.Post(ctx, upstreamPath(c.Name)+"/resume", struct{}{}, &got); err != nil {
+	var m apitypes.Migration
+	if err := s.Get(ctx, migrationPath, nil, &m); err != nil {
 		return err
 	}
-	s.done(got, "Resumed the upstream of %s, in stage %s.", c.Name, stageOf(&got.v))
+	if m.Account == nil {
+		for _, u := range m.Queues {
+			if err := s.resumeUpstream(ctx, u.Queue); err != nil {
+				return err
+			}
+		}
+		return require(len(m.Queues) > 0, "nothing in this account and region is being migrated")
+	}
+	if err := s.Post(ctx, accountPath+"/resume", struct{}{}, &struct{}{}); err != nil {
+		return err
+	}
+	s.done(map[string]any{"resumed": true}, "Resumed the attached AWS account and its queues.")
+	return nil
+}
+
+func (s *session) resumeUpstream(ctx context.Context, queue string) error {
+	var got verbatim[apitypes.Upstream]
+	if err := s.Post(ctx, upstreamPath(queue)+"/resume", struct{}{}, &got); err != nil {
+		return err
+	}
+	s.done(got, "Resumed the upstream of %s, in stage %s.", queue, stageOf(&got.v))
 	return nil
 }
 

@@ -133,7 +133,7 @@ func TestUpstreamIsAddedShownAndRemoved(t *testing.T) {
 
 	m.poll("jobs")
 	m.run(typed(""), "migrate switch jobs --to pull --yes").ends(0)
-	m.run(typed(""), "migrate detach jobs").ends(1, "switch it to local or proxy first")
+	m.run(typed(""), "migrate detach jobs").ends(1, "switch it to local first")
 	m.run(typed(""), "migrate detach jobs --force").ends(0, "Detached jobs")
 	m.run(typed(""), "migrate detach jobs").ends(1, "has no upstream")
 }
@@ -348,6 +348,7 @@ func TestServerForDevelopmentOnlyProxies(t *testing.T) {
 	m.run(piped(""), "send jobs new").ends(0)
 	m.aws.wantVisible("jobs", 1)
 	m.run(typed(""), "migrate switch jobs --to pull --yes").ends(1, "cannot leave the stage proxy", "queues serve")
+	m.run(typed(""), "migrate detach jobs").ends(0, "keeps any messages")
 }
 
 func TestRestoredUpstreamWaitsToBeResumed(t *testing.T) {
@@ -360,5 +361,7 @@ func TestRestoredUpstreamWaitsToBeResumed(t *testing.T) {
 		t.Errorf("want the paused upstream in\n%s", said)
 	}
 	m.run(typed(""), "show jobs").ends(0).wantRow("Stage local (paused)")
+	m.run(typed(""), "migrate status").ends(0, "Resume it only if")
+	m.run(typed(""), "migrate resume").ends(0, "jobs, in stage local.")
 	m.run(typed(""), "migrate resume jobs").ends(0, "in stage local.")
 }

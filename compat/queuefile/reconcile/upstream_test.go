@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"queues/engine"
 	"queues/engine/upstream"
@@ -96,10 +97,11 @@ func TestUpstreamIsPrunedOnlyIfThatStrandsNothing(t *testing.T) {
 	s.wantStages("a proxy")
 
 	prune := Request{Text: withoutUpstream, Prune: true}
-	s.switchTo(upstream.Pull)
-	s.want(prune, "refused", "switch it to local or proxy first")
-	s.want(Request{Text: "{owner: shop, queues: {b: }}", Prune: true}, "refused", "switch it to local or proxy first")
-	s.switchTo(upstream.Proxy)
+	s.want(prune, "refused", "switch it to local first")
+	s.want(Request{Text: "{owner: shop, queues: {b: }}", Prune: true}, "refused", "switch it to local first")
+	s.switchTo(upstream.Local)
+	s.want(prune, "refused", "in use recently")
+	s.node.Clock.Advance(time.Hour)
 	s.want(prune, "update a upstream")
 	s.wantStages()
 }
@@ -109,7 +111,7 @@ func TestUpstreamThatWasRemovedByHandStaysRemoved(t *testing.T) {
 	s, aws := withUpstreams(t)
 	file := replacing(aws.Create("a", nil))
 	s.want(file, "create a")
-	s.must(s.Upstreams.Remove(t.Context(), s.caller.Who, queueA, false))
+	s.must(s.Upstreams.Remove(t.Context(), s.caller.Who, queueA, true))
 	for range 2 { // the first apply must not forget it
 		s.want(file, "none", "will not be added again")
 	}
