@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -53,6 +55,66 @@ func TestDrainVerifiesEveryMessage(t *testing.T) {
 				t.Errorf("IDs %v: got %v, want %s", ids, err, want)
 			}
 		})
+	}
+}
+
+func TestWarmUpEndsWhenTheRateIsSteady(t *testing.T) {
+	const window, limit = 10 * time.Second, 10 * time.Minute
+	for name, c := range map[string]struct {
+		rate    func(window int) int
+		atLeast time.Duration
+		want    string
+	}{
+		"steady from the start": {func(int) int { return 100 }, 0, "| yes | 60 | 1.00 | 100 100 100 100 100 100 |"},
+		"a minimum":             {func(int) int { return 100 }, 4 * time.Minute, "| yes | 240 |"},
+		"rises for 200 s":       {func(i int) int { return 100 * min(i, 20) }, 0, "| yes | 300 |"},
+		"rises in waves":        {func(i int) int { return 100 * (i - i%2) }, 0, "| NO | 600 |"},
+		"rises 2% in a window":  {func(i int) int { return 100 + 2*i }, 0, "| NO | 600 |"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			windows := 0
+			w, err := repeatUntilSteady(c.atLeast, time.Now().Add(limit), func() (float64, error) {
+				time.Sleep(window)
+				windows++
+				return float64(c.rate(windows)), nil
+			})
+			if table := warmUpTable([]string{name}, map[string]warmUp{name: w}); err != nil || !strings.Contains(table, c.want) {
+				t.Errorf("got the error %v and\n%swant %s", err, table, c.want)
+			}
+		})
+	}
+}
+
+// The SDK verifies the digests of the prepared responses.
+func TestNullServerGetsEveryCall(t *testing.T) {
+	null, actions := newNullServer(), make(chan string, 100)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		actions <- strings.TrimPrefix(r.Header.Get("X-Amz-Target"), "AmazonSQS.")
+		null.ServeHTTP(w, r)
+	}))
+	defer server.Close()
+	c, err := new(nullQueue).dial(t.Context(), server.Listener.Addr().String(), newQueue(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.close()
+	if _, err := (sendPlan{limit: 13, batch: batchSize}).run(t.Context(), []client{c}); err != nil {
+		t.Fatal(err)
+	}
+	if err := newTracker(13).drain(t.Context(), []client{c}, batchSize); err != nil {
+		t.Fatal(err)
+	}
+	if err := newTracker(50).cycle(t.Context(), c, 49); err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for len(actions) > 0 {
+		got = append(got, <-actions)
+	}
+	want := "CreateQueue SendMessageBatch SendMessageBatch ReceiveMessage DeleteMessageBatch ReceiveMessage DeleteMessageBatch " +
+		"SendMessage ReceiveMessage DeleteMessage"
+	if strings.Join(got, " ") != want {
+		t.Errorf("got the calls %v, want %s", got, want)
 	}
 }
 

@@ -50,7 +50,7 @@ type bar struct {
 
 // writeChart writes the median rates to an SVG file, in two columns of panels. Each panel has its own scale.
 func (r *report) writeChart(path string) error {
-	rates := slices.DeleteFunc(slices.Clone(r.measurements), func(m string) bool { return !strings.HasSuffix(m, rateSuffix) })
+	rates := r.rates()
 	rows := (len(rates) + 1) / 2
 	panelHeight := (len(r.systems) + 2) * lineHeight
 	c := chart{Width: 2 * panelWidth, Height: rows * panelHeight}

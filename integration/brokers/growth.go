@@ -97,14 +97,7 @@ func (t *trial) measureCycles(ctx context.Context, name string, backlog int, que
 			if len(queueNames) > 0 {
 				c.queue.name = queueNames[i%len(queueNames)]
 			}
-			if err := c.send(ctx, firstID+i, 1); err != nil {
-				return err
-			}
-			id, err := c.receiveOne(ctx)
-			if err != nil {
-				return err
-			}
-			return messages.acknowledge(ctx, c, []int{id})
+			return messages.cycle(ctx, c, firstID+i)
 		})
 	}
 	if err := cycles(backlog, warmUp); err != nil {

@@ -58,6 +58,20 @@ func repeat(ctx context.Context, clients []client, count int, work func(ctx cont
 	})
 }
 
+// receiveOne waits for a message that was already sent, and returns its ID.
+func receiveOne(ctx context.Context, c client) (int, error) {
+	for start := time.Now(); ctx.Err() == nil && time.Since(start) < stallTimeout; {
+		ids, err := c.receive(ctx, 1)
+		if err != nil {
+			return 0, err
+		}
+		if len(ids) > 0 {
+			return ids[0], nil
+		}
+	}
+	return 0, errors.Join(ctx.Err(), errors.New("a message was never received"))
+}
+
 // sendPlan describes a phase that sends messages with consecutive IDs.
 type sendPlan struct {
 	firstID, limit, batch int
@@ -123,6 +137,18 @@ func (t *tracker) drain(ctx context.Context, clients []client, batch int) error 
 		}
 		return ctx.Err()
 	})
+}
+
+// cycle sends a message, and then receives and deletes whichever message the server returns.
+func (t *tracker) cycle(ctx context.Context, c client, id int) error {
+	if err := c.send(ctx, id, 1); err != nil {
+		return err
+	}
+	received, err := receiveOne(ctx, c)
+	if err != nil {
+		return err
+	}
+	return t.acknowledge(ctx, c, []int{received})
 }
 
 // done reports whether to stop receiving, with an error if messages are lost.

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"log"
 	"maps"
+	"net/http"
 	"os"
 	"os/signal"
 	"slices"
@@ -25,7 +26,7 @@ type settings struct {
 	systems, scenarios, chart              string
 	rounds, connections, backlog, messages int
 	rates                                  rates
-	phase, syncDelay                       time.Duration
+	phase, syncDelay, warmUpLimit          time.Duration
 	regression, short                      bool
 	// tools is not a flag. It has the path that each installer printed.
 	tools map[installer]string
@@ -52,6 +53,9 @@ func (r *rates) Set(list string) error {
 
 func main() {
 	log.SetFlags(log.Ltime)
+	if address := os.Getenv(nullVariable); address != "" {
+		log.Fatal(http.ListenAndServe(address, newNullServer()))
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	err := run(ctx, parseFlags())
 	stop()
@@ -74,7 +78,8 @@ func parseFlags() settings {
 	flag.Var(&s.rates, "rate", "messages per second in the latency scenario, as a comma-separated list")
 	flag.IntVar(&s.backlog, "backlog", 1_000_000, "messages in the backlog and growth scenarios")
 	flag.IntVar(&s.messages, "messages", 20_000, "messages per phase in the disk, growth and requests scenarios")
-	flag.DurationVar(&s.phase, "phase", 10*time.Second, "duration of each send phase in the throughput and latency scenarios")
+	flag.DurationVar(&s.phase, "phase", 10*time.Second, "duration of each send phase in the throughput, steady and latency scenarios")
+	flag.DurationVar(&s.warmUpLimit, "warm-up", 20*time.Minute, "time limit for the warm-up of all systems together in the steady scenario")
 	flag.DurationVar(&s.syncDelay, "slow-disk", 0, "add this time to every disk sync; 2ms resembles a cloud volume")
 	flag.BoolVar(&s.regression, "regression", false, "fail if -binary consistently costs more than -baseline")
 	flag.BoolVar(&s.short, "short", false, "only check that the scenarios work; the figures are meaningless")
@@ -84,6 +89,7 @@ func parseFlags() settings {
 	}
 	if s.short {
 		s.rounds, s.connections, s.rates, s.backlog, s.messages, s.phase = 1, 4, rates{100}, 500, 100, 200*time.Millisecond
+		s.warmUpLimit = time.Second
 	}
 	if s.regression {
 		s.scenarios, s.rounds = "requests,polls", minRounds
@@ -97,8 +103,8 @@ func (s settings) validate(systemNames, scenarioNames []string) error {
 	switch {
 	case flag.NArg() > 0:
 		return fmt.Errorf("unexpected argument %q", flag.Arg(0))
-	case min(s.rounds, s.connections, s.backlog, s.messages) < 1 || s.phase <= 0 || s.syncDelay < 0:
-		return errors.New("-rounds, -connections, -backlog, -messages and -phase must be positive, and -slow-disk cannot be negative")
+	case min(s.rounds, s.connections, s.backlog, s.messages) < 1 || s.phase <= 0 || min(s.syncDelay, s.warmUpLimit) < 0:
+		return errors.New("-rounds, -connections, -backlog, -messages and -phase must be positive, and -slow-disk and -warm-up cannot be negative")
 	case s.regression && (len(systemNames) != 2 || s.rounds < minRounds):
 		return fmt.Errorf("-regression requires -baseline, two systems and at least %d rounds", minRounds)
 	case s.syncDelay > 0 && slices.Contains(systemNames, "nats"):
@@ -110,7 +116,7 @@ func (s settings) validate(systemNames, scenarioNames []string) error {
 			return fmt.Errorf("the system %s requires REF or -baseline", name)
 		}
 		for _, scenario := range scenarioNames {
-			if needs := scenarios[scenario]; needs.durable && !system.durable || needs.minimalClient && !system.minimalClient {
+			if !scenarios[scenario].canMeasure(system) {
 				return fmt.Errorf("the scenario %s cannot measure %s; choose other -systems, as integration/brokers/README.md describes", scenario, name)
 			}
 		}
@@ -150,15 +156,38 @@ func run(ctx context.Context, s settings) error {
 	return errors.Join(regressions...)
 }
 
-func runScenario(ctx context.Context, s settings, scenario string, systemNames []string) (*report, error) {
+func runScenario(ctx context.Context, s settings, scenario string, systemNames []string) (_ *report, err error) {
 	results := newReport(systemNames)
+	steps := scenarios[scenario].steps(s)
+	warmed := map[string]*trial{}
+	if scenarios[scenario].warm {
+		warmUps, deadline := map[string]warmUp{}, time.Now().Add(s.warmUpLimit)
+		for _, system := range systemNames {
+			t := &trial{settings: s, system: system, results: results, withClientCPU: true}
+			warmed[system] = t
+			defer func() { err = t.finish(err) }()
+			if err = t.start(ctx); err == nil {
+				warmUps[system], err = t.warm(ctx, steps[0], deadline)
+			}
+			if err != nil {
+				return nil, fmt.Errorf("warm-up of %s: %w", system, err)
+			}
+		}
+		fmt.Println(warmUpTable(systemNames, warmUps))
+	}
 	order := slices.Clone(systemNames)
 	for round := 1; round <= s.rounds; round++ {
-		for _, step := range scenarios[scenario].steps(s) {
+		for _, step := range steps {
 			for _, system := range order {
 				log.Printf("%s, round %d of %d: %s", scenario, round, s.rounds, system)
-				t := trial{settings: s, system: system, round: round, results: results}
-				if err := t.run(ctx, step); err != nil {
+				if t := warmed[system]; t != nil {
+					t.round = round
+					err = step(t, ctx)
+				} else {
+					t := trial{settings: s, system: system, round: round, results: results}
+					err = t.run(ctx, step)
+				}
+				if err != nil {
 					return nil, fmt.Errorf("%s of %s: %w", scenario, system, err)
 				}
 			}

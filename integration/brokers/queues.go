@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -168,20 +167,6 @@ func (c *queuesClient) receive(_ context.Context, limit int) ([]int, error) {
 		}
 	}
 	return ids, nil
-}
-
-// receiveOne waits for a message that was already sent, and returns its ID.
-func (c *queuesClient) receiveOne(ctx context.Context) (int, error) {
-	for start := time.Now(); ctx.Err() == nil && time.Since(start) < stallTimeout; {
-		ids, err := c.receive(ctx, 1)
-		if err != nil {
-			return 0, err
-		}
-		if len(ids) > 0 {
-			return ids[0], nil
-		}
-	}
-	return 0, errors.Join(ctx.Err(), errors.New("a message was never received"))
 }
 
 // handles returns the receipt handles of the last receive.

@@ -98,7 +98,7 @@ func newRequests(count int) []requestPhase {
 	return []requestPhase{
 		{"SendMessage", count, func(ctx context.Context, c *queuesClient, i int) error { return c.send(ctx, i, 1) }},
 		{"ReceiveMessage", count, func(ctx context.Context, c *queuesClient, i int) error {
-			id, err := c.receiveOne(ctx)
+			id, err := receiveOne(ctx, c)
 			if err != nil {
 				return err
 			}

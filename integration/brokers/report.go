@@ -28,6 +28,11 @@ func (r *report) add(measurement, system string, value float64) {
 	r.values[key] = append(r.values[key], value)
 }
 
+// rates returns the measurements that are in messages per second.
+func (r *report) rates() []string {
+	return slices.DeleteFunc(slices.Clone(r.measurements), func(m string) bool { return !strings.HasSuffix(m, rateSuffix) })
+}
+
 // last returns the value of the latest round.
 func (r *report) last(measurement, system string) float64 {
 	values := r.values[cell{measurement, system}]

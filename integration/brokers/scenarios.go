@@ -13,7 +13,7 @@ import (
 // maxPhaseBytes ends a send phase early, because Valkey keeps the whole backlog in memory.
 const maxPhaseBytes = 512 << 20
 
-// step measures a new server.
+// step measures a running server.
 type step func(*trial, context.Context) error
 
 // scenario is a set of measurements that are reported in one table.
@@ -21,10 +21,21 @@ type scenario struct {
 	steps func(settings) []step
 	// durable and minimalClient restrict the scenario to the systems that have these properties.
 	durable, minimalClient bool
+	// warm means that each system has one server for all rounds, which the first step warms up.
+	warm bool
+}
+
+func (s scenario) canMeasure(system system) bool {
+	if s.warm {
+		return !system.isBroker // cycles need a server that hands out a message only when it is asked for one
+	}
+	lacksDurability, lacksClient := s.durable && !system.durable, s.minimalClient && !system.minimalClient
+	return !lacksDurability && !lacksClient && !system.warmOnly
 }
 
 var scenarios = map[string]scenario{
 	"throughput": {steps: oneStep((*trial).measureThroughput)},
+	"steady":     {steps: oneStep((*trial).measureSteady), warm: true},
 	"latency":    {steps: latencySteps},
 	"backlog":    {steps: oneStep((*trial).measureBacklog), durable: true},
 	"disk":       {steps: diskSteps, durable: true},

@@ -102,6 +102,10 @@ func (c *sdkClient) receive(ctx context.Context, limit int) ([]int, error) {
 }
 
 func (c *sdkClient) acknowledge(ctx context.Context) error {
+	if len(c.received) == 1 {
+		_, err := c.sqs.DeleteMessage(ctx, &sqs.DeleteMessageInput{QueueUrl: c.queueURL, ReceiptHandle: c.received[0].ReceiptHandle})
+		return err
+	}
 	result, err := c.sqs.DeleteMessageBatch(ctx, &sqs.DeleteMessageBatchInput{QueueUrl: c.queueURL, Entries: c.received})
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // system is a server together with the client that measures it.
@@ -22,6 +23,12 @@ type system struct {
 	minimalClient bool
 	// isBaseline means that the Queues binary is -baseline instead of -binary.
 	isBaseline bool
+	// isBroker means that the server is not an SQS server.
+	isBroker bool
+	// warmOnly restricts the system to the steady scenario.
+	warmOnly bool
+	// minWarmUp is for a server that speeds up so slowly that a short warm-up could mistake noise for a steady rate.
+	minWarmUp time.Duration
 }
 
 var systems = withBaselines(map[string]system{
@@ -30,14 +37,15 @@ var systems = withBaselines(map[string]system{
 	"queues-dev":        {configure: configureQueuesDev},
 	"queues-postgres":   {configure: configurePostgres(1), installer: installPostgres, durable: true, minimalClient: true},
 	"queues-postgres-2": {configure: configurePostgres(2), installer: installPostgres, durable: true, minimalClient: true},
-	"rabbitmq":          {configure: configureRabbitMQ, installer: installBrokers, durable: true},
-	"valkey":            {configure: configureValkey, installer: installBrokers, durable: true},
-	"nats":              {configure: configureNATS, installer: installBrokers, durable: true},
-	"elasticmq":         {configure: configureElasticMQ, installer: installSQSServers},
+	"rabbitmq":          {configure: configureRabbitMQ, installer: installBrokers, durable: true, isBroker: true},
+	"valkey":            {configure: configureValkey, installer: installBrokers, durable: true, isBroker: true},
+	"nats":              {configure: configureNATS, installer: installBrokers, durable: true, isBroker: true},
+	"elasticmq":         {configure: configureElasticMQ, installer: installSQSServers, warmOnly: true, minWarmUp: 4 * time.Minute},
 	"fauxqs":            {configure: configureFauxqs(""), installer: installSQSServers},
 	"fauxqs-disk":       {configure: configureFauxqs("data"), installer: installSQSServers, durable: true},
 	"goaws":             {configure: configureGoaws, installer: installSQSServers},
 	"local-aws-sqs":     {configure: configureLocalAWSSQS, installer: installLocalAWSSQS},
+	"null":              {configure: configureNull, warmOnly: true},
 })
 
 // withBaselines adds a baseline for each form of Queues, such as baseline-sdk for queues-sdk.

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// trial is one run of one step of a scenario against a new server.
+// trial is the life of one server: one run of one step, or a warm-up and all rounds.
 type trial struct {
 	settings
 	system  string
@@ -17,9 +17,21 @@ type trial struct {
 	results *report
 	server  *server
 	clients []client
+	// withClientCPU means that the CPU time of this program is reported beside the server's.
+	withClientCPU bool
 }
 
-func (t *trial) run(ctx context.Context, measure step) (err error) {
+// run measures a new server.
+func (t *trial) run(ctx context.Context, measure step) error {
+	err := t.start(ctx)
+	if err == nil {
+		err = measure(t, ctx)
+	}
+	return t.finish(err)
+}
+
+// start starts a new server. Call finish afterwards, even if start fails.
+func (t *trial) start(ctx context.Context) (err error) {
 	system := systems[t.system]
 	if system.isBaseline {
 		t.binary, t.profileDir = t.baseline, "" // an older binary may not serve profiles
@@ -30,13 +42,6 @@ func (t *trial) run(ctx context.Context, measure step) (err error) {
 	if t.server, err = newServer(t.dataDir); err != nil {
 		return err
 	}
-	defer func() {
-		t.disconnect()
-		if err = errors.Join(err, t.server.stop()); err != nil {
-			err = fmt.Errorf("%w\nThe server's log ends with:\n%s", err, t.server.logTail())
-		}
-		err = errors.Join(err, os.RemoveAll(t.server.dir))
-	}()
 	if err := system.configure(ctx, t.server, t.settings); err != nil {
 		return err
 	}
@@ -50,11 +55,21 @@ func (t *trial) run(ctx context.Context, measure step) (err error) {
 		return err
 	}
 	if isSlow {
-		if err := t.checkSlowDisk(ctx); err != nil {
-			return err
-		}
+		return t.checkSlowDisk(ctx)
 	}
-	return measure(t, ctx)
+	return nil
+}
+
+// finish stops the server and removes its data. It returns err, if any, with the end of the server's log.
+func (t *trial) finish(err error) error {
+	if t.server == nil {
+		return err
+	}
+	t.disconnect()
+	if err = errors.Join(err, t.server.stop()); err != nil {
+		err = fmt.Errorf("%w\nThe log of %s ends with:\n%s", err, t.system, t.server.logTail())
+	}
+	return errors.Join(err, os.RemoveAll(t.server.dir))
 }
 
 // connect opens connections to q until there are count connections.
@@ -100,6 +115,9 @@ func (t *trial) measureCPU(name string, phase func() (messages int, err error)) 
 		return err
 	}
 	t.record(name+cpuSuffix, microseconds(after.nodes-before.nodes)/float64(messages))
+	if t.withClientCPU {
+		t.record(name+", client CPU per message, µs", microseconds(after.client-before.client)/float64(messages))
+	}
 	if t.server.helperIsDatabase {
 		t.record(name+", database CPU per message, µs", microseconds(after.database-before.database)/float64(messages))
 	}

@@ -14,10 +14,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// cpuTimes is the user and system time that a server has used since it started.
-type cpuTimes struct{ nodes, database time.Duration }
+// cpuTimes is the user and system time that a server and its client, this program, have used since they started.
+type cpuTimes struct{ nodes, database, client time.Duration }
 
 func (s *server) cpuTimes() (times cpuTimes, err error) {
+	if times.client, err = processCPU(os.Getpid()); err != nil {
+		return times, err
+	}
 	for _, p := range s.nodeProcesses() {
 		used, err := processCPU(p.Process.Pid)
 		if err != nil {
