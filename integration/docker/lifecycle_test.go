@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"queues/engine/base/polltest"
 )
 
 func TestProductionImageRequiresKeys(t *testing.T) {
@@ -65,6 +67,11 @@ func TestStop(t *testing.T) {
 		}
 	}
 	t.Run("WithMiniStack", func(t *testing.T) { stop(t, start(t, service{hook: "awslocal s3 ls"})) })
+	t.Run("DuringBatch", func(t *testing.T) {
+		c := start(t, service{files: busyFunction(t)})
+		c.waitForLog("started message")
+		stop(t, c)
+	})
 	t.Run("DuringHook", func(t *testing.T) {
 		c := launch(t, service{hook: "trap '' TERM; echo sleeping; sleep 600"})
 		c.waitForLog("sleeping")
@@ -126,6 +133,59 @@ func TestEventsReachFunctionsAndSurviveRestart(t *testing.T) {
 	c.expect("awslocal dynamodb scan --table-name orders | jq -r .Items[].id.S", "kept")
 }
 
+// busyFunction returns the files of a container whose function has unfinished work from every source.
+func busyFunction(t *testing.T) map[string]string {
+	hook, err := os.ReadFile("testdata/busy.py")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return map[string]string{readyHooks + "busy.py": string(hook)}
+}
+
+func TestUnfinishedEventsSurviveRestartAndKill(t *testing.T) {
+	t.Parallel()
+	c := start(t, service{files: busyFunction(t), options: "-e PERSISTENCE=1 -v /var/lib/localstack"})
+	sources := []string{"message", "invocation", "object", "topic", "rule", "schedule"}
+	waitForAll := func(verb string, times int) {
+		for _, source := range sources {
+			polltest.Until(t, verb+" "+source, func() bool { return strings.Count(c.log(), verb+" "+source) >= times })
+		}
+	}
+	restart := func() {
+		run(t, "docker", "stop", c.name)
+		if got := c.inspect(".State.ExitCode"); got != "0" {
+			t.Fatalf("got exit code %s, want 0", got)
+		}
+		run(t, "docker", "start", c.name)
+		c.waitUntilReady()
+	}
+	waitForAll("started", 1)
+	restart()
+	waitForAll("started", 2)
+
+	// After a kill, a queue's message stays in flight until its claim expires.
+	sources = sources[1:]
+	run(t, "docker", "kill", c.name)
+	run(t, "docker", "start", c.name)
+	waitForAll("started", 3)
+	c.shell("touch /tmp/finish")
+	waitForAll("finished", 1)
+	polltest.Until(t, "no saved event", func() bool { return c.shell("find /var/lib/localstack -name '*.event'") == "" })
+	for _, source := range sources {
+		if got := strings.Count(c.log(), "finished "+source); got != 1 {
+			t.Errorf("the event from the %s has finished %d times, want once", source, got)
+		}
+	}
+
+	// MiniStack saves a mapping's position in a stream, but a restart empties the stream.
+	for _, id := range []string{"first", "second"} {
+		c.shell(`awslocal dynamodb put-item --table-name orders --item '{"id":{"S":"from-` + id + `"}}'`)
+		c.waitForLog("finished " + id)
+		c.shell("until awslocal lambda list-event-source-mappings | grep 'OK - '; do sleep 0.1; done")
+		restart()
+	}
+}
+
 func TestBuildCheckFindsRenamedFunction(t *testing.T) {
 	t.Parallel()
 	out, err := try("docker", "run", "--rm", "--network=none", "--entrypoint=sh", devImage(), "-c", `cd /usr/local/lib/queues
@@ -150,7 +210,6 @@ func TestAdapter(t *testing.T) {
 		"could not deliver an event to http://localhost:4566/000000000000/missing-for-api",
 		"'short', is not a UUID",
 		"the pipe from-a-queue moves nothing",
-		"ignores its time zone Asia/Tokyo",
 		"Fleet (AWS::GameLift::Fleet) in the stack",
 		"Broken (Custom::Echo) in the stack")
 	checkEvents(t, c.shell("cat /tmp/events.jsonl"))

@@ -95,6 +95,20 @@ func TestProcessesRunConcurrentlyAndInterruptReleasesMessages(t *testing.T) {
 	w.wantLeft("jobs", "a:0 b:0 c:0")
 }
 
+func TestFunctionKilledDuringGraceReleasesMessages(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
+	w.sendAll("jobs", "a")
+	p := w.function(h, "jobs --grace 1h")
+	function, err := os.FindProcess(h.next().pid())
+	w.must(err)
+	p.interrupt()
+	w.must(function.Kill())
+	p.ends(0, "Released 1 message.")
+	w.wantLeft("jobs", "a:0")
+}
+
 func TestFunctionOutlivesRestartsOfTheServer(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "jobs")

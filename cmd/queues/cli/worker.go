@@ -244,6 +244,9 @@ func (w *worker) step(taking, working context.Context, t consumer.Target) error 
 	if result.Kind != consumer.Answered && working.Err() != nil {
 		return working.Err() // leave releases it
 	}
+	if result.Kind == consumer.Crashed && taking.Err() != nil {
+		return taking.Err() // whatever stops this command may stop its function too, so the messages have not failed
+	}
 	line := newDelivery(batch, result, packed.MaxReceiveCount)
 	if line.Settled, err = w.reportResult(working, batch, result); err != nil {
 		w.log.say(terminal.Warn, "The server did not accept the result for %s, which may be delivered again.", messages(line.Messages))

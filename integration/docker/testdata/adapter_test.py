@@ -316,11 +316,19 @@ class OtherRoutes(Case):
         client("scheduler").create_schedule(
             Name=self.name,
             ScheduleExpression="at(2020-01-01T00:00:00)",
-            ScheduleExpressionTimezone="Asia/Tokyo",  # TestAdapter looks for the warning
             FlexibleTimeWindow={"Mode": "OFF"},
             Target={"Arn": bus, "RoleArn": ROLE, "EventBridgeParameters": {"Source": self.name, "DetailType": "due"}},
         )
         self.assertEqual(json.loads(next_message(self.name)["Body"])["detail-type"], "due")
+
+    def test_time_zone_of_a_schedule(self):
+        tokyo = time.gmtime(time.time() + 9 * 3600)
+        hours = f"{tokyo.tm_hour},{(tokyo.tm_hour + 1) % 24}"
+        for kind, expression in ("at", time.strftime("at(%Y-%m-%dT%H:%M:%S)", tokyo)), ("cron", f"cron(* {hours} * * ? *)"):
+            options = {"FlexibleTimeWindow": {"Mode": "OFF"}, "Target": {"Arn": self.queue_arn, "RoleArn": ROLE, "Input": kind}}
+            client("scheduler").create_schedule(Name=self.name + kind, ScheduleExpression=expression, ScheduleExpressionTimezone="Asia/Tokyo", **options)
+            self.addCleanup(client("scheduler").delete_schedule, Name=self.name + kind)
+        self.assertEqual({next_message(self.name)["Body"] for _ in range(2)}, {"at", "cron"})
 
     def test_scheduled_rule(self):
         self.rule({"Arn": self.queue_arn}, ScheduleExpression="rate(1 minute)")

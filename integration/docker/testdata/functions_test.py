@@ -133,6 +133,14 @@ class Mappings(Case):
         self.assertEqual(self.invocation()["bodies"], ["a", "b"])
         self.wait_for_counts(0, 0)
 
+    def test_invalid_settings_are_rejected(self):
+        self.create()
+        self.assert_fails("InvalidParameterValueException", self.map, EventSourceArn=self.source + ".fifo", BatchSize=11)
+        mapping = self.map()
+        for settings in {"BatchSize": 10_001}, {"MaximumBatchingWindowInSeconds": 301}, {"FilterCriteria": {"Filters": [{"Pattern": "{"}]}}:
+            self.assert_fails("InvalidParameterValueException", functions.update_event_source_mapping, UUID=mapping, **settings)
+        self.process()
+
     def test_item_failures_count_only_if_the_mapping_reports_them(self):
         self.create()
         mapping = self.map()
@@ -261,9 +269,12 @@ class AsynchronousEvents(Case):
         events.put_rule(Name=self.name, EventPattern=json.dumps({"source": [self.name]}))
         events.put_targets(Rule=self.name, Targets=[{"Id": "1", "Arn": arn, "Input": json.dumps({"Records": [{"body": "rule"}]})}])
         events.put_events(Entries=[{"Source": self.name, "DetailType": "t", "Detail": "{}"}])
+        topic = sns.create_topic(Name=self.name)["TopicArn"]
+        sns.subscribe(TopicArn=topic, Protocol="lambda", Endpoint=arn)
+        sns.publish(TopicArn=topic, Message="topic")
         self.assertNotIn("Messages", sqs.receive_message(QueueUrl=self.name + "-out", WaitTimeSeconds=2))
         open(f"/tmp/{self.name}", "w").close()
-        self.assertEqual({self.invocation()["bodies"][0] for _ in range(2)}, {"invoked", "rule"})
+        self.assertEqual({self.invocation()["bodies"][0] for _ in range(3)}, {"invoked", "rule", "topic"})
 
     def test_alias_has_its_own_destination(self):
         self.create_failing(Publish=True)
@@ -331,15 +342,16 @@ class Topics(Case):
         self.create()
         self.assertEqual(self.invocation()["bodies"], ["early"])
         functions.update_function_code(FunctionName=self.name, ZipFile=reporter(2))
-        sns.publish(TopicArn=topic, Message="slow")
+        sns.publish(TopicArn=topic, Message="new")
         seen = self.invocation()
         self.assertEqual(seen["release"], 2)
 
         # A message that was published before the subscription ended is still delivered.
+        functions.put_function_concurrency(FunctionName=self.name, ReservedConcurrentExecutions=0)
         sns.publish(TopicArn=topic, Message="last")
         sns.unsubscribe(SubscriptionArn=subscription)
         time.sleep(3)  # lets the adapter notice
-        open(f"/tmp/{self.name}", "w").close()
+        functions.delete_function_concurrency(FunctionName=self.name)
         self.assertEqual(self.invocation()["bodies"], ["last"])
         functions.delete_function(FunctionName=self.name)
         eventually(lambda: not is_running(seen["pid"]))

@@ -132,7 +132,8 @@ func (m *MiniStack) Err() error {
 	return m.err
 }
 
-// Close lets MiniStack save its data, and kills it with its functions. It may be called repeatedly.
+// Close lets MiniStack save its data and release the messages of running functions, and then kills those functions.
+// It may be called repeatedly.
 func (m *MiniStack) Close() {
 	m.mu.Lock()
 	m.err = errors.New("the server is shutting down")
@@ -142,7 +143,7 @@ func (m *MiniStack) Close() {
 	if p == nil {
 		return
 	}
-	if m.o.StateDir == "" || p.cmd.Process.Signal(syscall.SIGTERM) != nil {
+	if p.cmd.Process.Signal(syscall.SIGTERM) != nil {
 		p.kill()
 	}
 	defer time.AfterFunc(saveTimeout, func() {

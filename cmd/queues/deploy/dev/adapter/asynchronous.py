@@ -1,14 +1,17 @@
 """Handles the events that Lambda would queue: from Invoke, buckets, rules, schedules and topics.
 
-MiniStack drops such an event silently if its function is at its reserved concurrency, and retries only for some sources.
+MiniStack drops such an event when it stops or if its function is at its reserved concurrency, and retries only for some sources.
 https://docs.aws.amazon.com/lambda/latest/dg/invocation-async-error-handling.html
 """
 
-import contextvars
+import functools
 import json
 import logging
-import threading
+import os
 import time
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from ministack.core import responses
 from ministack.services import eventbridge, lambda_svc, s3
@@ -18,7 +21,12 @@ import functions
 
 log = logging.getLogger("adapter")
 
-unfinished = []  # a function's name for each event that is waiting or running
+STATE_DIRECTORY = os.environ.get("STATE_DIR")  # has a file for each unfinished event, if data is kept
+MAX_CONCURRENCY = 10  # for each function, because every running event takes a process
+
+# The files are listed before any request can add one.
+unfinished = sorted(Path(STATE_DIRECTORY).glob("*.event")) if STATE_DIRECTORY else []
+is_stopping = False
 
 
 class Settings:
@@ -36,27 +44,27 @@ class Settings:
         self.dead_letter_queue = (function["config"].get("DeadLetterConfig") or {}).get("TargetArn")
 
 
-def invoked_as(arn, function):
-    """Returns a function's record with the ARN that its caller has used, because an alias has its own settings."""
-    return function | {"config": function["config"] | {"FunctionArn": arn}}
-
-
-def process(function, event):
-    """Invokes a function with retries. Returns whether it succeeded, or its dead-letter queue or destination has the event."""
+def process(arn, event):
+    """Invokes a function with retries."""
+    while not (function := functions.find(arn)):  # after a kill, an init script may deploy it again
+        functions.warn_once("the events of %s wait, because the function does not exist", arn)
+        time.sleep(1)
+    function = function | {"config": function["config"] | {"FunctionArn": arn}}  # an alias has its own settings
     settings = Settings(function)
     deadline = time.monotonic() + settings.max_age
     attempts = 0
     with responses.request_scope(settings.account, settings.region):
         while (result := lambda_svc._execute_function(function, event)).get("error"):
+            while is_stopping:  # the function may have failed only because MiniStack no longer responds
+                time.sleep(1)
             attempts += not result.get("throttle")
             if attempts > settings.retries or time.monotonic() > deadline or settings.latest.get("concurrency") == 0:
                 return keep_failed(settings, event, result, attempts)
             time.sleep(0.2 if result.get("throttle") else attempts)  # Lambda waits for minutes
-    return True
 
 
 def keep_failed(settings, event, result, attempts):
-    """Sends a failed event to the function's dead-letter queue and destination. Returns whether either has it."""
+    """Sends a failed event to the function's dead-letter queue and destination."""
     record = {
         "version": "1.0",
         "timestamp": time.strftime("%Y-%m-%dT%H:%M:%S.000Z", time.gmtime()),
@@ -74,44 +82,61 @@ def keep_failed(settings, event, result, attempts):
             is_kept |= invoke_by_arn(arn, json.dumps(body))
     if not is_kept:
         log.warning("the function %s has failed to process an event, and no queue, topic or function has received the failure", settings.name)
-    return is_kept
 
 
-def invoke(function, event):
-    """Processes an event in the background."""
-    name = function["config"]["FunctionName"]
-    unfinished.append(name)
+@functools.cache
+def threads_of(arn):
+    return ThreadPoolExecutor(MAX_CONCURRENCY)
+
+
+def submit(arn, event, file):
+    """Processes an event in the background, and then deletes its file, if it has one."""
 
     def run():
         try:
-            process(function, event)
-        finally:
-            unfinished.remove(name)
+            process(arn, event)
+            if file:
+                file.unlink()
+        except Exception:
+            log.exception("could not process an event of %s", arn)
 
-    threading.Thread(target=contextvars.copy_context().run, args=(run,), daemon=True).start()
+    threads_of(arn).submit(run)
+
+
+def invoke(arn, event):
+    """Accepts an event. If data is kept, the event survives a stop or kill as soon as this function returns."""
+    file = None
+    if STATE_DIRECTORY:
+        draft = Path(STATE_DIRECTORY, f"{time.time_ns()}-{uuid.uuid4()}.tmp")
+        draft.write_text(json.dumps([arn, event]))
+        file = draft.rename(draft.with_suffix(".event"))
+    submit(arn, event, file)
+
+
+def resume():
+    """Processes the events that were unfinished at the last stop. Call it once, when the functions have been loaded."""
+    for file in unfinished:
+        try:
+            submit(*json.loads(file.read_text()), file)
+        except ValueError:
+            log.error("the event in %s cannot be processed, because the file is damaged", file)
 
 
 def invoke_by_arn(arn, payload):
     """Is like invoke for a payload in JSON. Returns whether the function exists."""
-    function, _, _ = lambda_svc._get_func_record_for_ref(arn)
-    if not function:
+    if not functions.find(arn):
         log.error("could not deliver an event to %s: the function does not exist", arn)
         return False
     try:
         event = json.loads(payload)
     except ValueError:
         event = payload
-    invoke(invoked_as(arn, function), event)
+    invoke(arn, event)
     return True
 
 
-def report_unfinished():
-    for name in sorted(set(unfinished)):
-        log.warning("the container stops before the function %s has processed %d of its events, which are lost", name, unfinished.count(name))
-
-
 def install():
-    lambda_svc.invoke_async_with_retry = invoke
+    lambda_svc.invoke_async_with_retry = lambda function, event: invoke(function["config"]["FunctionArn"], event)
     eventbridge._dispatch_to_lambda = invoke_by_arn
     s3._deliver_event_to_lambda = lambda arn, event, region: invoke_by_arn(arn, json.dumps(event))
     throttle = lambda_svc._throttle_response

@@ -9,12 +9,15 @@ import json
 import logging
 import os
 import urllib.parse
+import zoneinfo
+from datetime import UTC, datetime
 
 from ministack.core import responses
 from ministack.services import eventbridge, pipes, s3, scheduler, sns, sqs, stepfunctions
 
+import functions
+
 log = logging.getLogger("adapter")
-warn_once = functools.cache(log.warning)
 
 
 @functools.cache
@@ -92,8 +95,13 @@ def run_task(service, action, parameters):
         raise stepfunctions._ExecutionError(f"{service.upper()}.{error.code}", error.message) from None
 
 
+class Expression(str):
+    """A schedule's expression with its time zone, which MiniStack does not pass to the functions that evaluate it."""
+
+
 def patch_schedules():
     invoke_target, tick = eventbridge._invoke_target, scheduler._tick_schedules
+    parse_time, parse_cron, next_time = scheduler._at_time_epoch, eventbridge._parse_cron_fields, eventbridge._cron_next_fire
 
     def invoke_with_parameters(target, event, rule, *view):
         """Gives a schedule's event for a bus its Source and DetailType, without which no rule would match it."""
@@ -101,14 +109,22 @@ def patch_schedules():
             event, rule = event | parameters, rule | {"Name": rule["Arn"]}  # MiniStack would skip a rule of the same name
         return invoke_target(target, event, rule, *view)
 
-    def tick_and_warn():
+    def tick_in_time_zones():
         for schedule in list(scheduler._schedules._data.values()):
-            zone = schedule.get("ScheduleExpressionTimezone") or "UTC"
-            if not zone.endswith("UTC") and not schedule["ScheduleExpression"].startswith("rate"):
-                warn_once("the schedule %s runs in UTC, because the image ignores its time zone %s", schedule["Name"], zone)
+            schedule["ScheduleExpression"] = expression = Expression(schedule["ScheduleExpression"])
+            try:
+                expression.zone = zoneinfo.ZoneInfo(schedule.get("ScheduleExpressionTimezone") or "UTC")
+            except Exception as error:
+                functions.warn_once("the schedule %s runs in UTC, because its time zone is invalid: %s", schedule["Name"], str(error))
         tick()
 
-    eventbridge._invoke_target, scheduler._tick_schedules = invoke_with_parameters, tick_and_warn
+    def zone_of(expression):
+        return getattr(expression, "zone", UTC)
+
+    eventbridge._invoke_target, scheduler._tick_schedules = invoke_with_parameters, tick_in_time_zones
+    scheduler._at_time_epoch = lambda text: (epoch := parse_time(text)) and datetime.fromtimestamp(epoch, UTC).replace(tzinfo=zone_of(text)).timestamp()
+    eventbridge._parse_cron_fields = lambda text: (fields := parse_cron(text)) and (fields, zone_of(text))
+    eventbridge._cron_next_fire = lambda cron, after: next_time(cron[0], after.astimezone(cron[1]))
 
 
 def install():

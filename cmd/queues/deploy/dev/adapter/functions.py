@@ -39,6 +39,12 @@ class CannotRun(Exception):
     """A reason why a function cannot run, which lasts until it is deployed again."""
 
 
+def find(arn):
+    """Returns the function, version or alias's version that an ARN names, or None."""
+    _, _, _, region, account, _ = arn.split(":", 5)
+    return lambda_svc._get_func_record_for_ref_in_scope(arn, account_id=account, region=region)[0]
+
+
 @dataclasses.dataclass(frozen=True)
 class Deployment:
     """Everything that decides how a function runs. A worker serves a single deployment."""

@@ -1,4 +1,4 @@
-"""A Lambda runtime that passes each event of "queues run" to a function. Its arguments are the ARN, and "queue" or "topics"."""
+"""A Lambda runtime that passes each event of "queues run" to a function. Its arguments are the ARN and the invocation type."""
 
 import http.client
 import os
@@ -13,14 +13,14 @@ def call(address, method, path, body=None, headers={}):
     return response.status, response.headers, response.read()
 
 
-arn, source = sys.argv[1:]
+arn, invocation_type = sys.argv[1:]
 region, account = arn.split(":")[3:5]
 runtime, server = os.environ["AWS_LAMBDA_RUNTIME_API"], "127.0.0.1:" + os.environ["GATEWAY_PORT"]
-request_headers = {"Authorization": f"AWS4-HMAC-SHA256 Credential={account}/20260101/{region}/lambda/aws4_request, SignedHeaders=host, Signature=0", "X-Queues-Source": source}
+request_headers = {"Authorization": f"AWS4-HMAC-SHA256 Credential={account}/20260101/{region}/lambda/aws4_request, SignedHeaders=host, Signature=0", "X-Amz-Invocation-Type": invocation_type}
 while True:
     _, invocation, event = call(runtime, "GET", "/2018-06-01/runtime/invocation/next")
     while (response := call(server, "POST", f"/2015-03-31/functions/{arn}/invocations", event, request_headers))[0] == 429:
         time.sleep(0.2)  # the function is at its reserved concurrency
     status, headers, result = response
-    outcome = "response" if status == 200 and "X-Amz-Function-Error" not in headers else "error"
+    outcome = "response" if status in (200, 202) and "X-Amz-Function-Error" not in headers else "error"
     call(runtime, "POST", f"/2018-06-01/runtime/invocation/{invocation['Lambda-Runtime-Aws-Request-Id']}/{outcome}", result)

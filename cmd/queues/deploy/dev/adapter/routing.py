@@ -14,6 +14,7 @@ from ministack.core import responses, router
 from ministack.services import s3
 
 # The services that pages and unsigned requests may call, besides S3. Many others can run code, or send a request that does.
+# Unlike the server's list, this one is compared with the service that MiniStack has chosen, and also covers requests without Origin.
 OPEN_SERVICES = set("cognito-identity cognito-idp dynamodb dynamodbstreams kinesis kms logs secretsmanager ses ssm sts".split())
 
 API_PATH = re.compile(r"/_aws/(execute-api/[^/]+/|lambda-url/[^/]+)")  # the server converts the other forms to this one

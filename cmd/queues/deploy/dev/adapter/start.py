@@ -64,13 +64,17 @@ async def serve():
 
     def save_and_exit():
         # MiniStack's own shutdown would first wait for running functions, until Docker kills the container.
+        asynchronous.is_stopping = True
         triggers.supervisor.stop()
-        asynchronous.report_unfinished()
-        persistence.save_all(app._build_persistence_save_dict())
+        if persistence.PERSIST_STATE:
+            sys.setswitchinterval(1)  # other threads would slow the copying of the data, or make it fail by changing the data
+            persistence.save_all(app._build_persistence_save_dict())
+        triggers.supervisor.release_batches()
         os._exit(0)
 
     async def after_start():
         triggers.rewind_streams()
+        asynchronous.resume()
         # An earlier signal would replace the saved data before it has been loaded.
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, save_and_exit)
         await asyncio.Event().wait()

@@ -23,7 +23,6 @@ from pathlib import Path
 from ministack.core import responses
 from ministack.services import lambda_svc
 
-import asynchronous
 import functions
 
 log = logging.getLogger("adapter")
@@ -53,12 +52,6 @@ def subscribed_functions():
                     yield from (each["endpoint"] for each in subscriptions if each["protocol"] == "lambda")
 
 
-def find_function(arn):
-    """Returns the function, version or alias's version that an ARN names, or None."""
-    _, _, _, region, account, _ = arn.split(":", 5)
-    return lambda_svc._get_func_record_for_ref_in_scope(arn, account_id=account, region=region)[0]
-
-
 @dataclasses.dataclass(frozen=True)
 class Job:
     """A function and the source of its messages. Its runner is replaced when any field changes."""
@@ -71,11 +64,11 @@ class Job:
 
     @classmethod
     def of(cls, arn, source, *flags):
-        function, latest = find_function(arn), find_function(":".join(arn.split(":")[:7]))
+        function, latest = functions.find(arn), functions.find(":".join(arn.split(":")[:7]))
         if function is None:
             return cls(arn, source, flags, None, False)
-        # The function's own timeout ends an invocation. This one leaves time for its start, and for two retries of a topic's event.
-        timeout = min(int(function["config"]["Timeout"]), 900) * (1 if source else 3) + 60
+        # The function's own timeout ends an invocation. This one leaves time for its start.
+        timeout = min(int(function["config"]["Timeout"]), 900) + 60
         flags += (f"--timeout={timeout}s", f"--grace={timeout}s")
         return cls(arn, source, flags, functions.Deployment.of(function), bool(latest) and latest.get("concurrency") == 0)
 
@@ -137,7 +130,8 @@ class Runner(threading.Thread):
 
     def receive(self):
         source = ["--", self.queue] if self.job.source else ["--topics", "--", self.function]
-        relay = [sys.executable, "-S", Path(__file__).with_name("relay.py"), self.job.arn, "queue" if self.job.source else "topics"]
+        # As on AWS, a topic's message is delivered once Lambda has accepted it, and asynchronous.py does the rest.
+        relay = [sys.executable, "-S", Path(__file__).with_name("relay.py"), self.job.arn, "RequestResponse" if self.job.source else "Event"]
         command = ["queues", "run", "--table", f"--region={self.region}", f"--account={self.account}", *self.job.flags, *source, *relay]
         with self.starting:
             if self.stopped.is_set():
@@ -188,7 +182,7 @@ class Supervisor:
             # A template may give a boolean as text.
             enabled = [mapping for _, _, mapping in lambda_svc._iter_all_esms() if str(mapping["Enabled"]).lower() == "true"]
             jobs = {job_of(mapping) for mapping in enabled if ":sqs:" in mapping["EventSourceArn"]}
-            jobs |= {Job.of(arn, None) for arn in self.subscribed.values() if find_function(arn)}
+            jobs |= {Job.of(arn, None) for arn in self.subscribed.values() if functions.find(arn)}
             outdated = [self.runners.pop(job) for job in self.runners.keys() - jobs]
             for runner in outdated:
                 runner.stop()
@@ -206,14 +200,23 @@ class Supervisor:
         for runner in self.runners.values():
             runner.stop()
 
+    def release_batches(self):
+        """Makes the stopped runners release their messages. The server would otherwise wait for the batches until Docker kills it."""
+        runners = [thread for thread in threading.enumerate() if isinstance(thread, Runner) and thread.process]  # including outdated ones
+        if runners:
+            subprocess.run(["pkill", "-KILL", "--parent", ",".join(str(runner.process.pid) for runner in runners)])  # their relays
+        deadline = time.monotonic() + 5
+        for runner in runners:
+            runner.join(max(0, deadline - time.monotonic()))
+
     def read_subscriptions(self):
         """Updates self.subscribed. An unsubscribed function stays until it is deleted, because messages may still wait for it."""
         current = {}
-        for arn in sorted(filter(find_function, subscribed_functions())):
+        for arn in sorted(filter(functions.find, subscribed_functions())):
             chosen = current.setdefault(arn.split(":")[6], arn)
             if chosen != arn:
                 functions.warn_once(f"the messages for {arn} go to {chosen}, because topics address a function by its name alone")
-        self.subscribed = {name: arn for name, arn in self.subscribed.items() if find_function(arn)} | current
+        self.subscribed = {name: arn for name, arn in self.subscribed.items() if functions.find(arn)} | current
 
     def follow_changes(self):
         failures = 0
@@ -242,18 +245,25 @@ def rewind_streams():
         positions.update(dict.fromkeys(positions, 0))
 
 
-def install():
-    handle_request = lambda_svc.handle_request
+def check_mapping(settings, source):
+    """Returns an error response if a mapping has settings with which it could never run."""
+    for name, low, high in ("BatchSize", 1, 10 if source.endswith(".fifo") else 10_000), ("MaximumBatchingWindowInSeconds", 0, 300):
+        if settings.get(name, low) not in range(low, high + 1):
+            return lambda_svc._invalid_parameter_value(f"{name} must be from {low} to {high} for this event source.")
+    for each in (settings.get("FilterCriteria") or {}).get("Filters", []):
+        try:
+            json.loads(each["Pattern"]).keys()
+        except (AttributeError, KeyError, TypeError, ValueError):
+            return lambda_svc._invalid_parameter_value("Invalid filter pattern definition.")
+    return None
 
-    async def handle_and_reconcile(method, path, headers, body, *request):
-        if headers.get("x-queues-source") == "topics" and (function := find_function(arn := urllib.parse.unquote(path.split("/")[3]))):
-            function = asynchronous.invoked_as(arn, function)
-            # As on AWS, a failed event of a topic goes to the function's own dead-letter queue or destination, if it has one.
-            settings = asynchronous.Settings(function)
-            if settings.dead_letter_queue or settings.destination:
-                is_done = await lambda_svc.run_reentrant(asynchronous.process, function, json.loads(body), thread_name="topic")
-                return 200 if is_done else 500, {}, b"{}"
-        response = await handle_request(method, path, headers, body, *request)
+
+def install():
+    handle_request, check_scaling = lambda_svc.handle_request, lambda_svc._validate_scaling_config
+    lambda_svc._validate_scaling_config = lambda settings, source: check_scaling(settings, source) or check_mapping(settings, source)
+
+    async def handle_and_reconcile(method, path, *request):
+        response = await handle_request(method, path, *request)
         if method != "GET" and not path.endswith("invocations"):
             await asyncio.to_thread(supervisor.reconcile)
         return response
