@@ -33,6 +33,7 @@ jobs:
           if-no-files-found: error
           overwrite: true
       - run: make check SUITE=release/install
+      - run: make check SUITE=release/systemd
 
   native:
     needs: build
