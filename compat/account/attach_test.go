@@ -198,6 +198,23 @@ func TestStatusSuggestsDetachingAQueueOnlyAfterTheWait(t *testing.T) {
 	})
 }
 
+func TestDeadLetterQueueIsDetachedAfterItsSource(t *testing.T) {
+	attached(t, func(w *world) {
+		dead := engine.QueueName{Namespace: jobs.Namespace, Name: "dead"}
+		q, err := w.engine.LookupName(w.Context(), dead)
+		w.must(err)
+		w.goLocal()
+		_, err = w.Detach(w.Context(), operator, false)
+		w.must(err)
+		time.Sleep(10 * time.Minute)
+		w.wantText(w.status().Queues[q.ID], "source queues are detached: jobs.] }")
+		w.wantText(w.upstreams.Remove(w.Context(), operator, dead, false), "dead letters from jobs")
+		w.must(w.upstreams.Remove(w.Context(), operator, jobs, false))
+		w.wantText(w.status().Queues[q.ID].Next, "queues migrate detach dead")
+		w.must(w.upstreams.Remove(w.Context(), operator, dead, false))
+	})
+}
+
 // Sends and publishes succeed while they go to AWS, and would all fail after the switch.
 func TestUnusableKeyPreventsTheSwitchToLocal(t *testing.T) {
 	inWorld(t, func(w *world) {

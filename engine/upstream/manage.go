@@ -211,11 +211,21 @@ func (l *link) checkRemoval(ctx context.Context) error {
 		const text = `the queue %s is in the stage %s, so messages may be upstream: switch it to local first, or leave them upstream with "queues migrate detach %[1]s --force"`
 		return invalid(text, name, known.Stage)
 	}
+	sources, err := l.AttachedSources(ctx, l.currentQueue())
+	if err != nil {
+		return err
+	}
+	if len(sources) > 0 {
+		return invalid("the upstream of %s can still get dead letters from %s: detach each source queue first", name, strings.Join(sources, ", "))
+	}
 	d, err := retryingClient{l.remote()}.Describe(ctx)
 	wait := l.removalWait(known)
+	failure := l.pollFailure()
 	switch {
 	case err != nil:
-		return invalid("cannot check whether the upstream of %s is empty, because %s", name, textOf(err))
+		return invalid("cannot check whether the upstream of %s is empty, because %s. If you have deleted it, use --force", name, strings.TrimSuffix(textOf(err), "."))
+	case failure != nil: // the counts lag, so only working polls show that nothing has arrived
+		return invalid("messages may be waiting in the upstream of %s, because its polls fail: %s", name, failure.Text)
 	case total(d.Counts) > 0:
 		return invalid("the upstream of %s has %d messages: wait until they are pulled", name, total(d.Counts))
 	case wait > 0:
@@ -229,9 +239,22 @@ func (l *link) checkRemoval(ctx context.Context) error {
 	return err
 }
 
+// AttachedSources returns the names of the queues that have q as their dead-letter queue, and still have an upstream.
+// q must keep its upstream for them, because their upstreams can send dead letters to it, also after a later rollback.
+func (s *Service) AttachedSources(ctx context.Context, q *engine.Queue) (names []string, _ error) {
+	sources, err := s.engine.Local(q).Sources(ctx)
+	for _, source := range sources {
+		if source.HasUpstream {
+			names = append(names, source.Name.Name)
+		}
+	}
+	return names, err
+}
+
 // removalWait returns how much longer the upstream of a Local queue must stay unused before it can be
 // removed, in whole seconds.
 func (l *link) removalWait(known state) time.Duration {
-	lastUse := engine.Latest(known.Since, known.Pulled.Add(l.o.Waits.Quiet))
+	pullingSince := engine.Latest(known.Since, known.LeftProxy) // Resume sets LeftProxy
+	lastUse := engine.Latest(pullingSince, known.Pulled.Add(l.o.Waits.Quiet))
 	return max(0, lastUse.Add(l.o.Waits.Settle).Sub(l.clock.Now()).Round(time.Second))
 }
