@@ -6,14 +6,6 @@ import (
 	"log/slog"
 )
 
-// NewLog returns the logger of "queues serve" for c, and a function that flushes it at
-// exit.
-func NewLog(c Config) (log *slog.Logger, end func()) {
-	c = c.WithDefaults()
-	output := logWriterOf(c.Output)
-	return newLog(c, output), output.close
-}
-
 // newLog returns a logger with the configured level and format.
 func newLog(c Config, to io.Writer) *slog.Logger {
 	options := &slog.HandlerOptions{Level: logLevels[c.LogLevel]}
