@@ -29,6 +29,8 @@ type Plan struct {
 	Scanned, Count, Changed int64
 	Targets                 []Target
 	Example                 *Example
+	// Ineffective has the indexes of the assignments that changed none of the modified bodies.
+	Ineffective []int `json:",omitempty"`
 	// Skipped counts the bodies that the filter could not read; see [search.Progress].
 	Skipped int64 `json:",omitempty"`
 }
@@ -101,7 +103,9 @@ func (p *Plan) add(it item, n int64) {
 	p.Changed += n
 	if p.Example == nil {
 		p.Example = &Example{Before: shorten(it.change.Before), After: shorten(it.change.After)}
+		p.Ineffective = slices.Clone(it.change.Ineffective)
 	}
+	p.Ineffective = slices.DeleteFunc(p.Ineffective, func(i int) bool { return !slices.Contains(it.change.Ineffective, i) })
 }
 
 func shorten(text string) string {

@@ -3,6 +3,7 @@ package requestlog
 import (
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 const (
@@ -51,13 +52,22 @@ func redactBetween(text, before, after string) string {
 	return head + before + removed + rest[end:]
 }
 
-// sanitize returns a copy of client-supplied text that is safe to store. It truncates the text at the first
-// receipt handle, and to maxText bytes.
+// sanitize returns a copy of client-supplied text that is safe to store and to show. It truncates the text at the
+// first receipt handle, and to maxText bytes. It then escapes the characters that could control a terminal or
+// reorder a line.
 func sanitize(text string) string {
 	if i := strings.Index(text, handlePrefix); i >= 0 && len(text)-i >= shortestHandle {
 		text = text[:i] + removed
 	}
-	return strings.Clone(strings.ToValidUTF8(text[:min(len(text), maxText)], ""))
+	var safe strings.Builder
+	for _, r := range strings.ToValidUTF8(text[:min(len(text), maxText)], "") {
+		if unicode.IsGraphic(r) {
+			safe.WriteRune(r)
+		} else {
+			safe.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
+		}
+	}
+	return safe.String()
 }
 
 // maxName is the length of the longest name of a topic.
@@ -66,11 +76,11 @@ const maxName = 256
 // sanitizeName is like sanitize for the name of a resource, region or key. It replaces the characters that no
 // valid name has, because advice puts names into commands that operators paste into a shell.
 func sanitizeName(name string) string {
-	return strings.Map(func(r rune) rune {
+	return sanitize(strings.Map(func(r rune) rune {
 		isAlphanumeric := 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9'
-		if isAlphanumeric || strings.ContainsRune("-_."+removed, r) {
+		if isAlphanumeric || strings.ContainsRune("-_.", r) {
 			return r
 		}
 		return '?'
-	}, sanitize(name[:min(len(name), maxName)]))
+	}, name[:min(len(name), maxName)]))
 }

@@ -54,6 +54,14 @@ func TestNoBodyOrHandleIsKept(t *testing.T) {
 	equal(t, "a number", true, strings.HasPrefix(e.Recent()[0].Summary(), "Value 901 for"))
 }
 
+func TestControlCharactersAreEscaped(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, gatewaytest.Options{})
+	e.create("q", "")
+	e.do("a", "GetQueueAttributes", "q", `"AttributeNames":["é\u001b[2J\u202e"]`)
+	equal(t, "the text", `Unknown Attribute é\x1b[2J\u202e.`, e.Recent()[0].Summary())
+}
+
 func TestNoSecretIsKept(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, gatewaytest.Options{Signatures: &sigv4.Verifier{

@@ -80,6 +80,7 @@ func TestPauseAndResume(t *testing.T) {
 	w.run(typed(""), "pause jobs").ends(0, "is paused", `"queues resume jobs"`)
 	w.run(typed(""), "receive jobs").ends(0, "jobs is paused")
 	w.run(piped(""), "list --only paused").ends(0, `"name":"jobs"`)
+	w.run(typed(""), "status --check").ends(0, `queue jobs: The queue is paused. Run "queues resume jobs"`)
 	w.run(typed(""), "resume jobs").ends(0, "is resumed")
 	w.run(typed(""), "receive jobs").ends(0, "│ held")
 }

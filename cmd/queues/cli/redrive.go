@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/alecthomas/kong"
@@ -155,6 +156,11 @@ func (r *redrive) printPlan(name string) {
 	}
 	if len(r.request.Set) > 0 && p.Changed < p.Count {
 		out.Say(terminal.Warn, "--set changes nothing in %s.", messages(p.Count-p.Changed))
+	}
+	for i, text := range r.request.Set {
+		if slices.Contains(p.Ineffective, i) {
+			out.Say(terminal.Warn, "--set %s changes none of the messages.", text)
+		}
 	}
 	r.printLeftOut(p.LeftOut)
 	r.warnOfSkipped(p.Skipped)

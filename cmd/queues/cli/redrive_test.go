@@ -20,6 +20,7 @@ func TestRedriveRequiresConfirmation(t *testing.T) {
 	w.run(piped(""), "redrive jobs").ends(0, `Run "queues redrive dead"`)
 	w.run(piped(""), "redrive dead --yes --set x").ends(2, "PATH=TEXT")
 	w.run(piped(""), "redrive dead --yes --where provider=acme --set provider=acme --set typo-").ends(1, "changes nothing in 3 messages", "nothing was redriven")
+	w.run(piped(""), "redrive dead --dry-run --set provider=acme --set typo-").ends(0, ".\n--set typo- changes none of the messages.")
 	w.run(piped(""), "redrive dead --yes --find stray").ends(1, "--to")
 	w.run(piped(""), "redrive dead --yes --find stray --to jobs --set a=b").ends(1, "not a JSON object", "for the reasons above")
 	w.run(typed("\n"), "redrive dead").ends(1, "nothing was redriven")

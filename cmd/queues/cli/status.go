@@ -102,7 +102,6 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 	defer cancel()
 	var times timeFormat
 	var at apitypes.Server
-	var paused int
 	err := withSession(ctx, &c.Client, env, func(s *session) error {
 		list, err := (&listCommand{Only: "problems", Order: "worst"}).fetch(ctx, s, math.MaxInt)
 		if err != nil {
@@ -117,10 +116,13 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 		if err := s.Get(ctx, "/server", nil, &at); err != nil {
 			return err
 		}
-		status.Problems = s.problems(&list, at)
+		paused, err := c.pauses(ctx, s, list.Summary)
+		if err != nil {
+			return err
+		}
+		status.Problems = append(s.problems(&list, at), paused...)
 		status.FailingCalls = list.FailingCalls
 		status.OtherNodes = at.OtherNodes
-		paused = list.Summary.Paused
 		return nil
 	})
 	if notReady != nil {
@@ -141,9 +143,6 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 			out.out.Say(terminal.Plain, "No problems found.")
 		}
 		c.printProblems(out.out, status.Problems)
-		if paused > 0 {
-			out.out.Say(terminal.Plain, `%s. "queues list --only paused%s" shows which.`, count(paused, "queue is paused", "queues are paused"), c.Client.namespaceFlags())
-		}
 		times.printFailingCalls(out.out, status.FailingCalls, at)
 		times.printIncidents(out.out, "Recently resolved", status.Incidents)
 	}
@@ -175,6 +174,22 @@ func (s *session) problems(list *queueList, at apitypes.Server) []problem {
 		}
 	}
 	return found
+}
+
+// pauses names the paused queues that have no notice about their pause yet. A short pause is deliberate, so it does
+// not fail --check.
+func (c *statusCommand) pauses(ctx context.Context, s *session, summary apitypes.Summary) (found []problem, err error) {
+	if summary.Paused == 0 {
+		return nil, nil
+	}
+	list, err := (&listCommand{Only: "paused", Order: "worst"}).fetch(ctx, s, math.MaxInt)
+	for _, q := range list.Queues {
+		if !slices.ContainsFunc(q.v.Problems, func(n *apitypes.Notice) bool { return n.Code == diagnose.PauseHolds }) {
+			text := fmt.Sprintf(`The queue is paused. Run "queues resume %s%s" to deliver its messages.`, q.v.Name, c.Client.namespaceFlags())
+			found = append(found, problem{Kind: "queue", Name: q.v.Name, Code: diagnose.PauseHolds, Message: text, Informational: true})
+		}
+	}
+	return found, err
 }
 
 // problemsElsewhere points to the other accounts and regions that have problems.

@@ -82,11 +82,17 @@ func TestIncidentIsNotifiedAgainOnlyForANewNotice(t *testing.T) {
 		w.alarm("problems", alarm.Rule{Notices: alarm.AllNotices})
 		w.send("q", 10)
 		w.after(90*time.Minute, "firing +q")
-		for range 4 {
+		failHourly := func(want ...string) []alarm.Notification {
 			w.receive("q")
 			w.kill()
 			w.start()
-			w.after(time.Hour)
+			return w.after(time.Hour, want...)
+		}
+		if got := failHourly("firing +q")[0].Fired[0].Notice; got != "failing" {
+			t.Errorf("got the notice %s, want failing", got)
+		}
+		for range 3 { // the symptom alternates between failing and no_consumer
+			failHourly()
 		}
 		if got := w.after(time.Hour, "firing +q")[0].Fired[0].Notice; got != "expiring" {
 			t.Errorf("got the notice %s, want expiring", got)

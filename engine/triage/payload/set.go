@@ -24,6 +24,8 @@ type Change struct {
 	// Before and After are the keys and decoded values of the changed fields in the old and the new body. Before
 	// is empty if fields were only added, and After is empty if fields were only removed.
 	Before, After string
+	// Ineffective has the indexes of the assignments that changed nothing.
+	Ineffective []int
 }
 
 // Set applies the assignments in order, applies the encodings around their fields again, and preserves every other
@@ -31,20 +33,25 @@ type Change struct {
 func Set(body string, assignments ...Assignment) (Change, error) {
 	payload := Decode(body).payloadPath()
 	var before, after []string
-	for _, a := range assignments {
+	var ineffective []int
+	for i, a := range assignments {
 		change, err := a.apply(body, payload)
 		if err != nil {
 			return Change{}, err
 		}
-		if change.Body != body && change.Before != "" {
+		if change.Body == body {
+			ineffective = append(ineffective, i)
+			continue
+		}
+		if change.Before != "" {
 			before = append(before, change.Before)
 		}
-		if change.Body != body && change.After != "" {
+		if change.After != "" {
 			after = append(after, change.After)
 		}
 		body = change.Body
 	}
-	return Change{Body: body, Before: strings.Join(before, ", "), After: strings.Join(after, ", ")}, nil
+	return Change{Body: body, Before: strings.Join(before, ", "), After: strings.Join(after, ", "), Ineffective: ineffective}, nil
 }
 
 // apply edits a body that has its payload at the path payload.

@@ -3,6 +3,7 @@ package payload
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -84,7 +85,7 @@ func TestSet(t *testing.T) {
 func TestSetDescribesOnlyChangedFields(t *testing.T) {
 	t.Parallel()
 	got, err := parseAndSet(`{"a":1,"b":2,"c":3}`, "a=1 ; b:=2 ; c- ; d:=4 ; e-")
-	if err != nil || got.Before != `"a":1, "c":3` || got.After != `"a":"1", "d":4` {
+	if err != nil || got.Before != `"a":1, "c":3` || got.After != `"a":"1", "d":4` || !slices.Equal(got.Ineffective, []int{1, 4}) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -2661,6 +2661,7 @@ components:
         matched: {type: integer}
         count: {type: integer}
         changed: {type: integer}
+        ineffective: {type: array, items: {type: integer}, description: "The indexes in `set` of the assignments that change no body. Absent if `changed` is 0."}
         scanned: {type: integer}
         skipped: {type: integer, description: As in MessageList.}
         of: {type: integer}

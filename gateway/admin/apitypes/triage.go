@@ -49,6 +49,9 @@ type Plan struct {
 	Next    string       `json:"next,omitempty"`
 	Task    *Task        `json:"task,omitempty"`
 	Can     Permissions  `json:"can"`
+	// Ineffective has the indexes in [RedriveRequest].Set of the assignments that change no body. It is empty if
+	// Changed is zero.
+	Ineffective []int `json:"ineffective,omitempty"`
 }
 
 // PlanTarget is a queue that gets redriven messages.

@@ -12,7 +12,7 @@ import { Tasks } from '../../parts/Tasks'
 import { useOwnsConfiguration } from '../../state/frame'
 import { queueOrder } from '../../state/preferences'
 import { filterHref, navigate, href, oneOf, param } from '../../state/route'
-import { pluralize, formatInteger } from '../../text/format'
+import { pluralize, formatInteger, summarizeNames } from '../../text/format'
 import { Incidents } from '../alarms/Incidents'
 import { TopicNotices } from '../topics/parts'
 import { FailingCalls } from './FailingCalls'
@@ -35,7 +35,7 @@ const NONE = {
 }
 
 function headline(
-  { main, needAttention, paused, topicsNeedAttention = 0 }: Schema['Summary'],
+  { main, needAttention, topicsNeedAttention = 0 }: Schema['Summary'],
   serverNotice: Schema['Notice'] | undefined,
   elsewhere: Schema['Namespace'][],
   failingCalls = 0,
@@ -61,10 +61,24 @@ function headline(
   if (serverNotice && !serverNotice.informational) return { title: 'The server needs attention' }
   if (failing) return { title: failing }
   if (elsewhere.length) return { title: 'Another region or account needs attention' }
-  return {
-    title: 'All queues are healthy',
-    about: paused > 0 && `${pluralize(paused, 'queue is', 'queues are')} paused.`,
-  }
+  return { title: 'All queues are healthy' }
+}
+
+/** Names the paused queues, because a pause gets a notice only after messages have waited for minutes. */
+function PausedQueues({ count }: { count: number }) {
+  const { data } = useLoad(
+    count,
+    signal => api('get', '/api/queues', { query: { show: 'paused', limit: 3 }, signal }),
+    POLL,
+  )
+  const names = data?.queues.map(queue => queue.name) ?? []
+  if (!count || !names.length) return null
+  return (
+    <p class="note above-2">
+      <a href={href('/', { show: 'paused' })}>{summarizeNames(names, 3, data?.total)}</a>{' '}
+      {data?.total === 1 ? 'is paused, so it delivers' : 'are paused, so they deliver'} no messages.
+    </p>
+  )
 }
 
 export function OverviewPage({ server }: { server?: Schema['Server'] }) {
@@ -129,6 +143,7 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
           .
         </p>
       ))}
+      <PausedQueues count={summary.paused} />
       <TopicNotices notices={topicNotices} />
       <FailingCalls failing={failingCalls} server={server} />
       <Tasks version={data.rev} />

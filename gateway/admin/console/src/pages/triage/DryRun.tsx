@@ -7,8 +7,8 @@ interface Props {
   plan: Plan
   /** Whether each message returns to its source queue. */
   back: boolean
-  /** Whether the redrive is meant to change the bodies. */
-  edits: boolean
+  /** The changes to the bodies, as in "queues redrive --set". */
+  assignments: string[]
   tried: boolean
   /** The queue in which the test message was processed successfully, if any. */
   worksIn?: string
@@ -21,7 +21,7 @@ const problemsOf = ({ targets }: Plan) =>
 const noticeDetail = (notice: string) => /: (.*?\.)( |$)/.exec(notice)?.[1] ?? notice
 
 /** Shows the result of a redrive's dry run: destinations, changed bodies and warnings. */
-export const DryRun = ({ plan, back, edits, tried, worksIn }: Props) => (
+export const DryRun = ({ plan, back, assignments, tried, worksIn }: Props) => (
   <div class="explanation above-4">
     <h3>{tried ? 'Preview for the remaining messages' : 'Preview of the redrive'}</h3>
     <ul>
@@ -38,9 +38,12 @@ export const DryRun = ({ plan, back, edits, tried, worksIn }: Props) => (
           <code class="flight">+ {plan.example.after || '(removed)'}</code>
         </Finding>
       )}
-      {edits && plan.changed < plan.count && (
+      {assignments.length > 0 && plan.changed < plan.count && (
         <Finding warning>{pluralize(plan.count - plan.changed, 'body', 'bodies')} will not change</Finding>
       )}
+      {plan.ineffective?.map(i => (
+        <Finding warning>{assignments[i]} changes none of the bodies</Finding>
+      ))}
       <SkippedMessages plan={plan} />
       {problemsOf(plan).map(({ queue, notice }) => {
         const fails = notice.code === 'failing'

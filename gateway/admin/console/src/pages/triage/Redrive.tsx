@@ -123,7 +123,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
         <DryRun
           plan={plan}
           back={!to}
-          edits={!!request.set}
+          assignments={assignments}
           tried={!!trial.task}
           worksIn={works ? trial.task?.destination : undefined}
         />
