@@ -48,7 +48,7 @@ func (w timeFormat) printFailingCalls(out *terminal.Screen, failing *apitypes.Fa
 		}
 	}
 	if at.OtherNodes > 0 {
-		out.Say(terminal.Dim, "Only the calls to the node that answered were checked for failures. Use --server to check the other %s.", count(at.OtherNodes, "node", "nodes"))
+		out.Say(terminal.Dim, "Only the calls to the node that answered were checked for failures. Use --server to check each of the %d nodes.", at.OtherNodes+1)
 	}
 }
 

@@ -90,5 +90,5 @@ func TestPollersAreConsumers(t *testing.T) {
 	first := e.get("/api/consumers?limit=1").has("total", 2, "consumers.0.name", "a b", "consumers.0.kind", "poller", "consumers.0.state", "active")
 	e.get("/api/consumers?after="+url.QueryEscape(first.at("next"))).has("consumers.*.name", "[worker]", "consumers.0.target", "10.0.3.17")
 	e.elapse(2 * time.Hour)
-	e.get("/api/consumers").has("consumers.*.queue", "[missed]", "consumers.0.state", "silent", "consumers.0.notice.code", "no_consumer", "needAttention", 1)
+	e.get("/api/consumers").has("consumers.*.queue", "[missed]", "consumers.0.state", "silent", "consumers.0.notice.code", "no_consumer")
 }

@@ -207,7 +207,7 @@ func TestConsumersShowOnlyWhatTheCallerMaySee(t *testing.T) {
 		e.get(f).has("connected.*.client", "[aws-lambda-go]", "run", "docker run --restart always --network host -e AWS_LAMBDA_RUNTIME_API=localhost:9401 IMAGE")
 
 		mine := e.as("sqs:ListQueues", "sqs:GetQueueAttributes@q")
-		mine.get("/api/consumers").has("consumers.*.queue", "[q]", "all", 1)
+		mine.get("/api/consumers").has("consumers.*.queue", "[q]", "total", 1)
 		if shown := mine.get("/api/queues/q").has("consumers.0.canManage", false, "consumers.0.deliveries.#", 1).Body.String(); strings.Contains(shown, "declined") {
 			t.Errorf("an error is shown: %s", shown)
 		}
@@ -229,8 +229,7 @@ func TestConsumersComeInPages(t *testing.T) {
 		}
 		next := e.get("/api/consumers").has("consumers.#", 100, "total", 1000).at("next")
 		e.get("/api/consumers?limit=2&after="+next).has("consumers.*.queue", "[q100 q101]")
-		e.do("POST", "/api/queues/q990/consumers/q990/pause", nil).status(200)
-		e.get("/api/consumers?find=Q99&limit=10").has("total", 10, "next", nil, "paused", 1)
+		e.get("/api/consumers?find=Q99&limit=10").has("total", 10, "next", nil)
 	})
 }
 

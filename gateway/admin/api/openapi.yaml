@@ -2805,15 +2805,11 @@ components:
     ConsumerList:
       type: object
       additionalProperties: false
-      required: [consumers, total, all, needAttention, paused, can]
+      required: [consumers, total]
       properties:
         consumers: {type: array, items: {$ref: '#/components/schemas/Consumer'}}
-        total: {type: integer, description: "The number of consumers that match `find`. The other counts ignore the filter."}
-        all: {type: integer}
-        needAttention: {type: integer}
-        paused: {type: integer}
+        total: {type: integer, description: "The number of consumers that match `find`."}
         next: {type: string}
-        can: {$ref: '#/components/schemas/Can'}
     Task:
       type: object
       additionalProperties: false

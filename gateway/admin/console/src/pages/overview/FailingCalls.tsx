@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import type { Schema } from '../../api/client'
 import { Icon } from '../../parts/Icon'
 import { Count, None, ServerText, Time } from '../../parts/values'
-import { formatInteger, pluralize } from '../../text/format'
+import { formatInteger } from '../../text/format'
 
 const FIRST_ROWS = 5
 
@@ -17,8 +17,8 @@ export function FailingCalls({
   const [unfolded, setUnfolded] = useState(false)
   const coverage = !!server?.otherNodes && (
     <p class="soft above-2">
-      Only the calls to this node are checked for failures, not the calls to the other{' '}
-      {pluralize(server.otherNodes, 'node')}.
+      Only the calls to this node are checked for failures. Each of the {server.otherNodes + 1} nodes lists
+      its own.
     </p>
   )
   if (!failing) return coverage || null
