@@ -119,10 +119,28 @@ func (f *failures) add(caller string, c *Call) {
 				streaks[i].succeeded = true
 			}
 		}
+		if strings.HasPrefix(c.Action, "Create") {
+			f.forgetNotFound(resource, isTopic)
+		}
 	case c.Failure.Authenticated:
 		f.count(f.authenticated, key, c)
 	default:
 		f.count(f.anonymous, key, c)
+	}
+}
+
+// forgetNotFound ends the streaks of calls that did not find a resource, which now exists. Otherwise the
+// lookups of a test suite that creates and deletes the same queue would add up. f.mu must be held.
+func (f *failures) forgetNotFound(created engine.QueueName, isTopic bool) {
+	for _, table := range [...]map[callKey][]streak{f.authenticated, f.anonymous} {
+		for key, streaks := range table {
+			if key.resource == created.Name && key.isTopic == isTopic {
+				table[key] = slices.DeleteFunc(streaks, func(s streak) bool {
+					missing, _ := s.latest.resource()
+					return missing == created && s.latest.Failure.isNotFound()
+				})
+			}
+		}
 	}
 }
 

@@ -85,6 +85,15 @@ func TestExpectedErrorsAreNotListed(t *testing.T) {
 	}
 	e.clock.Advance(12 * time.Second)
 	equal(t, "after a deletion", 0, len(e.FailingCalls(e.places)))
+	// Each test of a suite looks for the same queue, creates it, and deletes it while it is polled.
+	for range 6 {
+		e.serve(request("a", "GetQueueUrl", `"QueueName":"fixture"`))
+		e.create("fixture", "")
+		e.do("a", "DeleteQueue", "fixture")
+		e.do("a", "ReceiveMessage", "fixture")
+		e.clock.Advance(61 * time.Second)
+		equal(t, "between tests", 0, len(e.FailingCalls(e.places)))
+	}
 
 	for range 3 {
 		e.serve(request("a", "GetQueueUrl", `"QueueName":"late"`))

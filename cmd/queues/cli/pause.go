@@ -25,7 +25,7 @@ func (c *pauseCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 	if !s.json {
-		s.out.Say(terminal.Dim, `Run "queues resume %s" to resume deliveries.`, c.Name)
+		s.out.Say(terminal.Dim, `Run "queues resume %s%s" to resume deliveries.`, c.Name, c.namespaceFlags())
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ func (c *resumeCommand) Run(ctx context.Context, s *session) error {
 	_ = s.Get(ctx, queuePath(c.Name), nil, &q) // a failure only omits the warnings
 	for _, one := range q.Consumers {
 		if one.State == string(consumer.Paused) {
-			s.errOut.Say(terminal.Warn, `A consumer is still paused. Resume it with "queues consumer resume %s %s".`, c.Name, one.Name)
+			s.errOut.Say(terminal.Warn, `A consumer is still paused. Resume it with "queues consumer resume %s %s%s".`, c.Name, one.Name, c.namespaceFlags())
 		}
 	}
 	return nil

@@ -102,6 +102,7 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 	defer cancel()
 	var times timeFormat
 	var at apitypes.Server
+	var problems, pauses []problem
 	err := withSession(ctx, &c.Client, env, func(s *session) error {
 		list, err := (&listCommand{Only: "problems", Order: "worst"}).fetch(ctx, s, math.MaxInt)
 		if err != nil {
@@ -116,11 +117,11 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 		if err := s.Get(ctx, "/server", nil, &at); err != nil {
 			return err
 		}
-		paused, err := c.pauses(ctx, s, list.Summary)
-		if err != nil {
+		if pauses, err = c.pauses(ctx, s, list.Summary); err != nil {
 			return err
 		}
-		status.Problems = append(s.problems(&list, at), paused...)
+		problems = s.problems(&list, at)
+		status.Problems = append(slices.Clip(problems), pauses...)
 		status.FailingCalls = list.FailingCalls
 		status.OtherNodes = at.OtherNodes
 		return nil
@@ -142,7 +143,8 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 		if len(status.Problems) == 0 && status.FailingCalls == nil {
 			out.out.Say(terminal.Plain, "No problems found.")
 		}
-		c.printProblems(out.out, status.Problems)
+		c.printProblems(out.out, problems)
+		c.printProblems(out.out, pauses) // separately, so that many problems do not push them out
 		times.printFailingCalls(out.out, status.FailingCalls, at)
 		times.printIncidents(out.out, "Recently resolved", status.Incidents)
 	}

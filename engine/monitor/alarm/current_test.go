@@ -117,3 +117,19 @@ func TestIncidentIsResolvedWhileABacklogDrains(t *testing.T) {
 		w.wantNotifications("team", "ok -q")
 	})
 }
+
+func TestPauseResolvesNoIncident(t *testing.T) {
+	withFixture(t, nil, func(w *fixture) {
+		w.create("q")
+		w.alarm("problems", alarm.Rule{Notices: alarm.AllNotices})
+		w.send("q", 1)
+		w.after(90*time.Minute, "firing +q")
+		w.must(w.open("q", engine.ActionConfigure).Update(t.Context(), false, func(q *engine.Queue) error {
+			q.Paused = true
+			return nil
+		}))
+		if got := w.after(time.Hour, "firing +q")[0].Fired[0].Notice; got != "paused" {
+			t.Errorf("got the notice %s, want paused", got)
+		}
+	})
+}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"queues/engine"
-	"queues/engine/consumer"
 	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
 )
@@ -63,12 +62,10 @@ func (c Cause) continuesIn(q *monitor.Queue, now time.Time) bool {
 }
 
 // hasRecovered reports whether the queue's consumers are working again, have nothing to do, or are
-// stopped on purpose. It needs no memory of earlier evaluations, so any node can take over.
+// known to be absent. A pause is no recovery. It needs no memory of earlier evaluations, so any node can take over.
 func hasRecovered(q *monitor.Queue, now time.Time) bool {
 	waitsSince := q.WaitsSince(now)
-	isPaused := func(c monitor.Consumer) bool { return c.State == consumer.Paused }
-	isStopped := q.Queue.Paused || q.Queue.Dismissed.NoConsumer.After(q.LastReceive) || slices.ContainsFunc(q.Consumers, isPaused)
-	if waitsSince.IsZero() || isStopped {
+	if waitsSince.IsZero() || q.Queue.Dismissed.NoConsumer.After(q.LastReceive) {
 		return true
 	}
 	deleted := q.Sum(monitor.Deleted, recoveryMinutes, now)

@@ -132,11 +132,13 @@ func joinNames(causes []Cause, more int) string {
 
 // String returns the name of a queue or a call, or else the kind and the name.
 func (s Subject) String() string {
-	switch s.Kind {
-	case KindQueue, KindCall:
-		return s.Name
-	case KindServer:
+	switch {
+	case s.Kind == KindServer:
 		return "the server"
+	case s.Name == "": // the reader may not see it
+		return "a " + string(s.Kind)
+	case s.Kind == KindQueue, s.Kind == KindCall:
+		return s.Name
 	}
 	return string(s.Kind) + " " + s.Name
 }
