@@ -106,11 +106,11 @@ func takeScreenshots(t *testing.T, p *page) {
 		p.screenshot(filepath.Join(directory, name+".png"))
 	}
 	p.see("[45] queues need attention", "1 call keeps failing")
-	take("queues", 1024, 588) // narrow, so that it can be read at the size that the README gives it
+	take("queues", 1024, 640) // narrow, so that it can be read at the size that the README gives it
 	p.visit("/q/payments-dlq?where=provider%3Dstripe-eu")
 	p.fill("textbox", "New value", "stripe-eu-2")
 	p.see("405 bodies will change", "share provider")
-	take("dead-letters", 1440, 688)
+	take("dead-letters", 1440, 720)
 	p.visit("/")
 	p.click("link", "View message")
 	p.see("Timeline")
