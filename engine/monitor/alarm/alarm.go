@@ -111,7 +111,7 @@ type Cause struct {
 	// Since is the earliest known time at which the subject met the alarm's condition.
 	Since time.Time `json:"since"`
 	// Value is the metric's value and Notice is the notice's code at the time the alarm fired. Text
-	// describes them in a sentence. [Service.Current] brings Text up to date.
+	// describes them in a sentence. [Service.Current] brings Notice and Text up to date.
 	Value  int64         `json:"value"`
 	Notice diagnose.Code `json:"notice,omitempty"`
 	Text   string        `json:"text,omitempty"`
@@ -128,7 +128,11 @@ type causeKey struct {
 	consumer string
 }
 
+// key is the same for all symptoms of a queue, because a failing consumer alternates between them.
 func (c Cause) key() causeKey {
+	if c.Notice.IsSymptom() {
+		c.Notice = diagnose.Failing
+	}
 	return causeKey{Subject: c.Subject, notice: c.Notice, consumer: c.Consumer}
 }
 

@@ -47,7 +47,7 @@ func (r Rule) describeQueue(q *monitor.Queue, now time.Time) string {
 	return r.describe(r.measure(q, now).value)
 }
 
-// Current returns c, a reason why the alarm is firing, with its Text updated to the resource's
+// Current returns c, a reason why the alarm is firing, with its Notice and Text updated to the resource's
 // present condition in view. The stored cause describes the moment at which the alarm fired.
 func (s *Service) Current(a Alarm, c Cause, view *monitor.View) Cause {
 	var present []Cause
@@ -62,11 +62,12 @@ func (s *Service) Current(a Alarm, c Cause, view *monitor.View) Cause {
 	default:
 		present = causesOf(c.Subject, q.Notices...)
 		c.Text = "The problem has just ended."
-		if c.isIntermittent() && c.continuesIn(q, view.Now) {
+		if c.isIntermittent() && !hasRecovered(q, view.Now) {
 			c.Text = notRecovered
 		}
 	}
 	if i := slices.IndexFunc(present, func(p Cause) bool { return p.key() == c.key() }); i >= 0 {
+		c.Notice = present[i].Notice
 		c.Text = present[i].Text
 	}
 	return c

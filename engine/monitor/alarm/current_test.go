@@ -82,17 +82,11 @@ func TestIncidentIsNotifiedAgainOnlyForANewNotice(t *testing.T) {
 		w.alarm("problems", alarm.Rule{Notices: alarm.AllNotices})
 		w.send("q", 10)
 		w.after(90*time.Minute, "firing +q")
-		failHourly := func(want ...string) []alarm.Notification {
+		for range 4 {
 			w.receive("q")
 			w.kill()
 			w.start()
-			return w.after(time.Hour, want...)
-		}
-		if got := failHourly("firing +q")[0].Fired[0].Notice; got != "failing" {
-			t.Errorf("got the notice %s, want failing", got)
-		}
-		for range 3 { // the symptom alternates between failing and no_consumer
-			failHourly()
+			w.after(time.Hour)
 		}
 		if got := w.after(time.Hour, "firing +q")[0].Fired[0].Notice; got != "expiring" {
 			t.Errorf("got the notice %s, want expiring", got)

@@ -28,7 +28,7 @@ func (s *Service) notices(a Alarm, view *monitor.View) (found []Cause) {
 	}
 	for _, old := range a.Causes {
 		if old.isIntermittent() && a.Rule.Covers(old.Name) {
-			if q := view.Find(engine.QueueName(a.Name.sibling(old.Name))); q != nil && old.continuesIn(q, view.Now) {
+			if q := view.Find(engine.QueueName(a.Name.sibling(old.Name))); q != nil && !hasRecovered(q, view.Now) {
 				found = append(found, Cause{Subject: old.Subject, Notice: old.Notice, Consumer: old.Consumer, Text: notRecovered})
 			}
 		}
@@ -52,13 +52,6 @@ func causesOf(subject Subject, notices ...*diagnose.Notice) (causes []Cause) {
 // Every recurrence would send a notification if such a cause ended with its notice.
 func (c Cause) isIntermittent() bool {
 	return c.Kind == KindQueue && (c.Notice.IsSymptom() || slices.Contains([]diagnose.Code{diagnose.ConsumerFailing, diagnose.NoWorkers, diagnose.InFlightLimit}, c.Notice))
-}
-
-// continuesIn reports whether an intermittent cause outlasts its notice. A symptom also outlasts its replacement by
-// another symptom, so that an incident notifies of each symptom only once.
-func (c Cause) continuesIn(q *monitor.Queue, now time.Time) bool {
-	isReplaced := c.Notice.IsSymptom() && q.Symptom() != nil
-	return isReplaced || !hasRecovered(q, now)
 }
 
 // hasRecovered reports whether the queue's consumers are working again, have nothing to do, or are

@@ -120,7 +120,7 @@ var matrix = map[string]struct{ request, needs string }{
 	"switchTopic":    {"POST /topics/news/upstream/switch?" + inAttachable + ` {"to":"local"}`, "queue:Operate sns:SetTopicAttributes@news"},
 	"getUpstream":    {"GET /queues/moved/upstream", "sqs:GetQueueAttributes@moved"},
 	"putUpstream":    {`PUT /queues/moved/upstream {"url":"` + upstreamURL + `moved","profile":"other"}`, moving},
-	"deleteUpstream": {"DELETE /queues/moved/upstream", "queue:Operate sqs:SetQueueAttributes@moved"},
+	"deleteUpstream": {"DELETE /queues/moved/upstream?force=true", "queue:Operate sqs:SetQueueAttributes@moved"},
 	"switchUpstream": {`POST /queues/moved/upstream/switch {"to":"local"}`, moving},
 	"checkUpstream":  {"POST /queues/moved/upstream/check {}", moving},
 	"returnMessages": {"POST /queues/moved/upstream/return {}", moving + " queue:Peek@moved queue:Edit@moved"},
