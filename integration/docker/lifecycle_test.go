@@ -177,13 +177,34 @@ func TestUnfinishedEventsSurviveRestartAndKill(t *testing.T) {
 		}
 	}
 
-	// MiniStack saves a mapping's position in a stream, but a restart empties the stream.
+	// MiniStack saves the positions of mappings and pipes in a stream, but a restart empties the stream.
 	for _, id := range []string{"first", "second"} {
 		c.shell(`awslocal dynamodb put-item --table-name orders --item '{"id":{"S":"from-` + id + `"}}'`)
 		c.waitForLog("finished " + id)
+		c.shell("awslocal sqs receive-message --queue-url piped --wait-time-seconds 20 --visibility-timeout 3600 | grep from-" + id)
 		c.shell("until awslocal lambda list-event-source-mappings | grep 'OK - '; do sleep 0.1; done")
 		restart()
 	}
+}
+
+// An init script creates a function before it configures the destination, and a saved event runs in between.
+func TestEventKeepsItsDestinationAfterKill(t *testing.T) {
+	t.Parallel()
+	c := start(t, service{options: "-e PERSISTENCE=1 -v /var/lib/localstack"})
+	deploy := func(statement string) {
+		c.shell(`cd /tmp; echo 'def handler(event, context): ` + statement + `' > index.py; python3 -m zipfile -c code.zip index.py
+			awslocal lambda create-function --function-name f --runtime python3.13 --handler index.handler --timeout 900 \
+				--role arn:aws:iam::000000000000:role/any --zip-file fileb://code.zip`)
+	}
+	deploy("import time; time.sleep(900)")
+	c.shell(`awslocal sqs create-queue --queue-name failed
+		awslocal lambda put-function-event-invoke-config --function-name f --destination-config OnFailure={Destination=arn:aws:sqs:us-east-1:000000000000:failed}
+		awslocal lambda invoke --function-name f --invocation-type Event --payload '"kept"' /dev/null`)
+	run(t, "docker", "kill", c.name)
+	run(t, "docker", "start", c.name)
+	c.waitUntilReady()
+	deploy("raise KeyError")
+	c.expect("until awslocal sqs receive-message --queue-url failed --wait-time-seconds 5 | grep Body > /tmp/body; do :; done; grep -o kept /tmp/body", "kept")
 }
 
 func TestBuildCheckFindsRenamedFunction(t *testing.T) {

@@ -231,12 +231,16 @@ class OtherRoutes(Case):
         identifiers = [message["Attributes"][name] for name in ("MessageGroupId", "MessageDeduplicationId")]
         self.assertEqual((json.loads(message["Body"]), identifiers, message["MessageAttributes"]), ({"a": 1}, ["g", "d"], self.attributes))
 
-    def failing_function(self, **options):
+    def function(self, statement, **options):
         code = io.BytesIO()
         with zipfile.ZipFile(code, "w") as files:
-            files.writestr("index.py", "def handler(event, context): raise KeyError")
-        functions.create_function(FunctionName=self.name, Role=ROLE, Runtime="python3.13", Handler="index.handler", Code={"ZipFile": code.getvalue()}, **options)
+            files.writestr("index.py", "import boto3, json\ndef handler(event, context): " + statement)
         self.addCleanup(functions.delete_function, FunctionName=self.name)
+        options |= {"Role": ROLE, "Runtime": "python3.13", "Handler": "index.handler", "Timeout": 60, "Code": {"ZipFile": code.getvalue()}}
+        return functions.create_function(FunctionName=self.name, **options)["FunctionArn"]
+
+    def failing_function(self, **options):
+        return self.function("raise KeyError", **options)
 
     def table_with_stream(self):
         return client("dynamodb").create_table(
@@ -256,13 +260,16 @@ class OtherRoutes(Case):
         return machines.describe_execution(executionArn=execution)["status"]
 
     def call_api(self, queue, form):
+        template = {"application/json": "Action=SendMessage&MessageBody=$util.urlEncode($input.body)" + form}
+        return self.call_integration(f"sqs:path/000000000000/{queue}", requestTemplates=template)
+
+    def call_integration(self, target, **options):
         apis = client("apigateway")
         api = apis.create_rest_api(name=self.name, tags={"_custom_id_": uuid.uuid4().hex[:10]})
         self.assertEqual(api["id"], api["tags"]["_custom_id_"])
         method = {"restApiId": api["id"], "resourceId": apis.get_resources(restApiId=api["id"])["items"][0]["id"], "httpMethod": "POST"}
         apis.put_method(**method, authorizationType="NONE")
-        template = {"application/json": "Action=SendMessage&MessageBody=$util.urlEncode($input.body)" + form}
-        apis.put_integration(**method, type="AWS", integrationHttpMethod="POST", uri=f"arn:aws:apigateway:{REGION}:sqs:path/000000000000/{queue}", requestTemplates=template)
+        apis.put_integration(**method, type="AWS", integrationHttpMethod="POST", uri=f"arn:aws:apigateway:{REGION}:{target}", **options)
         apis.put_integration_response(**method, statusCode="200")
         apis.put_integration_response(**method, statusCode="400", selectionPattern="400")
         apis.create_deployment(restApiId=api["id"], stageName="dev")
@@ -276,6 +283,21 @@ class OtherRoutes(Case):
         self.assertEqual(self.call_api(self.name, "&DelaySeconds=900"), 200)
         self.assertEqual(attribute(self.name, "ApproximateNumberOfMessagesDelayed"), "1")
         self.assertEqual(self.call_api("missing-for-api", ""), 400)
+
+    def test_api_invokes_asynchronously(self):
+        arn = self.failing_function(DeadLetterConfig={"TargetArn": self.queue_arn})
+        header = {"integration.request.header.X-Amz-Invocation-Type": "'Event'"}
+        self.assertEqual(self.call_integration(f"lambda:path/2015-03-31/functions/{arn}/invocations", requestParameters=header), 200)
+        self.assertEqual(json.loads(next_message(self.name)["Body"])["body"], '{"a": 1}')
+
+    def test_state_machine_to_function(self):
+        arn = self.failing_function(DeadLetterConfig={"TargetArn": self.queue_arn})
+        functions.put_function_event_invoke_config(FunctionName=self.name, MaximumRetryAttempts=0)
+        for name in arn, self.name:
+            self.assertEqual(self.run_task("lambda:invoke", FunctionName=name, InvocationType="Event", Payload={"a": 1}), "SUCCEEDED")
+            self.assertEqual(json.loads(next_message(self.name)["Body"]), {"a": 1})
+        self.assertEqual(self.run_task("lambda:invoke", FunctionName="missing", InvocationType="Event"), "FAILED")
+        self.assertEqual(self.run_task("lambda:invoke.waitForTaskToken", FunctionName=arn, Payload={}), "FAILED")
 
     def test_state_machine_to_queue(self):
         queue = self.fifo_queue()
@@ -351,6 +373,21 @@ class OtherRoutes(Case):
             client("dynamodb").put_item(TableName=self.name, Item={"id": {"S": target}})
             self.assertEqual(receive(self.name)["DDBStreamBatchInfo"]["streamArn"], stream)
             functions.delete_event_source_mapping(UUID=mapping)
+
+    def test_reported_record_of_a_stream_is_retried(self):
+        self.function(
+            'boto3.client("sqs").send_message(QueueUrl=context.function_name, MessageBody=event["Records"][0]["eventSource"]); '
+            'return {"batchItemFailures": [{"itemIdentifier": (each.get("kinesis") or each["dynamodb"]).get("sequenceNumber") or each["dynamodb"]["SequenceNumber"]} for each in event["Records"]]}'
+        )
+        kinesis = client("kinesis")
+        kinesis.create_stream(StreamName=self.name, ShardCount=1)
+        for stream in self.table_with_stream(), kinesis.describe_stream(StreamName=self.name)["StreamDescription"]["StreamARN"]:
+            mapping = functions.create_event_source_mapping(FunctionName=self.name, EventSourceArn=stream, StartingPosition="LATEST", FunctionResponseTypes=["ReportBatchItemFailures"])
+            self.addCleanup(functions.delete_event_source_mapping, UUID=mapping["UUID"])
+        kinesis.put_record(StreamName=self.name, PartitionKey="a", Data=b"a")
+        client("dynamodb").put_item(TableName=self.name, Item={"id": {"S": "a"}})
+        sources = []
+        eventually(lambda: sources.append(next_message(self.name)["Body"]) or min(map(sources.count, ("aws:dynamodb", "aws:kinesis"))) > 1)
 
     def test_pipes(self):
         topic = self.subscribed_topic()

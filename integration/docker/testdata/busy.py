@@ -64,3 +64,8 @@ table = boto3.client("dynamodb").create_table(
     StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"},
 )
 functions.create_event_source_mapping(FunctionName="busy", EventSourceArn=table["TableDescription"]["LatestStreamArn"], StartingPosition="LATEST")
+
+sqs.create_queue(QueueName="piped")
+changes = sns.create_topic(Name="changes")["TopicArn"]
+sns.subscribe(TopicArn=changes, Protocol="sqs", Endpoint="arn:aws:sqs:us-east-1:000000000000:piped")
+boto3.client("pipes").create_pipe(Name="changes", Source=table["TableDescription"]["LatestStreamArn"], Target=changes, RoleArn=ROLE)

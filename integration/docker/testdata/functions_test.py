@@ -276,6 +276,19 @@ class AsynchronousEvents(Case):
         open(f"/tmp/{self.name}", "w").close()
         self.assertEqual({self.invocation()["bodies"][0] for _ in range(3)}, {"invoked", "rule", "topic"})
 
+    def test_retry_uses_the_current_code(self):
+        self.create(archive({"index.py": "RELEASE = 1" + REPORTER.replace("return {", "raise KeyError; {")}))
+        functions.invoke(FunctionName=self.name, InvocationType="Event", Payload=json.dumps({"Records": [{"body": "slow"}]}))
+        self.assertEqual(self.invocation()["release"], 1)
+        functions.update_function_code(FunctionName=self.name, ZipFile=reporter(2))
+        open(f"/tmp/{self.name}", "w").close()
+        self.assertEqual(self.invocation()["release"], 2)
+
+    def test_invalid_payloads_are_rejected(self):
+        self.create()
+        for code, payload in ("InvalidRequestContentException", "text"), ("RequestEntityTooLargeException", json.dumps("a" * (1 << 20))):
+            self.assert_fails(code, functions.invoke, FunctionName=self.name, InvocationType="Event", Payload=payload)
+
     def test_alias_has_its_own_destination(self):
         self.create_failing(Publish=True)
         functions.create_alias(FunctionName=self.name, Name="live", FunctionVersion="1")

@@ -167,6 +167,8 @@ def install():
     def warn_of_pipe(**pipe):
         if ":dynamodb:" not in pipe["source"] or not any(f":{service}:" in pipe["target"] for service in ("sns", "states")):
             log.warning("the pipe %s moves nothing, because pipes only connect a DynamoDB stream to a topic or state machine; use a function instead", pipe["name"])
+        else:
+            log.warning("the pipe %s ignores filters, enrichment, input templates and, outside a stack, its starting position", pipe["name"])
         return register_pipe(**pipe)
 
     pipes.register_pipe = warn_of_pipe

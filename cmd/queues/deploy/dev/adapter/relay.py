@@ -16,7 +16,7 @@ def call(address, method, path, body=None, headers={}):
 arn, invocation_type = sys.argv[1:]
 region, account = arn.split(":")[3:5]
 runtime, server = os.environ["AWS_LAMBDA_RUNTIME_API"], "127.0.0.1:" + os.environ["GATEWAY_PORT"]
-request_headers = {"Authorization": f"AWS4-HMAC-SHA256 Credential={account}/20260101/{region}/lambda/aws4_request, SignedHeaders=host, Signature=0", "X-Amz-Invocation-Type": invocation_type}
+request_headers = {"Authorization": f"AWS4-HMAC-SHA256 Credential={account}/20260101/{region}/lambda/aws4_request, SignedHeaders=host, Signature=0", "X-Amz-Invocation-Type": invocation_type, "User-Agent": "relay"}
 while True:
     _, invocation, event = call(runtime, "GET", "/2018-06-01/runtime/invocation/next")
     while (response := call(server, "POST", f"/2015-03-31/functions/{arn}/invocations", event, request_headers))[0] == 429:

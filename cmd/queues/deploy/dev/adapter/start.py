@@ -73,7 +73,7 @@ async def serve():
         os._exit(0)
 
     async def after_start():
-        triggers.rewind_streams()
+        triggers.advance_streams()
         asynchronous.resume()
         # An earlier signal would replace the saved data before it has been loaded.
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, save_and_exit)

@@ -21,13 +21,14 @@ import uuid
 from pathlib import Path
 
 from ministack.core import responses
-from ministack.services import lambda_svc
+from ministack.services import dynamodb, kinesis, lambda_svc
 
 import functions
 
 log = logging.getLogger("adapter")
 
 HEARTBEAT_SECONDS = 3
+MAX_EVENT_BYTES = 1 << 20
 
 
 def call_admin(method, path, body=None, **query):
@@ -73,13 +74,17 @@ class Job:
         return cls(arn, source, flags, functions.Deployment.of(function), bool(latest) and latest.get("concurrency") == 0)
 
 
+def reports_item_failures(mapping):
+    return "ReportBatchItemFailures" in (mapping["FunctionResponseTypes"] or [])
+
+
 def job_of(mapping):
     return Job.of(
         mapping["FunctionArn"],
         mapping["EventSourceArn"],
         f"--batch-size={mapping['BatchSize']}",
         f"--batch-timeout={mapping['MaximumBatchingWindowInSeconds']}s",
-        f"--item-failures={'on' if 'ReportBatchItemFailures' in (mapping['FunctionResponseTypes'] or []) else 'off'}",
+        f"--item-failures={'on' if reports_item_failures(mapping) else 'off'}",
         *(f"--filter={each.get('Pattern')}" for each in (mapping.get("FilterCriteria") or {}).get("Filters", [])),
     )
 
@@ -238,11 +243,61 @@ class Supervisor:
 supervisor = Supervisor()
 
 
-def rewind_streams():
-    """Makes mappings read DynamoDB streams from the start, because MiniStack saves their positions but not the streams."""
-    with lambda_svc._dynamodb_stream_positions_lock:
-        positions = lambda_svc._dynamodb_stream_positions._data
-        positions.update(dict.fromkeys(positions, 0))
+def advance_streams():
+    """Starts each DynamoDB stream after all its earlier positions, which mappings, pipes and clients keep although the records are lost."""
+    dynamodb._stream_trimmed._data.update(dict.fromkeys(dynamodb._tables._data, time.time_ns() // 1000))
+
+
+class Batch(list):
+    """A stream's records with their mapping, which MiniStack does not pass to the function that invokes."""
+
+
+def patch_streams():
+    """Keeps the mappings of DynamoDB and Kinesis streams from skipping records."""
+    apply_filters, execute = lambda_svc._apply_filter_criteria, lambda_svc._execute_function
+    set_position, handle_kinesis = lambda_svc._init_stream_position, kinesis.handle_request
+
+    def batch_of(records, mapping):
+        batch = Batch(apply_filters(records, mapping))
+        batch.mapping = mapping
+        return batch
+
+    def fail_whole_batch(function, event):
+        result = execute(function, event)
+        batch, response = event.get("Records") if isinstance(event, dict) else None, result.get("body")
+        if isinstance(batch, Batch) and reports_item_failures(batch.mapping) and isinstance(response, dict) and response.get("batchItemFailures"):
+            return result | {"error": True, "body": {"errorType": "BatchItemFailures", "errorMessage": json.dumps(response)}}
+        return result
+
+    def set_position_now(mapping_id, source, start):
+        """MiniStack would find the end of a Kinesis stream only at its first poll."""
+        set_position(mapping_id, source, start)
+        for stream in kinesis._streams.all_values():
+            if stream["StreamARN"] == source:
+                lambda_svc._kinesis_positions[mapping_id] = {name: len(shard["records"]) if start == "LATEST" else 0 for name, shard in stream["shards"].items()}
+
+    async def warn_of_new_shards(method, path, headers, *request):
+        action = headers.get("x-amz-target", "").rpartition(".")[2]
+        if action in ("DeleteStream", "MergeShards", "SplitShard", "UpdateShardCount") and lambda_svc._kinesis_positions.has_any():
+            log.warning("after %s, the mappings of that Kinesis stream can skip records: create them again", action)
+        return await handle_kinesis(method, path, headers, *request)
+
+    lambda_svc._apply_filter_criteria, lambda_svc._execute_function = batch_of, fail_whole_batch
+    lambda_svc._init_stream_position, kinesis.handle_request = set_position_now, warn_of_new_shards
+    kinesis._expire_records = lambda stream: None  # positions are indexes, which would then point past unread records
+
+
+def check_payload(payload, headers):
+    """Returns an error response if Lambda would reject an invocation's payload."""
+    # A topic has accepted its message already, although the event around it may be too large.
+    if headers.get("x-amz-invocation-type") == "Event" and headers.get("user-agent") != "relay" and len(payload) > MAX_EVENT_BYTES:
+        text = f"{len(payload)} byte payload is too large for the Event invocation type (limit {MAX_EVENT_BYTES} bytes)"
+        return responses.error_response_json("RequestEntityTooLargeException", text, 413)
+    try:
+        json.loads(payload or "{}")
+    except ValueError as error:  # MiniStack would invoke the function with an empty object
+        return responses.error_response_json("InvalidRequestContentException", f"Could not parse request body into json: {error}", 400)
+    return None
 
 
 def check_mapping(settings, source):
@@ -262,12 +317,15 @@ def install():
     handle_request, check_scaling = lambda_svc.handle_request, lambda_svc._validate_scaling_config
     lambda_svc._validate_scaling_config = lambda settings, source: check_scaling(settings, source) or check_mapping(settings, source)
 
-    async def handle_and_reconcile(method, path, *request):
-        response = await handle_request(method, path, *request)
+    async def handle_and_reconcile(method, path, headers, body, query):
+        if path.endswith("invocations") and (error := check_payload(body, headers)):
+            return error
+        response = await handle_request(method, path, headers, body, query)
         if method != "GET" and not path.endswith("invocations"):
             await asyncio.to_thread(supervisor.reconcile)
         return response
 
     lambda_svc.handle_request = handle_and_reconcile
     lambda_svc._poll_sqs = lambda: False
+    patch_streams()
     threading.Thread(target=supervisor.follow_changes, daemon=True).start()
