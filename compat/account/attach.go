@@ -198,6 +198,9 @@ func (s *Service) Detach(ctx context.Context, who engine.Principal, force bool) 
 	defer s.importing.Unlock()
 	// A topic may have been imported or reverted since the first check.
 	dropped, err = s.prepareDetach(ctx, a, force)
+	if err == nil {
+		err = s.o.Upstreams.RestartRemovalWaits(ctx, a.Namespace())
+	}
 	if err != nil {
 		return nil, errors.Join(err, s.setDetaching(ctx, false))
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"sync/atomic"
+	"strings"
 	"testing"
 	"time"
 
@@ -198,14 +199,34 @@ func TestStatusSuggestsDetachingAQueueOnlyAfterTheWait(t *testing.T) {
 	})
 }
 
+func TestRollbackWarnsOfADetachedDeadLetterQueue(t *testing.T) {
+	attached(t, func(w *world) {
+		w.goLocal()
+		_, err := w.Detach(w.Context(), operator, false)
+		w.must(err)
+		warns := func() bool {
+			done, err := w.upstreams.Switch(w.Context(), operator, jobs, upstream.SwitchParams{To: upstream.Proxy, Force: true, DryRun: true})
+			w.must(err)
+			return slices.ContainsFunc(done.Findings, func(f upstream.Finding) bool { return strings.Contains(f.Text, "will go to dead on AWS") })
+		}
+		before := warns()
+		w.must(w.upstreams.Remove(w.Context(), operator, engine.QueueName{Namespace: jobs.Namespace, Name: "dead"}, true))
+		if after := warns(); before || !after {
+			w.Errorf("warns before the removal: %v, and after it: %v", before, after)
+		}
+	})
+}
+
 func TestDeadLetterQueueIsDetachedAfterItsSource(t *testing.T) {
 	attached(t, func(w *world) {
 		dead := engine.QueueName{Namespace: jobs.Namespace, Name: "dead"}
 		q, err := w.engine.LookupName(w.Context(), dead)
 		w.must(err)
 		w.goLocal()
+		time.Sleep(10 * time.Minute)
 		_, err = w.Detach(w.Context(), operator, false)
 		w.must(err)
+		w.wantText(w.upstreams.Remove(w.Context(), operator, jobs, false), "in use recently") // SNS may still deliver to it
 		time.Sleep(10 * time.Minute)
 		w.wantText(w.status().Queues[q.ID], "source queues are detached: jobs.] }")
 		w.wantText(w.upstreams.Remove(w.Context(), operator, dead, false), "dead letters from jobs")

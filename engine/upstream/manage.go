@@ -216,7 +216,7 @@ func (l *link) checkRemoval(ctx context.Context) error {
 		return err
 	}
 	if len(sources) > 0 {
-		return invalid("the upstream of %s can still get dead letters from %s: detach each source queue first", name, strings.Join(sources, ", "))
+		return invalid("the upstream of %s can still get dead letters from %s: detach each source queue first, or remove its redrive policy", name, strings.Join(sources, ", "))
 	}
 	d, err := retryingClient{l.remote()}.Describe(ctx)
 	wait := l.removalWait(known)
@@ -251,10 +251,23 @@ func (s *Service) AttachedSources(ctx context.Context, q *engine.Queue) (names [
 	return names, err
 }
 
+// RestartRemovalWaits restarts the time for which the upstreams of a namespace must stay unused before their removal.
+// Call it when the account is detached, because SNS may still be delivering the last forwarded publishes.
+func (s *Service) RestartRemovalWaits(ctx context.Context, space engine.Namespace) error {
+	for _, l := range s.allLinks() {
+		if known, _ := l.cached(); l.name.Namespace != space || known.Stage != Local {
+			continue // the wait starts with the switch to Local
+		}
+		if _, err := l.update(ctx, func(s *state) { s.MaybeUsed = l.clock.Now() }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // removalWait returns how much longer the upstream of a Local queue must stay unused before it can be
 // removed, in whole seconds.
 func (l *link) removalWait(known state) time.Duration {
-	pullingSince := engine.Latest(known.Since, known.LeftProxy) // Resume sets LeftProxy
-	lastUse := engine.Latest(pullingSince, known.Pulled.Add(l.o.Waits.Quiet))
+	lastUse := engine.Latest(engine.Latest(known.Since, known.MaybeUsed), known.Pulled.Add(l.o.Waits.Quiet))
 	return max(0, lastUse.Add(l.o.Waits.Settle).Sub(l.clock.Now()).Round(time.Second))
 }
