@@ -188,7 +188,7 @@ func TestAttachAndDetachUpstream(t *testing.T) {
 	p.see("Updated the upstream of jobs")
 	p.picture("queue")
 	p.click("button", "Detach upstream")
-	p.click("button", `Really detach\?`)
+	p.click("button", `Leave its messages upstream\?`)
 	p.has("button", "Attach upstream")
 }
 

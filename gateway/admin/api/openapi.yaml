@@ -382,7 +382,7 @@ paths:
       operationId: deleteUpstream
       summary: Remove an upstream
       description: >-
-        The queue must be in the local stage with an upstream that has been empty for 5 minutes, or in the proxy stage with no local messages. Requires queue:Operate and sqs:SetQueueAttributes.
+        The queue must be in the local stage with an upstream that has been empty for 5 minutes. A dead-letter queue keeps its upstream until its source queues have none. Requires queue:Operate and sqs:SetQueueAttributes.
       parameters:
         - {name: force, in: query, schema: {type: boolean}, description: Remove it in any state.}
       responses:

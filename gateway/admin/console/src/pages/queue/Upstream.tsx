@@ -25,9 +25,11 @@ export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
       await api('post', '/api/queues/{name}/upstream/resume', { name })
       return `Resumed the upstream of ${name}.`
     })
+  // Detaching in proxy undoes an attach, and needs the user's consent to leave the messages upstream.
+  const force = upstream?.stage === 'proxy'
   const remove = () =>
     action.run(async () => {
-      await api('delete', '/api/queues/{name}/upstream', { name })
+      await api('delete', '/api/queues/{name}/upstream', { name, query: { force } })
       return `Detached the upstream of ${name}.`
     })
 
@@ -59,7 +61,12 @@ export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
           >
             Edit credentials
           </button>
-          <DeleteButton small text="Detach upstream" question="Really detach?" onDelete={remove} />
+          <DeleteButton
+            small
+            text="Detach upstream"
+            question={force ? 'Leave its messages upstream?' : 'Really detach?'}
+            onDelete={remove}
+          />
         </p>
       )}
       <ErrorMessage error={action.error ?? error} />
