@@ -231,6 +231,7 @@ func TestAdapter(t *testing.T) {
 		"could not deliver an event to http://localhost:4566/000000000000/missing-for-api",
 		"'short', is not a UUID",
 		"the pipe from-a-queue moves nothing",
+		"writes with PartiQL do not reach the stream",
 		"Fleet (AWS::GameLift::Fleet) in the stack",
 		"Broken (Custom::Echo) in the stack")
 	checkEvents(t, c.shell("cat /tmp/events.jsonl"))

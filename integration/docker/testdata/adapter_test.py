@@ -395,6 +395,7 @@ class OtherRoutes(Case):
         client("pipes").create_pipe(Name=self.name, Source=self.table_with_stream(), Target=topic, RoleArn=ROLE)
         client("dynamodb").put_item(TableName=self.name, Item={"id": {"S": "a"}})
         self.assertEqual(receive(self.name)["eventName"], "INSERT")
+        client("dynamodb").execute_statement(Statement=f"DELETE FROM \"{self.name}\" WHERE id = 'a'")  # TestAdapter looks for the warning
 
     def test_alarm(self):
         alarms = client("cloudwatch")

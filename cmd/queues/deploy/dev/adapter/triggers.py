@@ -282,6 +282,16 @@ def patch_streams():
             log.warning("after %s, the mappings of that Kinesis stream can skip records: create them again", action)
         return await handle_kinesis(method, path, headers, *request)
 
+    def warn_of_no_record(write):
+        def warn_and_write(table, *statement):
+            if (table.get("StreamSpecification") or {}).get("StreamEnabled"):
+                functions.warn_once("writes with PartiQL do not reach the stream of the table %s", table["TableName"])
+            return write(table, *statement)
+
+        return warn_and_write
+
+    writes = dynamodb._partiql_insert, dynamodb._partiql_update, dynamodb._partiql_delete
+    dynamodb._partiql_insert, dynamodb._partiql_update, dynamodb._partiql_delete = map(warn_of_no_record, writes)
     lambda_svc._apply_filter_criteria, lambda_svc._execute_function = batch_of, fail_whole_batch
     lambda_svc._init_stream_position, kinesis.handle_request = set_position_now, warn_of_new_shards
     kinesis._expire_records = lambda stream: None  # positions are indexes, which would then point past unread records
