@@ -3,8 +3,8 @@ package account_test
 import (
 	"errors"
 	"slices"
-	"sync/atomic"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
