@@ -84,7 +84,7 @@ func TestIncidentsOfTheServer(t *testing.T) {
 				s.subscribe()
 				s.restore()
 			},
-			traffic: (*shop).produce, code: "consumer_paused", text: `Run "queues admin resume"`, notifiesLate: true,
+			traffic: (*shop).produce, code: "consumer_paused", text: `run "queues admin resume"`, notifiesLate: true,
 		},
 	})
 }
