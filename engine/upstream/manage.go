@@ -216,7 +216,7 @@ func (l *link) checkRemoval(ctx context.Context) error {
 		return err
 	}
 	if len(sources) > 0 {
-		return invalid("the upstream of %s can still get dead letters from %s: detach each source queue first, or remove its redrive policy", name, strings.Join(sources, ", "))
+		return invalid("the upstream of %s can still get dead letters from %s: detach each source queue first. If the queues form a cycle, detach one with --force", name, strings.Join(sources, ", "))
 	}
 	d, err := retryingClient{l.remote()}.Describe(ctx)
 	wait := l.removalWait(known)
