@@ -35,7 +35,8 @@ func TestPostgresNodesKnowEachOther(t *testing.T) {
 	}
 	g := &authServer{keys: filepath.Join(t.TempDir(), "keys.yaml"), log: &gatewaytest.Log{}}
 	check(os.WriteFile(g.keys, []byte(keysFile(allPrincipals)), 0o600))
-	c := server.Config{Keys: g.keys, Output: g.log, KeyRate: 20, StandardRate: 1, Admin: "127.0.0.1:0"}
+	// A key's limit refills in real time, so it must be low enough for a busy machine to exceed it.
+	c := server.Config{Keys: g.keys, Output: g.log, KeyRate: 3, StandardRate: 1, Admin: "127.0.0.1:0"}
 	c.Database = server.Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
 	c.Clock = storetest.NewManualClock(time.Now())
 	for range 2 {
@@ -59,7 +60,7 @@ func TestPostgresNodesKnowEachOther(t *testing.T) {
 	defer resp.Body.Close()
 	io.Copy(&said, resp.Body)
 	for _, want := range []string{
-		"limit of 20 requests per second.",
+		"limit of 3 requests per second.",
 		`queues_nodes{version="` + server.Version() + `"} 2`, "\nqueues_queues 1", "\nqueues_ready 1", "\nqueues_store_data_bytes ",
 	} {
 		if !strings.Contains(said.String(), want) {
