@@ -246,6 +246,7 @@ func (m *Model) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 	q.purged = now
 	q.stats.LastPurge = now
 	q.marks |= engine.Purged
+	m.data.change(q.ID) // even an empty queue has a new LastPurge
 	m.data.commit(engine.Report{Queue: q.ID, Ready: held})
 	return nil
 }

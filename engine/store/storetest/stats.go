@@ -171,6 +171,10 @@ func everyChange(e *env) []func() {
 		func() { e.ackAll(q, e.receive(q, 1)) },
 		func() { e.update(q, func(q *engine.Queue) { q.Delay = time.Second }) },
 		func() { e.purge(q) },
+		func() {
+			e.clock.Advance(time.Second)
+			e.purge(q) // the queue is empty, so only the time of its last purge changes
+		},
 		func() { e.delete(q) },
 	}
 }
