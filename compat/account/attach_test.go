@@ -229,6 +229,7 @@ func TestDeadLetterQueueIsDetachedAfterItsSource(t *testing.T) {
 		w.wantText(w.upstreams.Remove(w.Context(), operator, jobs, false), "in use recently") // SNS may still deliver to it
 		time.Sleep(10 * time.Minute)
 		w.wantText(w.status().Queues[q.ID], "source queues are detached: jobs.] }")
+		w.app.must("sqs:SetQueueAttributes {'QueueUrl':'jobs','Attributes':{'RedrivePolicy':''}}") // AWS keeps its own policy
 		w.wantText(w.upstreams.Remove(w.Context(), operator, dead, false), "dead letters from jobs")
 		w.must(w.upstreams.Remove(w.Context(), operator, jobs, false))
 		w.wantText(w.status().Queues[q.ID].Next, "queues migrate detach dead")

@@ -226,6 +226,8 @@ func TestAddAndRemove(t *testing.T) {
 		w.wantError(remove(), engine.InvalidUpstream, "its polls fail")
 		w.breakCalls(upstream.ActionReceive, nil)
 		time.Sleep(2 * time.Minute)
+		w.wantError(remove(), engine.InvalidUpstream, "could not be polled")
+		time.Sleep(3 * time.Minute)
 		w.must(remove())
 		w.wantError(remove(), engine.UpstreamNotFound, "no upstream")
 		there.send("b")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -211,6 +212,7 @@ func (l *link) checkRemoval(ctx context.Context) error {
 		const text = `the queue %s is in the stage %s, so messages may be upstream: switch it to local first, or leave them upstream with "queues migrate detach %[1]s --force"`
 		return invalid(text, name, known.Stage)
 	}
+	l.RefreshCounts(ctx, func(engine.QueueID) bool { return true }) // AttachedSources needs the upstreams' redrive policies
 	sources, err := l.AttachedSources(ctx, l.currentQueue())
 	if err != nil {
 		return err
@@ -229,7 +231,7 @@ func (l *link) checkRemoval(ctx context.Context) error {
 	case total(d.Counts) > 0:
 		return invalid("the upstream of %s has %d messages: wait until they are pulled", name, total(d.Counts))
 	case wait > 0:
-		return invalid("the upstream of %s was in use recently: try again after %s without new messages", name, wait)
+		return invalid("the upstream of %s was in use recently, or could not be polled: try again after %s without new messages", name, wait)
 	}
 	senders, err := l.RemainingSenders(ctx, l.currentQueue(), d.Policy)
 	if err == nil && len(senders) > 0 {
@@ -239,8 +241,11 @@ func (l *link) checkRemoval(ctx context.Context) error {
 	return err
 }
 
-// AttachedSources returns the names of the queues that have q as their dead-letter queue, and still have an upstream.
+// AttachedSources returns the sorted names of the queues that have q as their dead-letter queue, and still have an upstream.
 // q must keep its upstream for them, because their upstreams can send dead letters to it, also after a later rollback.
+//
+// An upstream keeps its own redrive policy when the local policy changes, so both policies count. The upstreams' policies
+// are from the last [Service.RefreshCounts].
 func (s *Service) AttachedSources(ctx context.Context, q *engine.Queue) (names []string, _ error) {
 	sources, err := s.engine.Local(q).Sources(ctx)
 	for _, source := range sources {
@@ -248,7 +253,14 @@ func (s *Service) AttachedSources(ctx context.Context, q *engine.Queue) (names [
 			names = append(names, source.Name.Name)
 		}
 	}
-	return names, err
+	own := s.knownLink(q.ID)
+	for _, l := range s.allLinks() {
+		if own != nil && own.replaces(l.remoteDeadLetterQueue(), l.name.Namespace) {
+			names = append(names, l.name.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), err
 }
 
 // RestartRemovalWaits restarts the time for which the upstreams of a namespace must stay unused before their removal.

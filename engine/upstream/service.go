@@ -185,12 +185,21 @@ func (s *Service) localName(remote engine.QueueName, home engine.Namespace) engi
 		return remote
 	}
 	for _, l := range s.allLinks() {
-		known, _ := l.cached()
-		if address, err := url.Parse(known.URL); err == nil && l.name.Namespace == home && path.Base(address.Path) == remote.Name {
+		if l.replaces(remote.Name, home) {
 			return l.name
 		}
 	}
 	return engine.QueueName{Namespace: home, Name: remote.Name}
+}
+
+// replaces reports whether the link's queue is in home, and has an upstream with the name remote.
+func (l *link) replaces(remote string, home engine.Namespace) bool {
+	if remote == "" || l.name.Namespace != home {
+		return false
+	}
+	known, _ := l.cached()
+	address, err := url.Parse(known.URL)
+	return err == nil && path.Base(address.Path) == remote
 }
 
 // broadcast wakes all waiting goroutines when an event occurs. The zero value is ready to use.
