@@ -236,6 +236,46 @@ func TestAddAndRemove(t *testing.T) {
 	})
 }
 
+// The wait for removal also ends while no node polls, and the counts miss the latest messages.
+func TestRemovalFindsAMessageThatTheCountsMiss(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, there := n.pair("q", nil)
+		n.completeSwitch("q", upstream.Local)
+		resume := make(chan struct{})
+		var isPullHeld atomic.Bool
+		w.aws.SetHook(func(action upstream.Action, isResponse bool) error {
+			if action == upstream.ActionReceive && !isResponse && !isPullHeld.Swap(true) {
+				<-resume
+			}
+			return nil
+		})
+		time.Sleep(10 * time.Minute)
+		there.send("a")
+		w.aws.StaleInFlight.Store(-1) // the counts add up to zero
+		err := n.Remove(w.Context(), anybody, here.name, false)
+		close(resume)
+		w.wantError(err, engine.InvalidUpstream, "has new messages")
+		time.Sleep(time.Second)
+		here.drain("a")
+	})
+}
+
+func TestRemovalNeedsTheRedrivePolicyOfEveryOtherUpstream(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		here, _ := n.pair("q", nil)
+		n.completeSwitch("q", upstream.Local)
+		upstreamtest.Create(w, n.engine, named("gone"), nil)
+		_, err := n.Add(w.Context(), anybody, named("gone"), upstream.Address{URL: "https://a/b/gone"}, upstream.Proxy)
+		w.must(err)
+		time.Sleep(10 * time.Minute)
+		w.wantError(n.Remove(w.Context(), anybody, here.name, false), engine.InvalidUpstream, "detach gone --force")
+		w.must(n.Remove(w.Context(), anybody, named("gone"), true))
+		w.must(n.Remove(w.Context(), anybody, here.name, false))
+	})
+}
+
 func TestDeletedQueueLeavesItsUpstreamAsItIs(t *testing.T) {
 	inWorld(t, func(w *world) {
 		n := w.start()

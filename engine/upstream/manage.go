@@ -189,8 +189,8 @@ func (s *Service) Remove(ctx context.Context, who engine.Principal, name engine.
 	return l.local().SetHasUpstream(ctx, false)
 }
 
-// CheckRemoval returns InvalidUpstream if removing a queue's upstream could strand a message. It changes
-// nothing.
+// CheckRemoval returns InvalidUpstream if removing a queue's upstream could strand a message, or if an upstream does not
+// answer the calls that would show this. It changes nothing, except that it may raise the receive count of one such message.
 func (s *Service) CheckRemoval(ctx context.Context, who engine.Principal, name engine.QueueName) error {
 	l, err := s.find(ctx, who, name)
 	if err != nil {
@@ -212,14 +212,6 @@ func (l *link) checkRemoval(ctx context.Context) error {
 		const text = `the queue %s is in the stage %s, so messages may be upstream: switch it to local first, or leave them upstream with "queues migrate detach %[1]s --force"`
 		return invalid(text, name, known.Stage)
 	}
-	l.RefreshCounts(ctx, func(engine.QueueID) bool { return true }) // AttachedSources needs the upstreams' redrive policies
-	sources, err := l.AttachedSources(ctx, l.currentQueue())
-	if err != nil {
-		return err
-	}
-	if len(sources) > 0 {
-		return invalid("the upstream of %s can still get dead letters from %s: detach each source queue first. If the queues form a cycle, detach one with --force", name, strings.Join(sources, ", "))
-	}
 	d, err := retryingClient{l.remote()}.Describe(ctx)
 	wait := l.removalWait(known)
 	failure := l.pollFailure()
@@ -233,7 +225,41 @@ func (l *link) checkRemoval(ctx context.Context) error {
 	case wait > 0:
 		return invalid("the upstream of %s was in use recently, or could not be polled: try again after %s without new messages", name, wait)
 	}
-	senders, err := l.RemainingSenders(ctx, l.currentQueue(), d.Policy)
+	if err := l.checkNoSenders(ctx, d.Policy); err != nil {
+		return err
+	}
+	// The counts lag by up to a minute, and no node may have polled during that minute, for example after a restart.
+	// A long poll has no lag, and with a visibility timeout of zero it leaves its message for the pull.
+	messages, err := l.remote().Receive(ctx, Poll{Max: 1, Wait: time.Second})
+	switch {
+	case err != nil:
+		return invalid("messages may be waiting in the upstream of %s, because its polls fail: %s", name, textOf(err))
+	case len(messages) > 0:
+		return invalid("the upstream of %s has new messages: wait until they are pulled", name)
+	}
+	return nil
+}
+
+// checkNoSenders returns InvalidUpstream if another upstream or an AWS service can still send to the link's upstream.
+// policy is the upstream's access policy.
+func (l *link) checkNoSenders(ctx context.Context, policy string) error {
+	name := l.name.Name
+	others := slices.DeleteFunc(l.allLinks(), func(other *link) bool { return other == l || other.name.Namespace != l.name.Namespace })
+	for i, err := range describeAll(ctx, others) { // AttachedSources needs their redrive policies
+		if err != nil {
+			const text = `cannot check whether the upstream of %s sends dead letters to the upstream of %s, because %s. ` +
+				`If you have deleted the upstream of %[1]s, run "queues migrate detach %[1]s --force" first`
+			return invalid(text, others[i].name.Name, name, strings.TrimSuffix(textOf(err), "."))
+		}
+	}
+	sources, err := l.AttachedSources(ctx, l.currentQueue())
+	if err != nil {
+		return err
+	}
+	if len(sources) > 0 {
+		return invalid("the upstream of %s can still get dead letters from %s: detach each source queue first. If the queues form a cycle, detach one with --force", name, strings.Join(sources, ", "))
+	}
+	senders, err := l.RemainingSenders(ctx, l.currentQueue(), policy)
 	if err == nil && len(senders) > 0 {
 		const text = "the policy of the upstream of %s lets %s send to it, and those messages would stay on AWS: remove that permission on AWS, or use --force if it is unused"
 		err = invalid(text, name, strings.Join(senders, ", "))
@@ -245,7 +271,7 @@ func (l *link) checkRemoval(ctx context.Context) error {
 // q must keep its upstream for them, because their upstreams can send dead letters to it, also after a later rollback.
 //
 // An upstream keeps its own redrive policy when the local policy changes, so both policies count. The upstreams' policies
-// are from the last [Service.RefreshCounts].
+// are from their cached descriptions.
 func (s *Service) AttachedSources(ctx context.Context, q *engine.Queue) (names []string, _ error) {
 	sources, err := s.engine.Local(q).Sources(ctx)
 	for _, source := range sources {

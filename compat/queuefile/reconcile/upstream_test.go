@@ -102,6 +102,12 @@ func TestUpstreamIsPrunedOnlyIfThatStrandsNothing(t *testing.T) {
 	s.switchTo(upstream.Local)
 	s.want(prune, "refused", "in use recently")
 	s.node.Clock.Advance(time.Hour)
+	aws.SetHook(func(action upstream.Action, _ bool) error { // the check's long poll would never end, because the clock stands still
+		if action == upstream.ActionReceive {
+			return upstreamtest.ErrHidden
+		}
+		return nil
+	})
 	s.want(prune, "update a upstream")
 	s.wantStages()
 }
