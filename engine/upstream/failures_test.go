@@ -261,6 +261,27 @@ func TestRemovalFindsAMessageThatTheCountsMiss(t *testing.T) {
 	})
 }
 
+func TestRemovalStopsIfTheQueueIsUsedDuringItsChecks(t *testing.T) {
+	for name, use := range map[string]func(n *node, there queue){
+		"rollback": func(n *node, _ queue) { n.startSwitch("q", upstream.Proxy) },
+		"message":  func(_ *node, there queue) { there.send("a") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				n := w.start()
+				here, there := n.pair("q", nil)
+				n.completeSwitch("q", upstream.Local)
+				time.Sleep(10*time.Minute + time.Second)
+				removed := make(chan error)
+				go func() { removed <- n.Remove(w.Context(), anybody, here.name, false) }()
+				time.Sleep(time.Second / 2)
+				use(n, there)
+				w.wantError(<-removed, engine.InvalidUpstream, "during the checks")
+			})
+		})
+	}
+}
+
 func TestRemovalNeedsTheRedrivePolicyOfEveryOtherUpstream(t *testing.T) {
 	inWorld(t, func(w *world) {
 		n := w.start()

@@ -171,13 +171,15 @@ func (s *Service) Remove(ctx context.Context, who engine.Principal, name engine.
 	if err == nil {
 		err = s.rejectAttached(name)
 	}
-	if err == nil && !force {
-		err = l.checkRemoval(ctx)
-	}
 	if err != nil {
 		return err
 	}
 	known, _ := l.cached()
+	if !force {
+		if err := l.deleteStateIfUnused(ctx, known); err != nil {
+			return err
+		}
+	}
 	if err := s.deleteRecords(ctx, l.id); err != nil {
 		return err
 	}
@@ -189,18 +191,52 @@ func (s *Service) Remove(ctx context.Context, who engine.Principal, name engine.
 	return l.local().SetHasUpstream(ctx, false)
 }
 
-// CheckRemoval returns InvalidUpstream if removing a queue's upstream could strand a message, or if an upstream does not
-// answer the calls that would show this. It changes nothing, except that it may raise the receive count of one such message.
+// deleteStateIfUnused deletes the link's stored state, unless that could strand a message. known is the state to check.
+func (l *link) deleteStateIfUnused(ctx context.Context, known state) error {
+	name := l.name.Name
+	if err := l.checkRemoval(ctx, known); err != nil {
+		return err
+	}
+	if known.Stage == Local {
+		// The counts lag by up to a minute, and no node may have polled during that minute, for example after a restart.
+		// A long poll has no lag, and with a visibility timeout of zero it leaves its message for the pull.
+		messages, err := l.remote().Receive(ctx, Poll{Max: 1, Wait: time.Second})
+		switch {
+		case err != nil:
+			return errPollsFail(name, textOf(err))
+		case len(messages) > 0:
+			return invalid("the upstream of %s has new messages: wait until they are pulled", name)
+		}
+	}
+	_, err := states.Update(ctx, l.engine, l.id.String(), func(now state) (*state, error) {
+		isChanged := now.Stage != known.Stage || !now.Since.Equal(known.Since) || !now.Pulled.Equal(known.Pulled)
+		if now.exists() && isChanged {
+			return nil, invalid(`the queue %s was switched or got a message from its upstream during the checks: see "queues migrate status"`, name)
+		}
+		return nil, nil
+	})
+	return err
+}
+
+func errPollsFail(queue, reason string) error {
+	return invalid("messages may be waiting in the upstream of %s, because its polls fail: %s", queue, reason)
+}
+
+// forceAdvice returns the whole command, because errors also reach "queues config apply", whose --force deletes messages.
+func forceAdvice(queue string) string { return `run "queues migrate detach ` + queue + ` --force"` }
+
+// CheckRemoval returns InvalidUpstream if removing a queue's upstream could strand a message. It changes nothing, so
+// it leaves out the final poll of [Service.Remove].
 func (s *Service) CheckRemoval(ctx context.Context, who engine.Principal, name engine.QueueName) error {
 	l, err := s.find(ctx, who, name)
 	if err != nil {
 		return err
 	}
-	return l.checkRemoval(ctx)
+	known, _ := l.cached()
+	return l.checkRemoval(ctx, known)
 }
 
-func (l *link) checkRemoval(ctx context.Context) error {
-	known, _ := l.cached()
+func (l *link) checkRemoval(ctx context.Context, known state) error {
 	name := l.name.Name
 	if err := l.checkUsable(known); err != nil {
 		return invalid("%s", textOf(err))
@@ -217,27 +253,16 @@ func (l *link) checkRemoval(ctx context.Context) error {
 	failure := l.pollFailure()
 	switch {
 	case err != nil:
-		return invalid("cannot check whether the upstream of %s is empty, because %s. If you have deleted it, use --force", name, strings.TrimSuffix(textOf(err), "."))
+		return invalid("cannot check whether the upstream of %s is empty, because %s. Try again when it can be read. If you have deleted it, %s",
+			name, strings.TrimSuffix(textOf(err), "."), forceAdvice(name))
 	case failure != nil: // the counts lag, so only working polls show that nothing has arrived
-		return invalid("messages may be waiting in the upstream of %s, because its polls fail: %s", name, failure.Text)
+		return errPollsFail(name, failure.Text)
 	case total(d.Counts) > 0:
 		return invalid("the upstream of %s has %d messages: wait until they are pulled", name, total(d.Counts))
 	case wait > 0:
 		return invalid("the upstream of %s was in use recently, or could not be polled: try again after %s without new messages", name, wait)
 	}
-	if err := l.checkNoSenders(ctx, d.Policy); err != nil {
-		return err
-	}
-	// The counts lag by up to a minute, and no node may have polled during that minute, for example after a restart.
-	// A long poll has no lag, and with a visibility timeout of zero it leaves its message for the pull.
-	messages, err := l.remote().Receive(ctx, Poll{Max: 1, Wait: time.Second})
-	switch {
-	case err != nil:
-		return invalid("messages may be waiting in the upstream of %s, because its polls fail: %s", name, textOf(err))
-	case len(messages) > 0:
-		return invalid("the upstream of %s has new messages: wait until they are pulled", name)
-	}
-	return nil
+	return l.checkNoSenders(ctx, d.Policy)
 }
 
 // checkNoSenders returns InvalidUpstream if another upstream or an AWS service can still send to the link's upstream.
@@ -247,9 +272,9 @@ func (l *link) checkNoSenders(ctx context.Context, policy string) error {
 	others := slices.DeleteFunc(l.allLinks(), func(other *link) bool { return other == l || other.name.Namespace != l.name.Namespace })
 	for i, err := range describeAll(ctx, others) { // AttachedSources needs their redrive policies
 		if err != nil {
-			const text = `cannot check whether the upstream of %s sends dead letters to the upstream of %s, because %s. ` +
-				`If you have deleted the upstream of %[1]s, run "queues migrate detach %[1]s --force" first`
-			return invalid(text, others[i].name.Name, name, strings.TrimSuffix(textOf(err), "."))
+			other := others[i].name.Name
+			const text = "cannot check whether the upstream of %s sends dead letters to the upstream of %s, because %s. Try again when it can be read. If you have deleted it, first %s"
+			return invalid(text, other, name, strings.TrimSuffix(textOf(err), "."), forceAdvice(other))
 		}
 	}
 	sources, err := l.AttachedSources(ctx, l.currentQueue())
@@ -257,12 +282,13 @@ func (l *link) checkNoSenders(ctx context.Context, policy string) error {
 		return err
 	}
 	if len(sources) > 0 {
-		return invalid("the upstream of %s can still get dead letters from %s: detach each source queue first. If the queues form a cycle, detach one with --force", name, strings.Join(sources, ", "))
+		const text = `the upstream of %s can still get dead letters from %s: detach each source queue first, with "queues migrate detach" or in an earlier "queues config apply". If the queues form a cycle, %s`
+		return invalid(text, name, strings.Join(sources, ", "), forceAdvice(name))
 	}
 	senders, err := l.RemainingSenders(ctx, l.currentQueue(), policy)
 	if err == nil && len(senders) > 0 {
-		const text = "the policy of the upstream of %s lets %s send to it, and those messages would stay on AWS: remove that permission on AWS, or use --force if it is unused"
-		err = invalid(text, name, strings.Join(senders, ", "))
+		const text = "the policy of the upstream of %s lets %s send to it, and those messages would stay on AWS: remove that permission on AWS. If the permission is unused, %s"
+		err = invalid(text, name, strings.Join(senders, ", "), forceAdvice(name))
 	}
 	return err
 }

@@ -51,7 +51,7 @@ func (p *planner) planQueueRemoval(ctx context.Context, r *resource, q *engine.Q
 	for _, source := range page.Queues {
 		p.addStoredReferences(redriveReferences(source)...)
 	}
-	return p.checkDroppedUpstream(ctx, r, q)
+	return p.planDroppedUpstream(ctx, r, q)
 }
 
 // findTopicOrSubscriber looks up the topic or subscription of an ownership record, and returns it as a

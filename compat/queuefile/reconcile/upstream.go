@@ -69,13 +69,19 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 	return want, p.rejectIfInvalid(s.resource, p.Upstreams.CheckAddress(s.Name, declared.Address))
 }
 
-// checkDroppedUpstream rejects the pruning of a queue if removing its upstream could strand messages.
-func (p *planner) checkDroppedUpstream(ctx context.Context, r *resource, q *engine.Queue) error {
+// planDroppedUpstream rejects the pruning of a queue if removing its upstream could strand messages.
+// Otherwise the upstream is removed before the queue, because the removal makes a final check.
+func (p *planner) planDroppedUpstream(ctx context.Context, r *resource, q *engine.Queue) error {
 	have, err := p.upstreamOf(ctx, q)
 	if have == nil {
 		return err
 	}
+	p.addWrite(r, func(ctx context.Context) error { return p.removeUpstream(ctx, q.Name) })
 	return p.rejectIfInvalid(r, p.Upstreams.CheckRemoval(ctx, p.caller.Who, q.Name))
+}
+
+func (p *planner) removeUpstream(ctx context.Context, name engine.QueueName) error {
+	return ignoreCode(p.Upstreams.Remove(ctx, p.caller.Who, name, false), engine.UpstreamNotFound)
 }
 
 func (p *planner) rejectIfInvalid(r *resource, err error) error {
@@ -112,7 +118,7 @@ func (p *planner) putUpstream(ctx context.Context, s *queueStep) (err error) {
 	case !s.setsUpstream:
 		return nil
 	case s.Upstream == nil:
-		err = ignoreCode(p.Upstreams.Remove(ctx, p.caller.Who, s.Name, false), engine.UpstreamNotFound)
+		err = p.removeUpstream(ctx, s.Name)
 	default:
 		_, err = p.Upstreams.Add(ctx, p.caller.Who, s.Name, s.Upstream.Address, cmp.Or(s.Upstream.Stage, upstream.Proxy))
 	}

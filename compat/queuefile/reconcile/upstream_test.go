@@ -102,14 +102,30 @@ func TestUpstreamIsPrunedOnlyIfThatStrandsNothing(t *testing.T) {
 	s.switchTo(upstream.Local)
 	s.want(prune, "refused", "in use recently")
 	s.node.Clock.Advance(time.Hour)
-	aws.SetHook(func(action upstream.Action, _ bool) error { // the check's long poll would never end, because the clock stands still
+	endPollsAtOnce(aws)
+	s.want(prune, "update a upstream")
+	s.wantStages()
+}
+
+func TestQueueIsPrunedWithItsUnusedUpstream(t *testing.T) {
+	t.Parallel()
+	s, aws := withUpstreams(t)
+	s.want(replacing(aws.Create("a", nil)), "create a")
+	s.switchTo(upstream.Local)
+	s.node.Clock.Advance(time.Hour)
+	endPollsAtOnce(aws)
+	s.want(Request{Text: "{owner: shop, queues: {b: }}", Prune: true}, "create b, delete a")
+	s.wantStages()
+}
+
+// endPollsAtOnce lets an upstream be removed. Its final long poll would never end, because the clock stands still.
+func endPollsAtOnce(aws *upstreamtest.Server) {
+	aws.SetHook(func(action upstream.Action, _ bool) error {
 		if action == upstream.ActionReceive {
 			return upstreamtest.ErrHidden
 		}
 		return nil
 	})
-	s.want(prune, "update a upstream")
-	s.wantStages()
 }
 
 func TestUpstreamThatWasRemovedByHandStaysRemoved(t *testing.T) {
