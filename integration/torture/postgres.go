@@ -181,6 +181,10 @@ func (w *clusterTrial) injectFault(ctx context.Context, m clusterFault) error {
 	fmt.Fprintf(&w.logs, "FAULT at %v (%s): %s\n", w.load.History.Now(), time.Now().UTC().Format(time.StampMilli), m.name)
 	w.refusedPublishes.Store(0)
 	w.unansweredPublishes.Store(0)
+	if !m.noOutage {
+		start := w.load.History.Now()
+		defer func() { w.load.History.AddOutage(history.Outage{Start: start, End: w.load.History.Now()}) }()
+	}
 	if err := m.cause(w, ctx); err != nil {
 		return err
 	}

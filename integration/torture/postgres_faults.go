@@ -13,7 +13,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"queues/engine/store/postgres/pgtest"
-	"queues/integration/torture/history"
 	"queues/integration/torture/wire"
 )
 
@@ -27,6 +26,8 @@ type clusterFault struct {
 	cause func(*clusterTrial, context.Context) error
 	// noStandby is true if it needs a database without a standby.
 	noStandby bool
+	// noOutage is true if every running node keeps its connection to the database; see [history.Outage].
+	noOutage bool
 }
 
 // plan returns the faults of a run: those of a lone database, then all others
@@ -54,7 +55,7 @@ func (w *clusterTrial) plan() (plan []clusterFault) {
 	}
 	add(crashes, clusterFault{name: "standalone database killed", cause: (*clusterTrial).killDatabase, noStandby: true})
 	lone := len(plan)
-	add(kills, clusterFault{name: "node killed", cause: (*clusterTrial).killNode})
+	add(kills, clusterFault{name: "node killed", cause: (*clusterTrial).killNode, noOutage: true})
 	add(outages,
 		clusterFault{name: "node frozen", cause: (*clusterTrial).freezeNode},
 		clusterFault{name: "high latency between a node and the database", cause: (*clusterTrial).delayNode},
@@ -211,8 +212,6 @@ func (w *clusterTrial) isolatePrimary(ctx context.Context) error {
 // splitBrain moves one node to the new primary while the others use the old one.
 func (w *clusterTrial) splitBrain(ctx context.Context) error {
 	n := w.awaitActiveNode(ctx)
-	start := w.load.History.Now()
-	defer func() { w.load.History.AddSplit(history.Split{Start: start, End: w.load.History.Now()}) }()
 	w.replication.Blackhole()
 	n.proxies[w.primaryHost].Cut()
 	if err := w.standby.Promote(ctx); err != nil {

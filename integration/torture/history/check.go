@@ -140,11 +140,11 @@ func (x *index) checkHandle(f *findings, m *message, e *Event) {
 	f.add(BadHandle, "the %s of %s at %v was rejected (%s) with the handle of %v", e.Op, m.key, e.Start, e.Error, d.Start)
 }
 
-// missedNewQueue reports whether a call may have looked for its queue on an old primary:
-// see [Split]. Only a queue that is wiped can be new.
+// missedNewQueue reports whether a call may have reached a node that did not know its queue yet:
+// see [Outage]. Only a queue that is wiped can be new.
 func (x *index) missedNewQueue(e *Event) bool {
-	during := func(s Split) bool { return e.Start < s.End && e.End > s.Start }
-	return e.Error == noSuchQueue && len(x.wipes[e.Queue]) > 0 && slices.ContainsFunc(x.h.splits, during)
+	during := func(o Outage) bool { return e.Start < o.End && e.End > o.Start }
+	return e.Error == noSuchQueue && len(x.wipes[e.Queue]) > 0 && slices.ContainsFunc(x.h.outages, during)
 }
 
 const noSuchQueue = "AWS.SimpleQueueService.NonExistentQueue"

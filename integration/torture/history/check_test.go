@@ -133,16 +133,16 @@ func TestViolationsAreDetected(t *testing.T) {
 			s.do(Event{Op: Delete, Queue: "q", Key: "a", Handle: s.deliver("q", "a", hour), Outcome: Refused, Error: "ReceiptHandleIsInvalid"})
 			s.state(contents{"q": {"a"}})
 		}},
-		"QueueMissingAfterASplit": {BadHandle, func(s *script) {
+		"QueueMissingAfterAnOutage": {BadHandle, func(s *script) {
 			s.wipe("q", Done)
-			s.AddSplit(Split{End: s.at})
+			s.AddOutage(Outage{End: s.at})
 			s.send("q", "a", Done)
 			s.do(Event{Op: Delete, Queue: "q", Key: "a", Handle: s.deliver("q", "a", hour), Outcome: Refused, Error: noSuchQueue})
 		}},
-		"OldQueueMissingInASplit": {BadHandle, func(s *script) {
+		"OldQueueMissingInAnOutage": {BadHandle, func(s *script) {
 			s.send("q", "a", Done)
 			s.do(Event{Op: Delete, Queue: "q", Key: "a", Handle: s.deliver("q", "a", hour), Outcome: Refused, Error: noSuchQueue})
-			s.AddSplit(Split{End: hour})
+			s.AddOutage(Outage{End: hour})
 		}},
 		"CountsTooMany": {Miscounted, func(s *script) {
 			s.send("q", "a", Done)
@@ -231,11 +231,11 @@ func TestViolationsAreDetected(t *testing.T) {
 func TestValidHistoriesPass(t *testing.T) {
 	t.Parallel()
 	for name, build := range map[string]func(*script){
-		"NewQueueMissingInASplit": func(s *script) {
+		"NewQueueMissingInAnOutage": func(s *script) {
 			s.wipe("q", Done)
 			s.send("q", "a", Done)
 			s.do(Event{Op: Delete, Queue: "q", Key: "a", Handle: s.deliver("q", "a", hour), Outcome: Refused, Error: noSuchQueue})
-			s.AddSplit(Split{End: hour})
+			s.AddOutage(Outage{End: hour})
 		},
 		"ReleasedBetweenClaimAndPush": func(s *script) { s.pushAfterRelease(3 * second) },
 		"StillThere": func(s *script) {

@@ -148,7 +148,7 @@ type History struct {
 	states  []State
 	checked int // how many of the states were checked
 	tasks   []Task
-	splits  []Split
+	outages []Outage
 	handles int
 	calls   int
 }
@@ -205,15 +205,15 @@ func (h *History) AddState(s State) {
 	h.states = append(h.states, s)
 }
 
-// Split is a time in which a database had two primaries. A node on the old one cannot commit,
-// but it still reads, and does not find a queue that was created on the new one.
-type Split struct{ Start, End time.Duration }
+// Outage is a time in which a node may not have known that another node had recreated a queue. A node on an old primary
+// does not find the new queue. A node that has just regained its connection first tries the deleted queue.
+type Outage struct{ Start, End time.Duration }
 
-// AddSplit adds a split that has ended.
-func (h *History) AddSplit(s Split) {
+// AddOutage adds an outage that has ended.
+func (h *History) AddOutage(o Outage) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.splits = append(h.splits, s)
+	h.outages = append(h.outages, o)
 }
 
 // AddTask adds a move task that has ended or was lost.
