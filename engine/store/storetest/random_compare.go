@@ -220,6 +220,7 @@ func (c *comparer) sameStats(q *queuePair) {
 	// hid the message, and stores may apply them at different times.
 	got.Totals.Returned = want.Totals.Returned
 	if !model.purged.IsZero() {
+		got.Totals.Undone = want.Totals.Undone // the end of a release's delay is such a timeout
 		got.Totals.Expired = want.Totals.Expired
 		got.Lifetime.Purged = want.Lifetime.Purged
 	}
