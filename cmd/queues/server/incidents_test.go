@@ -117,10 +117,17 @@ const appKey = "{id: APP, secret: first}"
 func TestIncidentsOfAccess(t *testing.T) {
 	const expiredKey = "{id: APP, secret: first, expires: 2020-01-01}"
 	const expiredSession = "{id: APP, secret: first, sessionToken: old, expires: 2020-01-01}"
+	// The client starts without TLS. The server records a call only after its response, so an earlier success
+	// on another connection could be recorded after the failures, and would end their row.
 	withoutTLS := func(traffic func(*shop)) incident {
+		scheme := "http"
 		return incident{
-			configure: func(c *Config) { *c = withValidCertificate(t, *c) }, traffic: traffic, code: "call_failing", text: "Use https://",
-			cause: func(s *shop) { s.scheme = "http" }, fix: func(s *shop) { s.scheme = "https" },
+			configure: func(c *Config) { *c = withValidCertificate(t, *c) }, code: "call_failing", text: "Use https://",
+			traffic: func(s *shop) {
+				s.scheme = scheme
+				traffic(s)
+			},
+			fix: func(*shop) { scheme = "https" },
 		}
 	}
 	play(t, map[string]incident{
