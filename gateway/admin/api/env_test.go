@@ -278,7 +278,9 @@ func (e *env) request(method, path string, body any, header ...string) *http.Req
 	r := httptest.NewRequestWithContext(ctx, method, path, strings.NewReader(text))
 	r.Host = "localhost:9325"
 	r.RemoteAddr = "127.0.0.1:50000"
-	if text != "" {
+	if strings.HasSuffix(r.URL.Path, ".bytes") {
+		r.Header.Set("Content-Type", "application/octet-stream")
+	} else if text != "" {
 		r.Header.Set("Content-Type", "application/json")
 	}
 	if e.token != "" {
