@@ -4,6 +4,7 @@ import (
 	"path"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"queues/engine"
 )
@@ -30,6 +31,26 @@ func TestEveryProjectRouteRequiresAuthentication(t *testing.T) {
 		e.as("revoked").call(to.method, url, bodies[to.action]).wantError(401, "unauthenticated")
 		e.as("s3:GetObject").call(to.method, url, bodies[to.action]).wantError(403, "access_denied")
 	}
+}
+
+func TestLongPollGetsNoMessageAfterAccessIsRevoked(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := setup{keys: true}.start(t)
+		q := e.create(`{"name":"q","receiveWaitSeconds":20}`)
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			e.receive(q, "").want(200, "messages", "[]")
+		}()
+		synctest.Wait()
+
+		e.call("PUT", q+"/policy", `{"Statement":{"Effect":"Deny","Principal":"*","Action":"sqs:ReceiveMessage","Resource":"*"}}`).want(200)
+		e.send(q, `{"body":"secret"}`).want(200)
+		<-done
+
+		e.call("GET", q+"/counts", "").want(200, "visible", 1)
+	})
 }
 
 func TestHandleWorksAfterAccessIsRevoked(t *testing.T) {

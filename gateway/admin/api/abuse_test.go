@@ -25,6 +25,43 @@ func changingToken(t *testing.T) (*env, *atomic.Value) {
 	return e, &token
 }
 
+func TestLongPollGetsNoMessageAfterAccessIsRevoked(t *testing.T) {
+	t.Parallel()
+	if *overPostgres {
+		return // a bubble cannot wait for sockets
+	}
+
+	for name, c := range map[string]struct {
+		isWorker bool
+		then     string
+		want     int
+	}{
+		"ReceiveRemoved": {then: "removed", want: 401},
+		"ReceiveDenied":  {then: "may+sqs:SendMessage", want: 403},
+		"WorkerRemoved":  {isWorker: true, then: "removed", want: 401},
+		"WorkerDenied":   {isWorker: true, then: "may+sqs:SendMessage", want: 403},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				e, token := changingToken(t)
+				path := "/api/queues/q/receive"
+				if c.isWorker {
+					e.as().do("PUT", "/api/workers/w", joinQ).wantStatus(200)
+					path = "/api/workers/w/next"
+				}
+
+				answered := make(chan response)
+				go func() { answered <- e.as().do("POST", path+"?waitSeconds=20", nil) }()
+				synctest.Wait()
+
+				token.Store(c.then)
+				e.send("q", "secret")
+				(<-answered).wantStatus(c.want)
+			})
+		})
+	}
+}
+
 func TestWaitingRequestsEndWithTheirPermission(t *testing.T) {
 	t.Parallel()
 	const tail = "/api/queues/q/tail?full=true"
