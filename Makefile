@@ -110,10 +110,9 @@ regression: build ## fail if performance is worse than at a revision (REF=main)
 	@test -n "$(RELEASE)" || { echo "there is no release to compare with: say REF=revision"; exit 1; }
 	GO="$(GO)" REF="$(RELEASE)" integration/brokers/run -regression $(ARGS)
 
-# The linker warns of dlopen, which SQLite calls only to load extensions. We load none,
-# and leaving that code out would compile SQLite a second time.
-dist: ## build a static binary, an image and the chart, on Linux
+dist: ## build a static binary, an image and the chart, on Linux with musl-gcc
 	@test "$$($(GO) env GOOS)" = linux || { echo "make dist needs Linux: use make build, or cmd/queues/deploy/Dockerfile"; exit 1; }
+	@command -v musl-gcc >/dev/null || { echo "make dist needs musl-gcc. On Debian and Ubuntu, install the package musl-tools."; exit 1; }
 	rm -rf dist
 	.ci/release/cross/go build -buildvcs=auto -tags netgo,osusergo -ldflags "-s -w -linkmode external -extldflags -static" -o dist/queues ./cmd/queues
 	$(GO) run ./cmd/pack notices linux/$(ARCH) >dist/NOTICES

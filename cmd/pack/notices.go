@@ -19,11 +19,6 @@ software below. Not every part is in the program of every platform.
 
 SQLite is in the public domain. GCC's runtime library is under the GCC Runtime Library
 Exception, which asks for no notice.
-
-The programs for Linux are linked statically with the GNU C Library, which is under the
-GNU Lesser General Public License 2.1. To link with another version of it, run "make dist"
-in the sources of Queues. The headings below name the exact packages. For three years
-after a release, its maintainers give the source of those packages to anyone who asks.
 `
 
 var (
@@ -111,42 +106,35 @@ func (n notices) addPackage(module, root, directory string) error {
 
 // addCLibrary adds the licenses of the C runtime that is linked into the binary for target.
 func (n notices) addCLibrary(target string) error {
-	system, _, _ := strings.Cut(target, "/")
-	own := os.Getenv("LIBC_LICENSE")
+	system, processor, _ := strings.Cut(target, "/")
+	license := os.Getenv("LIBC_LICENSE")
 	switch {
 	case system == "darwin":
 		n["Zig's compiler runtime"] = []string{crossDir + "zig-license.txt"}
 		return nil
 	case system == "windows":
-		return n.addDebianLibrary(target, "The MinGW-w64 runtime", "libmingwex.a")
-	case own != "":
-		n["The C library"] = []string{own}
+		return n.addDebianPackage("The MinGW-w64 runtime", "mingw-w64-x86-64-dev")
+	case license != "":
+		n["The musl C library"] = []string{license}
 		return nil
 	}
 
-	n["The GNU Lesser General Public License"] = []string{"/usr/share/common-licenses/LGPL-2.1"}
-	if err := n.addDebianLibrary(target, "The GNU C Library", "libc.a"); err != nil {
-		return fmt.Errorf("%w. Outside Debian and Ubuntu, set LIBC_LICENSE to the license file of your C library", err)
+	if err := n.addDebianPackage("The musl C library", "musl-dev:"+processor); err != nil {
+		return fmt.Errorf("%w. Outside Debian and Ubuntu, set LIBC_LICENSE to musl's license file", err)
 	}
 	return nil
 }
 
-// addDebianLibrary adds the copyright file of the package from which the compiler takes a library.
-func (n notices) addDebianLibrary(target, title, library string) error {
-	compiler, err := goFor(target, "env", "CC")
+// addDebianPackage adds the copyright file of an installed package, which is NAME or NAME:ARCHITECTURE.
+func (n notices) addDebianPackage(title, pkg string) error {
+	version, err := output(nil, "dpkg-query", "--show", "--showformat=${Version}", pkg)
 	if err != nil {
-		return err
+		return fmt.Errorf("cannot find the package %s: %w", pkg, err)
 	}
 
-	const findPackage = `owner=$(dpkg-query -S "$(realpath "$($0 -print-file-name="$1")")") &&
-		dpkg-query -W -f '${Package} ${Version}' "${owner%%: *}"`
-	found, err := output(nil, "sh", "-c", findPackage, compiler, library)
-	if err != nil {
-		return fmt.Errorf("no package has %s: %w", library, err)
-	}
-
-	name, _, _ := strings.Cut(found, " ")
-	n[title+", from the package "+found] = []string{"/usr/share/doc/" + name + "/copyright"}
+	name, _, _ := strings.Cut(pkg, ":")
+	heading := fmt.Sprintf("%s, from the package %s %s", title, name, version)
+	n[heading] = []string{"/usr/share/doc/" + name + "/copyright"}
 	return nil
 }
 

@@ -5,6 +5,7 @@ package packages
 import (
 	"crypto/sha256"
 	"debug/buildinfo"
+	"debug/elf"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -106,10 +107,37 @@ func TestBinaryForOtherArchitectureRuns(t *testing.T) {
 	wantContains(t, run(t, other[1], unpack(t, built(t, "*-image-"+other[0]+".tar")), "version"), version(t))
 }
 
+// NOTICES offers no source for glibc, and musl takes the size of threads' stacks from the ELF header.
+func TestLinuxBinariesAreStaticWithoutGlibcAndHaveLargeStacks(t *testing.T) {
+	const wantStack = 8 << 20
+	for _, platform := range []string{"linux-amd64", "linux-arm64"} {
+		t.Run(platform, func(t *testing.T) {
+			binary := read(t, unpack(t, archiveOf(t, platform)))
+			if strings.Contains(binary, "GLIBC_") {
+				t.Error(`the binary contains "GLIBC_", want no part of glibc`)
+			}
+
+			file, err := elf.NewFile(strings.NewReader(binary))
+			check(t, err)
+			sizes := map[elf.ProgType]uint64{}
+			for _, segment := range file.Progs {
+				sizes[segment.Type] = segment.Memsz
+			}
+
+			if _, dynamic := sizes[elf.PT_INTERP]; dynamic {
+				t.Error("the binary names a dynamic linker, want a static binary")
+			}
+			if got := sizes[elf.PT_GNU_STACK]; got != wantStack {
+				t.Errorf("stack size = %d bytes, want %d", got, wantStack)
+			}
+		})
+	}
+}
+
 func TestNoticesBeyondModules(t *testing.T) {
 	wantContains(t, read(t, dist+"NOTICES"), "==== Go\n", "The Go Authors", "SQLite is in the public domain",
 		"==== Preact", "Jason Miller", "==== uPlot", "Leon Sorokin", "==== IBM Plex Sans", "SIL OPEN FONT LICENSE",
-		"==== The GNU C Library", "GNU LESSER GENERAL PUBLIC LICENSE", "==== The MinGW-w64 runtime", "Zig contributors")
+		"==== The musl C library", "Rich Felker", "==== The MinGW-w64 runtime", "Zig contributors")
 }
 
 func TestChecksums(t *testing.T) {

@@ -150,6 +150,6 @@ func TestBuildOfTheDockerfile(t *testing.T) {
 	run(t, "env", "PATH="+goroot+"/bin:/usr/bin:/bin", "make", "-C", tree, "dist")
 
 	wantContains(t, run(t, "chroot", tree+"/dist/root", "/queues", "version"), version(t))
-	wantContains(t, read(t, tree+"/dist/root/NOTICES"), "==== The GNU C Library")
+	wantContains(t, read(t, tree+"/dist/root/NOTICES"), "==== The musl C library")
 	wantContains(t, run(t, "ls", tree+"/dist/owned", tree+"/dist"), "data", "queues-image.tar")
 }

@@ -1,5 +1,6 @@
 # From the top of the repository: docker build -t queues -f cmd/queues/deploy/Dockerfile .
 FROM golang:1.26 AS build
+RUN apt-get update && apt-get install -y --no-install-recommends musl-tools
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

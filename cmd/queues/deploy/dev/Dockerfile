@@ -7,6 +7,7 @@ ARG SERVER=compiled
 
 # Keep this stage identical to the one in ../Dockerfile, so that both images share one compilation.
 FROM golang:1.26 AS build
+RUN apt-get update && apt-get install -y --no-install-recommends musl-tools
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
