@@ -13,11 +13,13 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"queues/engine/base/system"
+	"queues/engine/store/postgres/internal/schema"
 )
 
 const (
 	insertConfirmationSQL = `insert into confirmations values ($1)`
 	deleteConfirmationSQL = `delete from confirmations where id = $1`
+	formatSQL             = `select max(number) from migrations`
 )
 
 // conn is a connection to the primary that has the store's settings.
@@ -30,7 +32,8 @@ type conn struct {
 	unconfirmed error
 	// incarnation is set by [driver.verifyDatabase].
 	incarnation incarnation
-	// used is when the connection last came back to its pool.
+	// used is when the connection's last use began. The end of that use would hide a freeze of the node in
+	// between.
 	used time.Time
 }
 
@@ -108,12 +111,16 @@ func (c *conn) hungUp() bool {
 	return ok && system.Readable(socket)
 }
 
-// respondsToPing reports whether the server responds to a ping. The timeout leaves the caller enough time to
-// reconnect.
-func (c *conn) respondsToPing() bool {
+// isUsable reports whether the server responds and the schema still has this version's format number. A
+// migration does not wait for a frozen node, whose connections stay open. The timeout leaves the caller
+// enough time to reconnect.
+func (c *conn) isUsable() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), connectionWait/2)
 	defer cancel()
-	return c.Ping(ctx) == nil
+
+	var format int
+	err := c.QueryRow(ctx, formatSQL, pgx.QueryExecModeExec).Scan(&format)
+	return err == nil && format == schema.Version
 }
 
 // close ends the connection without waiting for the server.

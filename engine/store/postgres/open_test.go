@@ -64,8 +64,8 @@ func TestForeignSchemaIsRejectedAndLeftUnchanged(t *testing.T) {
 func TestOpenNodeStopsWhenTheSchemaIsNoLongerItsOwn(t *testing.T) {
 	t.Parallel()
 	for sql, code := range map[string]engine.Code{
-		"update %s.migrations set number = number + 1": engine.DataNewer,
-		"update %s.meta set secret = sha256('')":       engine.DataUnusable,
+		"update %s.migrations set number = number + 100": engine.DataNewer,
+		"update %s.meta set secret = sha256('')":         engine.DataUnusable,
 	} {
 		o := peerOptions(t)
 		fatal := make(chan error, 1)
@@ -77,6 +77,29 @@ func TestOpenNodeStopsWhenTheSchemaIsNoLongerItsOwn(t *testing.T) {
 		wantError(t, <-fatal, code, "")
 		wantError(t, p.trySend(q, "a"), engine.Unavailable, "node")
 	}
+}
+
+func TestNodeThatWasFrozenDuringAMigrationDoesNotWrite(t *testing.T) {
+	t.Parallel()
+	o := peerOptions(t)
+	p := startPeer(t, o)
+	q := p.create("q")
+	p.silence()
+	pool := p.driver.pool
+	pool.tasks.Wait()
+
+	// The node freezes while one of its connections is in use.
+	p.wantOK(p.driver.withConn(t.Context(), func(context.Context, *conn) error {
+		pgtest.Exec(t, o.URL, fmt.Sprintf("update %s.migrations set number = number + 100", o.Schema))
+		pool.change(func() {
+			for c := range pool.all {
+				c.used = c.used.Add(-nodeTTL)
+			}
+		})
+		return nil
+	}))
+
+	wantError(t, p.trySend(q, "a"), engine.Unavailable, "")
 }
 
 func TestOpenComparesTheClockWithTheLastCommit(t *testing.T) {

@@ -16,8 +16,8 @@ const (
 	operationTimeout = 15 * time.Second
 	// redialPause is the time between two connection attempts.
 	redialPause = 100 * time.Millisecond
-	// pingAfterIdle is the idle time after which a connection is pinged before use.
-	pingAfterIdle = 3 * time.Second
+	// checkAfterIdle is how long after the start of its last use a connection is checked before the next.
+	checkAfterIdle = 3 * time.Second
 	// sharedConnections limits the connections in use outside the workers.
 	sharedConnections = 4
 )
@@ -62,10 +62,11 @@ func (p *pool) take(ctx context.Context) (*conn, error) {
 			}
 		case c.hungUp():
 			p.discard(c)
-		case time.Since(c.used) > pingAfterIdle && !c.respondsToPing():
+		case time.Since(c.used) > checkAfterIdle && !c.isUsable():
 			p.discard(c)
-			p.discardIdle() // the remaining connections have been idle even longer
+			p.discardIdle() // the remaining connections probably have the same problem
 		default:
+			c.used = time.Now()
 			return c, nil
 		}
 	}
@@ -134,7 +135,9 @@ func (p *pool) change(fn func()) {
 }
 
 func (p *pool) put(c *conn) {
-	c.used = time.Now()
+	if c.used.IsZero() {
+		c.used = time.Now()
+	}
 	p.change(func() {
 		p.all[c] = struct{}{}
 		p.idle = append(p.idle, c)
