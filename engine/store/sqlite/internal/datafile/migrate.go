@@ -41,7 +41,8 @@ var errForeign error = &engine.Error{
 func errNewer(version int64) error {
 	return &engine.Error{
 		Code: engine.DataNewer,
-		Text: fmt.Sprintf("the data was written by a newer version (format %d, this version knows %d): use that version, or another directory", version, SchemaVersion()),
+		Text: fmt.Sprintf("the data was written by a newer version (format %d, this version knows %d): "+
+			"use that version, or restore a backup from before the upgrade", version, SchemaVersion()),
 	}
 }
 
