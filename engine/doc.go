@@ -38,13 +38,17 @@
 // Several packages copy a [Message] field by field, and drop a field that they do not know.
 //
 //  1. engine/message.go: add the field. Set it in FullMessage in engine/store/storetest/message.go, which makes the
-//     tests of steps 2 to 5 fail until the field is copied.
-//  2. engine/internal/codec/message.go: encode and decode it. An older release would misread or erase it, so raise
-//     the format number, as "Stored data" in CONTRIBUTING.md describes.
+//     tests of steps 2 to 5 fail until the field is copied. The exception is the request to an upstream, so extend
+//     TestSendPassesEachField yourself.
+//  2. engine/internal/codec/message.go: encode and decode it under a new flag, because stored messages are not
+//     rewritten. Put it between the attributes and the digest, because both ends are read by position. An older
+//     release cannot read the result, so raise the format number, as "Stored data" in CONTRIBUTING.md describes.
 //  3. engine/store/encryption/envelope.go: copy it in seal. If it can hold a user's data, encrypt it instead, in a
-//     new version of the envelope, and clear it in clearContent.
+//     new version of the envelope, and clear it in clearContent. Keep opening the earlier versions, and add the
+//     new version number to the authenticated data, so that one version cannot be read as another.
 //  4. gateway/admin/relay/batch.go: pack and unpack it for remote workers.
 //  5. engine/upstream/return.go and gateway/upstream/messages.go: pass it to and from an upstream.
 //  6. Add it, with tests, to the APIs, to edits and exports in gateway/admin/api, and to a topic's copies in
-//     engine/topic/route.go. The uses of the field Trace show all these places.
+//     engine/topic/route.go. The uses of the field Trace show all these places. If the field holds no user's
+//     data, also keep it in redact in engine/peek.go.
 package engine

@@ -19,7 +19,7 @@ import (
 	"queues/engine"
 )
 
-// Version is the format number: the number of the last migration.
+// Version is the format number: the number of the last migration. Raise it when you add a migration.
 const Version = 1
 
 //go:embed migrations/*.sql

@@ -19,7 +19,8 @@
 // Each migration raises the format number. A change that an older release would misread or erase needs a
 // migration, even if no table changes. See "Stored data" in CONTRIBUTING.md.
 //
-//  1. Add a file to engine/store/sqlite/internal/datafile/migrations. Never edit a released migration.
+//  1. Add a file to engine/store/sqlite/internal/datafile/migrations. Never edit a released migration. A restore
+//     checks a backup before it migrates it, so the consistency check must keep working on every earlier schema.
 //  2. Extend "fill" and schemaQueues in engine/store/sqlite/schemas_test.go to cover the new data.
 //  3. Run "go test ./engine/store/sqlite -run TestSavedSchemas -sqlite.schemas" once, and commit the
 //     database it writes.
