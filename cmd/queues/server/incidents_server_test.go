@@ -104,9 +104,11 @@ func TestIncidentsOfASmallMachine(t *testing.T) {
 				defer close(isFast)
 				endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-isFast }))
 				s.t.Cleanup(endpoint.Close)
-				for i := range 42 { // each consumer starts with one request at a time
+
+				// Each consumer starts with one request at a time, which must stay open until the last consumer starts.
+				for i := range 42 {
 					s.command(fmt.Sprint("create q", i))
-					s.command(fmt.Sprint("consumer create q", i, " --batch-size 1 --url ", endpoint.URL))
+					s.command(fmt.Sprint("consumer create q", i, " --batch-size 1 --timeout 10m --url ", endpoint.URL))
 					s.command(fmt.Sprint("send q", i, " job"))
 				}
 				s.awaitOutput(s.t, "limit=pushes")
