@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -151,10 +152,21 @@ func TestReadmeExamples(t *testing.T) {
 	}
 	dir := t.TempDir()
 	server := startOnFreePorts(t, dir, "queues serve") // what "make run" starts
-	for _, client := range []string{"aws sqs", "curl"} {
-		if output := runShell(t, server, example(client)); !strings.Contains(output, `"body":"hello"`) {
-			t.Errorf("the example with %s printed\n%s\nwant the message hello", client, output)
-		}
+	if output := runShell(t, server, example("aws sqs")); !strings.Contains(output, `"body":"hello"`) {
+		t.Errorf("the example with the AWS CLI printed\n%s\nwant the message hello", output)
+	}
+
+	// The reader copies the handle into the last line, which needs the variable of the first line.
+	lines := slices.Collect(strings.Lines(example("curl")))
+	last := len(lines) - 1
+	output := runShell(t, server, strings.Join(lines[:last], ""))
+	handle := regexp.MustCompile(`"receiptHandle":"([^"]+)"`).FindStringSubmatch(output)
+	if handle == nil || !strings.Contains(output, `"body":"hello"`) {
+		t.Fatalf("the example with curl printed\n%s\nwant the message hello and its receipt handle", output)
+	}
+	output = runShell(t, server, lines[0]+strings.Replace(lines[last], "HANDLE", handle[1], 1)+"curl $QUEUES/emails/counts")
+	if !strings.Contains(output, `"inFlight":0`) {
+		t.Errorf("the acknowledgement and the counts printed\n%s\nwant no message in flight", output)
 	}
 
 	writeFiles(t, dir, map[string]string{"template.yaml": "Resources:\n  Orders: {Type: AWS::SQS::Queue, Properties: {QueueName: orders}}\n"})

@@ -88,9 +88,13 @@ func payments() *flow {
 			return Payment(i, "adyen")
 		},
 		fails: func(m Message) (bool, int) {
-			if !strings.Contains(m.Body, `"stripe-eu"`) {
+			switch {
+			case strings.Contains(m.Body, `"adyen"`), strings.Contains(m.Body, `"stripe-eu-2"`):
 				return false, 0
+			case !strings.Contains(m.Body, `"stripe-eu"`):
+				return true, 0 // a wrong repair
 			}
+
 			if len(doomed) < 405 {
 				doomed[m.Body] = true
 			}
