@@ -58,7 +58,7 @@ func TestEveryReasonWhyAMessageIsNotDelivered(t *testing.T) {
 		"NeverPolled": {"q", plain, 1, takes(0), "nobody_asks", "yet"},
 		"NoLongerPolled": {"q", plain, 1, func(e *env, q string) {
 			e.receive(q, 1)
-			e.clock.Advance(time.Hour)
+			e.advance(time.Hour)
 		}, "nobody_asks", "03:00:00"},
 		"AfterEmptyReceive": {"q", func(s *engine.Settings) { s.Delay = time.Second }, 1, func(e *env, q string) {
 			e.workerReceives(q)
