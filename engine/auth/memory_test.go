@@ -22,6 +22,8 @@ func TestMemoryOfCompiledPoliciesIsBounded(t *testing.T) {
 		runtime.ReadMemStats(&stats)
 		return int64(stats.HeapAlloc)
 	}
+
+	caller := user(t, owner) // has no policy, so the queue's policy decides
 	many := func(item string, n int) string { return "[" + strings.Repeat(item+",", n) + item + "]" }
 	for name, rest := range map[string]string{
 		"resources": `"Resource":` + many(`"*"`, 1900),
@@ -37,7 +39,7 @@ func TestMemoryOfCompiledPoliciesIsBounded(t *testing.T) {
 
 		before := heap()
 		for _, q := range append(queues, queues[0]) {
-			if err := z.Authorize(t.Context(), accessFor(nil, engine.ActionSend, q)); err != nil {
+			if err := z.Authorize(t.Context(), accessFor(caller, engine.ActionSend, q)); err != nil {
 				t.Fatalf("%s: Authorize = %v, want nil", name, err)
 			}
 		}
@@ -45,7 +47,7 @@ func TestMemoryOfCompiledPoliciesIsBounded(t *testing.T) {
 			t.Errorf("%s: the policies take %d bytes, want about %d", name, grown, limit)
 		}
 
-		wantDenial(t, z, accessFor(nil, engine.ActionSend, queueWith("")))
+		wantDenial(t, z, accessFor(caller, engine.ActionSend, queueWith("")))
 		runtime.KeepAlive(queues)
 	}
 }
