@@ -16,7 +16,7 @@ ARCH       = $(shell $(GO) env GOARCH)
 # In CI a skipped test fails, unless .ci/skips has it.
 TEST       = $(GO) $(if $(CI),run ./integration/stricttest,test)
 # These packages are all tests, and compile in half the time without optimization.
-UNOPTIMIZED = $(foreach package,integration integration/sqs integration/sns,-gcflags='queues/$(package)=-N -l -dwarf=false')
+UNOPTIMIZED = $(foreach package,queues/integration $(addprefix queues/integration/,sqs sns),-gcflags='$(package)=-N -l -dwarf=false')
 
 # All builds use the same flags. Otherwise SQLite would be compiled once for the binary and once more for
 # the tests. Debug information is slow to generate, and stack traces and profiles do not need it. For a
