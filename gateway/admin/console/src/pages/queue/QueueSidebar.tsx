@@ -143,8 +143,7 @@ function clientRows(callers: Caller[], role: 'sends' | 'receives') {
 
 function Callers({ queue }: { queue: Queue }) {
   const rows = [...clientRows(queue.callers, 'sends'), ...clientRows(queue.callers, 'receives')]
-  if (!rows.length)
-    return <p class="soft above-1">Clients appear here after their first successful call.</p>
+  if (!rows.length) return <p class="soft above-1">Clients appear here after their first successful call.</p>
   const isInactive = (role: string) =>
     role === 'receives' && queue.problems?.some(({ code }) => code === 'no_consumer')
   return (
