@@ -12,6 +12,9 @@ import (
 )
 
 const (
+	// statusTooManyRequests is the only HTTP status after which a batch is repeated. A proxy responds with 502 or
+	// 503 when a message crashes its handler, and repeating such messages stalls the queue. See engine/DESIGN.md.
+	statusTooManyRequests = 429
 	// repeatPeriod is how long a throttled batch is repeated before its attempt fails. Most rate limits renew within it.
 	repeatPeriod = time.Minute
 	// maxRepeatJitter spreads the repeats of batches that were throttled together. A limiter that allows no bursts
@@ -21,7 +24,7 @@ const (
 	longThrottling = 10 * time.Second
 )
 
-// deliverWithRepeats delivers a batch, and repeats it for a while if the target throttles it. A failed attempt
+// deliverWithRepeats delivers a batch, and repeats it for a while if the target responds with 429. A failed attempt
 // would turn the batch into one request per message, and those requests would use up a rate limit.
 //
 // It returns the last result, which the caller must settle. If ok is false, the repeats were interrupted, and the
@@ -38,15 +41,15 @@ func (a *attempt) deliverWithRepeats(ctx context.Context, slot Slot, b *Batch) (
 		res, rec = a.deliver(a.registry.delivering.ctx, slot, *b, a.timeout)
 		a.clock.SetExternalWait(false)
 
-		isThrottled := res.Kind == Throttled && len(res.Outcomes) == 0
+		isRateLimited := res.Kind == Throttled && res.Status == statusTooManyRequests && len(res.Outcomes) == 0
 		wait := max(res.RetryAfter, minRetryDelay)
 		if isFirst {
-			if !isThrottled || wait > period || !a.mayRepeat(ctx, b.Messages[0]) {
+			if !isRateLimited || wait > period || !a.mayRepeat(ctx, b.Messages[0]) {
 				return res, rec, true
 			}
 			a.slowDown() // only once, so that one batch cannot stop the others
-		} else if !isThrottled || rec.At.Add(wait).After(end) {
-			a.endRepeats(!isThrottled, rec.At.Sub(start))
+		} else if !isRateLimited || rec.At.Add(wait).After(end) {
+			a.endRepeats(!isRateLimited, rec.At.Sub(start))
 			return res, rec, true
 		}
 

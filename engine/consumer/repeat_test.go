@@ -61,6 +61,22 @@ func TestThrottledBatchIsRepeated(t *testing.T) {
 	}
 }
 
+func TestBatchIsNotRepeatedAfter502Or503(t *testing.T) {
+	for _, status := range []int{502, 503} {
+		t.Run(strconv.Itoa(status), func(t *testing.T) {
+			run(t, setup{}, func(r *rig) {
+				r.send("a", "b")
+				unavailable := always(consumer.Result{Kind: consumer.Throttled, Status: status, RetryAfter: time.Second})
+
+				e := r.consume(consumer.Settings{MaxConcurrency: 1}, unavailable)
+				advance(1900 * time.Millisecond)
+
+				e.wantBatchesBySecond("0s a b", "1s a#2", "1s b#2")
+			})
+		})
+	}
+}
+
 func TestRepeatedBatchHalvesTheConcurrencyOnce(t *testing.T) {
 	run(t, setup{}, func(r *rig) {
 		r.consume(consumer.Settings{MaxConcurrency: 8}, throttle)

@@ -366,7 +366,9 @@ var (
 	accept   = always(consumer.Result{Kind: consumer.Answered})
 	fail     = always(consumer.Result{Kind: consumer.Failed, Status: 500, Text: "it broke"})
 	refuse   = always(consumer.Result{Kind: consumer.Unreached, Text: "refused"})
-	throttle = always(consumer.Result{Kind: consumer.Throttled, Status: 503, Text: "busy"})
+	throttle = always(consumer.Result{Kind: consumer.Throttled, Status: 429, Text: "busy"})
+	// badGateway is a proxy's response while its handler is down, or when the handler crashes.
+	badGateway = always(consumer.Result{Kind: consumer.Throttled, Status: 502, Text: "bad gateway"})
 	// throttleForLong asks for a wait that is too long for a repeat, so the attempt fails at once.
 	throttleForLong = withRetryAfter(2*time.Minute, throttle)
 	retry           = consumer.Outcome{Action: consumer.Retry}

@@ -47,15 +47,16 @@ func TestIncidents(t *testing.T) {
 	const s, m, h = time.Second, time.Minute, time.Hour
 	// Package push reports 429, 502 and 503 as Throttled, and 500 and 504 as Failed.
 	for name, c := range map[string]incident{
-		"FailsFor5s":     {backlog: 2000, failure: fail, outage: 5 * s, wantDelay: 16 * s},
-		"FailsFor5m":     {backlog: 2000, failure: fail, outage: 5 * m, wantDead: 10, wantDelay: 6 * m},
-		"FailsFor2h":     {backlog: 2000, failure: fail, outage: 2 * h, wantDead: 33, wantDelay: 12 * m},
-		"ThrottlesFor5s": {backlog: 2000, failure: throttle, outage: 5 * s, wantDelay: 16 * s},
-		"ThrottlesFor5m": {backlog: 2000, failure: throttle, outage: 5 * m, wantDelay: 6 * m},
-		"ThrottlesFor2h": {backlog: 2000, failure: throttle, outage: 2 * h, wantDelay: 12 * m},
-		"RefusesFor5s":   {backlog: 2000, failure: refuse, outage: 5 * s, wantDelay: 6 * s},
-		"RefusesFor5m":   {backlog: 2000, failure: refuse, outage: 5 * m, wantDelay: 6 * s},
-		"RefusesFor2h":   {backlog: 2000, failure: refuse, outage: 2 * h, wantDelay: 6 * s},
+		"FailsFor5s":      {backlog: 2000, failure: fail, outage: 5 * s, wantDelay: 16 * s},
+		"FailsFor5m":      {backlog: 2000, failure: fail, outage: 5 * m, wantDead: 10, wantDelay: 6 * m},
+		"FailsFor2h":      {backlog: 2000, failure: fail, outage: 2 * h, wantDead: 33, wantDelay: 12 * m},
+		"ThrottlesFor5s":  {backlog: 2000, failure: throttle, outage: 5 * s, wantDelay: 16 * s},
+		"ThrottlesFor5m":  {backlog: 2000, failure: throttle, outage: 5 * m, wantDelay: 6 * m},
+		"ThrottlesFor2h":  {backlog: 2000, failure: throttle, outage: 2 * h, wantDelay: 12 * m},
+		"BadGatewayFor2h": {backlog: 2000, failure: badGateway, outage: 2 * h, wantDelay: 12 * m},
+		"RefusesFor5s":    {backlog: 2000, failure: refuse, outage: 5 * s, wantDelay: 6 * s},
+		"RefusesFor5m":    {backlog: 2000, failure: refuse, outage: 5 * m, wantDelay: 6 * s},
+		"RefusesFor2h":    {backlog: 2000, failure: refuse, outage: 2 * h, wantDelay: 6 * s},
 
 		"FailsWithCrashes":     {backlog: 2000, failure: fail, outage: 10 * m, crashes: 3, wantDead: 40, wantDelay: 6 * m},
 		"ThrottlesWithCrashes": {backlog: 2000, failure: throttle, outage: 10 * m, crashes: 3, wantDelay: 6 * m},
@@ -73,6 +74,7 @@ func TestIncidents(t *testing.T) {
 		"OnlyBadMessages":      {bad: 50, failure: fail, wantBadGone: 4 * h},
 		"OneAlwaysThrottled":   {bad: 1, backlog: 300, interval: s, traffic: 5 * m, failure: throttle, wantDelay: 71 * s, wantBadGone: 390 * m},
 		"ManyAlwaysThrottled":  {bad: 200, backlog: 300, interval: 10 * s, traffic: h, failure: throttle, wantDelay: 5 * m},
+		"OneCrashesItsHandler": {bad: 1, backlog: 300, interval: s, traffic: 5 * m, failure: badGateway, wantDelay: 10 * s, wantBadGone: 390 * m},
 		"BadHeadOfQuietGroup":  {groups: 1, bad: 1, backlog: 20, failure: fail, wantDelay: 80 * s, wantBadGone: 80 * s},
 		"ThrottledHeadOfGroup": {groups: 50, bad: 1, interval: s, traffic: 10 * m, failure: throttle, wantDelay: 390 * m, wantBadGone: 390 * m},
 		// The backlog must be gone within 30 minutes and 20 %, while the limit still applies.
