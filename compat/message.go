@@ -63,7 +63,7 @@ func newMessage(c Caller, q *engine.Queue, given outgoing, texts sendTexts) (eng
 	if err := checkDelay(q, given.DelaySeconds); err != nil {
 		return none, err
 	}
-	attributes, err := checkMessageAttributes(given.Attributes, texts.Operation, c.Lenient)
+	attributes, err := checkMessageAttributes(given.Attributes, attributeRules{operation: texts.Operation, lenient: c.Lenient})
 	if err != nil {
 		return none, err
 	}

@@ -19,15 +19,24 @@ const (
 	typeBinary = "Binary"
 )
 
-// checkMessageAttributes validates attributes and returns them sorted by name. op
-// appears in the error for list values. If lenient is true, a type may have an empty label, as on LocalStack.
+// attributeRules are the checks of message attributes that depend on the caller.
+type attributeRules struct {
+	// operation appears in the error for list values.
+	operation protocol.Operation
+	// lenient accepts a type with an empty label, as LocalStack does.
+	lenient bool
+	// publishOptions accepts the reserved names of [IsPublishOption].
+	publishOptions bool
+}
+
+// checkMessageAttributes validates attributes and returns them sorted by name.
 //
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-message-metadata.html
-func checkMessageAttributes(given map[string]sqs.MessageAttributeValue, op protocol.Operation, lenient bool) ([]engine.Attribute, *protocol.Error) {
+func checkMessageAttributes(given map[string]sqs.MessageAttributeValue, rules attributeRules) ([]engine.Attribute, *protocol.Error) {
 	names := sortedNames(given)
 	for _, name := range names {
 		if v := given[name]; len(v.StringListValues) > 0 || len(v.BinaryListValues) > 0 {
-			return nil, sqs.UnsupportedOperation.New("Message attribute list values in " + string(op) + " operation are not supported.")
+			return nil, sqs.UnsupportedOperation.New("Message attribute list values in " + string(rules.operation) + " operation are not supported.")
 		}
 	}
 	if len(given) > MaxMessageAttributes {
@@ -37,9 +46,9 @@ func checkMessageAttributes(given map[string]sqs.MessageAttributeValue, op proto
 	var list []engine.Attribute
 	for _, name := range names {
 		v := given[name]
-		text := attributeNameProblem(name)
+		text := attributeNameProblem(name, rules)
 		if text == "" {
-			text = attributeValueProblem("message (user)", name, v, lenient)
+			text = attributeValueProblem("message (user)", name, v, rules.lenient)
 		}
 		if text != "" {
 			return nil, protocol.InvalidParameterValue.New(text)
@@ -59,14 +68,14 @@ func sortedNames(given map[string]sqs.MessageAttributeValue) []string {
 }
 
 // attributeNameProblem returns the error text for an invalid name, or "".
-func attributeNameProblem(name string) string {
-	lower := strings.ToLower(clip(name))
+func attributeNameProblem(name string, rules attributeRules) string {
+	isAcceptedOption := rules.publishOptions && IsPublishOption(name)
 	switch {
 	case name == "":
 		return "The request must contain non-empty message (user) attribute names."
 	case len(name) > MaxAttributeName:
 		return "Message (user) attribute name must be shorter than 256 bytes."
-	case strings.HasPrefix(lower, "aws."), strings.HasPrefix(lower, "amazon."):
+	case IsReservedAttributeName(name) && !isAcceptedOption:
 		return "You can't use message attribute names beginning with 'AWS.' or 'Amazon'. These strings are reserved for internal use."
 	case name[0] == '.':
 		return "Message (user) attribute name must not begin with character '.'."
@@ -83,6 +92,25 @@ func attributeNameProblem(name string) string {
 		}
 	}
 	return ""
+}
+
+// IsReservedAttributeName reports whether the name of a message attribute starts with "AWS." or "Amazon.", in
+// any letter case.
+func IsReservedAttributeName(name string) bool {
+	lower := strings.ToLower(clip(name))
+	return strings.HasPrefix(lower, "aws.") || strings.HasPrefix(lower, "amazon.")
+}
+
+// IsPublishOption reports whether a message attribute is one of SNS's options for SMS or mobile push, such as
+// AWS.SNS.SMS.SMSType. Publish accepts these reserved names, and a raw delivery puts them into a queue, but
+// SendMessage rejects them. Only the namespace is compared, because AWS keeps adding options.
+//
+// https://docs.aws.amazon.com/sns/latest/dg/sns-message-attributes.html#sns-attrib-mobile-reserved
+// https://docs.aws.amazon.com/sns/latest/dg/sms_sending-overview.html
+func IsPublishOption(name string) bool {
+	return strings.HasPrefix(name, "AWS.SNS.SMS.") ||
+		strings.HasPrefix(name, "AWS.MM.SMS.") ||
+		strings.HasPrefix(name, "AWS.SNS.MOBILE.")
 }
 
 // IsInvalidAttributeNameRune reports whether r is invalid in the name of a message attribute, in SQS and SNS

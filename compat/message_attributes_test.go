@@ -37,6 +37,7 @@ func invalidAttributeSends() map[string]invalidSend {
 		"LongName":      {strings.Repeat("n", 257), "Message (user) attribute name must be shorter than 256 bytes."},
 		"EmptyName":     {"", "The request must contain non-empty message (user) attribute names."},
 		"AWSName":       {"AWS.x", reserved},
+		"PublishOption": {"AWS.SNS.SMS.SMSType", reserved},
 		"AwsName":       {"aws.x", reserved},
 		"AmazonName":    {"Amazon.x", reserved},
 		"AMAZONName":    {"AMAZON.x", reserved},

@@ -16,9 +16,10 @@ func ValidName(name string, kind engine.Kind) bool {
 	return checkName(&name, kind == engine.FIFO) == nil
 }
 
-// CheckAttributes checks the attributes of a message and returns them ordered by name.
+// CheckAttributes checks the attributes of a message and returns them ordered by name. Unlike SendMessage, it
+// accepts the names of [IsPublishOption], so that a message from a topic can be edited or restored.
 func CheckAttributes(given map[string]sqs.MessageAttributeValue) ([]engine.Attribute, *protocol.Error) {
-	return checkMessageAttributes(given, sqs.SendMessage, false)
+	return checkMessageAttributes(given, attributeRules{operation: sqs.SendMessage, publishOptions: true})
 }
 
 // HighThroughput reports whether the queue's FifoThroughputLimit is perMessageGroupId.

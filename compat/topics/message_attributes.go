@@ -48,7 +48,6 @@ func readAttributes(c Caller, given map[string]protocol.MessageAttributeValue, p
 
 // attributeNameProblem returns the error text for an invalid name, or "".
 func attributeNameProblem(name string) string {
-	lower := strings.ToLower(clip(name))
 	bad := strings.IndexFunc(name, compat.IsInvalidAttributeNameRune)
 	switch {
 	case name == "":
@@ -65,7 +64,7 @@ func attributeNameProblem(name string) string {
 		return "Invalid message attribute name ending with character '.' was found."
 	case strings.Contains(name, ".."):
 		return "Message attribute name can not have successive '.' character."
-	case strings.HasPrefix(lower, "aws."), strings.HasPrefix(lower, "amazon."):
+	case compat.IsReservedAttributeName(name) && !compat.IsPublishOption(name):
 		return "Message attribute names starting with 'AWS.' or 'Amazon.' are reserved for use by Amazon."
 	}
 	return ""

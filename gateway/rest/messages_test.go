@@ -41,6 +41,7 @@ func TestSendIsAtomic(t *testing.T) {
 		{q, `{"body":"b","traceHeader":"\u0001"}`, 400, "invalid_request"},
 		{q, `{"body":"b","dedupId":"d"}`, 400, "unsupported_for_queue_type"},
 		{q, `{"body":"b","attributes":{"AWS.a":"v"}}`, 400, "invalid_request"},
+		{q, `{"body":"b","attributes":{"AWS.SNS.SMS.SMSType":"v"}}`, 400, "invalid_request"},
 		{q, `{"body":"b","attributeTypes":{"a":"Number"}}`, 400, "invalid_request"},
 		{q, `{"body":"b","attributes":{"a":"!"},"attributeTypes":{"a":"Number"}}`, 400, "invalid_request"},
 		{q, `{"body":"b","attributes":{"a":"AAAA!"},"attributeTypes":{"a":"Binary"}}`, 400, "invalid_request"},

@@ -124,6 +124,11 @@ func entryOf(index int, m *engine.NewMessage) map[string]any {
 
 	attributes := map[string]attribute{}
 	for _, a := range m.Attributes {
+		// SQS would reject the whole message because of an option that has no meaning in a queue.
+		if compat.IsPublishOption(a.Name) {
+			continue
+		}
+
 		attributes[a.Name] = attribute{DataType: a.Type, StringValue: string(a.Value)}
 		if wire.IsBinary(a.Type) {
 			attributes[a.Name] = attribute{DataType: a.Type, BinaryValue: a.Value}

@@ -58,6 +58,20 @@ func TestSendPassesEachField(t *testing.T) {
 	wantEqual(t, "Send()", sent, []engine.Sent{{ID: engine.MessageID(uuid.MustParse(messageID)), UpstreamSequence: "18849496460467696128"}})
 }
 
+func TestSendOmitsPublishOptions(t *testing.T) {
+	r := newOrders(t)
+	r.respondWith(http.StatusOK, `{"Successful":[{"Id":"0"}]}`)
+	attributes := []engine.Attribute{
+		{Name: "AWS.SNS.SMS.SMSType", Type: "String", Value: []byte("Transactional")},
+		{Name: "shop", Type: "String", Value: []byte("eu")},
+	}
+
+	_, err := r.Send(t.Context(), []engine.NewMessage{{Message: engine.Message{Body: "m", Attributes: attributes}}})
+	r.must(err)
+
+	r.wantCall("SendMessageBatch", `"Entries":[{"Id":"0","MessageBody":"m","MessageAttributes":{"shop":{"DataType":"String","StringValue":"eu"}}}]`)
+}
+
 func TestSendIsSplitAtTheLimitsOfABatch(t *testing.T) {
 	r := newOrders(t)
 	var batches []int

@@ -66,6 +66,18 @@ func TestRawDelivery(t *testing.T) {
 			input:    sns.PublishInput{Message: new("m"), MessageAttributes: messageAttributes{"b": binaryValue(allByteValues())}},
 		},
 		{
+			name:     "KeepsOptionsForSMSAndMobilePush",
+			evidence: Inferred,
+			input: sns.PublishInput{
+				Message: new("m"),
+				MessageAttributes: messageAttributes{
+					"AWS.SNS.SMS.SMSType":          stringValue("Transactional"),
+					"AWS.MM.SMS.OriginationNumber": stringValue("+12065550100"),
+					"AWS.SNS.MOBILE.APNS.TTL":      stringValue("60"),
+				},
+			},
+		},
+		{
 			name:     "KeepsNonASCIILetterInAttributeName",
 			evidence: Inferred,
 			input:    sns.PublishInput{Message: new("m"), MessageAttributes: messageAttributes{"café": stringValue("v")}},

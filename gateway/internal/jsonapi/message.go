@@ -161,7 +161,7 @@ func AttributeValues(c wire.Content) (_ map[string]sqs.MessageAttributeValue, er
 	}
 
 	if c.ContentType == engine.ContentJSON || c.ContentType == engine.ContentBytes {
-		if err := CheckNoReservedAttribute(c); err != nil {
+		if err := checkNoContentTypeAttribute(c); err != nil {
 			return nil, err
 		}
 		values[engine.ContentTypeAttribute] = sqs.MessageAttributeValue{DataType: new(wire.DefaultAttributeType), StringValue: new(string(c.ContentType))}
@@ -169,9 +169,18 @@ func AttributeValues(c wire.Content) (_ map[string]sqs.MessageAttributeValue, er
 	return values, nil
 }
 
-// CheckNoReservedAttribute rejects the attribute that stores the content type. The Queues API always
-// rejects it. The admin API accepts it on text, because it must restore any message of an SQS sender.
+// CheckNoReservedAttribute rejects the options of SNS's Publish, and the attribute that stores the content type.
+// The admin API omits this check, because it must restore any message of a topic or an SQS sender.
 func CheckNoReservedAttribute(c wire.Content) error {
+	for name := range c.Attributes {
+		if compat.IsPublishOption(name) {
+			return Invalid("The attribute %.80q is reserved for messages that are published to a topic. Omit it, or use another name.", name)
+		}
+	}
+	return checkNoContentTypeAttribute(c)
+}
+
+func checkNoContentTypeAttribute(c wire.Content) error {
 	if _, ok := c.Attributes[engine.ContentTypeAttribute]; ok {
 		return Invalid("The attribute %s is reserved. Set contentType instead.", engine.ContentTypeAttribute)
 	}
