@@ -12,6 +12,7 @@ import (
 	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/consumer"
+	"queues/engine/upstream"
 )
 
 // exporter holds the state of one export. It skips topics that the caller may not read, with a warning, so
@@ -22,7 +23,10 @@ type exporter struct {
 	operator bool
 	// showsURLs keeps the secrets in the URLs of subscribers.
 	showsURLs bool
-	notes     []string
+	// keepsUpstreams declares the upstreams in the file. Otherwise they are collected in omittedUpstreams.
+	keepsUpstreams   bool
+	omittedUpstreams []*upstream.Status
+	notes            []string
 }
 
 func (e *exporter) skip(what string, why any) {
@@ -30,6 +34,7 @@ func (e *exporter) skip(what string, why any) {
 }
 
 // Export returns a configuration file with all resources in the namespaces. Secrets are hidden.
+// Upstreams appear only in a comment, because any server that loaded them would use the real queues on AWS.
 func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Namespace) (Exported, error) {
 	e := &exporter{Service: s, who: c.Who, operator: c.Operator}
 	f, err := e.file(ctx, c.Home, namespaces)
@@ -45,17 +50,51 @@ func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Name
 	}
 
 	text, err := queuefile.Marshal(f)
-	return Exported{Text: string(text), Notes: e.notes}, err
+	if err != nil {
+		return Exported{}, err
+	}
+
+	comment := e.upstreamComment(namespaces)
+	if comment != "" {
+		e.skip(`the upstreams, which "queues migrate status" lists`, "a new server that loads the file will not pull messages from AWS")
+	}
+	return Exported{Text: comment + string(text), Notes: e.notes}, nil
+}
+
+// upstreamComment returns YAML comment lines that name the omitted upstreams, or "" if there are none.
+func (e *exporter) upstreamComment(namespaces []engine.Namespace) string {
+	var b strings.Builder
+	for _, n := range namespaces {
+		if e.Engine.IsAttached(n) {
+			fmt.Fprintf(&b, "# This file omits the upstreams of all queues of the attached AWS account %s in %s.\n", n.Account, n.Region)
+		}
+	}
+
+	if len(e.omittedUpstreams) > 0 {
+		b.WriteString("# This file omits the following upstreams, so a new server that loads it pulls no messages from AWS.\n" +
+			"# Only if that server replaces the original, add each one that still exists as its queue's \"upstream\".\n")
+	}
+	for _, u := range e.omittedUpstreams {
+		fmt.Fprintf(&b, "#   %s: {url: %q", compat.QueueARN(u.Queue), u.URL)
+		if u.Profile != "" {
+			fmt.Fprintf(&b, ", profile: %q", u.Profile)
+		}
+		if u.Region != "" {
+			fmt.Fprintf(&b, ", region: %q", u.Region)
+		}
+		fmt.Fprintf(&b, ", stage: %s}\n", u.Target)
+	}
+	return b.String()
 }
 
 // Definitions exports all queues and topics, to capture what init scripts have created on an empty server.
-// Unlike [Service.Export], it keeps full URLs, omits functions and alarms, and adds missing dead-letter
-// queues.
+// Unlike [Service.Export], it keeps full URLs and upstreams, omits functions and alarms, and adds missing
+// dead-letter queues.
 func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *queuefile.File, err error) {
 	plain := *s
 	plain.Alarms = nil // scripts cannot create alarms
 	plain.Functions = func() []eventsource.Function { return nil }
-	e := &exporter{Service: &plain, who: ServerCaller(home).Who, showsURLs: true}
+	e := &exporter{Service: &plain, who: ServerCaller(home).Who, showsURLs: true, keepsUpstreams: true}
 
 	known, err := s.TopicNamespaces(ctx, e.who)
 	if err != nil {
@@ -161,11 +200,21 @@ func (e *exporter) queue(ctx context.Context, q *engine.Queue) (*queuefile.Queue
 	}
 
 	out.Functions = e.exportFunctions(q.Name)
+
 	source, err := e.upstreamOf(ctx, q)
-	if source != nil { // omit the stage, so that another server starts in proxy
-		out.Upstream = &queuefile.Upstream{Address: source.Address}
+	if err != nil {
+		return nil, err
 	}
-	return out, err
+	if source == nil {
+		return out, nil
+	}
+
+	if e.keepsUpstreams {
+		out.Upstream = &queuefile.Upstream{Address: source.Address}
+	} else {
+		e.omittedUpstreams = append(e.omittedUpstreams, source)
+	}
+	return out, nil
 }
 
 // exportFunctions returns the functions that consume a queue. If the queue's name is empty, it returns the

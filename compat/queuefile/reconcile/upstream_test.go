@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"queues/compat"
 	"queues/engine"
 	"queues/engine/upstream"
 	"queues/engine/upstream/upstreamtest"
@@ -80,18 +81,45 @@ func TestFileSetsOnlyTheInitialStage(t *testing.T) {
 	s.wantStages("a proxy")
 }
 
-func TestExportHasTheUpstreamWithoutItsStage(t *testing.T) {
+func TestExportNamesUpstreamsOnlyInComments(t *testing.T) {
 	t.Parallel()
 	s, aws := withUpstreams(t)
 	address := aws.Create("a", nil)
-	s.want(replacing(address, "profile: prod", "stage: pull"), "create a")
-	text := s.export().Text
-	isComplete := strings.Contains(text, address.URL) && strings.Contains(text, "profile: prod")
-	if !isComplete || strings.Contains(text, "stage") {
-		t.Errorf("want the address and no stage in\n%s", text)
+	s.want(replacing(address, `profile: "two\nlines"`, "stage: pull"), "create a")
+
+	file := s.export()
+	comment := fmt.Sprintf(`#   %s: {url: %q, profile: "two\nlines", stage: pull}`, compat.QueueARN(queueA), address.URL)
+	if !strings.Contains(file.Text, comment) {
+		t.Errorf("Export() =\n%s\nwant the comment %s", file.Text, comment)
 	}
-	s.want(Request{Text: text}, "none")
-	s.wantStages("a pull")
+	if len(file.Notes) != 1 || !strings.Contains(file.Notes[0], "upstreams") {
+		t.Errorf("Export() has the notes %q, want one about upstreams", file.Notes)
+	}
+
+	laptop, _ := withUpstreams(t)
+	laptop.want(Request{Text: file.Text}, "create a")
+	laptop.wantStages()
+}
+
+func TestApplyingAnExportNeitherAttachesNorDetaches(t *testing.T) {
+	t.Parallel()
+	s, aws := withUpstreams(t)
+	s.want(Request{Text: withoutUpstream}, "create a")
+	address := aws.Create("a", nil)
+	attach := func() {
+		_, err := s.Upstreams.Add(t.Context(), s.caller.Who, queueA, address, upstream.Local)
+		s.must(err)
+	}
+
+	attach()
+	exported := Request{Text: "owner: shop\n" + s.export().Text, Prune: true}
+	s.must(s.Upstreams.Remove(t.Context(), s.caller.Who, queueA, true))
+	s.want(exported, "none")
+	s.wantStages()
+
+	attach()
+	s.want(exported, "none")
+	s.wantStages("a local")
 }
 
 func TestFileNeverDetachesAnUpstream(t *testing.T) {
