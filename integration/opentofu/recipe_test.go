@@ -5,7 +5,6 @@ package opentofu
 import (
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -15,7 +14,7 @@ import (
 	"queues/integration/internal/request"
 )
 
-// The project names no endpoint and no credentials. It gets those of "queues env".
+// The recipe must not depend on the shell, whose variables may belong to a real account.
 func TestRecipeOfTheGuide(t *testing.T) {
 	t.Parallel()
 	guide, err := os.ReadFile("../../cmd/queues/docs/develop/projects.md")
@@ -27,18 +26,23 @@ func TestRecipeOfTheGuide(t *testing.T) {
 
 	installed := os.Getenv("OPENTOFU")
 	p := &project{t: t, program: filepath.Join(installed, "bin", "tofu"), dir: t.TempDir()}
-	const source = "terraform {\n  required_providers {\n    aws = { source = \"registry.terraform.io/hashicorp/aws\" }\n  }\n}\n"
-	check(t, os.WriteFile(filepath.Join(p.dir, "main.tf"), append(recipe[1], source...), 0o600))
 
 	p.server = &harness.Process{Args: []string{"../../bin/queues", "dev", "--port=0", "--admin=127.0.0.1:0", "--log-format=json"}}
 	check(t, p.server.Serve())
 	t.Cleanup(func() { check(t, p.server.Stop()) })
 
-	evaluate := exec.Command("sh", "-c", `variables=$(../../bin/queues env --server "$0") && eval "$variables" && env | grep ^AWS_`, p.server.Addresses().Admin)
-	evaluate.Env = []string{"HOME=" + p.dir, "PATH=" + os.Getenv("PATH")}
-	variables, err := evaluate.Output()
-	check(t, err)
-	p.env = append(strings.Fields(string(variables)), "HOME="+p.dir, "TF_INPUT=0", "HTTPS_PROXY=http://127.0.0.1:1")
+	const source = "terraform {\n  required_providers {\n    aws = { source = \"registry.terraform.io/hashicorp/aws\" }\n  }\n}\n"
+	text := strings.ReplaceAll(string(recipe[1]), "http://127.0.0.1:9324", p.server.URL())
+	check(t, os.WriteFile(filepath.Join(p.dir, "main.tf"), []byte(text+source), 0o600))
+
+	p.env = []string{
+		"HOME=" + p.dir,
+		"TF_INPUT=0",
+		"HTTPS_PROXY=http://127.0.0.1:1",
+		"AWS_ENDPOINT_URL=http://127.0.0.1:1",
+		"AWS_ACCESS_KEY_ID=123456789012", // would select another account
+		"AWS_SECRET_ACCESS_KEY=production",
+	}
 	p.tofu("init", "-plugin-dir="+filepath.Join(installed, "plugins"))
 	p.tofu("apply", "-auto-approve")
 

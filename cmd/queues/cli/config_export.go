@@ -24,8 +24,8 @@ type configExportCommand struct {
 }
 
 func (configExportCommand) Help() string {
-	return "The output is YAML unless you pass --json. It contains no secrets." +
-		examples("queues config export > queues.yaml", "queues config export --aws --region eu-west-1 > queues.yaml")
+	return "The output is YAML unless you pass --json. It contains no secrets, and names upstreams only in a comment." +
+		examples("queues config export > queues.yaml", "queues config export --aws --region eu-west-1 > queues.local.yaml")
 }
 
 // Validate rejects --profile or --prefix without --aws, and --all with --aws.

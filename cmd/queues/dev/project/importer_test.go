@@ -179,9 +179,7 @@ func TestBrokenAndEndlessSources(t *testing.T) {
 		{"self.conf", "include \"self.conf\"\ninclude \"self.conf\"", limit},
 		{"deep.conf", strings.Repeat("a {", 1000), limit},
 		{"serverless.yml", "service: ${self:a}\na: ${self:service}", limit},
-		{"main.tf", "", "this is Terraform"},
 		{"queues", "resource \"aws_sqs_queue\" \"a\" {}", "this is Terraform"},
-		{"serverless.ts", "", "serverless print"},
 		{"init", "#!/usr/bin/env python3", "this is Python"},
 		{"cut.yaml", "Resources:\n  A: [", "cut.yaml:"},
 		{"alias.yaml", "Resources: &a [*a, *a]", limit},
@@ -190,6 +188,33 @@ func TestBrokenAndEndlessSources(t *testing.T) {
 	} {
 		if _, err := inFolder(t, c.name, c.source); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("Read(%q) returned %v, want an error with %q", c.name, err, c.want)
+		}
+	}
+}
+
+func TestAdviceLeavesRealDeploymentsAlone(t *testing.T) {
+	// Serverless prefers serverless.yml to serverless.ts, and a deployment tool that is pointed at the local
+	// server replaces the real queues in its state.
+	harmful := []string{"serverless.yml", "terraform apply", "queues env"}
+
+	for name, want := range map[string]string{
+		"serverless.ts": "queues dev printed.yml",
+		"main.tf":       "new state",
+		"Pulumi.yaml":   "queues help queues-file",
+		"sst.config.ts": "queues help queues-file",
+	} {
+		_, err := inFolder(t, name, "")
+		if err == nil {
+			t.Fatalf("Read(%q) succeeded, want an error with advice", name)
+		}
+
+		if !strings.Contains(err.Error(), want) {
+			t.Errorf("Read(%q) returned %q, want advice with %q", name, err, want)
+		}
+		for _, text := range harmful {
+			if strings.Contains(err.Error(), text) {
+				t.Errorf("Read(%q) returned %q, want advice without %q", name, err, text)
+			}
 		}
 	}
 }

@@ -18,10 +18,15 @@ const (
 	runScript = "init scripts run only in the development image. " + ImageChange + `
 To run a script by hand instead, see "queues help from-emulator".`
 
-	runIt = `start "queues dev", and run it with the variables that "queues env" prints`
+	// These two give no command, because a deployment tool that is pointed at the local server replaces the
+	// real queues in its state.
+	declareInstead = `declare its queues in a configuration file, or import their definitions from AWS. See "queues help queues-file"`
+	applyTerraform = `this is Terraform, which Queues cannot read: apply a copy of its queues with a new state, as "queues help projects" shows. ` +
+		`Do not apply this directory to the local server, because its state would lose your real queues`
 
-	applyTerraform = `this is Terraform, which is applied to the running server: start "queues dev", and run ` +
-		`variables=$(queues env) && eval "$variables" && terraform apply. See "queues help projects"`
+	// The printed file must not be named serverless.yml, which Serverless would prefer for every stage.
+	printServerless = `this is a Serverless service in JavaScript, which Queues cannot run: run "serverless print > printed.yml", and then "queues dev printed.yml". ` +
+		`That file can contain secrets, so delete it before you commit or deploy`
 )
 
 // unsupportedFormats lists common formats that only their own tools can evaluate. A file matches by its name or
@@ -37,11 +42,11 @@ var unsupportedFormats = []struct {
 	},
 	{
 		name:   regexp.MustCompile(`^serverless\.[cm]?[jt]s$`),
-		advice: `this is a Serverless service in JavaScript, which Queues cannot run: run "serverless print > printed.yml", and then rename that file to serverless.yml`,
+		advice: printServerless,
 	},
 	{
 		name:   regexp.MustCompile(`^Pulumi\..*ya?ml$`),
-		advice: "this is a Pulumi project: " + runIt,
+		advice: "this is a Pulumi project, which Queues cannot run: " + declareInstead,
 	},
 	{
 		name:    regexp.MustCompile(`\.py$`),
@@ -51,7 +56,7 @@ var unsupportedFormats = []struct {
 	{
 		name:    regexp.MustCompile(`\.([cm]?[jt]s|ps1|rb)$`),
 		content: regexp.MustCompile(`^#!.*(node|ruby|pwsh)`),
-		advice:  "this is a program: " + runIt,
+		advice:  "this is a program, which Queues cannot run: " + declareInstead,
 	},
 }
 
