@@ -49,7 +49,7 @@ func (f findings) of(resource upstream.ResourceName) (all []Finding) {
 // Check reports where calls through this server would behave differently from direct calls to the attached
 // account, judging by the last sync and the keys file. It covers all queues and topics, including those that
 // a policy hides from who, so it requires queue:Operate. It changes nothing on AWS.
-// [upstream.Service.CheckQueue] has the checks that also apply to a queue without an attached account.
+// [Service.CheckQueue] has the checks that also apply to a queue without an attached account.
 func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, error) {
 	a, err := s.requireAttached(ctx, who)
 	if err != nil {
@@ -67,9 +67,14 @@ func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, e
 
 	for _, state := range s.attachment.CachedResources() {
 		var f findings
-		if state.Error != "" {
-			const text = `It cannot be imported: %s. Correct that on AWS, and run "queues migrate attach" again.`
-			f.add(upstream.Stop, text, state.Error)
+		const remedy = `Correct that on AWS, and run "queues migrate attach" again.`
+		switch outdated := outdatedPolicy(state); {
+		case state.Error != "" && state.IsOutdated:
+			f.add(upstream.Stop, "It cannot be imported, so it keeps its previous policy, including permissions that were revoked on AWS: %s. %s", state.Error, remedy)
+		case state.Error != "":
+			f.add(upstream.Stop, "It cannot be imported: %s. %s", state.Error, remedy)
+		case outdated != "":
+			f.add(upstream.Note, "%s", outdated)
 		}
 		all = append(all, f.of(state.ResourceName)...)
 	}
@@ -98,6 +103,23 @@ func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, e
 		all = append(all, ofTopics[i].of(topicResource(t.Name.Name))...)
 	}
 	return all, err
+}
+
+// CheckQueue returns the result of [upstream.Service.CheckQueue]. For a queue outside the attached account, which
+// [Service.Check] does not cover, it adds a stop for each Deny of the local policies that has no effect.
+func (s *Service) CheckQueue(ctx context.Context, who engine.Principal, name engine.QueueName) ([]upstream.Finding, error) {
+	found, err := s.options.Upstreams.CheckQueue(ctx, who, name)
+	if err != nil || s.engine.IsAttached(name.Namespace) {
+		return found, err
+	}
+
+	q, err := s.engine.LookupName(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+
+	access := s.newAccessCheck(name.Namespace)
+	return append(access.unenforcedDenials(access.onQueue(q)), found...), nil
 }
 
 func (s *Service) checkAccount(a upstream.Account, queues []*engine.Queue) (f findings) {

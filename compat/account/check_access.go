@@ -169,14 +169,27 @@ func (c *accessCheck) onResource(service policy.ServiceID, name string, tags map
 // checkResource adds all findings about access to the queue or topic of r.
 func (c *accessCheck) checkResource(f *findings, r policy.Request) {
 	c.checkActions(f, r, allActions)
+	*f = append(*f, c.unenforcedDenials(r)...)
 
 	for _, caller := range c.everyone {
-		checkDenials(f, caller, r)
 		if caller.isOperator() && r.Resource.Service == policy.SQS {
 			checkReturn(f, caller, r)
 		}
 	}
 }
+
+// unenforcedDenials returns the stops of [checkDenials] for every caller.
+func (c *accessCheck) unenforcedDenials(r policy.Request) (f findings) {
+	for _, caller := range c.everyone {
+		checkDenials(&f, caller, r)
+	}
+	return f
+}
+
+// dependsOnAddress describes a condition on aws:SourceIp. Unlike other missing keys, it has a value in real requests, so
+// the check cannot predict the decision.
+const dependsOnAddress = "the decision depends on aws:SourceIp, for which this server uses the address that it sees. " +
+	"Unlike on AWS, that address can be private, so an Allow for a private range admits its callers, and a public range can miss them"
 
 // checkDenials adds a stop for each key without which this server admits a caller whom AWS may deny.
 func checkDenials(f *findings, caller checkedCaller, resource policy.Request) {
@@ -190,6 +203,10 @@ func checkDenials(f *findings, caller checkedCaller, resource policy.Request) {
 		}
 
 		reported[key] = true
+		if key.Name == "aws:SourceIp" {
+			f.add(upstream.Stop, "For %s by %s, %s. %s", action, caller.Name(), dependsOnAddress, remedyFor(key))
+			continue
+		}
 		f.add(upstream.Stop, "For %s by %s, a Deny that AWS may apply has no effect without the value of %s. %s", action, caller.Name(), key.Name, remedyFor(key))
 	}
 }
@@ -253,9 +270,11 @@ func (c *accessCheck) checkAction(r policy.Request, report func(level upstream.L
 
 		switch key := policy.DependsOnMissingKey(&r, r.Actions); {
 		case d.Allowed && !plain.Allowed:
-			report(upstream.Stop, caller, "a policy requires aws:SecureTransport, but this server has no TLS", "Start it with --tls-cert, or with --trusted-proxies behind a proxy that has TLS.")
+			report(upstream.Stop, caller, "a policy requires aws:SecureTransport, but this server has no TLS", "Start it with --tls-cert and --tls-key, which operators need even behind a proxy.")
 		case d.Allowed:
 			isUsable = isUsable || !caller.onlySwitches
+		case key.Name == "aws:SourceIp":
+			report(upstream.Stop, caller, dependsOnAddress, remedyFor(key))
 		case key.Name != "":
 			report(upstream.Stop, caller, "this server denies the call, because it does not know the value that "+key.Name+" has on AWS", remedyFor(key))
 		case d.Reason == policy.QueueDenies && d.Statement.ExemptsByName() && policy.Decide(&withoutResourcePolicy).Allowed:

@@ -13,18 +13,20 @@ import (
 	"queues/engine/upstream"
 )
 
-// Detached says what a forced detach gives up. It is empty for a detach without force.
+// Detached says what a detach gives up.
 type Detached struct {
 	// RemovedTopics names the topics in Proxy, whose local copies are deleted.
 	RemovedTopics []string
 	// SyncFailures has a sentence for a failure of the whole last sync, and for each local topic that the sync has not
 	// brought up to date.
 	SyncFailures []string
+	// Outdated is as in [Status]. It needs no force.
+	Outdated []string
 }
 
 // Detach syncs the attached AWS account one last time, which can take minutes, and then makes this server the owner of
 // the configuration. It only reads from AWS, and each queue keeps its upstream. Unless force is set, it returns
-// InvalidUpstream instead of giving up anything that [Detached] lists.
+// InvalidUpstream instead of removing topics or accepting the SyncFailures of [Detached].
 func (s *Service) Detach(ctx context.Context, who engine.Principal, force bool) (Detached, error) {
 	a, err := s.requireAttached(ctx, who)
 	if err != nil {
@@ -92,6 +94,8 @@ func (s *Service) CheckDetach(ctx context.Context, who engine.Principal, force b
 			"Try again, or use --force, after which a subscriber that was not imported misses every publish"
 		return plan, invalid(text, strings.Join(plan.SyncFailures, " "))
 	}
+
+	plan.Outdated = s.outdatedPolicies()
 	plan.RemovedTopics, err = s.prepareDetach(ctx, a, force)
 	return plan, err
 }

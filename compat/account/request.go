@@ -132,10 +132,16 @@ func (r *request) syncNow(ctx context.Context, name upstream.ResourceName, mode 
 	}
 	defer waitForAWS(r.caller.Request)()
 	name.Name = strings.Clone(name.Name) // it outlives the request
-	if err := c.sync(ctx, name, mode); err != nil {
-		return unavailable("the %s cannot be imported from AWS: %s", name, textOf(err))
+	syncErr := c.sync(ctx, name, mode)
+	if syncErr == nil {
+		return nil
 	}
-	return nil
+
+	// Callers choose the names, so only a resource that exists gets a record.
+	if hasCopy, err := c.hasLocalCopy(ctx, name); err == nil && hasCopy && ctx.Err() == nil {
+		_ = c.recordFailure(ctx, name, syncErr, hasCopy) // or else the periodic sync records it
+	}
+	return unavailable("the %s cannot be imported from AWS: %s", name, textOf(syncErr))
 }
 
 // markChanged records that the request's queue or topic has just changed, so that the periodic sync does

@@ -47,6 +47,8 @@ type resourceSync struct {
 	began    time.Time
 	// isOvertaken is true if the local topic has changed while the sync was reading AWS.
 	isOvertaken bool
+	// keepsPolicy is true if the sync has not applied the policy that the topic has on AWS.
+	keepsPolicy bool
 }
 
 // sync makes one local queue or topic match AWS. It only reads from AWS.
@@ -72,8 +74,9 @@ func (s resourceSync) keepsRemoved(state *upstream.Resource, isSwitched bool) bo
 	return s.mode != acceptingRemovals && (isSwitched || len(state.Missing) > 0)
 }
 
-// finish clears the resource's stored sync error, and updates its CallError. It records the features that only AWS can serve
-// (awsOnly) and, unless the resource changed recently, what was deleted on AWS but kept locally (missing).
+// finish clears the resource's stored sync error unless keepsPolicy is set, and updates its CallError.
+// It records the features that only AWS can serve (awsOnly) and, unless the resource changed recently, what
+// was deleted on AWS but kept locally (missing).
 func (s resourceSync) finish(ctx context.Context, missing []string, awsOnly []upstream.AWSOnly) error {
 	callError, err := s.callError(ctx)
 	if err != nil {
@@ -81,7 +84,10 @@ func (s resourceSync) finish(ctx context.Context, missing []string, awsOnly []up
 	}
 
 	after, err := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {
-		state.Error = ""
+		state.IsOutdated = s.keepsPolicy
+		if !s.keepsPolicy {
+			state.Error = ""
+		}
 		state.CallError = callError
 		state.AWSOnly = slices.DeleteFunc(state.AWSOnly, func(a upstream.AWSOnly) bool { return a.IsTemporary })
 		if !s.changedRecently(state) {
@@ -236,8 +242,44 @@ func (c *connection) syncAndReport(ctx context.Context, name upstream.ResourceNa
 	if syncErr == nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	_, err := c.attachment.UpdateResource(ctx, name, func(state *upstream.Resource) { state.Error = textOf(syncErr) })
-	return err
+
+	hasCopy, err := c.hasLocalCopy(ctx, name)
+	if err != nil {
+		return err
+	}
+	return c.recordFailure(ctx, name, syncErr, hasCopy)
+}
+
+// recordFailure stores why a resource could not be synced, so that every node reports it. A local copy stays in use,
+// because rejecting its calls would turn a harmless change on AWS into an outage.
+func (c *connection) recordFailure(ctx context.Context, name upstream.ResourceName, syncErr error, hasCopy bool) error {
+	var isNew bool
+	_, err := c.attachment.UpdateResource(ctx, name, func(state *upstream.Resource) {
+		isNew = state.Error == ""
+		state.Error = textOf(syncErr)
+		state.IsOutdated = hasCopy
+	})
+	if err != nil {
+		return err
+	}
+
+	if isNew && hasCopy {
+		c.options.Log.LogAttrs(ctx, slog.LevelWarn, "an import from AWS failed, so the previous policy stays in effect",
+			slog.String("resource", name.String()), slog.String("error", textOf(syncErr)))
+	}
+	return nil
+}
+
+// hasLocalCopy reports whether a queue or topic exists on this server.
+func (c *connection) hasLocalCopy(ctx context.Context, resource upstream.ResourceName) (bool, error) {
+	name := engine.QueueName{Namespace: c.account.Namespace(), Name: resource.Name}
+	if resource.Type == upstream.TopicResource {
+		t, err := c.findTopic(ctx, topic.Name(name))
+		return t.Topic != nil, err
+	}
+
+	q, err := c.findQueue(ctx, name)
+	return q != nil, err
 }
 
 // listQueues lists the queues on AWS. It fails if their URLs name another account, because credentials can

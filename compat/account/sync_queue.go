@@ -6,6 +6,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/upstream"
 	"queues/protocol/sqs"
 )
 
@@ -27,8 +28,11 @@ func (s resourceSync) syncQueue(ctx context.Context, name engine.QueueName) erro
 
 	// The state is read after AWS, so that it shows the calls that were forwarded in the meantime.
 	state, err := s.attachment.Resource(ctx, s.resource)
-	if err != nil || s.changedRecently(&state) {
+	if err != nil {
 		return err
+	}
+	if s.changedRecently(&state) {
+		return s.skipQueue(ctx, local, remote)
 	}
 
 	var missing []string
@@ -53,6 +57,18 @@ func (s resourceSync) syncQueue(ctx context.Context, name engine.QueueName) erro
 	}
 
 	return s.finish(ctx, missing, nil)
+}
+
+// skipQueue records whether AWS reports another policy for a queue that has changed too recently to be imported.
+func (s resourceSync) skipQueue(ctx context.Context, local, remote *engine.Queue) error {
+	if local == nil || remote == nil {
+		return nil
+	}
+
+	_, err := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {
+		state.IsOutdated = state.Error != "" || compat.PolicyOf(local) != compat.PolicyOf(remote)
+	})
+	return err
 }
 
 func (c *connection) readQueue(ctx context.Context, name engine.QueueName) (*engine.Queue, error) {

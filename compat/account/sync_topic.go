@@ -82,6 +82,9 @@ func (s resourceSync) applyTopic(ctx context.Context, name topic.Name, local *to
 		}
 	})
 
+	isApplied := importErr == nil && !s.changedRecently(state)
+	s.keepsPolicy = !isApplied && local != nil && local.Attributes[topic.Policy] != remote.Attributes[topic.Policy]
+
 	awsOnly := remote.awsOnly
 	if importErr != nil {
 		if !slices.Contains(unsupportedTopicCodes, engine.ErrorCode(importErr)) {

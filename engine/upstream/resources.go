@@ -47,6 +47,9 @@ type Resource struct {
 	Changed time.Time `json:"changed,omitzero"`
 	// Error is why the last sync of the resource failed.
 	Error string `json:"error,omitempty"`
+	// IsOutdated is true if the last sync has left a local copy with its previous policy. Error has the reason. Without
+	// an Error, AWS has reported another policy, but too soon after Changed to be trusted.
+	IsOutdated bool `json:"outdated,omitempty"`
 	// Missing names what was removed on AWS and kept locally, such as "its policy".
 	Missing []string `json:"missing,omitempty"`
 	// CallError is why this server rejects message calls that AWS may accept, as of the last sync. It consists of sentences.

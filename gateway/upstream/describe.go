@@ -26,6 +26,9 @@ func (c *client) Describe(ctx context.Context) (d upstream.Description, err erro
 	}
 	duration := func(name string) time.Duration { return time.Duration(number(name)) * time.Second }
 
+	if owner := path.Base(path.Dir(c.queueURL)); engine.IsAccount(owner) {
+		d.Account = owner
+	}
 	d.Policy = given["Policy"]
 	d.Counts = engine.Counts{
 		Visible: number("ApproximateNumberOfMessages"), InFlight: number("ApproximateNumberOfMessagesNotVisible"),

@@ -95,6 +95,26 @@ func TestDetachAfterTheUpstreamIsDeleted(t *testing.T) {
 	p.see("Detached the upstream of jobs")
 }
 
+func TestAttachWithAccessKeysNeedsConfirmation(t *testing.T) {
+	s, _, tokens := startWithKeys(t, allActions)
+	p := open(t, s.console, "/")
+	p.click("button", "Sign in with a token")
+	p.signIn(tokens[0])
+	p.fetch("POST", "/api/queues", `{"name":"bills"}`)
+
+	p.visit("/q/bills")
+	p.click("button", "Attach upstream")
+	p.fill("textbox", "Queue URL", "http://127.0.0.1:1/000000000000/bills")
+	p.fill("textbox", "Region", "us-east-1")
+	p.see("policy does not apply")
+	p.isDisabled("button", "Attach upstream")
+	p.audit()
+
+	p.click("checkbox", "Attach without the upstream's policy")
+	p.click("button", "Attach upstream")
+	p.see("Attached an upstream to bills")
+}
+
 func (p *page) isDisabled(role, name string) {
 	p.t.Helper()
 	p.evalOnElement(role, name, `() => { if (!this.disabled) throw 'it is enabled' }`)

@@ -62,7 +62,7 @@ func (s *session) advice(ctx context.Context, err error, f *Flags) string {
 		if _, url, isNamed := strings.Cut(e.Text, "only, at "); isNamed {
 			return "Pass --server " + strings.TrimSuffix(url, ".") + ", or set QUEUES_SERVER to that address."
 		}
-		return "Pass --server https://" + strings.TrimPrefix(s.Address(), "http://") + ", or the address of your TLS proxy."
+		return "Pass --server https://" + strings.TrimPrefix(s.Address(), "http://") + ". The server needs --tls-cert and --tls-key for that, even behind a proxy."
 	case !s.HasToken() && strings.Contains(e.Text, "queues key create"):
 		return "Set " + tokenVariable + " to the token."
 	case !s.HasToken() && slices.Contains([]string{"unauthenticated", "access_denied", "read_only"}, e.Code):

@@ -11,6 +11,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
@@ -51,6 +52,7 @@ func rejectEmptyQueue(line *kong.Context, name string) error {
 
 type migrateAttachCommand struct {
 	Flags
+	confirmation
 	Name           string `arg:"" optional:"" queue:"" name:"queue" help:"Empty local queue to attach on its own (default: the whole account)."`
 	URL            string `arg:"" optional:"" help:"URL of the SQS queue that the local queue replaces."`
 	Profile        string `placeholder:"NAME" help:"Profile in the server's AWS configuration (default: the SDK's credential chain)."`
@@ -61,7 +63,8 @@ type migrateAttachCommand struct {
 func (*migrateAttachCommand) Help() string {
 	return "Without arguments, the command attaches the server's account and region, which must be empty on the server, and imports their queues and topics. " +
 		"It changes nothing on AWS. From then on, authorized SQS and SNS calls are forwarded with the server's AWS credentials, including purges and deletions. " +
-		"Run it again to sync immediately or to change the profile.\n\nA single attached queue forwards only message calls." +
+		"Run it again to sync immediately or to change the profile. It fails if a queue or topic keeps its previous policy.\n\n" +
+		"A single attached queue forwards only message calls. Its policy on AWS does not apply to this server's callers, so with access keys the command asks for confirmation." +
 		examples("queues migrate attach --profile prod", "queues migrate attach orders https://sqs.eu-west-1.amazonaws.com/123456789012/orders")
 }
 
@@ -81,6 +84,10 @@ func (c *migrateAttachCommand) Run(ctx context.Context, s *session) error {
 		return c.attachAccount(ctx, s)
 	}
 
+	if err := c.confirmPolicy(ctx, s); err != nil {
+		return err
+	}
+
 	var got verbatim[apitypes.Upstream]
 	in := apitypes.NewUpstream{Address: upstream.Address{URL: c.URL, Profile: c.Profile, Region: c.UpstreamRegion}}
 	if err := s.Send(ctx, http.MethodPut, upstreamPath(c.Name), in, &got); err != nil {
@@ -92,6 +99,22 @@ func (c *migrateAttachCommand) Run(ctx context.Context, s *session) error {
 		s.errOut.Say(terminal.Warn, "Calls to the upstream fail: %s.", got.value.Error)
 	}
 	return nil
+}
+
+// confirmPolicy asks before a queue gets a new upstream, because callers can reach the upstream's messages from then on.
+func (c *migrateAttachCommand) confirmPolicy(ctx context.Context, s *session) error {
+	at, err := s.Server(ctx)
+	if err != nil || !at.Keys {
+		return err
+	}
+
+	err = s.Get(ctx, upstreamPath(c.Name), nil, &apitypes.Upstream{})
+	if adminclient.CodeOf(err) != "upstream_not_found" {
+		return err // nil if only the profile or region can change
+	}
+
+	s.errOut.Say(terminal.Warn, "%s", upstream.PolicyWarning)
+	return c.confirm(s.streams, "Attach "+c.Name+" without the upstream's policy?")
 }
 
 func (c *migrateAttachCommand) attachAccount(ctx context.Context, s *session) error {
@@ -113,6 +136,14 @@ func (c *migrateAttachCommand) attachAccount(ctx context.Context, s *session) er
 	s.done(got, "Attached account %s in %s, with %s and %s. Nothing was changed on AWS.",
 		account.ID, account.Region, count(int64(len(m.Queues)), "queue", "queues"), count(int64(len(m.Topics)), "topic", "topics"))
 	printImportProblems(s.narration(), m)
+
+	for _, text := range account.Outdated {
+		s.narration().Say(terminal.Warn, "%s", text)
+	}
+	if len(account.Outdated) > 0 {
+		return errors.New(`not every policy on AWS applies on this server; resolve the problems that "queues migrate status" shows, and repeat this command`)
+	}
+
 	s.narration().Say(terminal.Plain, `Point AWS_ENDPOINT_URL_SQS and AWS_ENDPOINT_URL_SNS at this server, and then run "queues migrate status".`)
 	return nil
 }

@@ -154,6 +154,9 @@ func (c *migrateDetachCommand) syncAndDetach(ctx context.Context, s *session, dr
 	if len(got.value.SyncFailures) > 0 {
 		s.narration().Say(terminal.Warn, "After the detach, a subscriber that was not imported misses every publish.")
 	}
+	for _, text := range got.value.Outdated {
+		s.narration().Say(terminal.Warn, "%s After the detach, no sync corrects that.", text)
+	}
 	if removed := got.value.RemovedTopics; len(removed) > 0 {
 		s.narration().Say(terminal.Warn, "After the detach, these topics exist only on AWS: %s.", strings.Join(removed, ", "))
 	}

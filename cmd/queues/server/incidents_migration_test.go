@@ -38,7 +38,7 @@ func (s *shop) attach() { s.attachQueue("jobs") }
 func (s *shop) attachQueue(name string) {
 	upstream := s.startUpstream("queues: {" + name + ": {}}")
 	s.command("purge " + name + " --yes")
-	s.command("migrate attach --profile upstream --upstream-region us-east-1 " + name + " " + upstream + "/000000000000/" + name)
+	s.command("migrate attach --yes --profile upstream --upstream-region us-east-1 " + name + " " + upstream + "/000000000000/" + name)
 }
 
 func withoutTopic(c *Config) {

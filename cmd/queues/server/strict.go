@@ -23,7 +23,7 @@ func (c *Config) missingForStrict(functions []eventsource.Function) error {
 
 	missing := []error{
 		require(c.TLSCert != "" || c.hasLocalProxy(),
-			"--strict: there is no TLS; pass --tls-cert and --tls-key, or list a TLS proxy on loopback in --trusted-proxies"),
+			"--strict: there is no TLS; pass --tls-cert and --tls-key, which operators need even behind a proxy"),
 		require(c.hasAccessKeys(),
 			`--strict: there are no access keys; create one with "queues key create NAME --role operator", and pass its file with --keys`),
 		require(c.EncryptionKeys != "",

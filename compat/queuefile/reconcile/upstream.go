@@ -69,6 +69,10 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 		}
 	}
 
+	// An existing upstream gets the warning too, because the server may have had no access keys when it was added.
+	if p.Engine.HasAuthorizer() {
+		p.note(s.resource, "%s", upstream.PolicyWarning)
+	}
 	return want, p.rejectIfInvalid(s.resource, p.Upstreams.CheckAddress(s.Name, declared.Address))
 }
 

@@ -209,6 +209,10 @@ func (s *Statement) probeResources(r Request) (covers bool, first MissingKey) {
 			return true, MissingKey{}
 		}
 
+		if r.Principal.Kind == Session && p.covers(r.inOtherForm()) {
+			first = cmp.Or(first, MissingKey{Name: "aws:username"})
+		}
+
 		p.name = pattern{text: anyValue.Replace(p.name.text)}
 		if missed.Name != "" && p.covers(&r) {
 			first = cmp.Or(first, missed)
@@ -217,14 +221,39 @@ func (s *Statement) probeResources(r Request) (covers bool, first MissingKey) {
 	return false, first
 }
 
-// mayHoldOnAWS reports whether a condition on aws:PrincipalArn would hold if the principal had the IAM path that
-// the condition names, such as /service-role/, or if a user were the role of the same name. The server knows
-// the ARN on AWS only if the key is stated.
+// inOtherForm returns the request as it would be if a user were the role of the same name, or the reverse. A principal
+// of the keys file is a user or a role depending on its credentials, so it may stand for either IAM identity.
+func (r *Request) inOtherForm() *Request {
+	other := *r
+	other.missed = nil
+
+	switch who := &other.Principal; who.Kind {
+	case User:
+		who.Kind = Session
+		who.Role = strings.Replace(who.ARN, ":user/", ":role/", 1)
+	case Session:
+		who.Kind = User
+		who.ARN = strings.Replace(who.Role, ":role/", ":user/", 1)
+	default: // other principals have one form
+	}
+	return &other
+}
+
+// mayHoldOnAWS reports whether a condition on one of the nameKeys would hold if the principal had its other form, or an
+// IAM path. The server knows the value on AWS only if the key is stated.
 func (c *condition) mayHoldOnAWS(r *Request) bool {
-	if _, isStated := findTag(r.Principal.Facts, c.key.name); isStated || c.negated || c.key.name != "aws:PrincipalArn" {
+	if _, isStated := findTag(r.Principal.Facts, c.key.name); isStated || c.negated || !slices.Contains(nameKeys, c.key.name) {
 		return false
 	}
+	if c.key.name != "aws:PrincipalArn" {
+		return c.holds(r.inOtherForm())
+	}
+	return c.holdsWithPath(r) || c.holdsWithPath(r.inOtherForm())
+}
 
+// holdsWithPath reports whether a condition on aws:PrincipalArn would hold if the principal had the IAM path that the
+// condition names, such as /service-role/.
+func (c *condition) holdsWithPath(r *Request) bool {
 	own, _ := r.value(c.key)
 	prefix, _, hasName := strings.Cut(own, "/")
 	return hasName && slices.ContainsFunc(c.values, func(v operand) bool {
@@ -244,6 +273,6 @@ func (c *condition) mayHoldOnAWS(r *Request) bool {
 
 		_, name, _ := strings.Cut(text, "/")
 		withPath := prefix + "/" + strings.TrimSuffix(name, baseName(name)) + baseName(own)
-		return matchesOperand(r, v, withPath) || matchesOperand(r, v, strings.Replace(withPath, ":user/", ":role/", 1))
+		return matchesOperand(r, v, own) || matchesOperand(r, v, withPath)
 	})
 }

@@ -77,6 +77,7 @@ func currentMigration(r *request) (any, error) {
 	if r.operator {
 		out.Account.Advice = apitypes.Advice(status.Advice)
 		out.Account.TopicsError = a.TopicsError
+		out.Account.Outdated = status.Outdated
 		for _, resource := range status.NotImported {
 			out.NotImported = append(out.NotImported, apitypes.NotImported{ResourceName: resource.ResourceName, Error: resource.Error})
 		}
@@ -139,7 +140,15 @@ func detachAccount(r *request) (any, error) {
 		detach = r.api.options.Account.CheckDetach
 	}
 	done, err := detach(r.ctx, r.who, force)
-	return apitypes.Detached{RemovedTopics: append([]string{}, done.RemovedTopics...), SyncFailures: done.SyncFailures}, err
+	if err != nil {
+		return nil, err
+	}
+
+	return apitypes.Detached{
+		RemovedTopics: append([]string{}, done.RemovedTopics...),
+		SyncFailures:  done.SyncFailures,
+		Outdated:      done.Outdated,
+	}, nil
 }
 
 func resumeAccount(r *request) (any, error) {

@@ -24,6 +24,8 @@ type AttachedAccount struct {
 	Synced      Time   `json:"synced"`
 	Paused      bool   `json:"paused,omitempty"`
 	TopicsError string `json:"topicsError,omitempty"`
+	// Outdated has sentences about each queue and topic that keeps a policy which AWS may no longer have.
+	Outdated []string `json:"outdated,omitempty"`
 	Advice
 }
 
@@ -60,12 +62,14 @@ type AttachAccount struct {
 	Endpoint string `json:"endpoint,omitempty"`
 }
 
-// Detached says what a forced detach of the account gives up.
+// Detached says what a detach of the account gives up.
 type Detached struct {
 	// RemovedTopics names the topics in proxy, which are removed from the server.
 	RemovedTopics []string `json:"removedTopics"`
 	// SyncFailures has sentences about what the last sync could not import.
 	SyncFailures []string `json:"syncFailures,omitempty"`
+	// Outdated is as in [AttachedAccount].
+	Outdated []string `json:"outdated,omitempty"`
 }
 
 // TopicSwitched is the response to the [Switch] of a topic.

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import { api, type Schema } from '../api/client'
-import { Field, Input, Select } from '../parts/controls'
+import { useLoad } from '../api/useLoad'
+import { Checkbox, Field, Input, Select } from '../parts/controls'
 import { ActionDialog } from './ActionDialog'
 import { STAGES } from './SwitchStage'
 
@@ -12,6 +13,9 @@ export function SetUpstream({ queue: name, existing }: { queue: string; existing
     region: existing?.region ?? '',
   })
   const [stage, setStage] = useState<Schema['TargetStage']>('proxy')
+  const [confirmed, setConfirmed] = useState(false)
+  const { data: server } = useLoad('server', signal => api('get', '/api/server', { signal }))
+  const needsConfirmation = !existing && server?.keys !== false
   const edit = (change: Partial<typeof form>) => setForm({ ...form, ...change })
   async function save() {
     await api('put', '/api/queues/{name}/upstream', { name, body: existing ? form : { ...form, stage } })
@@ -20,7 +24,12 @@ export function SetUpstream({ queue: name, existing }: { queue: string; existing
       : `Attached an upstream to ${name} in the ${stage} stage.`
   }
   return (
-    <ActionDialog title={`Upstream of ${name}`} button={existing ? 'Save' : 'Attach upstream'} action={save}>
+    <ActionDialog
+      title={`Upstream of ${name}`}
+      button={existing ? 'Save' : 'Attach upstream'}
+      disabled={needsConfirmation && !confirmed}
+      action={save}
+    >
       <p>
         An upstream is the SQS queue that you are migrating from. The server calls it with its own AWS
         credentials.
@@ -54,6 +63,17 @@ export function SetUpstream({ queue: name, existing }: { queue: string; existing
       )}
       {stage !== 'proxy' && (
         <p class="note">The server immediately starts moving messages out of the upstream queue.</p>
+      )}
+      {needsConfirmation && (
+        <>
+          <p class="note">
+            The upstream's policy does not apply to this server's callers, because AWS sees only the server's
+            credentials. Restrict them in the local queue's policy or the keys file.
+          </p>
+          <Checkbox checked={confirmed} set={setConfirmed}>
+            Attach without the upstream's policy
+          </Checkbox>
+        </>
       )}
     </ActionDialog>
   )
