@@ -22,6 +22,8 @@ type Detached struct {
 	SyncFailures []string
 	// Outdated is as in [Status]. It needs no force.
 	Outdated []string
+	// NotImported is [Status].NotImported after the last sync. It does not prevent a detach.
+	NotImported []upstream.Resource
 }
 
 // Detach syncs the attached AWS account one last time, which can take minutes, and then makes this server the owner of
@@ -97,7 +99,16 @@ func (s *Service) CheckDetach(ctx context.Context, who engine.Principal, force b
 
 	plan.Outdated = s.outdatedPolicies()
 	plan.RemovedTopics, err = s.prepareDetach(ctx, a, force)
-	return plan, err
+	if err != nil {
+		return plan, err
+	}
+
+	queues, topics, err := s.localResources(ctx, a.Namespace())
+	if err != nil {
+		return plan, err
+	}
+	plan.NotImported = s.notImported(queues, topics)
+	return plan, nil
 }
 
 // syncForDetach syncs every resource, and returns the [Detached].SyncFailures.

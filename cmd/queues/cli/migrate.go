@@ -148,7 +148,7 @@ func (c *migrateAttachCommand) attachAccount(ctx context.Context, s *session) er
 	return nil
 }
 
-// awaitSync runs a call that syncs the whole account, and shows for how long it has been running.
+// awaitSync runs a call that syncs or checks the whole account, and shows for how long it has been running.
 func (s *session) awaitSync(call func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- call() }()
@@ -185,8 +185,8 @@ func (c *migrateResumeCommand) Run(ctx context.Context, s *session) error {
 		return s.resumeUpstream(ctx, c.Name)
 	}
 
-	var m apitypes.Migration
-	if err := s.Get(ctx, migrationPath, nil, &m); err != nil {
+	m, err := s.readMigration(ctx, refreshNone)
+	if err != nil {
 		return err
 	}
 

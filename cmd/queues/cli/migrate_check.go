@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
@@ -20,7 +21,8 @@ type migrateCheckCommand struct {
 
 func (*migrateCheckCommand) Help() string {
 	return "The server compares each queue with its upstream, and tests its own permissions without sending or receiving a message. " +
-		"For an attached account, it also evaluates the imported policies for each principal in the keys file." +
+		"For an attached account, it also evaluates the imported policies for each principal in the keys file. " +
+		"For more than ten queues and topics, it prints each finding once, with the names that it concerns." +
 		examples("queues migrate check", "queues migrate check orders")
 }
 
@@ -39,14 +41,13 @@ func (c checked) subject() string {
 }
 
 func (c *migrateCheckCommand) Run(ctx context.Context, s *session) error {
-	var m apitypes.Migration
-	if err := s.Get(ctx, migrationPath, nil, &m); err != nil {
+	m, err := s.readMigration(ctx, refreshNone)
+	if err != nil {
 		return err
 	}
 
 	var all []checked
 	var names []string
-	var err error
 	if m.Account != nil {
 		all, err = c.checkAccount(ctx, s)
 	}
@@ -58,7 +59,10 @@ func (c *migrateCheckCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 
-	for _, name := range names {
+	defer s.errOut.EndProgress()
+	for i, name := range names {
+		s.showCheckProgress(i, len(names))
+
 		var got apitypes.Findings
 		err := s.Post(ctx, upstreamPath(name)+"/check", struct{}{}, &got)
 		denial, isRejected := errors.AsType[*adminclient.Error](err)
@@ -74,10 +78,16 @@ func (c *migrateCheckCommand) Run(ctx context.Context, s *session) error {
 	// "ok" must not appear beside "stop".
 	shown := slices.DeleteFunc(slices.Clone(all), func(c checked) bool { return c.Level == upstream.OK && hasStop(all, c.subject()) })
 	slices.SortStableFunc(shown, func(a, b checked) int { return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Queue, b.Queue)) })
-	s.printFindings(s.out, shown)
+
+	s.errOut.EndProgress()
+	if s.json || len(names)+len(m.Topics) <= maxDetailed || c.Name != "" {
+		s.printFindings(s.out, shown)
+	} else {
+		s.printCheckSummary(shown)
+	}
 
 	if slices.ContainsFunc(all, func(c checked) bool { return c.Level == upstream.Stop }) {
-		return errors.New(`fix the problems marked "stop" before you continue`)
+		return errors.New(`the check found problems marked "stop"; step 2 of "queues help from-aws" says which must be fixed first`)
 	}
 	return nil
 }
@@ -89,7 +99,10 @@ func hasStop(all []checked, subject string) bool {
 // checkAccount returns the findings about the attached account, and about the resources that the command selects.
 func (c *migrateCheckCommand) checkAccount(ctx context.Context, s *session) (all []checked, _ error) {
 	var got apitypes.AccountFindings
-	err := s.Post(ctx, accountPath+"/check", struct{}{}, &got)
+	err := s.awaitSync(func() error { return s.Post(ctx, accountPath+"/check", struct{}{}, &got) })
+	if err != nil {
+		return nil, err
+	}
 
 	for _, f := range got.Findings {
 		switch {
@@ -99,7 +112,7 @@ func (c *migrateCheckCommand) checkAccount(ctx context.Context, s *session) (all
 			all = append(all, checked{Queue: f.Name, Finding: f.Finding})
 		}
 	}
-	return all, err
+	return all, nil
 }
 
 func findingsOf(queue string, findings []upstream.Finding) (all []checked) {
@@ -109,6 +122,8 @@ func findingsOf(queue string, findings []upstream.Finding) (all []checked) {
 	return all
 }
 
+var findingStyles = map[upstream.Level]terminal.Style{upstream.Stop: terminal.Alert}
+
 func (s *session) printFindings(to *terminal.Screen, all []checked) {
 	width := 0
 	for _, c := range all {
@@ -116,11 +131,49 @@ func (s *session) printFindings(to *terminal.Screen, all []checked) {
 	}
 
 	for _, c := range all {
-		style := map[upstream.Level]terminal.Style{upstream.Stop: terminal.Alert}[c.Level]
 		if s.json && to == s.out {
 			to.JSON(c)
 		} else {
-			to.Say(style, "%-*s  %-4s  %s", width, c.subject(), c.Level, c.Text)
+			to.Say(findingStyles[c.Level], "%-*s  %-4s  %s", width, c.subject(), c.Level, c.Text)
+		}
+	}
+}
+
+// printCheckSummary prints the notes and stops by cause, and counts the queues and topics that have no stop.
+func (s *session) printCheckSummary(all []checked) {
+	printFindingsByCause(s.out, all, upstream.Note, upstream.Stop)
+
+	var passed, total int
+	for _, group := range groupInOrder(all, checked.subject) {
+		first := group[0]
+		if first.Queue == "" && first.Topic == "" {
+			continue
+		}
+
+		total++
+		if !hasStop(group, first.subject()) {
+			passed++
+		}
+	}
+	s.out.Say(terminal.Bold, "%d of %d queues and topics passed.", passed, total)
+}
+
+// printFindingsByCause prints each finding of the given levels once, above the names that it concerns. Unlike the status,
+// it merges only identical texts, because the operator has to act on the principal or key that each text names.
+func printFindingsByCause(to *terminal.Screen, all []checked, levels ...upstream.Level) {
+	groups := groupInOrder(all, func(c checked) upstream.Finding { return c.Finding })
+	for _, level := range levels {
+		for _, group := range groups {
+			if group[0].Level != level {
+				continue
+			}
+
+			var subjects []string
+			for _, c := range group {
+				subjects = append(subjects, c.subject())
+			}
+			to.Say(findingStyles[level], "%-4s  %s", level, group[0].Text)
+			to.Say(terminal.Plain, "      %s", strings.Join(subjects, ", "))
 		}
 	}
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -55,7 +56,7 @@ func (c *migrateDetachCommand) Run(ctx context.Context, s *session) error {
 
 // detachQueues checks the queues, and detaches those that pass after one confirmation.
 func (c *migrateDetachCommand) detachQueues(ctx context.Context, s *session, queues []apitypes.Upstream) error {
-	ready, refusals := tryEach(ctx, queueNames(queues), func(name string) error {
+	ready, refusals := s.checkEach(ctx, queueNames(queues), func(name string) error {
 		return s.Call(ctx, http.MethodDelete, upstreamPath(name), c.query(true), nil, &struct{}{})
 	})
 	if len(ready) == 0 || ctx.Err() != nil {
@@ -80,7 +81,7 @@ func (c *migrateDetachCommand) detachQueues(ctx context.Context, s *session, que
 // selectQueues returns the queues that the argument names or matches. Like [session.matchingQueues], it can return both
 // queues and an error.
 func (c *migrateDetachCommand) selectQueues(ctx context.Context, s *session) ([]apitypes.Upstream, error) {
-	if !isPattern(c.Name) { // the status of the whole migration would read every queue on AWS
+	if !isPattern(c.Name) {
 		var u apitypes.Upstream
 		if err := s.Get(ctx, upstreamPath(c.Name), nil, &u); err != nil {
 			return nil, err
@@ -88,7 +89,7 @@ func (c *migrateDetachCommand) selectQueues(ctx context.Context, s *session) ([]
 		return []apitypes.Upstream{u}, nil
 	}
 
-	queues, err := s.matchingQueues(ctx, c.Name)
+	queues, err := s.matchingQueues(ctx, c.Name, c.Name)
 	if len(queues) > 0 && queues[0].Attached {
 		return nil, errors.New(`nothing was detached, because the queues belong to the attached AWS account; see "queues migrate status"`)
 	}
@@ -120,9 +121,16 @@ func (c *migrateDetachCommand) confirmQueues(s *session, queues []apitypes.Upstr
 
 func (c *migrateDetachCommand) detachAccount(ctx context.Context, s *session) error {
 	// The detach syncs again, because AWS can change while the question is open.
+	var accepted []string
 	if !c.Yes {
-		if _, err := c.syncAndDetach(ctx, s, true); err != nil {
+		plan, err := c.syncAndDetach(ctx, s, true)
+		if err != nil {
 			return err
+		}
+
+		accepted = detachWarnings(plan.value)
+		for _, warning := range accepted {
+			s.narration().Say(terminal.Warn, "%s", warning)
 		}
 		question := "Detach the AWS account from the server at " + s.Address() + "? It cannot be attached again, and topics can no longer be rolled back."
 		if err := c.confirm(s.streams, question); err != nil {
@@ -134,31 +142,41 @@ func (c *migrateDetachCommand) detachAccount(ctx context.Context, s *session) er
 	if err != nil {
 		return err
 	}
+
+	for _, warning := range detachWarnings(got.value) {
+		if !slices.Contains(accepted, warning) {
+			s.narration().Say(terminal.Warn, "%s", warning)
+		}
+	}
 	s.done(got, "Detached the AWS account. This server now owns the configuration, and nothing was changed on AWS.")
 	s.narration().Say(terminal.Plain, `It keeps pulling from each queue that exists on AWS. "queues migrate status" shows how to finish.`)
+	s.narration().Say(terminal.Warn, `Removing a queue from Terraform or a stack deletes it on AWS, with its messages. Read "Finish" in "queues help from-aws" first.`)
 	return nil
 }
 
-// syncAndDetach makes the request to detach the account, and prints what --force gives up.
+// syncAndDetach makes the request to detach the account.
 func (c *migrateDetachCommand) syncAndDetach(ctx context.Context, s *session, dryRun bool) (got verbatim[apitypes.Detached], _ error) {
 	err := s.awaitSync(func() error {
 		return s.CallWithoutTimeout(ctx, http.MethodDelete, accountPath, c.query(dryRun), nil, &got)
 	})
-	if err != nil {
-		return got, err
+	return got, err
+}
+
+// detachWarnings returns sentences about what a detach of the account gives up.
+func detachWarnings(d apitypes.Detached) []string {
+	warnings := slices.Clone(d.SyncFailures)
+	if len(d.SyncFailures) > 0 {
+		warnings = append(warnings, "After the detach, a subscriber that was not imported misses every publish.")
 	}
 
-	for _, failure := range got.value.SyncFailures {
-		s.narration().Say(terminal.Warn, "%s", failure)
+	for _, r := range d.NotImported {
+		warnings = append(warnings, fmt.Sprintf("The %s was never imported, so it stays on AWS, and its clients must call AWS: %s.", r.ResourceName, r.Error))
 	}
-	if len(got.value.SyncFailures) > 0 {
-		s.narration().Say(terminal.Warn, "After the detach, a subscriber that was not imported misses every publish.")
+	if len(d.RemovedTopics) > 0 {
+		warnings = append(warnings, fmt.Sprintf("After the detach, these topics exist only on AWS: %s.", strings.Join(d.RemovedTopics, ", ")))
 	}
-	for _, text := range got.value.Outdated {
-		s.narration().Say(terminal.Warn, "%s After the detach, no sync corrects that.", text)
+	for _, text := range d.Outdated {
+		warnings = append(warnings, text+" After the detach, no sync corrects that.")
 	}
-	if removed := got.value.RemovedTopics; len(removed) > 0 {
-		s.narration().Say(terminal.Warn, "After the detach, these topics exist only on AWS: %s.", strings.Join(removed, ", "))
-	}
-	return got, nil
+	return warnings
 }

@@ -43,3 +43,14 @@ func TestDetachNamesUnreadableTopicsBeforeItAsks(t *testing.T) {
 	m.run(typed("n\n"), "migrate detach --force").wantExit(1, "The local topic news is not synced", "canceled")
 	m.run(typed("y\n"), "migrate detach --force").wantExit(0, "Detached the AWS account")
 }
+
+func TestDetachNamesWhatWasNeverImportedBeforeItAsks(t *testing.T) {
+	m := newMoveWithKeys(t)
+	const policy = `{"Statement":{"Effect":"Deny","Principal":"*","Action":"sqs:*","Condition":{"StringEquals":{"aws:Unknown":"1"}}}}`
+	m.aws.sqs("CreateQueue", `{"QueueName":"odd","Attributes":{"Policy":%q}}`, policy)
+	m.run(typed(""), "migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr()).wantExit(0, "cannot be imported")
+
+	const warning = "The queue odd was never imported"
+	m.run(typed("n\n"), "migrate detach").wantExit(1, warning, "canceled")
+	m.run(typed("y\n"), "migrate detach").wantExit(0).wantOccurrences(warning, 1)
+}

@@ -4,77 +4,29 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
+	"net/url"
 	"slices"
 	"strings"
 
 	"queues/gateway/admin/apitypes"
 )
 
-// A pattern selects migrating queues or topics. It is a comma-separated list of names, which may have the wildcards of
-// [path.Match].
-
-// isPattern reports whether an argument is a pattern, as opposed to a single name.
+// isPattern reports whether an argument is a pattern for [apitypes.MatchesPattern], as opposed to a single name.
 func isPattern(text string) bool { return strings.ContainsAny(text, "*?[,") }
 
-func matchesPattern(pattern, name string) bool {
-	for part := range strings.SplitSeq(pattern, ",") {
-		if matches, _ := path.Match(part, name); matches { // a malformed pattern matches nothing
-			return true
-		}
-	}
-	return false
-}
-
-// patternFor returns a short pattern that matches all names, and none of the excluded names.
+// patternFor returns a pattern that matches all names, and none of the excluded names.
 func patternFor(names, excluded []string) string {
 	if len(excluded) == 0 {
 		return "*"
 	}
-
-	matchCounts := map[string]int{}
-	for _, name := range names {
-		for _, wildcard := range wildcardsFor(name) {
-			matchCounts[wildcard]++
-		}
-	}
-	for _, name := range excluded {
-		for _, wildcard := range wildcardsFor(name) {
-			delete(matchCounts, wildcard)
-		}
-	}
-
-	var parts []string
-	isChosen := map[string]bool{}
-	for _, name := range names {
-		wildcards := wildcardsFor(name)
-		if slices.ContainsFunc(wildcards, func(wildcard string) bool { return isChosen[wildcard] }) {
-			continue
-		}
-
-		best := slices.MaxFunc(wildcards, func(a, b string) int { return matchCounts[a] - matchCounts[b] })
-		if matchCounts[best] < 2 {
-			best = name
-		}
-		isChosen[best] = true
-		parts = append(parts, best)
-	}
-	return strings.Join(parts, ",")
-}
-
-// wildcardsFor returns the patterns PREFIX* and *SUFFIX that match a name, longest first.
-func wildcardsFor(name string) (all []string) {
-	for n := len(name); n > 0; n-- {
-		all = append(all, name[:n]+"*", "*"+name[len(name)-n:])
-	}
-	return all
+	return strings.Join(names, ",")
 }
 
 // keepMatching removes the queues and topics that do not match a pattern from m.
 func keepMatching(m *apitypes.Migration, pattern string) {
-	m.Queues = slices.DeleteFunc(m.Queues, func(u apitypes.Upstream) bool { return !matchesPattern(pattern, u.Queue) })
-	m.Topics = slices.DeleteFunc(m.Topics, func(t apitypes.MigratingTopic) bool { return !matchesPattern(pattern, t.Topic) })
-	m.NotImported = slices.DeleteFunc(m.NotImported, func(r apitypes.NotImported) bool { return !matchesPattern(pattern, r.Name) })
+	m.Queues = slices.DeleteFunc(m.Queues, func(u apitypes.Upstream) bool { return !apitypes.MatchesPattern(pattern, u.Queue) })
+	m.Topics = slices.DeleteFunc(m.Topics, func(t apitypes.MigratingTopic) bool { return !apitypes.MatchesPattern(pattern, t.Topic) })
+	m.NotImported = slices.DeleteFunc(m.NotImported, func(r apitypes.NotImported) bool { return !apitypes.MatchesPattern(pattern, r.Name) })
 }
 
 // requireMatches returns an error with one line for each part of a pattern that matches none of the names, so that a
@@ -82,18 +34,31 @@ func keepMatching(m *apitypes.Migration, pattern string) {
 func requireMatches(pattern string, names []string, format string) error {
 	var failures []error
 	for part := range strings.SplitSeq(pattern, ",") {
-		if !slices.ContainsFunc(names, func(name string) bool { return matchesPattern(part, name) }) {
+		if !slices.ContainsFunc(names, func(name string) bool { return apitypes.MatchesPattern(part, name) }) {
 			failures = append(failures, fmt.Errorf(format+`; see "queues migrate status"`, part))
 		}
 	}
 	return errors.Join(failures...)
 }
 
+// refreshNone is the pattern for a command that needs no message counts from [session.readMigration].
+const refreshNone = ""
+
+// readMigration returns the whole migration, with current counts for the queues that match the pattern refresh. Each
+// match costs a call to AWS, and the server waits only briefly for all of those calls.
+func (s *session) readMigration(ctx context.Context, refresh string) (m apitypes.Migration, err error) {
+	if len(refresh) > apitypes.MaxRefreshBytes {
+		refresh = "*"
+	}
+	err = s.Get(ctx, migrationPath, url.Values{"refresh": {refresh}}, &m)
+	return m, err
+}
+
 // matchingQueues returns the queues with an upstream that match a pattern. If a part of the pattern matches nothing, it
-// returns an error together with the queues of the other parts.
-func (s *session) matchingQueues(ctx context.Context, pattern string) ([]apitypes.Upstream, error) {
-	var m apitypes.Migration
-	if err := s.Get(ctx, migrationPath, nil, &m); err != nil {
+// returns an error together with the queues of the other parts. It passes refresh to [session.readMigration].
+func (s *session) matchingQueues(ctx context.Context, pattern, refresh string) ([]apitypes.Upstream, error) {
+	m, err := s.readMigration(ctx, refresh)
+	if err != nil {
 		return nil, err
 	}
 
@@ -106,7 +71,7 @@ func (s *session) migratingQueues(ctx context.Context, name, pattern string) ([]
 	if name != "" {
 		return []string{name}, nil
 	}
-	queues, err := s.matchingQueues(ctx, pattern)
+	queues, err := s.matchingQueues(ctx, pattern, refreshNone)
 	return queueNames(queues), err
 }
 
@@ -118,20 +83,44 @@ func queueNames(queues []apitypes.Upstream) (names []string) {
 }
 
 // tryEach calls do for each name until ctx ends. A failure does not stop the other calls. It returns the names whose call
-// has succeeded, and an error with one line for each failure.
+// has succeeded, and an error with one line for each distinct failure. Each line starts with its names as a pattern.
 func tryEach(ctx context.Context, names []string, do func(name string) error) (succeeded []string, _ error) {
-	var failures []error
+	var failed []string
+	var interruption error
+	errorOf := map[string]error{}
 	for _, name := range names {
 		if ctx.Err() != nil {
-			failures = append(failures, fmt.Errorf("interrupted before %s: %w", name, ctx.Err()))
+			interruption = fmt.Errorf("interrupted before %s: %w", name, ctx.Err())
 			break
 		}
 
 		if err := do(name); err != nil {
-			failures = append(failures, fmt.Errorf("%s: %w", name, err))
+			failed = append(failed, name)
+			errorOf[name] = err
 		} else {
 			succeeded = append(succeeded, name)
 		}
 	}
-	return succeeded, errors.Join(failures...)
+
+	var failures []error
+	for _, group := range groupInOrder(failed, func(name string) string { return errorOf[name].Error() }) {
+		failures = append(failures, fmt.Errorf("%s: %w", strings.Join(group, ","), errorOf[group[0]]))
+	}
+	return succeeded, errors.Join(append(failures, interruption)...)
+}
+
+// checkEach is [tryEach] with a progress bar, for checks of queues that call AWS and print nothing.
+func (s *session) checkEach(ctx context.Context, names []string, check func(name string) error) (passed []string, _ error) {
+	defer s.errOut.EndProgress()
+
+	done := 0
+	return tryEach(ctx, names, func(name string) error {
+		s.showCheckProgress(done, len(names))
+		done++
+		return check(name)
+	})
+}
+
+func (s *session) showCheckProgress(done, total int) {
+	s.errOut.Progress(int64(done), int64(total), "Checked %d of %d queues.", done, total)
 }

@@ -15,7 +15,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-// maxDetailed is the largest number of queues and topics that the status shows one by one, unless they are asked for.
+// maxDetailed is the largest number of queues and topics that the status and the checks show one by one, unless they are asked for.
 const maxDetailed = 10
 
 // migrateStatusCommand is "queues migrate status".
@@ -36,8 +36,8 @@ func (c *migrateStatusCommand) Validate(line *kong.Context) error {
 }
 
 func (c *migrateStatusCommand) Run(ctx context.Context, s *session) error {
-	var m apitypes.Migration
-	if err := s.Get(ctx, migrationPath, nil, &m); err != nil {
+	m, err := s.readMigration(ctx, cmp.Or(c.Name, "*"))
+	if err != nil {
 		return err
 	}
 	if c.Name == "" {
@@ -152,7 +152,7 @@ func (s *session) printHowToFinish(queues []apitypes.Upstream) {
 
 	s.out.BlankLine()
 	s.out.Say(terminal.Plain, "This server keeps pulling from each queue that exists on AWS, and cannot know whether anyone will send to it again. "+
-		"Keep every queue that S3, SNS or EventBridge feeds, because deleting it silently loses their events. "+
+		"Keep a queue if S3, EventBridge or a topic that still gets publishes on AWS feeds it, because deleting it silently loses their events. "+
 		"To finish another local queue, wait until its counts on AWS have been zero for several minutes, delete it on AWS (dead-letter queues last), and then detach it.")
 	s.out.Say(terminal.Warn, deleteQueueWarning)
 	s.printCommand("  aws sqs delete-queue --endpoint-url " + strings.TrimSuffix(endpoint, "/") + " --queue-url " + account + "NAME")

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -73,12 +74,25 @@ func TestSummaryGroupsProblemsAndAdvisesOnlyReadyResources(t *testing.T) {
 		}
 	}
 	want := []string{
-		"migrate switch --queue 'jobs-*' --to pull",
-		"migrate switch --queue 'jobs-*' --to local",
-		"migrate switch --topic 'news-*' --to local",
+		"migrate switch --queue 'jobs-0,jobs-1,jobs-2,jobs-3' --to pull",
+		"migrate switch --queue 'jobs-0,jobs-1,jobs-2,jobs-3' --to local",
+		"migrate switch --topic 'news-0,news-1,news-2,news-3' --to local",
 	}
 	if diff := cmp.Diff(want, advised); diff != "" {
 		t.Errorf("advised commands (-want +got):\n%s", diff)
 	}
 	m.wantListed("local 5 4")
+}
+
+func TestStatusReadsOnlyTheNamedQueuesOnAWS(t *testing.T) {
+	m := newMove(t, "jobs", "other")
+	m.add("jobs")
+	m.add("other")
+	m.clock.Advance(10 * time.Second) // the cached counts expire
+	m.aws.run(piped(""), "send jobs m").wantExit(0)
+	m.run(typed(""), "migrate status jobs").wantExit(0).wantRow("jobs proxy 0 1")
+
+	// If that status had read the other queue, its zero would still be cached.
+	m.aws.run(piped(""), "send other m").wantExit(0)
+	m.run(typed(""), "migrate status other").wantExit(0).wantRow("other proxy 0 1")
 }

@@ -36,7 +36,7 @@ func migratingResources(m *apitypes.Migration) (all []migratingResource) {
 	return all
 }
 
-// printMigrationSummary prints a status whose length does not depend on the number of queues and topics.
+// printMigrationSummary prints a status whose number of lines does not depend on the number of queues and topics.
 func (s *session) printMigrationSummary(m *apitypes.Migration) {
 	printTopicsError(s.out, m)
 	s.printStageCounts(m)
@@ -51,6 +51,8 @@ func (s *session) printMigrationSummary(m *apitypes.Migration) {
 }
 
 func (s *session) printStageCounts(m *apitypes.Migration) {
+	hasTopics := len(m.Topics) > 0 // topics migrate only while the account is attached
+
 	var rows []terminal.Row
 	for _, stage := range upstream.Stages {
 		var queues, topics, local, remote int64
@@ -72,14 +74,23 @@ func (s *session) printStageCounts(m *apitypes.Migration) {
 			}
 		}
 
-		if queues+topics > 0 {
-			rows = append(rows, terminal.Cells(string(stage), number(queues), number(topics), number(local), number(remote)+unknown))
+		if queues+topics == 0 {
+			continue
 		}
+
+		cells := []string{string(stage), number(queues)}
+		if hasTopics {
+			cells = append(cells, number(topics))
+		}
+		rows = append(rows, terminal.Cells(append(cells, number(local), number(remote)+unknown)...))
 	}
 
-	s.out.Table([]terminal.Column{
-		{Title: "Stage"}, {Title: "Queues", Right: true}, {Title: "Topics", Right: true}, {Title: "Local", Right: true}, {Title: "Upstream", Right: true},
-	}, rows)
+	columns := []terminal.Column{{Title: "Stage"}, {Title: "Queues", Right: true}}
+	if hasTopics {
+		columns = append(columns, terminal.Column{Title: "Topics", Right: true})
+	}
+	columns = append(columns, terminal.Column{Title: "Local", Right: true}, terminal.Column{Title: "Upstream", Right: true})
+	s.out.Table(columns, rows)
 }
 
 func hasUnknownCounts(u apitypes.Upstream) bool { return u.UpstreamMessages == nil && !u.Missing }

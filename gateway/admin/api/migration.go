@@ -8,20 +8,29 @@ import (
 	"queues/engine/auth"
 	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
 )
 
 func getMigration(r *request) (any, error) {
 	if err := r.authorizeList(); err != nil {
 		return nil, err
 	}
-	return currentMigration(r)
+
+	refresh := "*"
+	if r.query.Has("refresh") {
+		refresh = r.query.Get("refresh")
+	}
+	if len(refresh) > apitypes.MaxRefreshBytes {
+		return nil, jsonapi.Invalid("The parameter refresh must have at most %d bytes.", apitypes.MaxRefreshBytes)
+	}
+	return currentMigration(r, refresh)
 }
 
 // currentMigration returns the progress of the migration from AWS for the queues and topics that the
-// caller may see, after refreshing the upstream message counts. Operators get all of them, because a rollback
-// that skipped a queue would strand its messages. Only operators get the AWS account's problems and the upstreams'
-// senders, which can name any resource.
-func currentMigration(r *request) (any, error) {
+// caller may see, after reading the upstreams of the queues that match the pattern refresh. Operators get every queue
+// and topic, because a rollback that skipped a queue would strand its messages. Only operators get the AWS account's
+// problems and the upstreams' senders, which can name any resource.
+func currentMigration(r *request, refresh string) (any, error) {
 	s, err := viewFor(r, 0)
 	if err != nil {
 		return nil, err
@@ -37,7 +46,12 @@ func currentMigration(r *request) (any, error) {
 		}
 	}
 
-	measureUpstreams(r, func(id engine.QueueID) bool { return seen[id] })
+	selected := map[engine.QueueID]bool{}
+	for _, u := range r.api.options.Upstreams.All() {
+		selected[u.QueueID] = seen[u.QueueID] && apitypes.MatchesPattern(refresh, u.Queue.Name)
+	}
+	measureUpstreams(r, func(id engine.QueueID) bool { return selected[id] })
+
 	status, err := r.api.options.Account.Status(r.ctx, r.space)
 	if err != nil {
 		return nil, err
@@ -78,11 +92,16 @@ func currentMigration(r *request) (any, error) {
 		out.Account.Advice = apitypes.Advice(status.Advice)
 		out.Account.TopicsError = a.TopicsError
 		out.Account.Outdated = status.Outdated
-		for _, resource := range status.NotImported {
-			out.NotImported = append(out.NotImported, apitypes.NotImported{ResourceName: resource.ResourceName, Error: resource.Error})
-		}
+		out.NotImported = notImportedOf(status.NotImported)
 	}
 	return out, nil
+}
+
+func notImportedOf(resources []upstream.Resource) (all []apitypes.NotImported) {
+	for _, resource := range resources {
+		all = append(all, apitypes.NotImported{ResourceName: resource.ResourceName, Error: resource.Error})
+	}
+	return all
 }
 
 // denialRemedy is for an operator whom the policy of a migrating queue or topic denies.
@@ -126,7 +145,7 @@ func attachAccount(r *request) (any, error) {
 	}
 
 	r.audit("%s", cmp.Or(in.Endpoint, "AWS"))
-	return currentMigration(r)
+	return currentMigration(r, "*")
 }
 
 func detachAccount(r *request) (any, error) {
@@ -148,6 +167,7 @@ func detachAccount(r *request) (any, error) {
 		RemovedTopics: append([]string{}, done.RemovedTopics...),
 		SyncFailures:  done.SyncFailures,
 		Outdated:      done.Outdated,
+		NotImported:   notImportedOf(done.NotImported),
 	}, nil
 }
 

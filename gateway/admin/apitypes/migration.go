@@ -1,6 +1,25 @@
 package apitypes
 
-import "queues/engine/upstream"
+import (
+	"path"
+	"strings"
+
+	"queues/engine/upstream"
+)
+
+// MaxRefreshBytes is the length limit of the pattern that selects the upstreams to read for a [Migration].
+const MaxRefreshBytes = 2000
+
+// MatchesPattern reports whether a pattern selects a migrating queue or topic. A pattern is a comma-separated list of
+// names, which may have the wildcards of [path.Match]. An empty or malformed part selects nothing.
+func MatchesPattern(pattern, name string) bool {
+	for part := range strings.SplitSeq(pattern, ",") {
+		if matches, _ := path.Match(part, name); matches { // false for a malformed part
+			return true
+		}
+	}
+	return false
+}
 
 // Migration describes the migration of one account and region. Its lists are ordered by name.
 type Migration struct {
@@ -70,6 +89,8 @@ type Detached struct {
 	SyncFailures []string `json:"syncFailures,omitempty"`
 	// Outdated is as in [AttachedAccount].
 	Outdated []string `json:"outdated,omitempty"`
+	// NotImported has the queues and topics that the server has never had, which stay on AWS.
+	NotImported []NotImported `json:"notImported,omitempty"`
 }
 
 // TopicSwitched is the response to the [Switch] of a topic.

@@ -122,10 +122,10 @@ const Account = ({ id, region, synced, topicsError, blockers, next }: NonNullabl
 const HowToFinish = () => (
   <div class="explanation above-4">
     <p>
-      <b>This server keeps pulling from each queue that exists on AWS.</b> Keep every queue that S3, SNS or
-      EventBridge feeds, because deleting it silently loses their events. To finish another local queue, wait
-      until its counts on AWS have been zero for several minutes, delete it on AWS (dead-letter queues last),
-      and then detach it.
+      <b>This server keeps pulling from each queue that exists on AWS.</b> Keep a queue if S3, EventBridge or
+      a topic that still gets publishes on AWS feeds it, because deleting it silently loses their events. To
+      finish another local queue, wait until its counts on AWS have been zero for several minutes, delete it
+      on AWS (dead-letter queues last), and then detach it.
     </p>
     <p class="warn above-1">
       DeleteQueue through this server's endpoint deletes the local queue and its messages, so pass AWS's own{' '}
