@@ -62,7 +62,7 @@ func splitCauses(err error) []string {
 
 var (
 	// ordinaryWord matches the first word of a line, unless it is a path, a flag, an identifier or a label.
-	ordinaryWord = regexp.MustCompile(`^([a-z]+)(?:[ ,;]|$)`)
+	ordinaryWord = regexp.MustCompile(`^([a-z]+)(?:[ ;]|,?$|, )`)
 	// nameAsSubject matches a line such as "jobs is paused", whose first word may be a name from the server.
 	nameAsSubject = regexp.MustCompile(`^\w+ (is|has|was|does|cannot|already|still|needs) `)
 	// finishedLine matches a line that needs no period, because it is indented, or ends in punctuation, the
