@@ -149,7 +149,7 @@ func TestOverviewShowsBacklogAndErrorQueue(t *testing.T) {
 	p.run("ErrorQueue", func(_ *testing.T, p *page) {
 		p.visit("/q/orders_error")
 		p.see("Nothing was compared.*detail.provider broken 3.*account")
-		p.seeNo(" share ")
+		p.seeNo("stands out")
 		p.audit()
 
 		p.click("button", "Dismiss")

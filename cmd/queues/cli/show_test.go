@@ -8,6 +8,7 @@ import (
 
 	"queues/cmd/queues/cli"
 	"queues/cmd/queues/server"
+	"queues/engine/base/polltest"
 )
 
 type sent struct {
@@ -41,6 +42,31 @@ func TestTables(t *testing.T) {
 	w.run(typed(""), "show dead -n3").wantExit(0).wantGolden("show-dead")
 	w.run(typed(""), "show mails", m.Sequence).wantExit(0).wantGolden("message")
 	w.run(typed(""), "redrive dead --dry-run --where provider=acme --set provider=next").wantExit(0).wantGolden("dry-run")
+}
+
+func TestShowComparesDeadLettersWithProcessedMessages(t *testing.T) {
+	t.Parallel()
+	w := withDeadLetters(t, 11)
+	const body = `{"provider":"good"}`
+
+	// An operator's deletes do not count.
+	w.run(piped(strings.Repeat(body+"\n", 10)), "send jobs --lines").wantExit(0)
+	w.run(piped(""), "receive jobs --delete --count 10").wantExit(0)
+	w.run(typed(""), "show dead -n0").wantExit(0, "Nothing was compared")
+
+	// A slow machine may skip messages.
+	polltest.Until(t, "a sample of 10 messages", func() bool {
+		w.send("jobs", body, "-a", "app=shop")
+		w.sqs("DeleteMessage", `{"QueueUrl":"jobs","ReceiptHandle":%q}`, w.receive("jobs")[0].ReceiptHandle)
+
+		var view struct{ Shared struct{ Processed int } }
+		w.run(piped(""), "show dead -n0").wantExit(0).decode(&view)
+		return view.Shared.Processed >= 10
+	})
+	w.run(typed(""), "show dead -n0").wantExit(0,
+		"Of 12  Dead letters  Processed  Common values",
+		"   11           91%         0%  --where provider=acme",
+		"provider=acme stands out: 91% of dead letters have it, and 0% of 1")
 }
 
 // Programs get every queue, one a line, over more than one page of the API.

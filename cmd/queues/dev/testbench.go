@@ -86,6 +86,7 @@ func (s *session) testBenchAPI(endpoint func(host string) string) *testbench.Ben
 	embedded, _ := s.Store.(*sqlite.Store)
 	data := &state.State{
 		Recent:        s.Recent,
+		Sampler:       s.Sampler,
 		Embedded:      embedded,
 		Wakeups:       s.Wakeups,
 		Consumers:     s.Consumers,

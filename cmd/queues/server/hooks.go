@@ -11,6 +11,7 @@ import (
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/monitor/recent"
+	"queues/engine/triage/search"
 	"queues/gateway"
 	"queues/gateway/admin"
 	"queues/gateway/awsapi"
@@ -56,6 +57,7 @@ type Parts struct {
 	// is nil unless the admin port or the test bench reads it.
 	Store     engine.Store
 	Recent    *recent.Store
+	Sampler   *search.Sampler
 	Wakeups   *engine.Wakeups
 	Consumers *consumer.Registry
 	// Services has the engine and the services that a configuration file can configure.
@@ -82,6 +84,7 @@ func (s *Server) callOpened(wakeups *engine.Wakeups) error {
 	return s.config.Hooks.Opened(Parts{
 		Server: s, Log: s.log, FlushLog: s.output.flush, Stdout: s.config.Stdout, FirstStart: s.firstStart,
 		Store: s.store, Recent: s.recent, Wakeups: wakeups, Consumers: s.consumers,
+		Sampler:  s.sampler,
 		Services: s.reconciler(), Watcher: s.fileWatcher, Probes: s.probes,
 		NewAPI: s.route, URLOf: s.urlOf, OnClose: s.stopOnClose,
 	})

@@ -51,10 +51,10 @@ type Field struct {
 func (f Field) Text() string { return unquote(f.Raw) }
 
 // Fields returns up to 100 fields of a JSON body, the least nested first, and only the first 10 elements of
-// each array.
-func (b Body) Fields() (fields []Field) {
+// each array. truncated is true if the body may have further fields that only their number excludes.
+func (b Body) Fields() (fields []Field, truncated bool) {
 	if !isDocument(b.Text) {
-		return nil
+		return nil, false
 	}
 
 	payload := b.payloadPath()
@@ -80,12 +80,14 @@ func (b Body) Fields() (fields []Field) {
 					fields = append(fields, Field{Path: path, Raw: m.raw, Role: b.roleOf(path, payload), offset: offset})
 				} else if len(next) < maxFields {
 					next = append(next, Field{Path: parent.Path + m.key + ".", Raw: m.raw, offset: offset})
+				} else {
+					truncated = true
 				}
 			}
 		}
 		level = next
 	}
-	return fields
+	return fields, truncated || len(fields) == maxFields
 }
 
 // roleOf returns the role of the field at path in a body that has its payload at the path payload.
@@ -185,7 +187,8 @@ func (b Body) Summary(size int) string {
 		return ""
 	}
 
-	fields := slices.DeleteFunc(b.Fields(), func(f Field) bool { return f.Role == Envelope })
+	fields, _ := b.Fields()
+	fields = slices.DeleteFunc(fields, func(f Field) bool { return f.Role == Envelope })
 	// This puts the labels first, and otherwise keeps the order of the body.
 	slices.SortFunc(fields, func(a, b Field) int { return cmp.Or(cmp.Compare(a.Role, b.Role), a.offset-b.offset) })
 

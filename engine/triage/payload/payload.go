@@ -37,7 +37,7 @@ type Body struct {
 }
 
 // Decode removes the encodings of a body. It allocates little for a body that has none.
-func Decode(body string) Body { return decode(body, MaxBytes) }
+func Decode(body string) Body { return DecodeUpTo(body, MaxBytes) }
 
 // Budget limits the total [Body].Cost of the bodies that one request decodes. The zero value is unspent.
 type Budget struct{ spent int }
@@ -50,12 +50,13 @@ func (b *Budget) limit() int { return min(MaxBytes, max(budgetBytes-b.spent, 0))
 
 // Decode is like [Decode], but returns incomplete bodies once the budget is spent.
 func (b *Budget) Decode(body string) Body {
-	decoded := decode(body, b.limit())
+	decoded := DecodeUpTo(body, b.limit())
 	b.spent += decoded.Cost
 	return decoded
 }
 
-func decode(body string, limit int) Body {
+// DecodeUpTo is like [Decode], but decodes at most limit bytes instead of [MaxBytes].
+func DecodeUpTo(body string, limit int) Body {
 	e := expander{decoder: decoder{remaining: limit}}
 	text, layers := e.unwrap(body, true, 0)
 	e.note(layers...)

@@ -110,7 +110,8 @@ func TestFieldsBeginWithTheLeastNested(t *testing.T) {
 	t.Parallel()
 	body := ` {"a":1.50,"list":[{"x":"]"}],"b":{"c":"\u00e4\"","deep":{"e":1},"\u0064":null},"` + strings.Repeat("k", 257) + `":1,"z":true}`
 	var got []string
-	for _, f := range Decode(body).Fields() {
+	fields, _ := Decode(body).Fields()
+	for _, f := range fields {
 		got = append(got, f.Path+"="+f.Text())
 	}
 	if want := []string{"a=1.50", "z=true", `b.c=ä"`, "b.d=null", "list.0.x=]", "b.deep.e=1"}; !slices.Equal(got, want) {
@@ -129,7 +130,8 @@ func FuzzDecode(f *testing.F) {
 			t.Fatalf("Decode(%q) = %q with the summary %q, want JSON to stay valid and a summary of at most 100 bytes", body, got.Text, got.Summary(100))
 		}
 
-		for _, field := range got.Fields() {
+		fields, _ := got.Fields()
+		for _, field := range fields {
 			if found, incomplete := new(Budget).HasFields(body, map[string][]string{field.Path: {field.Text()}}); !found && !incomplete && !got.Incomplete {
 				t.Errorf("HasFields(%q) = false for its own field %+v, want true", body, field)
 			}

@@ -88,7 +88,11 @@ func acknowledge(r *request) (any, error) {
 		return nil, err
 	}
 
-	outcomes, err := g.Acknowledge(r.ctx, engine.AcknowledgeHandlesParams{Handles: []string{in.ReceiptHandle}, Stale: engine.RejectStale})
+	outcomes, err := g.Acknowledge(r.ctx, engine.AcknowledgeHandlesParams{
+		Handles:    []string{in.ReceiptHandle},
+		Stale:      engine.RejectStale,
+		ByOperator: true,
+	})
 	if err != nil {
 		return nil, err
 	}

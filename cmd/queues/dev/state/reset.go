@@ -15,12 +15,14 @@ import (
 	"queues/engine/monitor/recent"
 	"queues/engine/store/sqlite"
 	"queues/engine/topic"
+	"queues/engine/triage/search"
 	"queues/gateway/admin/apitypes"
 )
 
 // State holds the server components whose state a test can change.
 type State struct {
-	Recent *recent.Store
+	Recent  *recent.Store
+	Sampler *search.Sampler
 	// Embedded is nil with PostgreSQL.
 	Embedded      *sqlite.Store
 	Wakeups       *engine.Wakeups
@@ -67,7 +69,11 @@ func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues boo
 		err = r.clearAlarms(ctx, s.Alarms)
 	}
 	if err == nil {
-		err = s.Recent.Rewrite(func(store engine.Store) ([]engine.QueueID, error) { return r.run(ctx, store) })
+		err = s.Recent.Rewrite(func(store engine.Store) ([]engine.QueueID, error) {
+			cleared, err := r.run(ctx, store)
+			s.Sampler.Forget(cleared) // these queues were cleared even if a later queue failed
+			return cleared, err
+		})
 	}
 	if err == nil && s.Embedded != nil {
 		err = s.Embedded.EndCooldowns(ctx, r.matches)

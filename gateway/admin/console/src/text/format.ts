@@ -96,3 +96,7 @@ export function summarizeNames(names: string[], shown = 1, total = names.length)
   const first = names.slice(0, shown)
   return first.join(', ') + (total > first.length ? ` and ${formatInteger(total - first.length)} more` : '')
 }
+
+/** Formats a share as a percentage. Only none is 0%, and only all is 100%. */
+export const formatShare = (count: number, of: number) =>
+  count > 0 && 100 * count < of ? '<1%' : `${Math.floor((100 * count) / of)}%`

@@ -16,7 +16,7 @@ import { useMessages } from '../queue/useMessages'
 import { ViewTabs } from '../queue/ViewTabs'
 import { MessagePanel } from './MessagePanel'
 import { Redrive } from './Redrive'
-import { dominantValue, CommonValues, useCommonValues } from './CommonValues'
+import { CommonValues, Comparison, sharedError, useCommonValues } from './CommonValues'
 import { useSelection } from './useSelection'
 import { hasFilter } from './useDryRun'
 
@@ -108,6 +108,7 @@ export function Triage({ queue, server }: { queue: Queue; server?: Schema['Serve
       </PageHeader>
       {queue.isDeadLetterQueue && <Problems queue={queue} />}
       {queue.isDeadLetterQueue && total > 0 && <Arrivals shared={shared.data} />}
+      {queue.isDeadLetterQueue && total > 0 && shared.data && <Comparison shared={shared.data} />}
       {queue.failingCalls && <FailingCalls failing={queue.failingCalls} server={server} />}
       <Tasks queue={name} version={queue} />
       {total === 0 && !chosen ? (
@@ -214,15 +215,15 @@ export function Triage({ queue, server }: { queue: Queue; server?: Schema['Serve
 
 function Arrivals({ shared }: { shared?: Schema['Shared'] }) {
   if (!shared?.recent || !shared.since) return null
-  const clue = dominantValue(shared)
+  const clue = sharedError(shared)
   const recent = formatInteger(shared.recent)
   return (
     <p class="note above-2">
       {shared.sampled < shared.of && 'At least '}
       {pluralize(shared.recent, 'message')} arrived since <Time precision="min" at={shared.since} />
-      {clue && (clue.recent ?? 0) > 1 && (
+      {clue && clue.recent > 1 && (
         <>
-          , and {clue.recent === shared.recent ? `all ${recent}` : `${formatInteger(clue.recent!)} of them`}{' '}
+          , and {clue.recent === shared.recent ? `all ${recent}` : `${formatInteger(clue.recent)} of them`}{' '}
           share <b>{clue.text}</b>
         </>
       )}
