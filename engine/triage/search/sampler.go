@@ -5,6 +5,7 @@ import (
 	"container/list"
 	"context"
 	"log/slog"
+	"math/rand/v2"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -87,14 +88,17 @@ func (s *Sampler) Sample(store engine.Store, queue engine.QueueID, refs []engine
 		return
 	}
 
+	// Often only one message is due, and a sender may begin each batch with the same kind of message.
+	shuffled := slices.Clone(refs)
+	rand.Shuffle(len(shuffled), func(i, k int) { shuffled[i], shuffled[k] = shuffled[k], shuffled[i] })
+
 	// Another goroutine reads, because a store cannot abandon a read that has begun. This also keeps the stack
 	// of the consumer's connection small for its next long poll.
 	wait, done := context.WithTimeout(context.Background(), s.options.MaxWait)
-	ownRefs := slices.Clone(refs)
 	go func() {
 		defer done()
 		defer s.end()
-		s.read(store, into, ownRefs)
+		s.read(store, into, shuffled)
 	}()
 	<-wait.Done()
 }

@@ -89,12 +89,14 @@ type fakeStore struct {
 	engine.Store
 	body  string
 	reads int
+	last  engine.Ref
 	// onRead may be nil.
 	onRead func() error
 }
 
-func (s *fakeStore) Received(context.Context, engine.QueueID, engine.Ref) (engine.Message, error) {
+func (s *fakeStore) Received(_ context.Context, _ engine.QueueID, ref engine.Ref) (engine.Message, error) {
 	s.reads++
+	s.last = ref
 	if s.onRead != nil {
 		return engine.Message{}, s.onRead()
 	}
@@ -132,6 +134,22 @@ func TestReadsOfAQueueAreLimitedWhateverTheirOutcome(t *testing.T) {
 			}
 			wantSampled(t, s, queueID(0), c.want)
 		})
+	}
+}
+
+func TestEachPositionOfABatchIsSampled(t *testing.T) {
+	s, clock := newSampler(time.Minute)
+	store := &fakeStore{}
+	s.Sample(store, queueID(0), make([]engine.Ref, maxProcessed))
+
+	sampled := map[engine.Ref]int{}
+	for range 100 {
+		clock.Advance(sampleInterval)
+		s.Sample(store, queueID(0), []engine.Ref{"first", "second", "third"})
+		sampled[store.last]++
+	}
+	if len(sampled) != 3 {
+		t.Errorf("sampled the positions %v, want all three", sampled)
 	}
 }
 
