@@ -28,8 +28,6 @@ const Step = 5 * time.Second
 type ReceiveLog interface {
 	// LastReceive returns the time of the last receive, even an empty one.
 	LastReceive(engine.QueueID) time.Time
-	// FailedWithOneConsumer reports whether all receives that failed since a time had one consumer.
-	FailedWithOneConsumer(engine.QueueID, time.Time) bool
 	// LateDeletes counts the consecutive late deletes of the consumers that were active since a time.
 	LateDeletes(engine.QueueID, time.Time) diagnose.LateDeleteCount
 	// FailingCalls returns the calls that keep failing. places is [View.Places].

@@ -53,8 +53,10 @@ type caller struct {
 	// recent holds message counts for intervals of stepMillis, beginning with the interval of the latest
 	// call.
 	recent [steps + 1][verbs]uint32
-	// late counts the late deletes since the last delete that was on time.
-	late diagnose.LateDeleteCount
+	// late counts the current run of late deletes, and redelivered counts the punctual deletes of
+	// redelivered messages during that run.
+	late        diagnose.LateDeleteCount
+	redelivered int64
 }
 
 func (c *caller) latest() int64 { return max(c.last[sent], c.last[received], c.last[deleted]) }
@@ -94,17 +96,29 @@ func (cs *callers) record(queue engine.QueueID, who unique.Handle[Who], now int6
 	cs.find(queue, who).count(now, v, n)
 }
 
-// recordDeletes records that a caller deleted n messages. It adds late to the caller's count of
-// consecutive deletes that arrived after the visibility timeout, or resets that count if anyOnTime is
-// true.
-func (cs *callers) recordDeletes(queue engine.QueueID, who unique.Handle[Who], now int64, n int, late diagnose.LateDeleteCount, anyOnTime bool) {
+// deleteTiming sorts the deletes of one request by whether they arrived within the visibility timeout.
+type deleteTiming struct {
+	late diagnose.LateDeleteCount
+	// first counts the punctual deletes after a message's first receive.
+	first int64
+	// redelivered counts the punctual deletes after a later receive.
+	redelivered int64
+}
+
+// recordDeletes records that a caller deleted n messages, and continues or ends its run of late deletes.
+func (cs *callers) recordDeletes(queue engine.QueueID, who unique.Handle[Who], now int64, n int, timing deleteTiming) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	c := cs.find(queue, who)
 	c.count(now, deleted, n)
-	c.late.Add(late)
-	if anyOnTime {
+	c.late.Add(timing.late)
+	c.redelivered += timing.redelivered
+
+	// A worker that holds a job until a set time, as Celery does for a countdown, runs every copy and deletes
+	// the last copy in time. So each late delete accounts for one punctual delete of a redelivered message.
+	if timing.first > 0 || c.redelivered > c.late.Count {
 		c.late = diagnose.LateDeleteCount{}
+		c.redelivered = 0
 	}
 }
 

@@ -194,23 +194,3 @@ func (l *Log) Release(message engine.MessageID, number int) {
 		}
 	})
 }
-
-// FailedWithOneConsumer reports whether all known receives from queue that ended without a delete
-// since the given time belong to exactly one caller.
-func (l *Log) FailedWithOneConsumer(queue engine.QueueID, since time.Time) bool {
-	if l == nil {
-		return false
-	}
-
-	from := since.UnixMilli()
-	now := l.clock.Now().UnixMilli()
-	var last unique.Handle[Who]
-	changes := 0
-	l.receives.scan(func(r *receive, who unique.Handle[Who]) {
-		if r.queue == queue && r.until >= from && r.until <= now && who != last {
-			last = who
-			changes++
-		}
-	})
-	return changes == 1
-}

@@ -2,6 +2,7 @@ package requestlog_test
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -25,7 +26,6 @@ func TestReceivesReportWhoHeldAMessage(t *testing.T) {
 	id, stale := e.receive("a", "q")
 	e.clock.Advance(time.Minute)
 	_, handle := e.receive("b", "q")
-	wantEqual(t, "FailedWithOneConsumer after one timeout", e.FailedWithOneConsumer(q, start), true)
 
 	e.clock.Advance(time.Second)
 	e.do("b", "ChangeMessageVisibility", "q", handle, `"VisibilityTimeout":0`)
@@ -45,10 +45,47 @@ func TestReceivesReportWhoHeldAMessage(t *testing.T) {
 	}
 	wantEqual(t, "receives", got, []string{"1 a 0s 30s true", "2 b 1m0s 1s true", "3 c 1m1s 50s true", "4 d 2m1s 30s false"})
 	wantEqual(t, "the ends in Receives()", ends, []requestlog.End{requestlog.DeletedLate, requestlog.Released, requestlog.TimedOut, requestlog.InFlight})
-	wantEqual(t, "FailedWithOneConsumer after three consumers", e.FailedWithOneConsumer(q, start), false)
 
 	e.do("d", "DeleteMessage", "dead", handle)
 	wantEqual(t, "receives after a delete", len(e.Receives(id)), 3)
+}
+
+func TestRunOfLateDeletes(t *testing.T) {
+	t.Parallel()
+	type deletion struct {
+		receives int
+		held     time.Duration
+	}
+	late := deletion{receives: 1, held: time.Minute}
+	punctual := deletion{receives: 1}
+	lastCopy := deletion{receives: 2}
+
+	for name, test := range map[string]struct {
+		deletes []deletion
+		want    int64
+	}{
+		"EveryJobRunsTwice":               {slices.Repeat([]deletion{late, lastCopy}, 4), 4},
+		"LastCopyIsDeletedFirst":          {slices.Repeat([]deletion{lastCopy, late, late}, 4), 8},
+		"OccasionalLateDelete":            {slices.Repeat([]deletion{punctual, late, lastCopy}, 4), 1},
+		"EndsWithPunctualDelete":          {[]deletion{late, late, late, lastCopy, punctual}, 0},
+		"EndsIfAllMessagesAreRedelivered": {[]deletion{late, late, lastCopy, lastCopy, lastCopy}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := newEnv(t, gatewaytest.Options{})
+			start := e.clock.Now()
+
+			for i, d := range test.deletes {
+				ref := engine.Ref(strconv.Itoa(i))
+				delivery := engine.Delivery{Ref: ref, Receives: d.receives, Deadline: e.clock.Now().Add(30 * time.Second)}
+				e.trace("worker", engine.ActionReceive, idOf(0)).Received([]engine.Delivery{delivery})
+				e.clock.Advance(d.held)
+				e.trace("worker", engine.ActionAcknowledge, idOf(0)).Acknowledged([]engine.Ref{ref}, []error{nil})
+			}
+
+			wantEqual(t, "LateDeletes().Count", e.LateDeletes(idOf(0), start).Count, test.want)
+		})
+	}
 }
 
 // observed is a request that has only an observer.

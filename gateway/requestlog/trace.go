@@ -145,25 +145,27 @@ func (t *Trace) Undone(deliveries []engine.Delivery) {
 // Acknowledged records deletes, and whether they arrived after the visibility timeout.
 func (t *Trace) Acknowledged(refs []engine.Ref, outcomes []error) {
 	t.atMS = t.now()
-	var late diagnose.LateDeleteCount
-	anyOnTime := false
+	var timing deleteTiming
 	for i, ref := range refs {
 		if outcomes[i] == nil {
 			t.messages++
 		}
 		t.log.receives.update(ref, func(r *receive) bool {
 			// A late delete is recorded even if it succeeds, because another consumer may have received the message.
-			if t.recordLateness(r) {
+			switch {
+			case t.recordLateness(r):
 				r.end = DeletedLate
-				late.Add(diagnose.LateDeleteCount{Count: 1, Longest: t.held})
-			} else {
-				anyOnTime = true
+				timing.late.Add(diagnose.LateDeleteCount{Count: 1, Longest: t.held})
+			case r.number > 1:
+				timing.redelivered++
+			default:
+				timing.first++
 			}
 			return outcomes[i] != nil || r.end != InFlight
 		})
 	}
 
-	t.log.callers.recordDeletes(t.queue.ID, t.who, t.atMS, t.messages, late, anyOnTime)
+	t.log.callers.recordDeletes(t.queue.ID, t.who, t.atMS, t.messages, timing)
 }
 
 // Changed records changes of visibility timeouts.

@@ -96,7 +96,7 @@ func TestOverviewShowsFailingCallsAndRemedies(t *testing.T) {
 	p := open(t, s.Console, "/")
 	p.see("Calls that keep failing", "SendMessage invoices QueueDoesNotExist 3", "The queue invoices does not exist", "<img src=x>")
 	p.see("The queue is paused, so its messages are waiting. Resume", "jobs-dlq, which does not exist")
-	p.see("jobs is paused, so it delivers no messages")
+	p.seeNo("jobs is paused, so it delivers no messages")
 	p.seeNo("queues resume")
 	p.run("Incidents", func(_ *testing.T, p *page) { p.audit() })
 
@@ -155,6 +155,64 @@ func TestOverviewShowsBacklogAndErrorQueue(t *testing.T) {
 		p.click("button", "Dismiss")
 		p.seeNo("sent directly")
 	})
+}
+
+func TestOverviewNamesPausedQueueBeforeItHasANotice(t *testing.T) {
+	c, _ := startInProcess(t)
+	c.create("jobs")
+	c.admin("PATCH", "/queues/jobs", `{"paused":true}`, nil)
+
+	open(t, c.console, "/").see("No problems found", "jobs is paused, so it delivers no messages")
+}
+
+func TestFailingQueueOffersTriageOnce(t *testing.T) {
+	c, _ := startInProcess(t)
+	var events []string
+	for i := range 30 {
+		events = append(events, fmt.Sprintf(`{"id":"event-%d","detail-type":"Paid","detail":{"order":"A-%[1]d"}}`, i))
+	}
+	c.deadLetter("jobs", events...)
+
+	p := open(t, c.console, "/")
+	for name, path := range map[string]string{"Overview": "/", "Queue": "/q/jobs"} {
+		p.visit(path)
+		p.see("Messages are failing.*Triage dead letters.*30 dead letters, the latest")
+		p.seeNo("Triage dead letters.*Triage dead letters")
+		p.auditAs(name)
+	}
+
+	p.visit("/q/jobs")
+	p.see("per minute returned")
+	p.click("link", "Triage dead letters")
+	p.click("button", "Redrive…")
+	p.see("detail.order A-29", "jobs is still failing")
+	p.auditAs("Triage")
+}
+
+func TestDuplicatesAppearBesideTheSends(t *testing.T) {
+	s, err := serveAt(server.Config{Listen: anyPort, Admin: anyPort}, time.Now())
+	check(t, err)
+	t.Cleanup(func() { check(t, s.Close()) })
+	c := client{t: t, Caller: s.As("billing"), console: s.Console}
+	send := func() {
+		c.call("SendMessage", "jobs.fifo", demo.Args{"MessageBody": "a", "MessageGroupId": "g", "MessageDeduplicationId": "constant"})
+	}
+
+	c.create("jobs.fifo")
+	send()
+	s.Clock.Advance(2 * time.Minute)
+	s.RunClock()
+	p := open(t, s.Console, "/")
+	p.see("jobs.fifo.*idle")
+
+	send()
+	send()
+	p.see("idle, 2 duplicates discarded")
+	p.auditAs("Overview")
+
+	p.visit("/q/jobs.fifo")
+	p.see("2 duplicates discarded in total")
+	p.auditAs("Queue")
 }
 
 // seeRowWithoutScrolling waits until a table row with its notice matches the pattern

@@ -107,8 +107,9 @@ func TestTopicLifecycle(t *testing.T) {
 	}
 
 	p.pressCtrl(input.Enter)
-	p.see("Published to orders.fifo: 1 delivered", "billing 1 0 0")
+	p.see("Published to orders.fifo: 1 delivered", "billing 1 0 0", "Duplicates discarded in total 0")
 	p.seeNoDialog()
+	p.auditAs("FIFO")
 	if got := s.receive("billing", 2, 60); len(got) != 1 || got[0].Body != "order 7" {
 		t.Errorf("billing got %v, want the bare message once", got)
 	}

@@ -188,12 +188,17 @@ func (s *session) printTopic(t *apitypes.TopicDetail, keepsRecent bool) {
 		}
 	}
 
+	published := number(t.Published) + " per minute, " + number(t.PublishedTotal) + " in total"
+	if t.DeduplicatedTotal > 0 {
+		published += ", and " + count(t.DeduplicatedTotal, "duplicate", "duplicates") + " discarded"
+	}
+
 	s.out.BlankLine()
 	s.out.Fields(
 		terminal.Cells("ARN", t.ARN),
 		terminal.Cells("Attributes", formatPairs(t.Attributes)),
 		terminal.Cells("Tags", formatPairs(t.Tags)),
-		terminal.Cells("Published", number(t.Published)+" per minute, "+number(t.PublishedTotal)+" in total"),
+		terminal.Cells("Published", published),
 		terminal.Cells("Last publish", s.clock(t.LastPublish.Time)),
 	)
 

@@ -174,9 +174,8 @@ func (f *fixture) serverNotices() (notices []diagnose.Notice) {
 	return notices
 }
 
-func (*fixture) LastReceive(engine.QueueID) time.Time                 { return time.Time{} }
-func (*fixture) FailedWithOneConsumer(engine.QueueID, time.Time) bool { return false }
-func (*fixture) CheckEndpoint(string, bool) error                     { return nil }
+func (*fixture) LastReceive(engine.QueueID) time.Time { return time.Time{} }
+func (*fixture) CheckEndpoint(string, bool) error     { return nil }
 
 func (*fixture) FailingCalls(func(string, bool) []engine.Namespace) []diagnose.FailingCall {
 	return nil

@@ -45,6 +45,15 @@ func Age(d time.Duration) string {
 	return "" // not reached: the last unit takes every span
 }
 
+// timeAgo formats the time since an event, such as "8 min ago". It omits the seconds, because the notices of a
+// quiet queue are renewed only once a minute.
+func timeAgo(d time.Duration) string {
+	if d < time.Minute {
+		return "just now"
+	}
+	return Age(d.Truncate(time.Minute)) + " ago"
+}
+
 // Period formats a duration in the largest unit that expresses it exactly, such as "4 days" or "90 s".
 func Period(d time.Duration) string {
 	const day = 24 * time.Hour

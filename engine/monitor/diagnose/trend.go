@@ -20,17 +20,20 @@ type Trend struct {
 	State State
 	// Growth is how many more messages are visible each minute, for [Behind].
 	Growth int64
+	// Added is how many more messages are visible than Minutes minutes ago, for [Behind].
+	Added   int64
+	Minutes int
 	// EmptyIn is the estimated time until the queue is empty, for [Emptying].
 	EmptyIn time.Duration
 }
 
-// String returns the trend for display, such as "+25/min".
+// String returns the trend for display, such as "+125 in 5 min".
 func (p Trend) String() string {
 	switch p.State {
 	case Fails:
 		return "failing"
 	case Behind:
-		return "+" + Number(p.Growth) + "/min"
+		return "+" + Number(p.Added) + " in " + Number(int64(p.Minutes)) + " min"
 	case Emptying:
 		return "empty in " + Age(max(time.Minute, p.EmptyIn.Round(time.Minute)))
 	}
@@ -52,10 +55,11 @@ func TrendOf(q Queue) Trend {
 		return Trend{State: Idle}
 	}
 
-	growth := growthOf(q)
+	growth, minutes := growthOf(q)
 	switch {
 	case growth > 0:
-		return Trend{State: Behind, Growth: growth}
+		added := q.Visible - q.VisibleBefore[len(q.VisibleBefore)-minutes]
+		return Trend{State: Behind, Growth: growth, Added: added, Minutes: minutes}
 	case isFailing(q): // the backlog is small only because messages are in flight or dead-lettered
 		return Trend{State: Fails}
 	case deletesLate(q):
@@ -66,22 +70,28 @@ func TrendOf(q Queue) Trend {
 	return Trend{State: Steady}
 }
 
-// growthOf returns the change in the backlog, in messages per minute.
-func growthOf(q Queue) int64 {
-	minutes := min(trendMinutes, len(q.VisibleBefore))
+// growthOf returns the change in the backlog in messages per minute, and the period over which it is averaged.
+func growthOf(q Queue) (growth int64, minutes int) {
+	minutes = min(trendMinutes, len(q.VisibleBefore))
 	if minutes == 0 || q.Visible <= q.Minute.Deleted { // less than a minute's work
-		return 0
+		return 0, minutes
 	}
 
 	more := q.Visible - q.VisibleBefore[len(q.VisibleBefore)-minutes]
+	lastMinute := q.Visible - q.VisibleBefore[len(q.VisibleBefore)-1]
 	if more < 0 && q.Minute.Received == 0 && q.Minute.Deleted == 0 {
 		// An earlier drain or purge does not predict that the queue will empty.
-		return max(0, q.Visible-q.VisibleBefore[len(q.VisibleBefore)-1])
+		return max(0, lastMinute), 1
+	}
+
+	drains := lastMinute < 0 && q.Minute.Sent == 0 && q.Minute.Deleted > 0
+	if more > 0 && drains { // the burst is over
+		return lastMinute, 1
 	}
 
 	accumulates := q.IsDeadLetterQueue || q.Visible > q.Minute.Sent
 	if more > 0 && q.Minute.Deleted == 0 && accumulates { // do not round slow growth down to zero
-		return max(1, more/int64(minutes))
+		return max(1, more/int64(minutes)), minutes
 	}
-	return more / int64(minutes)
+	return more / int64(minutes), minutes
 }

@@ -180,15 +180,18 @@ func (d *decoder) hasField(container string, at position, values []string) bool 
 }
 
 // Summary describes the decoded body in at most size bytes, for a list. For JSON it returns a flat object that
-// maps paths to values, without the fields whose role is Envelope. Long values end with an ellipsis. It returns
-// "" if the body has neither an encoding nor an envelope.
+// maps paths to values, without the metadata of an envelope or an event. Long values end with an ellipsis. It
+// returns "" if the body has neither an encoding nor such metadata.
 func (b Body) Summary(size int) string {
-	if len(b.Encodings) == 0 && b.payloadPath() == "" {
-		return ""
+	fields := b.eventFields()
+	if fields == nil {
+		if len(b.Encodings) == 0 && b.payloadPath() == "" {
+			return ""
+		}
+		fields, _ = b.Fields()
+		fields = slices.DeleteFunc(fields, func(f Field) bool { return f.Role == Envelope })
 	}
 
-	fields, _ := b.Fields()
-	fields = slices.DeleteFunc(fields, func(f Field) bool { return f.Role == Envelope })
 	// This puts the labels first, and otherwise keeps the order of the body.
 	slices.SortFunc(fields, func(a, b Field) int { return cmp.Or(cmp.Compare(a.Role, b.Role), a.offset-b.offset) })
 

@@ -73,6 +73,26 @@ func TestDecode(t *testing.T) {
 	}
 }
 
+func TestSummaryOfEventShowsItsPayload(t *testing.T) {
+	t.Parallel()
+	const eventBridge = `{"id":"6a7e","detail-type":"Paid","time":"2026-03-04T03:00:00Z","detail":{"order":7}}`
+	const s3 = `{"Records":[{"eventTime":"2026","eventName":"Put","s3":{"s3SchemaVersion":"1.0","object":{"key":"a.jpg","eTag":"d41d"}}}]}`
+
+	for body, want := range map[string]string{
+		eventBridge:               `{"detail-type":"Paid","detail.order":7}`,
+		notification(eventBridge): `{"Message.detail-type":"Paid","Message.detail.order":7}`,
+		s3:                        `{"Records.0.eventName":"Put","Records.0.s3.object.key":"a.jpg"}`,
+
+		`{"specversion":"1.0","id":"1","data":{"order":7},"type":"paid"}`: `{"type":"paid","data.order":7}`,
+		`{"id":"6a7e","detail-type":"Scheduled Event","detail":{}}`:       "",
+		`{"missing":"detail-type","detail":"not an event"}`:               "",
+	} {
+		if got := Decode(body).Summary(1000); got != want {
+			t.Errorf("Decode(%q).Summary(1000) = %q, want %q", body, got, want)
+		}
+	}
+}
+
 func TestOtherBodiesAreUnchanged(t *testing.T) {
 	t.Parallel()
 	for _, body := range []string{

@@ -43,6 +43,7 @@ func TestSendStoresAllMessagesOrNone(t *testing.T) {
 	const good = `{"body":"a","groupId":"g","dedupId":"d"}`
 	e.post("q.fifo", good, `{"body":"no group"}`).wantError(400, "missing_group_id")
 	e.post("q.fifo", good, good).wantStatus(200).wantFields("messages.*.deduplicated", "[false true]")
+	e.get("/api/queues/q.fifo").wantFields("deduplicatedTotal", 1)
 	e.post("q", `{"body":"`+strings.Repeat("x", 1<<20)+`"}`).wantStatus(200)
 }
 

@@ -115,7 +115,8 @@ func (s *callerView) topicsLike(text string) (found []*monitor.Topic) {
 func (s *callerView) topicRow(t *monitor.Topic) apitypes.Topic {
 	row := apitypes.Topic{
 		Name: t.Name.Name, Type: "standard", Published: t.PublishedMinute, PublishedTotal: t.Stats.Totals.Sent, LastPublish: stamp(t.Stats.LastSend),
-		History: make([]int64, engine.KeptMinutes), SubscriptionCount: len(t.Subscriptions), NeedAttention: t.SubscriptionsWithNotices,
+		DeduplicatedTotal: t.Stats.Lifetime.Deduplicated,
+		History:           make([]int64, engine.KeptMinutes), SubscriptionCount: len(t.Subscriptions), NeedAttention: t.SubscriptionsWithNotices,
 		Subscribers: []apitypes.Subscriber{}, Notice: topicNotice(t.Name, t.Worst()),
 	}
 	if t.Name.FIFO() {

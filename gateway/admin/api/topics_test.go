@@ -136,6 +136,7 @@ func TestFIFOTopic(t *testing.T) {
 	const message = `"body":"m","groupId":"g","dedupId":"d"`
 	first := e.publish("t.fifo", message)
 	e.publish("t.fifo", message).wantFields("deduplicated", true, "messageId", first.at("messageId"), "sequence", first.at("sequence"), "outcomes.*.result", "[duplicate]")
+	e.get("/api/topics/t.fifo").wantFields("deduplicatedTotal", 1)
 	e.do("POST", "/api/topics", `{"name":"c.fifo","contentBasedDedup":true}`).wantStatus(201).wantFields("contentBasedDedup", true)
 }
 

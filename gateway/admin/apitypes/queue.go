@@ -23,6 +23,7 @@ type Queue struct {
 	Returned          int64   `json:"returned"`
 	DeadLettered      int64   `json:"deadLettered"`
 	DeadLetteredHour  int64   `json:"deadLetteredHour"`
+	DeduplicatedTotal int64   `json:"deduplicatedTotal,omitempty"`
 	History           History `json:"history"`
 	Trend             Trend   `json:"trend"`
 	DeadLetters       *Target `json:"deadLetters,omitempty"`

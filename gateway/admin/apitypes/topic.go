@@ -8,10 +8,11 @@ type Topic struct {
 	Type string `json:"type"`
 	// Published counts the messages in the last minute. History has a count for each minute of the last
 	// hour.
-	Published      int64   `json:"published"`
-	PublishedTotal int64   `json:"publishedTotal"`
-	LastPublish    Time    `json:"lastPublish,omitzero"`
-	History        []int64 `json:"history"`
+	Published         int64   `json:"published"`
+	PublishedTotal    int64   `json:"publishedTotal"`
+	DeduplicatedTotal int64   `json:"deduplicatedTotal,omitempty"`
+	LastPublish       Time    `json:"lastPublish,omitzero"`
+	History           []int64 `json:"history"`
 	// SubscriptionCount counts all subscriptions, and NeedAttention those that have a notice.
 	SubscriptionCount int `json:"subscriptionCount"`
 	NeedAttention     int `json:"needAttention"`

@@ -2,7 +2,7 @@
 // tests. It creates all data through real API calls, while it advances the server's clock from three days
 // ago to the present.
 //
-// Four of the 20 queues need attention. The consumer of payments fails for the provider stripe-eu, which
+// Four of the 20 queues need attention. The consumer of payments has rejected the provider stripe-eu, which
 // accounts for 405 of 412 dead letters. image-resize has no consumer, and its alarm is firing. One message
 // group of orders.fifo is blocked. newsletter is paused. crm-sync becomes the fifth within five minutes,
 // because its subscription has just been paused. An outage of invoices was resolved a day and a half ago.
@@ -58,7 +58,7 @@ func (s *Shop) GenerateHistory(ctx context.Context, on *server.Server) error {
 	s.Endpoint = "http://" + server.Reachable(on.Addr(), "127.0.0.1")
 	s.Console = "http://" + server.Reachable(on.AdminAddr(), "127.0.0.1")
 	s.home = on.Home()
-	for _, part := range []func(context.Context) error{s.create, s.createTopic, s.createAlarms, s.pastDays, s.lastHour, s.startManagedConsumers, s.dismissOldNotices} {
+	for _, part := range []func(context.Context) error{s.create, s.createTopic, s.createAlarms, s.pastDays, s.dismissOldNotices, s.lastHour, s.startManagedConsumers} {
 		if err := part(ctx); err != nil {
 			return err
 		}
@@ -167,7 +167,7 @@ func (s *Shop) lastHour(ctx context.Context) error {
 // dismissOldNotices dismisses the notices about yesterday's messages, as the shop's operator would have.
 func (s *Shop) dismissOldNotices(ctx context.Context) error {
 	errs := []error{Admin(ctx, http.MethodPost, s.Console+"/api/queues/jordan-test/dismiss", `{"code":"no_consumer"}`, nil)}
-	for _, queue := range []string{"webhooks-out", "emails", "inventory.fifo", "payouts"} {
+	for _, queue := range []string{"webhooks-out", "emails", "inventory.fifo", "payments", "payouts"} {
 		errs = append(errs, Admin(ctx, http.MethodPost, s.Console+"/api/queues/"+queue+"/dismiss", `{"code":"dead_letters"}`, nil))
 	}
 	return errors.Join(errs...)

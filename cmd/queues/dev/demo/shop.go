@@ -71,34 +71,32 @@ func Payment(i int, provider string) string {
 		kind, provider, amount, currency, 58213+i*7, 8100+i*37%900)
 }
 
-// Hint tells the user how to repair the failing payments, which the messages themselves do not reveal.
+// Hint tells the user how to repair the failed payments, which the messages themselves do not reveal.
 const Hint = "The shop's payment provider stripe-eu is now called stripe-eu-2. To repair the messages in payments-dlq, change their provider as you redrive them."
 
-// payments returns a flow whose consumer fails for one payment provider. After the first 405, such
-// messages succeed on their last attempt, so the queue keeps failing while the number of dead letters
-// stays at 412.
+// payments returns a flow whose sender used a provider's old name for 405 messages, which the consumer
+// rejects. The sender has recovered before the history ends, so repairing the dead letters ends the incident.
 func payments() *flow {
-	doomed := map[string]bool{}
+	outdated := 0
 	return &flow{
-		queue: "payments", sender: "checkout-api", receiver: "payments-worker", deadLetters: "payments-dlq", rate: 27,
+		queue:       "payments",
+		sender:      "checkout-api",
+		receiver:    "payments-worker",
+		deadLetters: "payments-dlq",
+		rate:        27,
 		body: func(i int, minute float64) string {
-			if minute > -27 && i%4 != 0 {
+			switch {
+			case minute <= -32 || i%4 == 0:
+				return Payment(i, "adyen")
+			case outdated < 405:
+				outdated++
 				return Payment(i, "stripe-eu")
 			}
-			return Payment(i, "adyen")
+			return Payment(i, "stripe-eu-2")
 		},
 		fails: func(m Message) (bool, int) {
-			switch {
-			case strings.Contains(m.Body, `"adyen"`), strings.Contains(m.Body, `"stripe-eu-2"`):
-				return false, 0
-			case !strings.Contains(m.Body, `"stripe-eu"`):
-				return true, 0 // a wrong repair
-			}
-
-			if len(doomed) < 405 {
-				doomed[m.Body] = true
-			}
-			return doomed[m.Body] || m.Attributes.Receives < maxReceives, 0
+			isKnown := strings.Contains(m.Body, `"adyen"`) || strings.Contains(m.Body, `"stripe-eu-2"`)
+			return !isKnown, 0
 		},
 	}
 }

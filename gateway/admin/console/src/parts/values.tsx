@@ -22,6 +22,13 @@ export const Count = ({ n, tone }: { n: number; tone?: string }) => (
   </span>
 )
 
+/** The number of sends that a FIFO queue has ever discarded as duplicates. */
+export const Duplicates = ({ total }: { total: number }) => (
+  <span title="Sends that repeated a recent deduplication ID, since the queue was created">
+    {pluralize(total, 'duplicate')} discarded
+  </span>
+)
+
 /** A dash for a missing value, with a label for tooltips and screen readers. */
 export const None = ({ label = 'none' }: { label?: string }) => (
   <span class="soft" role="img" aria-label={label} title={label}>

@@ -60,7 +60,10 @@ function headline(
   return { title: 'No problems found' }
 }
 
-/** Names the paused queues, because a pause gets a notice only after messages have waited for minutes. */
+/**
+ * Names the paused queues while no queue has a problem, because a pause gets a notice only after messages
+ * have waited for minutes.
+ */
 function PausedQueues({ count }: { count: number }) {
   const { data } = useLoad(
     count,
@@ -139,7 +142,7 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
           .
         </p>
       ))}
-      <PausedQueues count={summary.paused} />
+      {!summary.needAttention && <PausedQueues count={summary.paused} />}
       <TopicNotices notices={topicNotices} />
       <FailingCalls failing={failingCalls} server={server} />
       <Tasks version={data.rev} />

@@ -1,6 +1,6 @@
 import type { Schema } from '../../api/client'
 import { Sparkline, HistoryColumn } from '../../parts/Sparkline'
-import { Age, Count, nameClass, None } from '../../parts/values'
+import { Age, Count, Duplicates, nameClass, None } from '../../parts/values'
 import { NoticeRow } from '../../parts/NoticeRow'
 import { LiveTable } from '../../parts/LiveTable'
 import { href, queuePath } from '../../state/route'
@@ -117,21 +117,37 @@ function Row({ queue, can }: { queue: Queue; can: Schema['Can'] }) {
           {queue.delayed > 0 && (
             <span class="soft desktop-only">, {formatCompact(queue.delayed)} delayed</span>
           )}
+          {trend.state === 'idle' && !!queue.deduplicatedTotal && (
+            <span class="desktop-only">
+              , <Duplicates total={queue.deduplicatedTotal} />
+            </span>
+          )}
         </td>
         <td class="num">
           <DeadLettered queue={queue} />
         </td>
       </tr>
-      {problems.map(problem => (
-        <Problem queue={queue} notice={problem} can={can} />
+      {problems.map((problem, i) => (
+        <Problem queue={queue} notice={problem} above={problems.slice(0, i)} can={can} />
       ))}
     </tbody>
   )
 }
 
-function Problem({ queue, notice, can }: { queue: Queue; notice: Schema['Notice']; can: Schema['Can'] }) {
+interface ProblemProps {
+  queue: Queue
+  notice: Schema['Notice']
+  /** The notices above this notice, whose links it does not repeat. */
+  above: Schema['Notice'][]
+  can: Schema['Can']
+}
+
+function Problem({ queue, notice, above, can }: ProblemProps) {
   const remedy = useRemedy(queue.name, notice, can)
-  const cause = noticeLink(queue, notice) ?? { path: queuePath(queue.name), label: 'View queue' }
+  const linkOf = (notice: Schema['Notice']) =>
+    noticeLink(queue, notice) ?? { path: queuePath(queue.name), label: 'View queue' }
+  const cause = linkOf(notice)
+  const isRepeated = above.some(other => linkOf(other).path === cause.path)
   return (
     <NoticeRow
       of={queue.name}
@@ -139,9 +155,8 @@ function Problem({ queue, notice, can }: { queue: Queue; notice: Schema['Notice'
       isPause={notice.code === 'paused'}
       columns={8}
     >
-      {remedy ? (
-        <RemedyButton remedy={remedy} />
-      ) : (
+      {remedy && <RemedyButton remedy={remedy} />}
+      {!remedy && !isRepeated && (
         <a class="button" href={href(cause.path)}>
           {cause.label}
         </a>

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { cursorIndex } from '../../parts/cursor'
 import { Sparkline, minuteAt } from '../../parts/Sparkline'
-import { Age, Count, None, QueueLink } from '../../parts/values'
+import { Age, Count, Duplicates, None, QueueLink } from '../../parts/values'
 import { Icon } from '../../parts/Icon'
 import { useStore } from '../../state/store'
 import { formatInteger, formatCompact, formatPeriod } from '../../text/format'
@@ -47,6 +47,11 @@ export function Flow({ queue }: { queue: Queue }) {
           'no dead-letter queue'
         )}
       </Stage>
+      {!!queue.deduplicatedTotal && (
+        <p class="duplicates">
+          <Duplicates total={queue.deduplicatedTotal} /> in total
+        </p>
+      )}
       {returned > 0 && (
         <p class="way-back returned">
           <span>

@@ -87,6 +87,8 @@ function QueueHeader({ queue, server }: { queue: Queue; server?: Schema['Server'
       await api('patch', '/api/queues/{name}', { name, body: { paused: !paused } })
       return paused ? `Resumed ${name}.` : `Paused ${name}.`
     })
+  // The header has its own note and button for the queue's pause.
+  const problems = queue.problems?.filter(({ code, link }) => code !== 'paused' || link !== queuePath(name))
   return (
     <>
       <ViewTabs queue={queue} current="queue" />
@@ -113,7 +115,7 @@ function QueueHeader({ queue, server }: { queue: Queue; server?: Schema['Server'
           expire.
         </p>
       )}
-      <Problems queue={queue} hasMainButton />
+      <Problems queue={{ ...queue, problems }} hasMainButton />
       {queue.failingCalls && <FailingCalls failing={queue.failingCalls} server={server} />}
       <Tasks queue={name} version={queue} />
       <Flow queue={queue} />

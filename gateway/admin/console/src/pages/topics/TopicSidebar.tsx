@@ -20,6 +20,9 @@ export function TopicSidebar({ topic }: { topic: Topic }) {
           of={{
             'Published in the last minute': <Count n={topic.published} />,
             'Published in total': <Count n={topic.publishedTotal} />,
+            'Duplicates discarded in total': topic.type === 'fifo' && (
+              <Count n={topic.deduplicatedTotal ?? 0} />
+            ),
             'Latest message': lastPublish ? <Time at={lastPublish} /> : 'none',
           }}
         />
