@@ -38,7 +38,7 @@ func TestSendFromRestoresSavedMessages(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{})
 	w.run(piped(""), "create jobs.fifo --content-based-dedup --tag queues:max-size=2MiB").wantExit(0)
-	const attributes = `"attributes":{"AWS.SNS.SMS.SenderID":"shop","b":"AP8=","n":"7"},"attributeTypes":{"b":"Binary.x","n":"Number"}`
+	const attributes = `"attributes":{"AWS.SNS.SMS.SenderID":"shop","b":"AP8=","n":"7"},"attributeTypes":{"AWS.SNS.SMS.SenderID":"String","b":"Binary.x","n":"Number"}`
 	large := strings.Repeat("x", 1<<20)
 	lines := strings.Repeat(`{"body":"same \"é\"\n","contentType":"text","groupId":"a","dedupId":"same",`+attributes+"}\n", 7)
 	for _, content := range []string{
