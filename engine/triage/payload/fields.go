@@ -75,12 +75,13 @@ func (b Body) Fields() (fields []Field, truncated bool) {
 				}
 
 				offset := parent.offset + m.offset
-				if !isContainer(m.raw) {
+				switch {
+				case !isContainer(m.raw):
 					path := parent.Path + m.key
 					fields = append(fields, Field{Path: path, Raw: m.raw, Role: b.roleOf(path, payload), offset: offset})
-				} else if len(next) < maxFields {
+				case len(next) < maxFields:
 					next = append(next, Field{Path: parent.Path + m.key + ".", Raw: m.raw, offset: offset})
-				} else {
+				default:
 					truncated = true
 				}
 			}

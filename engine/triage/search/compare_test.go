@@ -84,6 +84,14 @@ func TestValueThatStandsOut(t *testing.T) {
 			processed: bodies{`{"day":"2026-01-01"}`: 20},
 			dead:      bodies{`{"day":"2026-01-02"}`: 20},
 		},
+		"NoneForDateThatEndsWithTheYear": {
+			processed: bodies{`{"day":"01/01/2026"}`: 20},
+			dead:      bodies{`{"day":"01/02/2026"}`: 20},
+		},
+		"NoneForCelerysSendingProcess": {
+			processed: bodies{`{"headers":{"origin":"gen1@web"},"properties":{"reply_to":"a"}}`: 20},
+			dead:      bodies{`{"headers":{"origin":"gen2@web"},"properties":{"reply_to":"b"}}`: 20},
+		},
 		"NoneThatTheFilterChose": {
 			processed: bodies{mail: 20, report: 10},
 			dead:      bodies{mail: 40, report: 20},

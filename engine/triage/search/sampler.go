@@ -5,6 +5,7 @@ import (
 	"container/list"
 	"context"
 	"log/slog"
+	"math"
 	"math/rand/v2"
 	"runtime/debug"
 	"slices"
@@ -15,16 +16,17 @@ import (
 )
 
 const (
-	// A queue's sample holds up to maxProcessed messages. It may fill at once, and then takes one message per
-	// sampleInterval.
-	maxProcessed   = 64
-	sampleInterval = time.Second
+	// A queue's sample holds up to maxProcessed messages. A delete's weight shrinks by a factor of e in each
+	// decayPeriod, so a queue with steady traffic has about one message sampled per second.
+	maxProcessed = 64
+	decayPeriod  = maxProcessed * time.Second
 
 	// Each sampled message postpones the node's next one, which limits a node to 100 messages or 1 MB a second.
 	pausePerMessage = 10 * time.Millisecond
 	pausePerByte    = time.Microsecond
 	nodeBurst       = 30 * time.Second
 
+	maxReaders     = 8
 	defaultMaxWait = 10 * time.Millisecond
 	readTimeout    = 5 * time.Second
 
@@ -47,24 +49,24 @@ type Sampler struct {
 	options SamplerOptions
 
 	mu sync.Mutex
-	// reading is true while the messages of one delete are sampled. Other deletes are skipped meanwhile.
-	reading bool
+	// readers counts the deletes whose messages are being read.
+	readers int
 	// due is when the node may sample its next message.
 	due     time.Time
 	samples map[engine.QueueID]*sample
-	// byUse has the values of samples, the least recently sampled first.
+	// byUse has the values of samples, ordered by their last delete.
 	byUse list.List
 	bytes int
 }
 
 // sample has the processed messages of one queue.
 type sample struct {
-	queue engine.QueueID
-	// messages has the oldest message first.
+	queue    engine.QueueID
 	messages []fingerprint
-	// due is when the queue's next message may be sampled.
-	due     time.Time
-	element *list.Element
+	// weight is the decayed number of deleted messages that the sample stands for, as of lastDelete.
+	weight     float64
+	lastDelete time.Time
+	element    *list.Element
 }
 
 func (s *sample) memorySize() int {
@@ -75,22 +77,38 @@ func (s *sample) memorySize() int {
 	return size
 }
 
+// choose counts deleted messages, and returns those to sample. This is reservoir sampling, with a preference for
+// recent messages. A timer would instead favor the first message of each burst, and Fisher's test needs a random sample.
+func (s *sample) choose(refs []engine.Ref, now time.Time) (chosen []engine.Ref) {
+	elapsed := max(now.Sub(s.lastDelete), 0)
+	decay := math.Exp(-elapsed.Seconds() / decayPeriod.Seconds())
+	s.weight = max(s.weight*decay, float64(len(s.messages)))
+	s.lastDelete = now
+
+	for _, ref := range refs {
+		s.weight++
+		if rand.Float64()*s.weight < maxProcessed {
+			chosen = append(chosen, ref)
+		}
+	}
+	return chosen
+}
+
 // NewSampler returns a sampler without any samples.
 func NewSampler(options SamplerOptions) *Sampler {
 	options.MaxWait = cmp.Or(options.MaxWait, defaultMaxWait)
 	return &Sampler{options: options, samples: map[engine.QueueID]*sample{}}
 }
 
-// Sample implements [engine.Options].Sample. It returns at once unless a message of the queue is due.
+// Sample implements [engine.Options].Sample. It returns at once unless it chooses one of the messages.
 func (s *Sampler) Sample(store engine.Store, queue engine.QueueID, refs []engine.Ref) {
-	into := s.begin(queue)
+	into, chosen := s.begin(queue, refs)
 	if into == nil {
 		return
 	}
 
-	// Often only one message is due, and a sender may begin each batch with the same kind of message.
-	shuffled := slices.Clone(refs)
-	rand.Shuffle(len(shuffled), func(i, k int) { shuffled[i], shuffled[k] = shuffled[k], shuffled[i] })
+	// The reads may end early, and a sender may begin each batch with the same kind of message.
+	rand.Shuffle(len(chosen), func(i, k int) { chosen[i], chosen[k] = chosen[k], chosen[i] })
 
 	// Another goroutine reads, because a store cannot abandon a read that has begun. This also keeps the stack
 	// of the consumer's connection small for its next long poll.
@@ -98,51 +116,57 @@ func (s *Sampler) Sample(store engine.Store, queue engine.QueueID, refs []engine
 	go func() {
 		defer done()
 		defer s.end()
-		s.read(store, into, shuffled)
+		s.read(store, into, chosen)
 	}()
 	<-wait.Done()
 }
 
-// begin returns the sample of a queue if a message is due, and otherwise nil. After a sample, call [Sampler.end].
-func (s *Sampler) begin(queue engine.QueueID) *sample {
+// begin returns the sample of a queue and the messages to add to it, or nil if there are none. After adding them,
+// call [Sampler.end].
+func (s *Sampler) begin(queue engine.QueueID, refs []engine.Ref) (*sample, []engine.Ref) {
 	now := s.options.Clock.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	into := s.samples[queue]
-	if s.reading || now.Before(s.due) || into != nil && now.Before(into.due) {
-		return nil
-	}
-
 	if into == nil {
 		into = &sample{queue: queue}
 		into.element = s.byUse.PushBack(into)
 		s.samples[queue] = into
-		s.bytes += into.memorySize()
+		s.grow(into.memorySize())
 	}
 	s.byUse.MoveToBack(into.element)
-	s.reading = true
-	return into
+
+	chosen := into.choose(refs, now)
+	if len(chosen) == 0 || s.readers == maxReaders || now.Before(s.due) {
+		return nil, nil
+	}
+
+	s.readers++
+	return into, chosen
 }
 
-// end allows the next read, and discards the samples of the idlest queues if the memory is used up. That also
-// removes the samples of deleted queues.
 func (s *Sampler) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.readers--
+}
 
-	s.reading = false
+// grow counts more memory, and discards the samples of the idlest queues if it is used up. That also removes the
+// samples of deleted queues. The caller holds s.mu.
+func (s *Sampler) grow(bytes int) {
+	s.bytes += bytes
 	for s.bytes > maxSamplerBytes {
 		s.remove(s.byUse.Front().Value.(*sample))
 	}
 }
 
-// read adds as many of the messages to a sample as are due.
+// read adds as many of the messages to a sample as the node's rate allows.
 func (s *Sampler) read(store engine.Store, into *sample, refs []engine.Ref) {
 	defer func() {
 		// No HTTP server recovers for this goroutine, and a message must not be able to stop the process.
 		if recover() != nil {
-			s.charge(into, 0)
+			s.charge(0)
 			s.options.Log.Error("sampling a processed message panicked", slog.String("stack", string(debug.Stack())))
 		}
 	}()
@@ -154,19 +178,20 @@ func (s *Sampler) read(store engine.Store, into *sample, refs []engine.Ref) {
 		m, err := store.Received(ctx, into.queue, ref)
 		if err != nil {
 			// Usually the handle is stale, or the delete has stopped waiting. The sample can do without.
-			s.charge(into, 0)
+			s.charge(0)
 			return
 		}
 
 		hashes, cost := fingerprintOf(m)
 		s.add(into, hashes)
-		if !s.charge(into, cost) {
+		if !s.charge(cost) {
 			return
 		}
 	}
 }
 
-// add appends a message to a sample, unless the sample was discarded while the message was read.
+// add puts a message into a sample, in place of a random message if the sample is full. It does nothing if the
+// sample was discarded while the message was read.
 func (s *Sampler) add(into *sample, m fingerprint) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -176,28 +201,23 @@ func (s *Sampler) add(into *sample, m fingerprint) {
 	}
 
 	if len(into.messages) == maxProcessed {
-		s.bytes -= into.messages[0].memorySize()
-		into.messages = slices.Delete(into.messages, 0, 1)
+		i := rand.IntN(maxProcessed)
+		s.bytes -= into.messages[i].memorySize()
+		into.messages = slices.Delete(into.messages, i, i+1)
 	}
 	into.messages = append(into.messages, m)
-	s.bytes += m.memorySize()
+	s.grow(m.memorySize())
 }
 
-// charge counts a read of some bytes against the rates of the queue and the node. It reports whether another
-// message is due.
-func (s *Sampler) charge(into *sample, bytes int) bool {
+// charge counts a read of some bytes against the node's rate, and reports whether another read may follow at once.
+func (s *Sampler) charge(bytes int) bool {
 	now := s.options.Clock.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.due = postpone(s.due, now.Add(-nodeBurst), pausePerMessage+time.Duration(bytes)*pausePerByte)
-	into.due = postpone(into.due, now.Add(-(maxProcessed-1)*sampleInterval), sampleInterval)
-	return !now.Before(s.due) && !now.Before(into.due)
-}
-
-// postpone returns the later of due and earliest, plus pause.
-func postpone(due, earliest time.Time, pause time.Duration) time.Time {
-	return earliest.Add(max(0, due.Sub(earliest)) + pause)
+	pause := pausePerMessage + time.Duration(bytes)*pausePerByte
+	s.due = engine.Latest(s.due, now.Add(-nodeBurst)).Add(pause)
+	return !now.Before(s.due)
 }
 
 // messagesOf returns the sampled messages of a queue.

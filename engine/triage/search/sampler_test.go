@@ -4,6 +4,7 @@ import (
 	"compress/gzip"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -89,14 +90,12 @@ type fakeStore struct {
 	engine.Store
 	body  string
 	reads int
-	last  engine.Ref
 	// onRead may be nil.
 	onRead func() error
 }
 
-func (s *fakeStore) Received(_ context.Context, _ engine.QueueID, ref engine.Ref) (engine.Message, error) {
+func (s *fakeStore) Received(_ context.Context, _ engine.QueueID, _ engine.Ref) (engine.Message, error) {
 	s.reads++
-	s.last = ref
 	if s.onRead != nil {
 		return engine.Message{}, s.onRead()
 	}
@@ -122,34 +121,43 @@ func TestReadsOfAQueueAreLimitedWhateverTheirOutcome(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s, clock := newSampler(time.Minute)
 			store := &fakeStore{onRead: c.onRead}
-			for range 3 {
-				for range 100 {
-					s.Sample(store, queueID(0), make([]engine.Ref, 10))
-				}
-				clock.Advance(sampleInterval)
+			for range 1000 {
+				s.Sample(store, queueID(0), make([]engine.Ref, 100))
+				clock.Advance(10 * time.Millisecond)
 			}
 
-			if want := maxProcessed + 2; store.reads != want {
-				t.Errorf("read %d messages, want %d", store.reads, want)
+			if store.reads > 750 {
+				t.Errorf("read %d of 100,000 messages, want about 540 or fewer", store.reads)
 			}
 			wantSampled(t, s, queueID(0), c.want)
 		})
 	}
 }
 
-func TestEachPositionOfABatchIsSampled(t *testing.T) {
-	s, clock := newSampler(time.Minute)
-	store := &fakeStore{}
-	s.Sample(store, queueID(0), make([]engine.Ref, maxProcessed))
+func TestSampleDoesNotFavorTheStartOfABurst(t *testing.T) {
+	for name, c := range map[string]struct {
+		bursts int
+		size   int
+	}{
+		"ManyShortBursts": {bursts: 200, size: 10},
+		"OneLongBurst":    {bursts: 1, size: 1000},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, clock := newSampler(time.Minute)
+			for range c.bursts {
+				for i := range c.size {
+					store := &fakeStore{body: fmt.Sprintf(`{"early":%t}`, i < c.size/10)}
+					s.Sample(store, queueID(0), make([]engine.Ref, 1))
+				}
+				clock.Advance(1200 * time.Millisecond)
+			}
 
-	sampled := map[engine.Ref]int{}
-	for range 100 {
-		clock.Advance(sampleInterval)
-		s.Sample(store, queueID(0), []engine.Ref{"first", "second", "third"})
-		sampled[store.last]++
-	}
-	if len(sampled) != 3 {
-		t.Errorf("sampled the positions %v, want all three", sampled)
+			field := SharedField{Kind: KindBody, Path: "early", Values: []SharedValue{{Value: "false"}}}
+			field.compare(s.messagesOf(queueID(0)))
+			if got := field.Values[0].Processed; got < maxProcessed/2 {
+				t.Errorf("%d of %d sampled messages came after the first tenth of their burst, want about 90%%", got, field.Compared)
+			}
+		})
 	}
 }
 
@@ -165,19 +173,19 @@ func TestReadsOfANodeAreLimited(t *testing.T) {
 	}
 }
 
-func TestStuckReadDelaysOneDeleteBriefly(t *testing.T) {
+func TestStuckReadsDelayAFewDeletesBriefly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := newSampler(0)
 		stuck := make(chan error)
 		defer close(stuck)
-		store := &fakeStore{onRead: func() error { return <-stuck }}
 
 		start := time.Now()
-		for i := range 5 {
+		for i := range 100 {
+			store := &fakeStore{onRead: func() error { return <-stuck }}
 			s.Sample(store, queueID(i), make([]engine.Ref, 10))
 		}
-		if got := time.Since(start); got != defaultMaxWait {
-			t.Errorf("five deletes waited for %v in total, want %v", got, defaultMaxWait)
+		if got, want := time.Since(start), maxReaders*defaultMaxWait; got != want {
+			t.Errorf("100 deletes waited for %v in total, want %v", got, want)
 		}
 	})
 }
@@ -201,7 +209,7 @@ func TestFullSamplerDiscardsTheIdlestQueue(t *testing.T) {
 	busy := queueID(0)
 	for i := range maxSamplerBytes / (maxProcessed * fingerprint{}.memorySize()) {
 		s.Sample(&fakeStore{}, queueID(i), make([]engine.Ref, maxProcessed))
-		clock.Advance(sampleInterval)
+		clock.Advance(time.Second)
 		s.Sample(&fakeStore{}, busy, make([]engine.Ref, 1))
 		wantSampled(t, s, busy, maxProcessed)
 	}
