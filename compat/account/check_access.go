@@ -186,6 +186,15 @@ func (c *accessCheck) unenforcedDenials(r policy.Request) (f findings) {
 	return f
 }
 
+// denialNotes returns [accessCheck.unenforcedDenials] as notes for a switch. They do not prevent the switch, because
+// this server's callers have the same access in every stage.
+func (c *accessCheck) denialNotes(r policy.Request) (notes findings) {
+	for _, text := range c.unenforcedDenials(r).stops() {
+		notes.add(upstream.Note, "%s", text)
+	}
+	return notes
+}
+
 // dependsOnAddress describes a condition on aws:SourceIp. Unlike other missing keys, it has a value in real requests, so
 // the check cannot predict the decision.
 const dependsOnAddress = "the decision depends on aws:SourceIp, for which this server uses the address that it sees. " +

@@ -28,7 +28,7 @@ func TestEveryNodeReportsAPolicyThatAFailedImportKeeps(t *testing.T) {
 		other := w.start()
 		w.awaitSync()
 		for _, w.node = range []*node{w.node, other} {
-			w.wantText(w.Problems()[0], keepsPolicy)
+			w.wantText(w.PolicyProblems(), keepsPolicy)
 			w.wantText(w.status().Queues, keepsPolicy)
 			w.wantText(w.status().Topics[0].Blockers, keepsPolicy)
 			w.wantFindings(upstream.Stop, "dead: It cannot be imported, so it "+keepsPolicy)

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,8 +26,10 @@ type ServerStatus struct {
 	KeysFile, EncryptionKeysFile, CertificateFile, QueuesFile error
 	Certificate                                               CertificateStatus
 	// Migration has a sentence for each problem of the attached AWS account.
-	Migration     []string
-	DeletedTopics topic.DeletedTopics
+	Migration []string
+	// OutdatedPolicies has the sentences of Migration that are about a policy which could not be imported.
+	OutdatedPolicies []string
+	DeletedTopics    topic.DeletedTopics
 	// CorruptMessages is the result of [engine.Engine.SkipsCorruptMessages].
 	CorruptMessages bool
 	// Limits are the limits that this node has reached in the last five minutes.
@@ -159,10 +162,18 @@ func (s ServerStatus) Notices() []ServerNotice {
 		add(ServerNotice{Code: diagnose.ServerLimit, Text: strings.Join(capacity, " "), Public: true})
 	}
 
-	if len(s.Migration) > 0 {
-		text := fmt.Sprintf(`%s Run "queues migrate status" to see all problems (%d).`, s.Migration[0], len(s.Migration))
-		add(ServerNotice{Code: diagnose.Migration, Text: text})
+	// An outdated policy has its own notice, so that an alarm reports it even while another problem lasts.
+	const migrationText = `%s Run "queues migrate status" to see all problems (%d).`
+	if len(s.OutdatedPolicies) > 0 {
+		add(ServerNotice{Code: diagnose.PolicyOutdated, Text: fmt.Sprintf(migrationText, s.OutdatedPolicies[0], len(s.Migration))})
 	}
+	for _, problem := range s.Migration {
+		if !slices.Contains(s.OutdatedPolicies, problem) {
+			add(ServerNotice{Code: diagnose.Migration, Text: fmt.Sprintf(migrationText, problem, len(s.Migration))})
+			break
+		}
+	}
+
 	if s.CorruptMessages {
 		const text = "A corrupt message could not be delivered in the last 24 hours. It will move to the dead-letter queue if there is one, " +
 			"and otherwise expire. Find it in the server log, and check the disk."

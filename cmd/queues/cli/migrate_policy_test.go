@@ -62,6 +62,9 @@ func TestCheckStopsAtARepeatedDenyThatHasNoEffect(t *testing.T) {
 	m.declareUpstream("bills").wantExit(0)
 
 	m.run(piped(""), "migrate check").wantExit(1, "aws:username")
+
+	m.poll("bills")
+	m.run(typed(""), "migrate switch bills --to pull --yes").wantExit(0, "aws:username")
 }
 
 func TestAttachFailsWhileAQueueKeepsItsPreviousPolicy(t *testing.T) {
@@ -72,6 +75,7 @@ func TestAttachFailsWhileAQueueKeepsItsPreviousPolicy(t *testing.T) {
 
 	m.aws.setQueuePolicy("bills", strings.Replace(denyShop, `"Resource"`, `"Condition":{"BoolIfExists":{"aws:New":"true"}},"Resource"`, 1))
 	m.run(piped(""), attach).wantExit(1, "queue bills", "aws:New", "keeps its previous policy")
+	m.run(piped(""), "status --json").wantExit(0, `"policy_outdated"`)
 	m.run(piped(""), "migrate detach").wantExit(2, "keeps its previous policy")
 
 	m.aws.setQueuePolicy("bills", denyShop)

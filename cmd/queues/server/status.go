@@ -10,13 +10,14 @@ import (
 // It reads only memory, so it also works while the store is unresponsive.
 func (s *Server) status() monitor.ServerStatus {
 	status := monitor.ServerStatus{
-		Store:         s.store.Status(),
-		MissingKey:    s.encrypted.Status().Missing,
-		Audit:         s.audit.Status(),
-		Backup:        s.backups.Status(),
-		Migration:     s.account.Problems(),
-		DeletedTopics: s.topics.DeletedTopics(),
-		Limits:        s.engine.LimitLog().Reached(),
+		Store:            s.store.Status(),
+		MissingKey:       s.encrypted.Status().Missing,
+		Audit:            s.audit.Status(),
+		Backup:           s.backups.Status(),
+		Migration:        s.account.Problems(),
+		OutdatedPolicies: s.account.PolicyProblems(),
+		DeletedTopics:    s.topics.DeletedTopics(),
+		Limits:           s.engine.LimitLog().Reached(),
 	}
 	if s.config.Hooks.Notice != nil {
 		status.TestBench = s.config.Hooks.Notice()
