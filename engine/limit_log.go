@@ -35,7 +35,7 @@ var limitTexts = [LimitEnd]struct{ name, advice string }{
 	LimitConnections: {"connections", "The server has reached its connection limit, so long polls end early and new connections wait. " +
 		"Raise --max-connections, whose default follows the memory and the open file limit."},
 	LimitMemory: {"memory", "The server has reached its memory limit for messages in transit, so large requests and deliveries must wait or retry. " +
-		"Raise --max-memory."},
+		"Raise --max-request-memory."},
 	LimitPendingWrites: {"pending_writes", "The server has reached its limit of pending writes, so sends and receives are throttled. " +
 		"Use batches or faster storage."},
 	LimitUpstreamPolls: {"upstream_polls", "The server has reached its limit of long polls of upstream queues, so further receives check the upstream once a second. " +
@@ -47,7 +47,7 @@ var limitTexts = [LimitEnd]struct{ name, advice string }{
 	LimitKeyRate:       {"key_rate", "A caller has reached its request rate limit, which --key-rate or the keys file sets."},
 	LimitQueueRate:     {"queue_rate", "A queue has reached its request rate limit, which --standard-rate, --fifo-rate or --api-limits sets."},
 	LimitQueuesAPI:     {"queues_api", "A caller has reached a quota of the Queues API, which --api-limits enables."},
-	LimitQueues:        {"queues", "The server has reached its limit of queues, topics or subscriptions, which --max-queues, --max-memory or --api-limits sets."},
+	LimitQueues:        {"queues", "The server has reached its limit of queues, topics or subscriptions, which --max-queues, --max-request-memory or --api-limits sets."},
 	LimitStoredBytes:   {"stored_bytes", "A queue or an account has reached its storage limit, which --max-queue-bytes or --max-account-bytes sets."},
 	LimitInFlight:      {"in_flight", "A queue has reached its limit of messages in flight."},
 	LimitSubscriptions: {"subscriptions", "A topic has reached its limit of subscriptions or filter policies."},

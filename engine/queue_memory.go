@@ -51,6 +51,6 @@ func (l QueueMemoryLimit) Check(used int64, before, after *Queue) error {
 	}
 
 	const format = "the queues and topics, with their policies, tags and subscriptions, would take more than %d MiB of memory; " +
-		"delete some, or give the server more memory and raise its --max-memory"
+		"delete some, or give the server more memory and raise its --max-request-memory"
 	return &Error{Code: MemoryLimit, Text: fmt.Sprintf(format, limit>>20)}
 }

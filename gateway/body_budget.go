@@ -47,7 +47,7 @@ func (b *budget) force(n int64) { b.used.Add(n) }
 // release frees n reserved bytes.
 func (b *budget) release(n int64) { b.used.Add(-n) }
 
-// ReserveMemory counts bytes that are held outside any request against Limits.MaxMemory, and reports whether
+// ReserveMemory counts bytes that are held outside any request against Limits.MaxRequestMemory, and reports whether
 // they fit. They may fill only half the limit, which leaves memory for the requests that consume them.
 func (s *Server) ReserveMemory(bytes int64) bool {
 	return s.memory.reserveWithin(s.memory.limit/2, bytes)

@@ -24,7 +24,7 @@ func TestMemoryLimit(t *testing.T) {
 	entered := make(chan struct{})
 	leave := make(chan struct{})
 	srv := gatewaytest.Start(t, gatewaytest.Options{
-		Limits: gateway.Limits{MaxBody: 20_000, MaxMemory: 20_000},
+		Limits: gateway.Limits{MaxBody: 20_000, MaxRequestMemory: 20_000},
 		Service: gatewaytest.Service(func(ctx context.Context, _ compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
 			if call.Operation == sqs.DeleteQueue {
 				close(entered)
@@ -120,7 +120,7 @@ func TestIdleUploadsDoNotExhaustMemory(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			srv := gatewaytest.Start(t, gatewaytest.Options{Limits: gateway.Limits{MaxBody: 1 << 20, MaxMemory: 2 << 20}})
+			srv := gatewaytest.Start(t, gatewaytest.Options{Limits: gateway.Limits{MaxBody: 1 << 20, MaxRequestMemory: 2 << 20}})
 			head := strings.ReplaceAll(jsonHead+"ListQueues\n"+framing+"\n\n", "\n", "\r\n")
 			for range 50 {
 				if _, err := io.WriteString(srv.Dial(t), head); err != nil {
@@ -142,7 +142,7 @@ func TestMemoryLimitOfResponses(t *testing.T) {
 	undone := make(chan struct{})
 	body := strings.Repeat("m", 100<<10)
 	srv := gatewaytest.Start(t, gatewaytest.Options{
-		Limits: gateway.Limits{MaxMemory: 90 << 10},
+		Limits: gateway.Limits{MaxRequestMemory: 90 << 10},
 		Service: gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
 			return compat.Result{
 				Output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &body}}},
@@ -169,7 +169,7 @@ func TestMemoryLimitOfMessages(t *testing.T) {
 	t.Parallel()
 	body := strings.Repeat("m", 20<<10)
 	srv := gatewaytest.Start(t, gatewaytest.Options{
-		Limits: gateway.Limits{MaxMemory: 100 << 10},
+		Limits: gateway.Limits{MaxRequestMemory: 100 << 10},
 		Service: gatewaytest.Service(func(_ context.Context, c compat.Caller, _ protocol.Call) (compat.Result, *protocol.Error) {
 			if c.Receiver.Take(40 << 10) {
 				t.Error("Take(40 KiB) = true, want false because three copies exceed the budget")
@@ -214,7 +214,7 @@ func TestFinishedRequestCannotReserveMemory(t *testing.T) {
 
 func TestBodiesWaitForMemory(t *testing.T) {
 	const size = 100 << 10
-	o := gatewaytest.Options{Service: sleeper(time.Second), Limits: gateway.Limits{MaxMemory: 3 * size, WaitForMemory: true}}
+	o := gatewaytest.Options{Service: sleeper(time.Second), Limits: gateway.Limits{MaxRequestMemory: 3 * size, WaitForMemory: true}}
 	inBubbleWith(t, o, func(t *testing.T, l *pipeListener) {
 		var all sync.WaitGroup
 		for range 3 {

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// unverifiedShare is the divisor of Limits.MaxMemory that limits the bodies of unverified callers. A
+	// unverifiedShare is the divisor of Limits.MaxRequestMemory that limits the bodies of unverified callers. A
 	// signature covers the body, so a forged request cannot be recognized before its last byte.
 	unverifiedShare = 8
 	// memoryTimeout is how long an unverified body waits for memory. It is shorter than the SDKs' socket
@@ -37,7 +37,7 @@ func (x *Exchange) markAccepted() {
 // reports whether it succeeded. Requests wait in the order of their arrival. A body that exceeds the whole
 // share must be signed, and is read alone.
 func (x *Exchange) reserveUnverified(size int64) bool {
-	share := x.server.limits.MaxMemory / unverifiedShare
+	share := x.server.limits.MaxRequestMemory / unverifiedShare
 	isSigned := x.Caller.proof != nil
 	if size > share && !isSigned {
 		return false

@@ -87,7 +87,7 @@ func TestStalledBodiesKeepToTheirShare(t *testing.T) {
 	const memory = 8 * mebibyte
 	for _, secret := range []string{"", "a wrong secret"} {
 		t.Run(cmp.Or(secret, "unsigned"), func(t *testing.T) {
-			withKeyedServer(t, gateway.Limits{MaxMemory: memory}, func(t *testing.T, s keyedServer) {
+			withKeyedServer(t, gateway.Limits{MaxRequestMemory: memory}, func(t *testing.T, s keyedServer) {
 				for _, size := range []int{512 << 10, 64 << 10, 8 << 10} {
 					request := receiveOfSize(size, secret)
 					for range 20 {
@@ -125,7 +125,7 @@ func TestStalledBodiesKeepToTheirShare(t *testing.T) {
 // A body with a signature may be larger than an eighth of the memory, but only one at a time.
 func TestOnlyOneUnverifiedBodyExceedsTheShare(t *testing.T) {
 	const size = 2 * mebibyte
-	withKeyedServer(t, gateway.Limits{MaxMemory: 7 * size}, func(t *testing.T, s keyedServer) {
+	withKeyedServer(t, gateway.Limits{MaxRequestMemory: 7 * size}, func(t *testing.T, s keyedServer) {
 		stalled := strings.TrimSuffix(receiveOfSize(size, "a wrong secret"), "}")
 		for range 4 {
 			go io.WriteString(s.dial(), stalled)
@@ -148,7 +148,7 @@ func TestVerificationReleasesTheUnverifiedBudget(t *testing.T) {
 		uploads = 32
 		size    = 256 << 10
 	)
-	withKeyedServer(t, gateway.Limits{MaxMemory: 4 * uploads * size}, func(t *testing.T, s keyedServer) {
+	withKeyedServer(t, gateway.Limits{MaxRequestMemory: 4 * uploads * size}, func(t *testing.T, s keyedServer) {
 		request := receiveOfSize(size, knownSecret)
 		var all sync.WaitGroup
 		for range uploads {
@@ -213,7 +213,7 @@ func TestUploadsWaitForMemory(t *testing.T) {
 		"SlowerThanTheTimeout": {8 * size, 1, 10, 4 * time.Second, false, map[int]int{503: 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withKeyedServer(t, gateway.Limits{MaxMemory: test.memory}, func(t *testing.T, s keyedServer) {
+			withKeyedServer(t, gateway.Limits{MaxRequestMemory: test.memory}, func(t *testing.T, s keyedServer) {
 				request := receiveOfSize(size, knownSecret)
 				if test.isChunked {
 					head, body, _ := strings.Cut(request, "\r\n\r\n")

@@ -14,11 +14,11 @@ type Limits struct {
 	// request, 1 MiB of payload, can grow to 6 MiB in JSON, where every byte
 	// may be written as \u00XX.
 	MaxBody int64
-	// MaxMemory limits the total bytes of request bodies and responses in memory. A
+	// MaxRequestMemory limits the total bytes of request bodies and responses in memory. A
 	// response's messages are counted before they are read, at three times their size to
 	// allow for encoding. Decoded requests and garbage awaiting GC are not counted. The
 	// bodies of unverified callers share an eighth of it.
-	MaxMemory int64
+	MaxRequestMemory int64
 	// MaxConnections limits the open connections. Further clients wait to be accepted.
 	MaxConnections int
 	// SpareConnections are accepted in addition to MaxConnections, and serve one request each, so that all of
@@ -26,7 +26,7 @@ type Limits struct {
 	SpareConnections int
 	// Descriptors, if set, also limits the total connections of all servers that share it.
 	Descriptors *Descriptors
-	// WaitForMemory makes a body that does not fit MaxMemory wait instead of being rejected. Use it
+	// WaitForMemory makes a body that does not fit MaxRequestMemory wait instead of being rejected. Use it
 	// for a port whose clients do not retry.
 	WaitForMemory bool
 	// MaxHeader bounds the request line and headers, in bytes. A GET carries
@@ -61,15 +61,15 @@ func NewDescriptors(total, spare int) *Descriptors {
 // DefaultLimits returns the limits used for zero fields.
 func DefaultLimits() Limits {
 	return Limits{
-		MaxBody:        16 << 20,
-		MaxMemory:      512 << 20,
-		MaxConnections: 16384,
-		MaxHeader:      64 << 10,
-		HeaderTimeout:  10 * time.Second,
-		BodyTimeout:    30 * time.Second,
-		WriteTimeout:   60 * time.Second,
-		IdleTimeout:    620 * time.Second,
-		StopTimeout:    10 * time.Second,
+		MaxBody:          16 << 20,
+		MaxRequestMemory: 512 << 20,
+		MaxConnections:   16384,
+		MaxHeader:        64 << 10,
+		HeaderTimeout:    10 * time.Second,
+		BodyTimeout:      30 * time.Second,
+		WriteTimeout:     60 * time.Second,
+		IdleTimeout:      620 * time.Second,
+		StopTimeout:      10 * time.Second,
 	}
 }
 
@@ -77,7 +77,7 @@ func DefaultLimits() Limits {
 func (l Limits) orDefaults() Limits {
 	d := DefaultLimits()
 	l.MaxBody = cmp.Or(l.MaxBody, d.MaxBody)
-	l.MaxMemory = cmp.Or(l.MaxMemory, d.MaxMemory)
+	l.MaxRequestMemory = cmp.Or(l.MaxRequestMemory, d.MaxRequestMemory)
 	l.MaxConnections = cmp.Or(l.MaxConnections, d.MaxConnections)
 	l.MaxHeader = cmp.Or(l.MaxHeader, d.MaxHeader)
 	l.HeaderTimeout = cmp.Or(l.HeaderTimeout, d.HeaderTimeout)

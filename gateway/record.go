@@ -224,7 +224,7 @@ var overKeyRate = engine.LimitKeyRate.Advice() + " Use batches, or raise the lim
 var advice = map[Reason]string{
 	Internal:            "This is an internal server error. Please report it, with the cause from the server log.",
 	Stopping:            "The server was stopping. The request had no effect, and SDKs retry automatically.",
-	NoMemory:            "Too many large messages are in transit at once. Use smaller batches, or raise --max-memory.",
+	NoMemory:            "Too many large messages are in transit at once. Use smaller batches, or raise --max-request-memory.",
 	Busy:                "The request rate exceeds the disk's capacity. Send fewer requests, or use batches.",
 	SlowBody:            "The client stopped in the middle of its request. Check the network and any proxies.",
 	BrokenBody:          "The request was cut off. Check the client's timeouts and any proxies.",

@@ -158,8 +158,8 @@ func New(o Options) *Server {
 	}
 
 	s.transfers, s.abortTransfers = context.WithCancel(context.Background())
-	s.memory.limit = s.limits.MaxMemory
-	s.unverified = semaphore.NewWeighted(s.limits.MaxMemory / unverifiedShare)
+	s.memory.limit = s.limits.MaxRequestMemory
+	s.unverified = semaphore.NewWeighted(s.limits.MaxRequestMemory / unverifiedShare)
 	s.memory.limitLog = o.LimitLog
 	s.conns = newConnections(s.limits, o.LimitLog)
 
@@ -208,7 +208,7 @@ func (s *Server) Running() int64 { return s.running.Load() }
 // Connections returns how many connections are open.
 func (s *Server) Connections() int64 { return int64(s.conns.count()) }
 
-// Reserved returns how many bytes of Limits.MaxMemory are in use.
+// Reserved returns how many bytes of Limits.MaxRequestMemory are in use.
 func (s *Server) Reserved() int64 { return s.memory.used.Load() }
 
 // Shutdown stops the server gracefully. It rejects new requests with 503, ends waiting

@@ -129,7 +129,7 @@ func startAuthServerWith(t *testing.T, c server.Config) *authServer {
 
 	c.Data = t.TempDir()
 	c.Sync = "normal"
-	c.Cooldowns = "off"
+	c.Cooldowns = new(false)
 	c.Admin = "off"
 	c.Listener = l
 	c.Keys = srv.keys

@@ -40,7 +40,7 @@ func startLambda(t *testing.T, queue, settings string, c server.Config) *lambdaR
 	t.Helper()
 	port := testserver.NewPipeListener()
 	c.Data = sqlitetest.Dir(t)
-	c.Cooldowns = "off"
+	c.Cooldowns = new(false)
 	f := eventsource.Function{Name: "fn", Queue: engine.QueueName{Name: queue}, Listen: "127.0.0.1:0"}
 	for setting := range strings.FieldsSeq(settings) {
 		key, value, _ := strings.Cut(setting, "=")

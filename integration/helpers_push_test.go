@@ -39,7 +39,7 @@ func withPush(t *testing.T, queueType string, settings args, body func(t *testin
 	synctest.Test(t, func(t *testing.T) {
 		l := testserver.NewPipeListener()
 		r := &pushRig{t: t, fifo: queueType == "fifo", requests: make(chan *pushRequest, 100), config: server.Config{Data: sqlitetest.Dir(t), PushDial: l.Dial}}
-		r.config.Cooldowns = "off"
+		r.config.Cooldowns = new(false)
 		endpoint := &http.Server{Handler: r}
 		go endpoint.Serve(l)
 		t.Cleanup(func() { endpoint.Close() })

@@ -24,7 +24,7 @@ func withTopicFunction(t *testing.T, queue, settings string, body func(t *testin
 	t.Helper()
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		body(t, startLambda(t, queue, settings, server.Config{TopicSignatures: "off", MaxMemory: 128 << 20}))
+		body(t, startLambda(t, queue, settings, server.Config{TopicSignatures: new(false), MaxRequestMemory: 128 << 20}))
 	})
 }
 

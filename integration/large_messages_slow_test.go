@@ -30,7 +30,7 @@ func TestLargestMessageOverSQS(t *testing.T) {
 func TestLargeMessagesNeverWedgeASmallServer(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c := server.Config{Data: t.TempDir(), MaxMemory: 96 * mebibyte}
+		c := server.Config{Data: t.TempDir(), MaxRequestMemory: 96 * mebibyte}
 		most := 12 * mebibyte
 		if testing.Short() {
 			most = 8 * mebibyte

@@ -34,7 +34,7 @@ const (
 func TestStressIsLinearizable(t *testing.T) {
 	t.Parallel()
 	random := newSeed(t)
-	s, stop := startInProcessWith(t, server.Config{Data: t.TempDir(), Cooldowns: "off"})
+	s, stop := startInProcessWith(t, server.Config{Data: t.TempDir(), Cooldowns: new(false)})
 	defer stop()
 
 	var steps, overlaps, histories, open int

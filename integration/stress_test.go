@@ -93,7 +93,7 @@ func startStressServer(t *testing.T, data string, log *bytes.Buffer) (url string
 	if err != nil {
 		t.Fatal(err)
 	}
-	stop = runInProcess(t, server.Config{Data: data, Sync: "normal", Cooldowns: "off", Admin: "off", Listener: l, Output: log, LogLevel: "warn"})
+	stop = runInProcess(t, server.Config{Data: data, Sync: "normal", Cooldowns: new(false), Admin: "off", Listener: l, Output: log, LogLevel: "warn"})
 	return "http://" + l.Addr().String(), stop
 }
 

@@ -25,8 +25,8 @@ func (r *reader) checkTopics(f *File, queues map[engine.QueueName]bool) {
 		r.checkTopicSettings(e)
 
 		seen := map[[2]any]bool{}
-		for i, s := range e.Subscribers {
-			at := e.at.to("subscribers", itemKey(i))
+		for i, s := range e.Subscriptions {
+			at := e.at.to("subscriptions", itemKey(i))
 			if s == nil || !r.checkSubscriber(e, s, at) {
 				continue
 			}

@@ -30,6 +30,9 @@ func TestConsoleNamesEveryKey(t *testing.T) {
 			if s.kind == secret || slices.Contains(exempt, key) {
 				continue
 			}
+			if key == "timeout" {
+				key = "requestTimeout" // the console uses the API's name
+			}
 			isNamed := regexp.MustCompile(`\b` + key + `(Seconds)?\b`).Match(source)
 			if !isNamed && field.fields == nil && field.each == nil {
 				t.Errorf("the console has no field for the key %s", key)

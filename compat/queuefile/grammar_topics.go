@@ -9,10 +9,10 @@ import (
 func topicsShape() *shape {
 	name := matching(`^[A-Za-z0-9_-]{1,256}(\.fifo)?$`, "a name of 1 to 256 letters, digits, hyphens and underscores, which may end in .fifo", "")
 	one := &shape{kind: mapping, nullable: true, fields: fields{
-		"attributes":  topicAttributesShape(),
-		"tags":        {kind: mapping, help: "Tags to set on the topic. Tags that the file does not name are kept.", each: plain(text, "")},
-		"policy":      plain(document, "Access policy, in the IAM policy language."),
-		"subscribers": {kind: list, help: "Subscriptions, each with one of queue, url and function. Subscriptions that the file does not name are kept.", each: subscriberShape()},
+		"attributes":    topicAttributesShape(),
+		"tags":          {kind: mapping, help: "Tags to set on the topic. Tags that the file does not name are kept.", each: plain(text, "")},
+		"policy":        plain(document, "Access policy, in the IAM policy language."),
+		"subscriptions": {kind: list, help: "Subscriptions, each with one of queue, url and function. Subscriptions that the file does not name are kept.", each: subscriberShape()},
 	}}
 	return &shape{kind: mapping, help: "Topics by name. A name that ends in .fifo makes a FIFO topic.", keys: name, each: one}
 }

@@ -275,13 +275,10 @@ func (r *reader) entries(n *yaml.Node, depth int) []entry {
 	return append(own, merged...)
 }
 
-// synonyms maps names that are valid in an API, or elsewhere in the file, to the key that the
-// user probably meant.
+// synonyms maps names that are valid in an API to the key that the user probably meant.
 var synonyms = map[string]string{
 	"subscription":   "consumer",
 	"requestTimeout": "timeout",
-	"timeout":        "requestTimeout",
-	"url":            "endpoint",
 	"endpoint":       "url",
 }
 
@@ -297,9 +294,9 @@ func (s *shape) suggestion(key string) string {
 		}
 	}
 
-	isOfPush := s.fields["consumer"] != nil || s.fields["endpoint"] != nil
+	isOfPush := s.fields["consumer"] != nil || s.fields["maxRetries"] != nil
 	if isOfPush && slices.Contains([]string{"subscribers", "subscriptions", "topic"}, key) {
-		return `a queue's "consumer" pushes its messages to a URL; to feed it from a topic, list it in that topic's "subscribers"`
+		return `a queue's "consumer" pushes its messages to a URL; to feed it from a topic, list it in that topic's "subscriptions"`
 	}
 
 	known := slices.Sorted(maps.Keys(s.fields))

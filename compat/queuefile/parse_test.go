@@ -81,7 +81,7 @@ func TestParsePreservesValues(t *testing.T) {
 func TestSecretsComeFromVariablesAndFiles(t *testing.T) {
 	dir := t.TempDir()
 	read := func(s Secret) (string, error) { return s.Read(dir) }
-	f := must(Parse("f", []byte("queues: {a: {consumer: {endpoint: {env: HOOK_URL}, headers: {Key: {file: key}}}}}")))
+	f := must(Parse("f", []byte("queues: {a: {consumer: {url: {env: HOOK_URL}, headers: {Key: {file: key}}}}}")))
 	if got := fmt.Sprint(f.Resolve(read)); !strings.Contains(got, "HOOK_URL is empty or not set") || !strings.Contains(got, "no such file") {
 		t.Errorf("Resolve() = %s, want errors for the unset variable and the missing file", got)
 	}
@@ -146,7 +146,7 @@ namespaces: [{account: "111111111111", functions: {mail: }}]`)))
 }
 
 func TestExamplesOfTheGuide(t *testing.T) {
-	guide := must(os.ReadFile("../../cmd/queues/docs/develop/queues-file.md"))
+	guide := must(os.ReadFile("../../cmd/queues/docs/develop/config-file.md"))
 	examples := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllSubmatch(guide, -1)
 	if len(examples) == 0 {
 		t.Error("the guide has no example")
@@ -187,7 +187,8 @@ func TestFieldNamesOfTheAPIsGetSuggestions(t *testing.T) {
 	for queue, want := range map[string]string{
 		"subscription: {}":                           "consumer",
 		"consumer: {retryDelaySeconds: 1}":           "retryDelay",
-		"consumer: {timeout: 1}":                     "requestTimeout",
+		"consumer: {requestTimeoutSeconds: 1}":       "timeout",
+		"consumer: {endpoint: a}":                    "url",
 		"functions: {f: {requestTimeoutSeconds: 1}}": "timeout",
 		"functions: {f: {batchTimeoutSeconds: 1}}":   "batchTimeout",
 	} {
@@ -195,5 +196,13 @@ func TestFieldNamesOfTheAPIsGetSuggestions(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "did you mean "+want+"?") {
 			t.Errorf("%s: got %v, want the suggestion %s", queue, err, want)
 		}
+	}
+}
+
+func TestInvalidConsumerURLIsReportedAtItsKey(t *testing.T) {
+	t.Parallel()
+	_, err := Parse("f", []byte("queues:\n  q:\n    consumer:\n      batchSize: 1\n      url: ''"))
+	if err == nil || !strings.HasPrefix(err.Error(), "f:5:") || !strings.Contains(err.Error(), "url must be") {
+		t.Errorf("Parse() = %v, want an error about url in line 5", err)
 	}
 }

@@ -76,7 +76,7 @@ func TestDurations(t *testing.T) {
 queues:
   a:
     attributes: {VisibilityTimeout: 10m, MessageRetentionPeriod: 14d, DelaySeconds: 30}
-    consumer: {endpoint: "https://example.com", requestTimeout: 2m}
+    consumer: {url: "https://example.com", timeout: 2m}
     functions: {f: {batchTimeout: 500ms}}`))
 	if err != nil {
 		t.Fatal(err)

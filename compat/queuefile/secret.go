@@ -98,7 +98,7 @@ func (f *File) Resolve(read func(Secret) (string, error)) error {
 		}
 
 		subject := "the consumer of " + e.Name.Name
-		report(subject, sub.Endpoint.resolve(read))
+		report(subject, sub.URL.resolve(read))
 		report(subject, sub.SigningSecret.resolve(read))
 		for name, value := range sub.Headers {
 			report(subject, value.resolve(read))
@@ -113,7 +113,7 @@ func (f *File) Resolve(read func(Secret) (string, error)) error {
 	}
 
 	for _, e := range f.TopicEntries(engine.Namespace{}) {
-		for i, s := range e.Subscribers {
+		for i, s := range e.Subscriptions {
 			report(fmt.Sprintf("subscriber %d of the topic %s", i+1, e.Name.Name), s.resolve(e.Name, read))
 		}
 	}

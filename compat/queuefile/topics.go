@@ -18,10 +18,10 @@ import (
 // Topic is the declaration of one topic.
 type Topic struct {
 	// Attributes have the names and values of SNS, without Policy.
-	Attributes  map[string]string `json:"attributes,omitempty"`
-	Tags        map[string]string `json:"tags,omitempty"`
-	Policy      json.RawMessage   `json:"policy,omitempty"`
-	Subscribers []*Subscriber     `json:"subscribers,omitempty"`
+	Attributes    map[string]string `json:"attributes,omitempty"`
+	Tags          map[string]string `json:"tags,omitempty"`
+	Policy        json.RawMessage   `json:"policy,omitempty"`
+	Subscriptions []*Subscriber     `json:"subscriptions,omitempty"`
 }
 
 // Subscriber is the declaration of one topic subscription. It has one of Queue, URL and Function.
@@ -164,7 +164,7 @@ func (f *File) ImpliedGrants(home engine.Namespace) map[engine.QueueName][]topic
 
 	grants := map[engine.QueueName][]topic.Name{}
 	for _, t := range f.TopicEntries(home) {
-		for _, s := range t.Subscribers {
+		for _, s := range t.Subscriptions {
 			for _, queue := range s.Queues(t.Name) {
 				if eligible[queue] && queue.Account == t.Name.Account && !slices.Contains(grants[queue], t.Name) {
 					grants[queue] = append(grants[queue], t.Name)

@@ -36,7 +36,7 @@ func countDeclared(f *File) int {
 		n += 1 + len(e.Messages)
 	}
 	for _, e := range f.TopicEntries(engine.Namespace{}) {
-		n += 1 + len(e.Subscribers)
+		n += 1 + len(e.Subscriptions)
 	}
 	return n
 }

@@ -23,7 +23,7 @@ type ServerStatus struct {
 	Backup     BackupStatus
 	// Each of these is the reason why the latest version of a watched file is not in use.
 	// It is nil if the file is in use or is not configured.
-	KeysFile, EncryptionKeysFile, CertificateFile, QueuesFile error
+	KeysFile, EncryptionKeysFile, CertificateFile, ConfigFile error
 	Certificate                                               CertificateStatus
 	// Migration has a sentence for each problem of the attached AWS account.
 	Migration []string
@@ -85,7 +85,7 @@ func (s ServerStatus) Files() []FileStatus {
 			Name: "certificate", Err: s.CertificateFile, code: diagnose.CertificateFile,
 			text: "The new TLS certificate is not applied. The previous certificate is still in use.",
 		},
-		{Name: "queues", Err: s.QueuesFile, code: diagnose.QueuesFile, text: "The configuration file is not applied."},
+		{Name: "config", Err: s.ConfigFile, code: diagnose.ConfigFile, text: "The configuration file is not applied."},
 	}
 }
 

@@ -72,7 +72,7 @@ func (s *Service) newBudget(memory engine.Receiver) *budget {
 	if !s.engine.Embedded() {
 		ceiling = maxClusterCopiesBytes
 	}
-	limit := min(s.options.MaxMemory/4, ceiling)
+	limit := min(s.options.MaxRequestMemory/4, ceiling)
 	return &budget{memory: memory, limit: limit, maxReserved: limit, limitedByMemory: limit < ceiling}
 }
 
@@ -83,7 +83,7 @@ func (b *budget) add(bytes int) error {
 	if b.used > b.limit {
 		text := fmt.Sprintf("the copies for all subscriptions together are larger than %d MiB; publish smaller messages or batches", b.limit>>20)
 		if b.limitedByMemory {
-			text += ", or raise the server's --max-memory"
+			text += ", or raise the server's --max-request-memory"
 		}
 		return &engine.Error{Code: engine.MessageTooLong, Text: text}
 	}
@@ -93,7 +93,7 @@ func (b *budget) add(bytes int) error {
 		return nil
 	}
 	if !b.memory.Take(lacking) {
-		return &engine.Error{Code: engine.Overloaded, Text: "the server lacks the memory for the copies; try again, or raise its --max-memory"}
+		return &engine.Error{Code: engine.Overloaded, Text: "the server lacks the memory for the copies; try again, or raise its --max-request-memory"}
 	}
 	b.reserved += lacking
 	return nil

@@ -139,7 +139,7 @@ const reasonUnsubscribed = "the endpoint has unsubscribed"
 func (s slot) send(ctx context.Context, d *delivery, b consumer.Batch) consumer.Result {
 	if d.Pointer != nil {
 		s.Cancel()
-		return consumer.Result{Kind: consumer.Failed, Text: "the envelope was too long for this server's --max-request-bytes or --max-memory"}
+		return consumer.Result{Kind: consumer.Failed, Text: "the envelope was too long for this server's --max-request-bytes or --max-request-memory"}
 	}
 	return s.Slot.Deliver(ctx, d.verbatim(b))
 }

@@ -125,11 +125,11 @@ func (s *Service) checkFilterMemory(ctx context.Context, changed *Topic) error {
 		}
 	}
 
-	const format = "the filter policies of %s would take more than %d MiB of memory; remove some, or raise the server's --max-memory"
-	if limit := s.options.MaxMemory / 4; accountBytes > limit {
+	const format = "the filter policies of %s would take more than %d MiB of memory; remove some, or raise the server's --max-request-memory"
+	if limit := s.options.MaxRequestMemory / 4; accountBytes > limit {
 		return &engine.Error{Code: engine.TooManyFilters, Text: fmt.Sprintf(format, "this account's topics", limit>>20)}
 	}
-	if limit := s.options.MaxMemory / 3; serverBytes > limit {
+	if limit := s.options.MaxRequestMemory / 3; serverBytes > limit {
 		return &engine.Error{Code: engine.TooManyFilters, Text: fmt.Sprintf(format, "all topics", limit>>20)}
 	}
 	return nil

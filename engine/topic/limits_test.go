@@ -11,8 +11,8 @@ import (
 	"queues/engine/topic/filterpolicy"
 )
 
-func withMaxMemory(bytes int64) func(*setup) {
-	return func(s *setup) { s.topics.MaxMemory = bytes }
+func withMaxRequestMemory(bytes int64) func(*setup) {
+	return func(s *setup) { s.topics.MaxRequestMemory = bytes }
 }
 
 func ordersOf(account string) Name {
@@ -127,7 +127,7 @@ func TestSubscribeCompilesOnlyItsOwnFilter(t *testing.T) {
 func TestFiltersHaveAMemoryBudget(t *testing.T) {
 	inFakeTime(t, func(t *testing.T) {
 		// Each filter takes about 30 KB, so an account can have three and the server four.
-		n := start(t, idle, withMaxMemory(400_000))
+		n := start(t, idle, withMaxRequestMemory(400_000))
 		subscribe := func(name Name, queue string) (*Subscription, error) {
 			n.topic(name)
 			return n.subscribeAs(owner, name, SQS, arnOf(queue), FilterPolicy, `{"k":["`+strings.Repeat("x", 10_000)+`"]}`)
@@ -148,7 +148,7 @@ func TestFiltersHaveAMemoryBudget(t *testing.T) {
 		must(subscribe(fifo, "b"))
 
 		// After a restart with less memory, stored filters still work and can be removed.
-		n = start(t, idle, n.sameData, withMaxMemory(40_000))
+		n = start(t, idle, n.sameData, withMaxRequestMemory(40_000))
 		n.publish("m")
 		n.subscribe(orders, "unfiltered")
 		check(t, n.unsubscribe(owner, second))
@@ -204,14 +204,14 @@ func TestLargeFanOutsLeaveHalfOfTheStoresTime(t *testing.T) {
 
 func TestLimitOfCopiesFollowsTheMemoryBudget(t *testing.T) {
 	inFakeTime(t, func(t *testing.T) {
-		small := start(t, idle, withMaxMemory(128<<20))
+		small := start(t, idle, withMaxRequestMemory(128<<20))
 		small.fanOut(33, RawMessageDelivery, "true")
 		check(t, small.configure(orders, MaximumMessageSize, "1048576"))
 
 		m := Message{Body: strings.Repeat("x", 1<<20)}
 		_, err := small.tryPublish(orders, m)
 		wantCode(t, err, engine.MessageTooLong)
-		wantContains(t, "the error", err.Error(), "--max-memory")
+		wantContains(t, "the error", err.Error(), "--max-request-memory")
 
 		_, err = start(t, idle, small.sameData, inCluster).tryPublish(orders, m)
 		wantCode(t, err, engine.MessageTooLong)

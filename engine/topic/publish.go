@@ -86,7 +86,7 @@ const maxPublishAttempts = 20
 //   - A message is invalid, which results in MessageTooLong or an error from [Topic.CheckIDs].
 //   - No queue could hold a copy, because its envelope is too long (MessageTooLong), or because it is raw
 //     and not valid SQS text (InvalidTopic).
-//   - The copies exceed a quarter of [Options].MaxMemory, or 32 MiB in a cluster (MessageTooLong).
+//   - The copies exceed a quarter of [Options].MaxRequestMemory, or 32 MiB in a cluster (MessageTooLong).
 //   - An expensive publish waits too long for its turn (Overloaded).
 func (g Grant) Publish(ctx context.Context, messages []Message, memory engine.Receiver) ([]engine.Sent, error) {
 	outgoing := make([]*outgoing, len(messages))

@@ -53,12 +53,12 @@ type Options struct {
 	Unsigned bool
 	// KeepRecent keeps the last messages in memory, for [Grant.Recent].
 	KeepRecent bool
-	// MaxMemory is the server's memory budget in bytes, from which the limits on compiled filters
+	// MaxRequestMemory is the server's memory budget in bytes, from which the limits on compiled filters
 	// and on the copies of a publish are derived. Zero means 512 MiB.
-	MaxMemory int64
+	MaxRequestMemory int64
 }
 
-const defaultMaxMemory = 512 << 20
+const defaultMaxRequestMemory = 512 << 20
 
 // Service manages the topics of one node. It is safe for concurrent use.
 type Service struct {
@@ -91,7 +91,7 @@ type Service struct {
 // New returns a topic service. It does not deliver to endpoints and functions until [Service.Start] is
 // called.
 func New(e *engine.Engine, o Options) *Service {
-	o.MaxMemory = cmp.Or(o.MaxMemory, defaultMaxMemory)
+	o.MaxRequestMemory = cmp.Or(o.MaxRequestMemory, defaultMaxRequestMemory)
 	s := &Service{engine: e, hidden: e.Hidden(), options: o, group: background.NewGroup(e.Clock())}
 	for i := range s.changeLocks {
 		s.changeLocks[i] = make(background.Semaphore, 1)

@@ -105,7 +105,7 @@ const MaxConnections = 32
 // limits are the admin port's resource limits. MaxBody allows for a 1 MiB message, which can grow to 6 MiB
 // in JSON.
 var limits = gateway.Limits{
-	MaxBody: 7 << 20, MaxMemory: 32 << 20, MaxHeader: 16 << 10,
+	MaxBody: 7 << 20, MaxRequestMemory: 32 << 20, MaxHeader: 16 << 10,
 	HeaderTimeout: 5 * time.Second, BodyTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 60 * time.Second,
 }
 

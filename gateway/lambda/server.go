@@ -75,7 +75,7 @@ func New(o Options) *Server {
 	server := gateway.New(gateway.Options{
 		API: api, APIChecksOrigin: true, Log: log, Audit: o.Audit, Drain: api.workers.close,
 		Limits: gateway.Limits{
-			MaxBody: maxResponseBytes, MaxMemory: portMemoryBytes,
+			MaxBody: maxResponseBytes, MaxRequestMemory: portMemoryBytes,
 			MaxConnections: min(maxConnections, cmp.Or(o.Files.PerPort, maxConnections)), Descriptors: o.Files.Shared,
 			// A worker never posts a result twice.
 			WaitForMemory: true,

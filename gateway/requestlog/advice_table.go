@@ -34,7 +34,7 @@ var adviceByLimit = map[engine.Limit]string{
 // adviceByCause covers errors whose engine code is more specific than their wire code.
 var adviceByCause = map[engine.Code]string{
 	engine.TooManyQueues:      "Delete unused queues, or raise --max-queues.",
-	engine.MemoryLimit:        "Delete unused queues, topics and subscriptions, or give the server more memory and raise --max-memory.",
+	engine.MemoryLimit:        "Delete unused queues, topics and subscriptions, or give the server more memory and raise --max-request-memory.",
 	engine.QueueFull:          "Check whether the queue's consumers are running and deleting the messages that they receive. Sends succeed again as soon as there is free space.",
 	engine.AccountFull:        "Check the account's largest queues, including dead-letter queues. Sends succeed again as soon as there is free space.",
 	engine.NoGroup:            "Every message sent to a FIFO queue needs a message group ID. Messages with the same ID are delivered in order.",
@@ -67,7 +67,7 @@ var adviceByCause = map[engine.Code]string{
 var adviceByCode = map[string]string{
 	"QueueDoesNotExist":            "The queue URL is missing or malformed. Use the one that CreateQueue or GetQueueUrl returns.",
 	"QueueNameExists":              "CreateQueue does not change an existing queue. Use SetQueueAttributes to change the queue, or GetQueueUrl to look it up.",
-	"QueueDeletedRecently":         "Wait a minute or use another name. For tests, start the server with --cooldowns off.",
+	"QueueDeletedRecently":         "Wait a minute or use another name. For tests, start the server with --no-cooldowns.",
 	"InvalidAttributeName":         "Check the spelling. Some attributes are read-only, and some exist on FIFO queues only.",
 	"InvalidAttributeValue":        "Times are whole seconds, sizes are bytes, and policies are JSON inside a string.",
 	"InvalidMessageContents":       "A message body must be text without control characters. Encode binary content as base64.",
@@ -80,7 +80,7 @@ var adviceByCode = map[string]string{
 	"ReceiptHandleIsInvalid":       "Use the ReceiptHandle from a receive on this server, unchanged. A MessageId is not a handle.",
 	"MessageNotInflight":           "The visibility timeout had already expired. Extend it before it expires.",
 	"InvalidIdFormat":              "Receive the message again and use the new handle.",
-	"PurgeQueueInProgress":         "Wait a minute. For tests, start the server with --cooldowns off.",
+	"PurgeQueueInProgress":         "Wait a minute. For tests, start the server with --no-cooldowns.",
 	"OverLimit":                    "Reduce your usage, or raise the limit named in the error.",
 	"RequestThrottled":             slowDown,
 	"Throttling":                   slowDown,

@@ -14,7 +14,7 @@ func (p *page) isCurrent(link string) {
 }
 
 func TestNavigationReachesEveryView(t *testing.T) {
-	s := start(t, t.TempDir(), "--recent=on")
+	s := start(t, t.TempDir(), "--recent")
 	p := open(t, s.console, "/")
 	p.resize(320, 640, 1)
 	p.has("combobox", "Region and account")
@@ -58,7 +58,7 @@ func TestPhoneHeaderLeavesRoom(t *testing.T) {
 }
 
 func TestLongNamesFitOnOneLine(t *testing.T) {
-	s := start(t, t.TempDir(), "--recent=on")
+	s := start(t, t.TempDir(), "--recent")
 	const name = "production-checkout-order-fulfilment-events-a"
 	s.create(name)
 	consumeOne(s.client, name)

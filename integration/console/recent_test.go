@@ -9,7 +9,7 @@ import (
 )
 
 func TestRecentMessagesShowOutcomes(t *testing.T) {
-	s := start(t, t.TempDir(), "--recent=on")
+	s := start(t, t.TempDir(), "--recent")
 	s.create("jobs.fifo")
 	s.sendInGroup("jobs.fifo", "g", "refund 17", "refund 18")
 	check(t, s.Delete(t.Context(), "jobs.fifo", s.receive("jobs.fifo", 2, 60)))

@@ -63,7 +63,7 @@ func (p *page) seeNoDialog() {
 }
 
 func TestTopicLifecycle(t *testing.T) {
-	s := start(t, t.TempDir(), "--recent=on")
+	s := start(t, t.TempDir(), "--recent")
 	s.create("billing")
 	p := open(t, s.console, "/")
 	p.see("No problems found")
@@ -137,7 +137,7 @@ func TestTopicLifecycle(t *testing.T) {
 func TestTopicShowsDeliveryOutcomes(t *testing.T) {
 	endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer endpoint.Close()
-	s := start(t, t.TempDir(), "--recent=on")
+	s := start(t, t.TempDir(), "--recent")
 	s.createTopic("orders", apitypes.NewTopicSubscription{Queue: "archive"})
 	s.publish("orders", "order 1", "placed")
 	p := open(t, s.console, "/")
@@ -234,7 +234,7 @@ func TestTopicShowsDeliveryOutcomes(t *testing.T) {
 
 func TestTopicPagesEscapeUntrustedText(t *testing.T) {
 	const markup = `<img src=x onerror=alert(1)><script>alert(1)</script>`
-	s := start(t, t.TempDir(), "--recent=on")
+	s := start(t, t.TempDir(), "--recent")
 	topic := strings.Repeat("W", 256)
 	queue := strings.Repeat("Q", 80)
 	s.create(queue)

@@ -23,7 +23,7 @@ import (
 	"queues/integration/internal/harness"
 )
 
-const shop = "{queues: {billing: {}, shipping: {}}, topics: {orders: {subscribers: [{queue: billing, raw: true}, {queue: shipping, raw: true}]}}}"
+const shop = "{queues: {billing: {}, shipping: {}}, topics: {orders: {subscriptions: [{queue: billing, raw: true}, {queue: shipping, raw: true}]}}}"
 
 func check(t *testing.T, err error) {
 	t.Helper()

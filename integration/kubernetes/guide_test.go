@@ -80,7 +80,7 @@ func (o operator) wantReloads() {
 	const podID = `kubectl -n queues get pod queues-0 -o 'jsonpath={.metadata.uid}'`
 	before := o.run(podID)
 
-	o.save("values.yaml", []byte(`queuesFile: "queues: {jobs: {}, added: {}}\n"`))
+	o.save("values.yaml", []byte(`config: "queues: {jobs: {}, added: {}}\n"`))
 	o.run(`helm upgrade queues "$CHART" -n queues -f values.yaml`)
 	o.await(`
 		address=$(kubectl -n queues get service queues -o 'jsonpath={.spec.clusterIP}')

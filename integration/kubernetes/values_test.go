@@ -21,6 +21,21 @@ func TestValuesAreRendered(t *testing.T) {
 			present: []string{"kind: ServiceAccount", `serviceAccountName: "queues"`},
 			absent:  []string{"QUEUES_PUBLIC_URL", "backups", "kind: NetworkPolicy"},
 		},
+		"NameOverride": {
+			values:  "nameOverride=broker",
+			present: []string{`serviceName: "queues-broker"`, `app.kubernetes.io/name: "broker"`},
+		},
+		"FullnameOverride": {
+			values: "fullnameOverride=broker,config=owner: shop,secrets.metrics=m,secrets.tls=t",
+			present: []string{
+				`kind: Service metadata: name: "broker"`,
+				`serviceName: "broker"`,
+				`serviceAccountName: "broker"`,
+				`configMap: {name: "broker"}`,
+				`service="broker"`,
+				"serverName: broker.",
+			},
+		},
 		"PublicURL": {
 			values:  "publicURL=https://example.com",
 			present: []string{`{name: QUEUES_PUBLIC_URL, value: "https://example.com"}`},
@@ -40,7 +55,7 @@ func TestValuesAreRendered(t *testing.T) {
 		},
 		"PolicyWithoutPeers": {
 			values:  policy,
-			present: []string{`podSelector: matchLabels: app.kubernetes.io/name: queues app.kubernetes.io/instance: "queues" policyTypes: [Ingress]`},
+			present: []string{`podSelector: matchLabels: app.kubernetes.io/name: "queues" app.kubernetes.io/instance: "queues" policyTypes: [Ingress]`},
 			absent:  []string{"- ports:"},
 		},
 		"PolicyForAPI": {
@@ -72,6 +87,20 @@ func TestValuesAreRendered(t *testing.T) {
 	}
 }
 
+func TestUnquotedOnAndOffReachTheServer(t *testing.T) {
+	o := newOperator(t)
+	o.save("values.yaml", []byte("env: {QUEUES_RECENT: on, QUEUES_COOLDOWNS: off, QUEUES_AUDIT_MESSAGES: true, QUEUES_SYNC: off, OTHER: true}"))
+
+	got := o.run(`helm template queues "$CHART" -f values.yaml --set ` + requiredValues + ` |
+		sed -n 's/.*{name: "\(.*\)", value: "\(.*\)"}/\1=\2/p' | xargs`)
+	const want = "OTHER=true QUEUES_AUDIT_LOG=- QUEUES_AUDIT_MESSAGES=on QUEUES_COOLDOWNS=off QUEUES_RECENT=on QUEUES_SYNC=off"
+	if got != want {
+		t.Fatalf("the pod's variables are %q, want %q", got, want)
+	}
+
+	o.run(got + " queues serve --dry-run")
+}
+
 func TestWrongValuesAreRejected(t *testing.T) {
 	o := newOperator(t)
 	for values, want := range map[string]string{
@@ -83,6 +112,8 @@ func TestWrongValuesAreRejected(t *testing.T) {
 
 		"networkPolicy.apiFrom[0].podSelector.app=worker":                             "'app' not allowed",
 		requiredValues + "networkPolicy.apiFrom[0].ipBlock.cidr=10.0.0.0/8":           "need networkPolicy.enabled",
+		requiredValues + "enabled=false":                                              "condition: queues.enabled",
+		requiredValues + "fullnameOverride=" + strings.Repeat("a", 53):                "Set a shorter fullnameOverride",
 		requiredValues + "backups.claimName=b,secrets.database=d":                     "Remove backups.claimName",
 		requiredValues + "serviceAccount.create=false,serviceAccount.annotations.a=b": "need serviceAccount.create",
 	} {

@@ -197,7 +197,7 @@ func TestDifferenceSubscriptionLimits(t *testing.T) {
 }
 
 func TestDifferenceTotalSizeOfCopies(t *testing.T) {
-	SNS(t, "Publish").WithServer(server.Config{MaxMemory: 128 << 20}).Run("RejectsCopiesOverQuarterOfMemory", func(t *testing.T, e *Env) {
+	SNS(t, "Publish").WithServer(server.Config{MaxRequestMemory: 128 << 20}).Run("RejectsCopiesOverQuarterOfMemory", func(t *testing.T, e *Env) {
 		topic := e.CreateTopic(t, Attributes{"MaximumMessageSize": "1048576"})
 		deadLetters := e.CreateQueue(t, nil)
 		for range 33 {

@@ -23,7 +23,7 @@ const (
 func workersAttack(workers, connections int) attack {
 	return attack{
 		name:   fmt.Sprintf("%d workers, limit %d", workers, connections),
-		args:   []string{"--max-memory=220MiB", fmt.Sprint("--max-connections=", connections)},
+		args:   []string{"--max-request-memory=220MiB", fmt.Sprint("--max-connections=", connections)},
 		env:    []string{"GOMEMLIMIT=368MiB"},
 		memory: chartMemory, log: walBound,
 		run: func(ctx context.Context, o *overload) error { return manyWorkers(ctx, o, workers) },

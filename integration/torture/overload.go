@@ -61,8 +61,8 @@ func withBudget(bytes int64) int64 { return 2*bytes + 256<<20 + 128e6 }
 
 var attacks = []attack{
 	{name: "slow clients", args: nil, memory: 300e6, log: walBound, run: slowClients},
-	{name: "clients that never read", args: []string{"--max-memory=128MiB"}, memory: withBudget(128 << 20), log: walBound, run: neverRead},
-	{name: "the largest messages", args: []string{"--max-memory=256MiB"}, memory: withBudget(256 << 20), log: walBound, run: largestMessages},
+	{name: "clients that never read", args: []string{"--max-request-memory=128MiB"}, memory: withBudget(128 << 20), log: walBound, run: neverRead},
+	{name: "the largest messages", args: []string{"--max-request-memory=256MiB"}, memory: withBudget(256 << 20), log: walBound, run: largestMessages},
 	{name: "waiting receives", args: []string{"--max-connections=" + fmt.Sprint(pollCount+100)}, memory: pollCount*40<<10 + 100e6, tlsMemory: pollCount * 24 << 10, log: walBound, run: manyLongPolls},
 	{name: "connections", args: []string{"--max-connections=" + fmt.Sprint(connLimit)}, memory: 200e6, log: walBound, run: excessConnections},
 	workersAttack(1000, chartConnections),

@@ -23,7 +23,7 @@ func startServer(binary, data string, env []string, args ...string) (*server, er
 
 // newServer configures a server process without starting it.
 func newServer(binary, data string, env []string, args ...string) *server {
-	args = harness.WithDefaults(append([]string{binary, "serve"}, args...), "--listen=127.0.0.1:0", "--admin=off", "--cooldowns=off", "--log-level=warn")
+	args = harness.WithDefaults(append([]string{binary, "serve"}, args...), "--listen=127.0.0.1:0", "--admin=off", "--no-cooldowns", "--log-level=warn")
 	if data != "" {
 		args = append(args, "--data="+data)
 	}

@@ -10,5 +10,5 @@ type configCommand struct {
 }
 
 func (configCommand) Help() string {
-	return `See "queues help queues-file" for the file's format.`
+	return `See "queues help config-file" for the file's format.`
 }

@@ -188,13 +188,13 @@ func rejectSecretEndpoints(f *queuefile.File) error {
 		if e.Subscription == nil {
 			continue
 		}
-		if source := cmp.Or(e.Subscription.Endpoint.Env, e.Subscription.Endpoint.File); source != "" {
+		if source := cmp.Or(e.Subscription.URL.Env, e.Subscription.URL.File); source != "" {
 			return fmt.Errorf("the endpoint of %s is read from %q and would be printed in the plan; pass --trust to allow that", e.Name.Name, source)
 		}
 	}
 
 	for _, e := range f.TopicEntries(engine.Namespace{}) {
-		for _, s := range e.Subscribers {
+		for _, s := range e.Subscriptions {
 			if source := cmp.Or(s.URL.Env, s.URL.File); source != "" {
 				return fmt.Errorf("a subscriber URL of the topic %s is read from %q and would be printed in the plan; pass --trust to allow that", e.Name.Name, source)
 			}

@@ -119,7 +119,7 @@ topics:
       SignatureVersion: "2"
     tags:
       team: shop
-    subscribers:
+    subscriptions:
       - queue: a
         raw: true
         filter:
@@ -153,7 +153,7 @@ topics:
 
 	for action, lost := range map[string]string{
 		"ListTopics": "topics:", "GetTopicAttributes": "topics:", "ListTagsForResource": "tags:",
-		"ListSubscriptionsByTopic": "subscribers:", "GetSubscriptionAttributes": "subscribers:",
+		"ListSubscriptionsByTopic": "subscriptions:", "GetSubscriptionAttributes": "subscriptions:",
 	} {
 		denied.Store(action)
 		code, stdout, stderr := execute(t, "config", "export", "--aws", "--profile", "work")
@@ -257,7 +257,7 @@ func TestPlanShowsNoHeaderValueOrSigningSecret(t *testing.T) {
 	} {
 		t.Setenv("SHOP_TOKEN", test.value)
 		noErrors(t, saveText(outside, test.value))
-		file := withConfigFile(t, "queues: {q: {consumer: {endpoint: 'https://hooks.example/a', "+test.setting+"}}}\n").ConfigFile
+		file := withConfigFile(t, "queues: {q: {consumer: {url: 'https://hooks.example/a', "+test.setting+"}}}\n").ConfigFile
 		_, stdout, stderr := execute(t, "config", "plan", file, admin)
 		if output := stdout + stderr; strings.Contains(output, secret) || !strings.Contains(output, test.want) {
 			t.Errorf("queues config plan with %s printed %s, want %s and no secret", test.setting, output, test.want)
@@ -269,7 +269,7 @@ func TestPlanShowsNoHeaderValueOrSigningSecret(t *testing.T) {
 func TestPlanShowsNoEndpointFromTheEnvironment(t *testing.T) {
 	t.Setenv("SHOP_HOOK", "https://hooks.example/hunter2")
 	admin := "--server=" + run(t, onFreePorts(t)).AdminAddr()
-	for _, text := range []string{"queues: {q: {consumer: {endpoint: {env: SHOP_HOOK}}}}\n", "topics: {t: {subscribers: [{url: {env: SHOP_HOOK}}]}}\n"} {
+	for _, text := range []string{"queues: {q: {consumer: {url: {env: SHOP_HOOK}}}}\n", "topics: {t: {subscriptions: [{url: {env: SHOP_HOOK}}]}}\n"} {
 		file := withConfigFile(t, text).ConfigFile
 		wantExit(t, 1, "pass --trust", "config", "plan", file, admin)
 		wantExit(t, 0, "hunter2", "config", "plan", file, admin, "--trust")

@@ -208,7 +208,7 @@ func (d *devFunctions) run(ctx context.Context, s *session, name string, declare
 // program converts a Lambda function's handler or command from the configuration file to a runnable
 // program. It resolves a relative directory against the file's directory.
 func (d *devFunctions) program(declared queuefile.Program) (handler.Program, error) {
-	directory := filepath.FromSlash(declared.Folder)
+	directory := filepath.FromSlash(declared.Directory)
 	if !filepath.IsAbs(directory) {
 		directory = filepath.Join(d.directory, directory)
 	}

@@ -81,7 +81,7 @@ func (d *devServer) call(method, path, body string) string {
 
 // fileWithFunction returns a configuration file whose function calls h, with the variable MINE.
 func fileWithFunction(h *handler, name, mine string) string {
-	return fmt.Sprintf("queues: {jobs: {functions: {%s: {command: [%q, be-a-function, %q], folder: code, environment: {MINE: %q}}}}}\n", name, os.Args[0], h.URL, mine)
+	return fmt.Sprintf("queues: {jobs: {functions: {%s: {command: [%q, be-a-function, %q], directory: code, environment: {MINE: %q}}}}}\n", name, os.Args[0], h.URL, mine)
 }
 
 func saveConfigFile(t *testing.T, folder, text string) string {

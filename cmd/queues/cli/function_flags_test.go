@@ -58,7 +58,7 @@ func TestFunctionTakesFIFOSettings(t *testing.T) {
 	h := newHandler(t)
 	w.sqs("CreateQueue", `{"QueueName":"jobs.fifo","Attributes":{"FifoQueue":"true","ContentBasedDeduplication":"true"}}`)
 	w.run(piped("a\nb"), "send --lines --group g jobs.fifo").wantExit(0)
-	p := w.function(h, "jobs.fifo --keep-order off")
+	p := w.function(h, "jobs.fifo --no-keep-order")
 	h.next().answer(200, `{"batchItemFailures":[{"itemIdentifier":FIRST}]}`)
 	p.awaitOutput("1 processed, 1 retried").stop()
 	w.wantLeft("jobs.fifo", "a:1")

@@ -39,7 +39,7 @@ const topicEventStart = `{"Records":[{"EventSource":"aws:sns"`
 
 func TestFunctionOfTopicsNeedsNoDeclaration(t *testing.T) {
 	t.Parallel()
-	w := newFixture(t, server.Config{TopicSignatures: "off"})
+	w := newFixture(t, server.Config{TopicSignatures: new(false)})
 	h := newHandler(t)
 	publishToResize(t, w.app.Load().Addr())
 	w.function(h, "resize").awaitOutput("add --topics").stop()
@@ -69,7 +69,7 @@ func TestFunctionOfTheServerGetsItsTopicsToo(t *testing.T) {
 	const function = "functions: {resize: {timeout: 7}}"
 	for _, declared := range []string{function, "queues: {jobs: {" + function + "}}"} {
 		t.Run(declared, func(t *testing.T) {
-			w := newFixture(t, server.Config{TopicSignatures: "off", Declare: declared})
+			w := newFixture(t, server.Config{TopicSignatures: new(false), Declare: declared})
 			h := newHandler(t)
 			publishToResize(t, w.app.Load().Addr())
 			w.function(h, "resize --topics --timeout 1").wantExit(2, "is a function of the server")
@@ -84,7 +84,7 @@ func TestDevRunsAFunctionWithoutAQueue(t *testing.T) {
 	t.Parallel()
 	h := newHandler(t)
 	file := saveConfigFile(t, t.TempDir(), fmt.Sprintf("functions: {resize: {command: [%q, be-a-function, %q]}}\n", os.Args[0], h.URL))
-	d := startDev(t, file, "--run-functions", "--topic-signatures=off")
+	d := startDev(t, file, "--run-functions", "--no-topic-signatures")
 	publishToResize(t, d.ports.Listen)
 	h.next(topicEventStart).answer(200, "null")
 	d.out.Wait(t, "topic orders → completed")

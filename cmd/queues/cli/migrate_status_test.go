@@ -52,9 +52,9 @@ func TestSummaryGroupsProblemsAndAdvisesOnlyReadyResources(t *testing.T) {
 	var queues, topics string
 	for i := range 4 {
 		queues += fmt.Sprintf("idle-%d: , jobs-%[1]d: , ", i)
-		topics += fmt.Sprintf("news-%d: {subscribers: [{queue: jobs-%[1]d}]}, ", i)
+		topics += fmt.Sprintf("news-%d: {subscriptions: [{queue: jobs-%[1]d}]}, ", i)
 	}
-	m.aws.applyConfig("{queues: {" + queues + "first: }, topics: {" + topics + "blocked: {subscribers: [{queue: idle-0}]}}}").wantExit(0)
+	m.aws.applyConfig("{queues: {" + queues + "first: }, topics: {" + topics + "blocked: {subscriptions: [{queue: idle-0}]}}}").wantExit(0)
 	for i := range 4 {
 		m.aws.allowTopic(fmt.Sprint("news-", i), fmt.Sprint("jobs-", i))
 	}

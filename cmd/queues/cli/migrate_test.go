@@ -174,7 +174,7 @@ func TestSwitch(t *testing.T) {
 func TestAdvisedCommandsCompleteAMigration(t *testing.T) {
 	m := newMoveWithKeys(t)
 	m.aws.applyConfig(`{queues: {dead: , jobs: {redrive: {deadLetterQueue: dead, maxReceiveCount: 2}}, ledger.fifo: , slow.fifo: {attributes: {DelaySeconds: 5}}},
-  topics: {payments.fifo: {subscribers: [{queue: ledger.fifo}]}}}`).wantExit(0)
+  topics: {payments.fifo: {subscriptions: [{queue: ledger.fifo}]}}}`).wantExit(0)
 	m.aws.allowTopic("payments.fifo", "ledger.fifo")
 	m.run(typed(""), "migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr()).wantExit(0)
 	m.poll("jobs", "ledger.fifo", "slow.fifo")
@@ -205,7 +205,7 @@ func TestQueueWithoutAKnownConsumerStaysInProxy(t *testing.T) {
 	m := newMoveWithKeys(t)
 	m.aws.applyConfig("queues: {dead: , pushed: , jobs: {redrive: {deadLetterQueue: dead, maxReceiveCount: 3}}}").wantExit(0)
 	m.run(typed(""), "migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr()).wantExit(0)
-	m.applyConfig("queues: {pushed: {consumer: {endpoint: 'http://127.0.0.1:1/'}}}").wantExit(0)
+	m.applyConfig("queues: {pushed: {consumer: {url: 'http://127.0.0.1:1/'}}}").wantExit(0)
 
 	m.run(typed(""), "migrate check jobs").wantExit(1).wantRow("jobs stop No consumer has polled it")
 	m.run(typed(""), "migrate switch jobs --to local --dry-run").wantExit(1, "No consumer")
@@ -234,7 +234,7 @@ func TestRedriveReportsTheDeadLettersThatStayUpstream(t *testing.T) {
 // newAccountMove returns an empty server, and an account with the queue jobs, which is subscribed to the topic news.
 func newAccountMove(t *testing.T) (m move, attach string) {
 	m = newMoveWithKeys(t)
-	m.aws.applyConfig("{queues: {jobs: }, topics: {news: {subscribers: [{queue: jobs}]}}}").wantExit(0)
+	m.aws.applyConfig("{queues: {jobs: }, topics: {news: {subscriptions: [{queue: jobs}]}}}").wantExit(0)
 	m.aws.allowTopic("news", "jobs")
 	return m, "migrate attach --profile work --endpoint http://" + m.aws.app.Load().Addr()
 }
@@ -289,7 +289,7 @@ func TestCommandsAndFilesCannotChangeAttachedResources(t *testing.T) {
 		m.applyConfig(text).wantExit(1, "AWS owns")
 	}
 	m.run(typed(""), "pause jobs").wantExit(0)
-	m.applyConfig("queues: {jobs: {consumer: {endpoint: 'http://127.0.0.1:1/'}}}").wantExit(0)
+	m.applyConfig("queues: {jobs: {consumer: {url: 'http://127.0.0.1:1/'}}}").wantExit(0)
 }
 
 func TestUnsafeAttachIsRejected(t *testing.T) {

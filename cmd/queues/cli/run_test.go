@@ -146,7 +146,7 @@ func TestFunctionOutlivesRestartsOfTheServer(t *testing.T) {
 
 func TestRunJoinsADeclaredFunction(t *testing.T) {
 	t.Parallel()
-	w := newFixture(t, server.Config{Declare: "queues: {jobs: {functions: {billing: {batchSize: 1, itemFailures: true}}}}", Cooldowns: "off"})
+	w := newFixture(t, server.Config{Declare: "queues: {jobs: {functions: {billing: {batchSize: 1, itemFailures: true}}}}", Cooldowns: new(false)})
 	w.sqs("DeleteQueue", `{"QueueUrl":"jobs"}`)
 	h := newHandler(t)
 	p := w.function(h, "billing").awaitOutput("queue jobs does not exist")

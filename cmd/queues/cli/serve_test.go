@@ -31,10 +31,10 @@ var settings = []struct {
 	{"--config", "QUEUES_CONFIG", "queues.yaml", func(c *server.Config) { c.ConfigFile = "queues.yaml" }},
 	{"--declare", "QUEUES_DECLARE", "a,b", func(c *server.Config) { c.Declare = "a,b" }},
 	{"--sync", "QUEUES_SYNC", "normal", func(c *server.Config) { c.Sync = "normal" }},
-	{"--api-limits", "QUEUES_API_LIMITS", "off", func(c *server.Config) { c.APILimits = "off" }},
-	{"--cooldowns", "QUEUES_COOLDOWNS", "off", func(c *server.Config) { c.Cooldowns = "off" }},
-	{"--recent", "QUEUES_RECENT", "on", func(c *server.Config) { c.Recent = "on" }},
-	{"--topic-signatures", "QUEUES_TOPIC_SIGNATURES", "off", func(c *server.Config) { c.TopicSignatures = "off" }},
+	{"--api-limits", "QUEUES_API_LIMITS", "off", func(c *server.Config) { c.APILimits = new(false) }},
+	{"--cooldowns", "QUEUES_COOLDOWNS", "off", func(c *server.Config) { c.Cooldowns = new(false) }},
+	{"--recent", "QUEUES_RECENT", "on", func(c *server.Config) { c.Recent = new(true) }},
+	{"--topic-signatures", "QUEUES_TOPIC_SIGNATURES", "off", func(c *server.Config) { c.TopicSignatures = new(false) }},
 	{"--topic-certificate-url", "QUEUES_TOPIC_CERTIFICATE_URL", "https://a.example", func(c *server.Config) { c.TopicCertificateURL = "https://a.example" }},
 	{"--region", "QUEUES_REGION", "eu-west-1", func(c *server.Config) { c.Region = "eu-west-1" }},
 	{"--account", "QUEUES_ACCOUNT", "123456789012", func(c *server.Config) { c.Account = "123456789012" }},
@@ -47,7 +47,7 @@ var settings = []struct {
 	{"--audit-log", "QUEUES_AUDIT_LOG", "-", func(c *server.Config) { c.AuditLog = "-" }},
 	{"--log-format", "QUEUES_LOG_FORMAT", "json", func(c *server.Config) { c.LogFormat = "json" }},
 	{"--max-request-bytes", "QUEUES_MAX_REQUEST_BYTES", "8MiB", func(c *server.Config) { c.MaxRequestBytes = 8 << 20 }},
-	{"--max-memory", "QUEUES_MAX_MEMORY", "1GiB", func(c *server.Config) { c.MaxMemory = 1 << 30 }},
+	{"--max-request-memory", "QUEUES_MAX_REQUEST_MEMORY", "1GiB", func(c *server.Config) { c.MaxRequestMemory = 1 << 30 }},
 	{"--max-connections", "QUEUES_MAX_CONNECTIONS", "7", func(c *server.Config) { c.MaxConnections = 7 }},
 	{"--metrics-queues", "QUEUES_METRICS_QUEUES", "7", func(c *server.Config) { c.MetricsQueues = 7 }},
 	{"--max-queues", "QUEUES_MAX_QUEUES", "7", func(c *server.Config) { c.MaxQueues = 7 }},
@@ -57,7 +57,7 @@ var settings = []struct {
 
 // defaults is the configuration without any flags.
 var defaults = server.Config{
-	LogLevel: "info", LogFormat: "text", MaxRequestBytes: 16 << 20, MaxMemory: server.DefaultMaxMemory(), MaxConnections: server.DefaultMaxConnections(),
+	LogLevel: "info", LogFormat: "text", MaxRequestBytes: 16 << 20, MaxRequestMemory: server.DefaultMaxRequestMemory(), MaxConnections: server.DefaultMaxConnections(),
 	MaxQueues: 100_000, MetricsQueues: 1000,
 }
 
@@ -99,6 +99,34 @@ func TestSettings(t *testing.T) {
 				check(t, want, "--region=eu-west-2")
 			})
 		})
+	}
+}
+
+func TestBooleanVariablesAcceptEverySpelling(t *testing.T) {
+	for want, values := range map[bool][]string{
+		true:  {"true", "on", "ON", "yes", "1"},
+		false: {"false", "off", "False", "no", "0"},
+	} {
+		for _, value := range values {
+			t.Setenv("QUEUES_RECENT", value)
+			t.Setenv("QUEUES_INSECURE", value)
+
+			got := parseConfig(t, "serve")
+			if *got.Recent != want || got.Insecure != want {
+				t.Errorf("with the value %q, Recent = %t and Insecure = %t, want %t", value, *got.Recent, got.Insecure, want)
+			}
+		}
+	}
+}
+
+func TestBooleanFlagsOverrideVariables(t *testing.T) {
+	for _, name := range []string{"QUEUES_COOLDOWNS", "QUEUES_RECENT", "QUEUES_TOPIC_SIGNATURES", "QUEUES_API_LIMITS"} {
+		t.Setenv(name, "on")
+	}
+
+	c := parseConfig(t, "serve", "--no-cooldowns", "--no-recent", "--no-topic-signatures", "--no-api-limits").WithDefaults()
+	if *c.Cooldowns || *c.Recent || *c.TopicSignatures || *c.APILimits {
+		t.Errorf("Cooldowns = %t, Recent = %t, TopicSignatures = %t, APILimits = %t; want all false", *c.Cooldowns, *c.Recent, *c.TopicSignatures, *c.APILimits)
 	}
 }
 
@@ -159,7 +187,7 @@ func TestBadSettings(t *testing.T) {
 		"BodyNoSize":       {"--max-request-bytes=lots", "not a size"},
 		"BodyNegative":     {"--max-request-bytes=-1", "not a size"},
 		"BodyOverflow":     {"--max-request-bytes=9223372036854775807GiB", "not a size"},
-		"MemorySmall":      {"--max-memory=1MiB", "at least 96MiB"},
+		"MemorySmall":      {"--max-request-memory=1MiB", "at least 96MiB"},
 		"MemoryUnderBody":  {"--max-request-bytes=512MiB", "at least 1GiB"},
 		"NoConnections":    {"--max-connections=-1", "at least 1"},
 		"ZeroConnections":  {"--max-connections=0", "at least 1"},
@@ -170,7 +198,7 @@ func TestBadSettings(t *testing.T) {
 		"ZeroMetrics":      {"--metrics-queues=0", "at least 1"},
 		"ZeroQueues":       {"--max-queues=0", "at least 1"},
 		"ZeroBody":         {"--max-request-bytes=0", "at least 8MiB"},
-		"ZeroMemory":       {"--max-memory=0", "at least 96MiB"},
+		"ZeroMemory":       {"--max-request-memory=0", "at least 96MiB"},
 		"UnknownFlag":      {"--frobnicate", "unknown flag"},
 		"UnknownArguments": {"now", "unexpected argument"},
 	} {
@@ -182,7 +210,7 @@ func TestBadSettings(t *testing.T) {
 			}
 			flag, _, _ := strings.Cut(strings.Replace(test.flag, " ", "=", 1), "=")
 			if strings.HasPrefix(name, "MemoryUnder") {
-				flag = "--max-memory"
+				flag = "--max-request-memory"
 			}
 			if got := stderr.String(); !gatewaytest.Mentions(got, test.want) || !strings.Contains(got, flag) {
 				t.Errorf("queues serve %s printed %q, want %s and %q in it", test.flag, got, flag, test.want)

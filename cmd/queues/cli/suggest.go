@@ -144,6 +144,7 @@ var flagSynonyms = map[string][]string{
 	"file":         {"config", "from"},
 	"force":        {"yes"},
 	"from":         {"source", "data"},
+	"max-memory":   {"max-request-memory"},
 	"output":       {"json"},
 	"queues":       {"config", "queue"},
 	"read-only":    {"role"},

@@ -47,7 +47,7 @@ func (c *Config) adoptLocalStack(v variables) {
 	} else if account != "" {
 		c.warn("the account ID %q is not used because it does not have 12 digits", account)
 	}
-	if c.Cooldowns == "" {
+	if c.Cooldowns == nil {
 		c.emulated.purgeCooldown = v.isOn("SQS_DELAY_PURGE_RETRY")
 		c.emulated.nameCooldown = v.isOn("SQS_DELAY_RECENTLY_DELETED")
 	}

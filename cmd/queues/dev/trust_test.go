@@ -76,8 +76,8 @@ func TestProjectLoadsWithoutUnrelatedInputs(t *testing.T) {
 	}
 }
 
-func TestQueuesFileCannotPoseAsAComposeFile(t *testing.T) {
-	const text = "queues: {q: {consumer: {endpoint: 'http://127.0.0.1:1', headers: {A: {env: SECRET}, B: {file: ../.password}}}}}"
+func TestConfigFileCannotPoseAsAComposeFile(t *testing.T) {
+	const text = "queues: {q: {consumer: {url: 'http://127.0.0.1:1', headers: {A: {env: SECRET}, B: {file: ../.password}}}}}"
 	wantExit(t, 0, "", "dev", "--dry-run", "--config", projectInHome(t, "queues.yaml", text))
 	wantExit(t, exitFailed, "this is a Compose file", "dev", "--dry-run", "--config", projectInHome(t, "compose.yaml", text))
 }
@@ -90,8 +90,8 @@ func TestDeclareDoesNotMakeTheProjectTrusted(t *testing.T) {
 func TestProjectDeliversToURLsOnlyIfTrusted(t *testing.T) {
 	const own = `
 queues:
-  jobs: {messages: [{body: a}], consumer: {endpoint: URL, headers: {X-Note: {file: .env}}}}
-topics: {news: {subscribers: [{queue: jobs}, {url: URL}]}}
+  jobs: {messages: [{body: a}], consumer: {url: URL, headers: {X-Note: {file: .env}}}}
+topics: {news: {subscriptions: [{queue: jobs}, {url: URL}]}}
 namespaces:
   - region: eu-west-1
     channels: {hook: {url: URL}}
@@ -127,6 +127,6 @@ func TestReloadedProjectStaysUntrusted(t *testing.T) {
 	c := devLike(t, "")
 	c.ConfigFile = filepath.Dir(file)
 	r := run(t, c)
-	noErrors(t, saveText(file, "queues: {jobs: {consumer: {endpoint: 'http://127.0.0.1:1', headers: {A: {file: ../.password}}}}}\n"))
+	noErrors(t, saveText(file, "queues: {jobs: {consumer: {url: 'http://127.0.0.1:1', headers: {A: {file: ../.password}}}}}\n"))
 	r.awaitOutput(t, "skipped the consumer of the queue jobs")
 }

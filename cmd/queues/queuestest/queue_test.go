@@ -130,7 +130,7 @@ func TestResetKeepsTheQueuesOfTheFile(t *testing.T) {
 	if err := os.WriteFile(declared, []byte("queues: {orders: {}}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := queuestest.Start(t, queuestest.QueuesFile(declared))
+	s := queuestest.Start(t, queuestest.ConfigFile(declared))
 	q := s.Queue(t, "orders")
 	q.Send(t, "one")
 	s.Reset(t)

@@ -127,7 +127,7 @@ func (s *Server) Unfreeze(t testing.TB) {
 	s.Call(t, "POST /test/clock", object{"freeze": false}, nil)
 }
 
-// Reset deletes the queues, history and faults of all namespaces. Queues declared in a [QueuesFile] are
+// Reset deletes the queues, history and faults of all namespaces. Queues declared in a [ConfigFile] are
 // emptied instead.
 func (s *Server) Reset(t testing.TB) {
 	t.Helper()

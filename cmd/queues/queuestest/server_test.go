@@ -74,7 +74,7 @@ func TestFailuresSayWhy(t *testing.T) {
 	wantFailure(t, "Saw visible=1", q.WaitEmpty)
 	wantFailure(t, "Waited 0s", func(t testing.TB) { q.WaitForMessage(t, queuestest.Match{Body: "two"}) })
 	wantFailure(t, "must be one of", func(t testing.TB) { q.Inject(t, queuestest.Fault{Kind: "typo"}) })
-	wantFailure(t, "none.yaml", func(t testing.TB) { queuestest.Start(t, queuestest.QueuesFile("none.yaml")) })
+	wantFailure(t, "none.yaml", func(t testing.TB) { queuestest.Start(t, queuestest.ConfigFile("none.yaml")) })
 }
 
 func TestServerEndsWithTheTest(t *testing.T) {

@@ -95,7 +95,7 @@ func TestEveryAdminRouteIsAudited(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
 	c.TestBench = true
-	c.Recent = "on"
+	c.Recent = new(true)
 	r, log := runAudited(t, c)
 
 	const message = `{"body":"{\"word\":\"` + canary + `\"}"}`

@@ -67,7 +67,7 @@ func (s *Server) logServing() {
 		slog.String("data", s.dataLocation()), slog.Bool("temporary", s.tempDir != ""), slog.String("sync", c.Sync),
 		slog.Bool("access_keys", s.credentials.keys != nil), slog.Bool("strict", c.Strict),
 		slog.String("account", c.Account), slog.String("region", c.Region), slog.String("version", Version()),
-		slog.Int64("max_memory", int64(c.MaxMemory)), slog.Int("max_connections", c.MaxConnections),
+		slog.Int64("max_request_memory", int64(c.MaxRequestMemory)), slog.Int("max_connections", c.MaxConnections),
 		slog.Int64("memory_found", thisMachine().memory), slog.Bool("container", thisMachine().inContainer), slog.Int("open_files", thisMachine().files))
 }
 
@@ -138,7 +138,7 @@ func (s *Server) describeSettings(w *strings.Builder) {
 		if files := thisMachine().files; files > 0 {
 			resources += fmt.Sprintf(", %d open files", files)
 		}
-		row("Limits", "%s for requests and responses, %d connections (%s)", config.MaxMemory, config.MaxConnections, resources)
+		row("Limits", "%s for requests and responses, %d connections (%s)", config.MaxRequestMemory, config.MaxConnections, resources)
 	}
 	w.WriteString("\n")
 }

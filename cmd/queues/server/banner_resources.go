@@ -86,8 +86,8 @@ func (s *Server) queueURL(name engine.QueueName) string {
 // topicRows returns a tab-separated row for each topic.
 func (s *Server) topicRows(file *queuefile.File) (rows []string) {
 	for _, e := range file.TopicEntries(s.Home()) {
-		row := fmt.Sprintf("topic\t%s%s\t%d subscription", e.Name.Name, s.location(e.Name.Namespace), len(e.Subscribers))
-		if len(e.Subscribers) != 1 {
+		row := fmt.Sprintf("topic\t%s%s\t%d subscription", e.Name.Name, s.location(e.Name.Namespace), len(e.Subscriptions))
+		if len(e.Subscriptions) != 1 {
 			row += "s"
 		}
 		rows = append(rows, row)

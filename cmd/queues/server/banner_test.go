@@ -34,7 +34,7 @@ func TestBannerListsWhatWasLoaded(t *testing.T) {
 	t.Parallel()
 	const declared = `
 queues: {orders: {redrive: {deadLetterQueue: failed, maxReceiveCount: 3}}, failed: {}}
-topics: {events: {subscribers: [{queue: orders}]}}
+topics: {events: {subscriptions: [{queue: orders}]}}
 namespaces: [{region: eu-west-1, topics: {news: {}}}]`
 	text, endpoint := startupOutput(t, Config{Declare: declared, Terminal: true})
 	want := `  Loaded --declare

@@ -10,7 +10,7 @@ import (
 
 // defaults is the configuration without any flags.
 var defaults = Config{
-	LogLevel: "info", LogFormat: "text", MaxRequestBytes: 16 << 20, MaxMemory: thisMachine().budget(), MaxConnections: thisMachine().connections(),
+	LogLevel: "info", LogFormat: "text", MaxRequestBytes: 16 << 20, MaxRequestMemory: thisMachine().budget(), MaxConnections: thisMachine().connections(),
 	MaxQueues: 100_000, MetricsQueues: 1000,
 }
 
@@ -28,11 +28,11 @@ func TestDefaults(t *testing.T) {
 	if err := (Config{}).Validate(); err != nil {
 		t.Errorf("Config{}.Validate() = %v, want nil", err)
 	}
-	if serve.Cooldowns != "on" || dev.Cooldowns != "off" {
-		t.Errorf("cooldowns: serve %q, dev %q; want on, off", serve.Cooldowns, dev.Cooldowns)
+	if !*serve.Cooldowns || *dev.Cooldowns {
+		t.Errorf("cooldowns: serve %t, dev %t; want true, false", *serve.Cooldowns, *dev.Cooldowns)
 	}
-	if serve.Recent != "off" || dev.Recent != "on" {
-		t.Errorf("recent messages: serve %q, dev %q; want off, on", serve.Recent, dev.Recent)
+	if *serve.Recent || !*dev.Recent {
+		t.Errorf("recent messages: serve %t, dev %t; want false, true", *serve.Recent, *dev.Recent)
 	}
 	devWithAdmin := Config{Dev: true, Admin: "127.0.0.1:9325"}.WithDefaults()
 	if serve.AnyAdmin || !dev.AnyAdmin || devWithAdmin.AnyAdmin {
@@ -56,10 +56,10 @@ func TestDefaults(t *testing.T) {
 		c.Dev = false
 		c.Sync = ""
 		c.Data = ""
-		c.Cooldowns = ""
-		c.Recent = ""
-		c.TopicSignatures = ""
-		c.APILimits = ""
+		c.Cooldowns = nil
+		c.Recent = nil
+		c.TopicSignatures = nil
+		c.APILimits = nil
 		c.Clock = nil
 		c.Output = nil
 		if diff := cmp.Diff(defaults, c, cmpopts.IgnoreUnexported(Config{})); diff != "" {

@@ -30,7 +30,7 @@ func withConfigFile(t *testing.T, text string) Config {
 
 func (r *running) wantFileFailing(t *testing.T, failing int) {
 	t.Helper()
-	want := fmt.Sprint(`queues_file_failing{file="queues"} `, failing)
+	want := fmt.Sprint(`queues_file_failing{file="config"} `, failing)
 	polltest.Until(t, want, func() bool { return strings.Contains(r.wantAdmin(t, "GET /metrics", "", 200, ""), want) })
 }
 
@@ -84,7 +84,7 @@ func TestInvalidConfigFileChangesNothing(t *testing.T) {
 
 func TestConfigFileStartsConsumers(t *testing.T) {
 	t.Parallel()
-	const file = "queues:\n  a: {consumer: {endpoint: {file: url}}}\n  %s: {functions: {work: {listen: %q}}}\n"
+	const file = "queues:\n  a: {consumer: {url: {file: url}}}\n  %s: {functions: {work: {listen: %q}}}\n"
 	c := withConfigFile(t, fmt.Sprintf(file, "b", "127.0.0.1:0"))
 	c.Keys, _, _ = keysFor(t) // the server needs no permission
 	c.Declare = "queues: {a: {functions: {flagged: {}}}}"
@@ -112,9 +112,9 @@ func startOnRing(t *testing.T, nodes ...Config) {
 	const size = 10
 	text := "queues:\n  self: {redrive: {deadLetterQueue: self, maxReceiveCount: 1}}\n"
 	for i := range size {
-		text += fmt.Sprintf("  q%d: {redrive: {deadLetterQueue: q%d, maxReceiveCount: 1}, consumer: {endpoint: 'http://127.0.0.1:1'}}\n", i, (i+1)%size)
+		text += fmt.Sprintf("  q%d: {redrive: {deadLetterQueue: q%d, maxReceiveCount: 1}, consumer: {url: 'http://127.0.0.1:1'}}\n", i, (i+1)%size)
 	}
-	text += "topics: {t: {tags: {a: b}, subscribers: [{queue: q0, raw: true}, {queue: q1}, {function: f}]}}\n"
+	text += "topics: {t: {tags: {a: b}, subscriptions: [{queue: q0, raw: true}, {queue: q1}, {function: f}]}}\n"
 	file := withConfigFile(t, text).ConfigFile
 
 	servers := make([]*running, len(nodes))
@@ -155,7 +155,7 @@ func TestConfigFileErrorPreventsOnlyTheFirstStart(t *testing.T) {
 	r.wantSQS(t, "CreateQueue", `{"QueueName":"other"}`, 200, "")
 	noErrors(t, r.end(t), r.Close())
 
-	c.Cooldowns = off // the limit stands in for the cooldown, which would take a minute
+	c.Cooldowns = new(false) // the limit stands in for the cooldown, which would take a minute
 	r = run(t, c)
 	r.wantFileFailing(t, 1)
 	r.wantSQS(t, "DeleteQueue", `{"QueueUrl":"other"}`, 200, "")
@@ -185,7 +185,7 @@ func TestDeclareAddsToQueues(t *testing.T) {
 	}
 }
 
-func TestSeedsOfTheQueuesFile(t *testing.T) {
+func TestSeedsOfTheConfigFile(t *testing.T) {
 	t.Parallel()
 	const file = "queues: {jobs.fifo: {messages: [{body: {n: 1}, groupId: g, attributes: {a: b}}, {body: {n: 1}, groupId: g}]}}"
 	c := onFreePorts(t)
@@ -207,7 +207,7 @@ func TestReloadUnsubscribesOnlyInDevelopment(t *testing.T) {
 	const orders = "arn:aws:sns:us-east-1:000000000000:orders"
 	for _, isDev := range []bool{true, false} {
 		t.Run(fmt.Sprint("dev=", isDev), func(t *testing.T) {
-			c := withConfigFile(t, "queues: {jobs: }\nfunctions: {busy: {}}\ntopics: {orders: {subscribers: [{queue: jobs}, {function: busy}]}}\n")
+			c := withConfigFile(t, "queues: {jobs: }\nfunctions: {busy: {}}\ntopics: {orders: {subscriptions: [{queue: jobs}, {function: busy}]}}\n")
 			c.Dev = isDev
 			r := run(t, c)
 			wantExit(t, 0, "jobs", "topic", "publish", orders, "first", "--server", r.AdminAddr())

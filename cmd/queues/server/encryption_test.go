@@ -94,7 +94,7 @@ func TestRecentForgetsWhenAKeyIsDisabled(t *testing.T) {
 	t.Parallel()
 	c := withEncryptionKeys(t)
 	c.TestBench = false
-	c.Recent = "on"
+	c.Recent = new(true)
 	r := run(t, c)
 
 	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
@@ -118,7 +118,7 @@ func TestTailForgetsWhenAKeyIsDisabled(t *testing.T) {
 	t.Parallel()
 	c := withEncryptionKeys(t)
 	c.TestBench = false
-	c.Recent = "off"
+	c.Recent = new(false)
 	r := run(t, c)
 	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
 	cursor := regexp.MustCompile(`"next":"([^"]+)"`).FindStringSubmatch(r.wantAdmin(t, "GET /api/queues/q/tail", "", 200, ""))[1]
@@ -136,7 +136,7 @@ func TestBenchHistoryForgetsWhenAKeyIsDisabled(t *testing.T) {
 	t.Parallel()
 	c := withEncryptionKeys(t)
 	c.TestBench = true
-	c.Recent = "off"
+	c.Recent = new(false)
 	r := run(t, c)
 	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
 	r.wantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"secret"}`, 200, "")

@@ -12,10 +12,10 @@ const fileWithSecretURLs = `
 owner: shop
 queues:
   jobs:
-    consumer: {endpoint: "http://127.0.0.1:1/S3CRET?key=S3CRET"}
+    consumer: {url: "http://127.0.0.1:1/S3CRET?key=S3CRET"}
 topics:
   orders:
-    subscribers:
+    subscriptions:
       - url: "http://S3CRET:password@127.0.0.1:1/S3CRET?key=S3CRET"
 `
 

@@ -322,7 +322,7 @@ func TestIncidentsOfLimits(t *testing.T) {
 				s.signed("APP", s.secret, "ReceiveMessage", `{"QueueUrl":"jobs","VisibilityTimeout":3600}`)
 			},
 		},
-		"Memory": {cause: failSends(&engine.Error{Code: engine.Overloaded}), traffic: (*shop).produceBurst, code: "call_failing", text: "--max-memory", fix: failSends(nil)},
+		"Memory": {cause: failSends(&engine.Error{Code: engine.Overloaded}), traffic: (*shop).produceBurst, code: "call_failing", text: "--max-request-memory", fix: failSends(nil)},
 		"FullDisk": {
 			cause: failSends(&engine.Error{Code: engine.Unavailable, Err: engine.ErrDiskFull}), traffic: (*shop).produceBurst, code: "call_failing", text: "free disk space",
 			fix: failSends(nil),

@@ -36,8 +36,8 @@ var thisMachine = sync.OnceValue(func() machine {
 	return m
 })
 
-// DefaultMaxMemory returns the default of [Config.MaxMemory] on this machine.
-func DefaultMaxMemory() Size { return thisMachine().budget() }
+// DefaultMaxRequestMemory returns the default of [Config.MaxRequestMemory] on this machine.
+func DefaultMaxRequestMemory() Size { return thisMachine().budget() }
 
 // DefaultMaxConnections returns the default of [Config.MaxConnections] on this machine.
 func DefaultMaxConnections() int { return thisMachine().connections() }
@@ -78,10 +78,10 @@ func (m machine) heap() int64 {
 	return max(2*minBudget, m.memory-m.memory/8-outsideHeap-2*m.pageCache())
 }
 
-// budget returns the default of --max-memory.
+// budget returns the default of --max-request-memory.
 func (m machine) budget() Size { return min(maxBudget, m.largestBudget()) }
 
-// largestBudget returns the largest --max-memory that is known to fit: three fifths of the heap.
+// largestBudget returns the largest --max-request-memory that is known to fit: three fifths of the heap.
 // The rest is for GC headroom, connections and queues.
 func (m machine) largestBudget() Size {
 	if m.memory == 0 {
@@ -134,7 +134,7 @@ func (m machine) adminConnections() int {
 }
 
 // connections returns the default of --max-connections. Connections may use a third of the heap, which
-// fits beside the three fifths of --max-memory.
+// fits beside the three fifths of --max-request-memory.
 func (m machine) connections() int {
 	limit := m.connectionsByFiles()
 	if m.memory > 0 {

@@ -25,7 +25,7 @@ func TestDefaultsFitTheMachine(t *testing.T) {
 		"HardlyAnyFile": {machine{memory: 24 << 30, files: 100}, 512 << 20, 1},
 	} {
 		if got := test.machine.budget(); got != test.budget {
-			t.Errorf("%s: --max-memory is %s, want %s", name, got, test.budget)
+			t.Errorf("%s: --max-request-memory is %s, want %s", name, got, test.budget)
 		}
 		if got := test.machine.connections(); got != test.connections {
 			t.Errorf("%s: --max-connections is %d, want %d", name, got, test.connections)
@@ -46,17 +46,17 @@ func TestFitToMachineWarnsAboutLowLimits(t *testing.T) {
 		want        string
 		connections int
 	}{
-		"Fits":            {small, Config{MaxMemory: small.budget(), MaxConnections: small.connections()}, "", small.connections()},
-		"Plenty":          {machine{memory: 24 << 30, files: 1 << 20}, Config{MaxMemory: 512 << 20, MaxConnections: 16384}, "", 16384},
-		"AboveDefault":    {machine{memory: 24 << 30, files: 1 << 20}, Config{MaxMemory: 2 << 30, MaxConnections: 1}, "", 1},
-		"TooMuchMemory":   {small, Config{MaxMemory: 512 << 20, MaxConnections: 1}, "--max-memory exceeds the available memory", 1},
-		"TooLittleMemory": {machine{memory: 64 << 20, inContainer: true, files: 1024}, Config{MaxMemory: 32 << 20, MaxConnections: 1}, "too little memory", 1},
+		"Fits":            {small, Config{MaxRequestMemory: small.budget(), MaxConnections: small.connections()}, "", small.connections()},
+		"Plenty":          {machine{memory: 24 << 30, files: 1 << 20}, Config{MaxRequestMemory: 512 << 20, MaxConnections: 16384}, "", 16384},
+		"AboveDefault":    {machine{memory: 24 << 30, files: 1 << 20}, Config{MaxRequestMemory: 2 << 30, MaxConnections: 1}, "", 1},
+		"TooMuchMemory":   {small, Config{MaxRequestMemory: 512 << 20, MaxConnections: 1}, "--max-request-memory exceeds the available memory", 1},
+		"TooLittleMemory": {machine{memory: 64 << 20, inContainer: true, files: 1024}, Config{MaxRequestMemory: 32 << 20, MaxConnections: 1}, "too little memory", 1},
 		"TooManyConnections": {
 			machine{memory: 24 << 30, files: 300},
-			Config{MaxMemory: 512 << 20, MaxConnections: 1000},
+			Config{MaxRequestMemory: 512 << 20, MaxConnections: 1000},
 			"--max-connections is more than the limit of open files allows", 66,
 		},
-		"TooFewFiles": {machine{memory: 24 << 30, files: 200}, Config{MaxMemory: 512 << 20, MaxConnections: 1}, "the open file limit is low", 1},
+		"TooFewFiles": {machine{memory: 24 << 30, files: 200}, Config{MaxRequestMemory: 512 << 20, MaxConnections: 1}, "the open file limit is low", 1},
 	} {
 		var out bytes.Buffer
 		c := test.config

@@ -8,9 +8,9 @@ func (c *Config) fitToMachine(m machine, log *slog.Logger) {
 	if m.memory > 0 && m.memory < minMachineMemory {
 		log.Warn("there is too little memory: the server may be killed; give it more",
 			slog.String("found", m.String()), slog.String("needed", Size(minMachineMemory).String()))
-	} else if c.MaxMemory > m.largestBudget() {
-		log.Warn("--max-memory exceeds the available memory: the server may be killed; omit the flag, or give the server more memory",
-			slog.String("max_memory", c.MaxMemory.String()), slog.String("fits", m.largestBudget().String()), slog.String("found", m.String()))
+	} else if c.MaxRequestMemory > m.largestBudget() {
+		log.Warn("--max-request-memory exceeds the available memory: the server may be killed; omit the flag, or give the server more memory",
+			slog.String("max_request_memory", c.MaxRequestMemory.String()), slog.String("fits", m.largestBudget().String()), slog.String("found", m.String()))
 	}
 
 	if m.files > 0 && m.files < minFiles {

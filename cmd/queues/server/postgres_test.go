@@ -278,7 +278,7 @@ func TestPostgresUnavailableWhenConsumersStart(t *testing.T) {
 	}
 }
 
-func TestPostgresNodesApplyOneQueuesFileAtOnce(t *testing.T) {
+func TestPostgresNodesApplyOneConfigFileAtOnce(t *testing.T) {
 	t.Parallel()
 	d := Database{pgtest.URL(t), pgtest.Schema(t)}
 	wantExit(t, 0, "", d.args("admin", "postgres", "migrate")...)

@@ -18,7 +18,6 @@ func (c Config) validateRates() error {
 	}
 	return errors.Join(
 		inRange("--key-rate", c.KeyRate), inRange("--standard-rate", c.StandardRate), inRange("--fifo-rate", c.FIFORate),
-		requireOnOrOff("--api-limits", c.APILimits),
 		require(c.KeyRate == 0 || c.hasAccessKeys(), "--key-rate: there are no access keys to limit: pass a keys file with --keys"),
 	)
 }

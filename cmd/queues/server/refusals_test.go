@@ -261,7 +261,7 @@ func TestFileLetsItsTopicsSendToItsQueues(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, nil)
 	path := filepath.Join(t.TempDir(), "queues.yaml")
-	const topics = `topics: {news: {subscribers: [{queue: "arn:aws:sqs:us-east-1:000000000000:jobs"}]}}` + "\n"
+	const topics = `topics: {news: {subscriptions: [{queue: "arn:aws:sqs:us-east-1:000000000000:jobs"}]}}` + "\n"
 	s.deny("TagQueue")
 	noErrors(t, saveText(path, "queues: {jobs: }\n"+topics))
 	if plan := s.command("config apply " + path); !strings.Contains(plan, "aws:SourceArn") || strings.Count(plan, "sqs:TagQueue") != 2 {

@@ -137,8 +137,8 @@ topics: {orders: {}}`)
 
 	for _, file := range []string{
 		"queues: {team-denied: {}, team-new: {redrive: {deadLetterQueue: team-denied, maxReceiveCount: 1}}}",
-		"queues: {team-denied: {}, team-new: {}}\ntopics: {orders: {subscribers: [{queue: team-denied}]}}",
-		"queues: {team-denied: {}, team-new: {}}\ntopics: {orders: {subscribers: [{queue: team-new, deadLetterQueue: team-denied}]}}",
+		"queues: {team-denied: {}, team-new: {}}\ntopics: {orders: {subscriptions: [{queue: team-denied}]}}",
+		"queues: {team-denied: {}, team-new: {}}\ntopics: {orders: {subscriptions: [{queue: team-new, deadLetterQueue: team-denied}]}}",
 	} {
 		admin.wantAdmin("POST /api/file", fmt.Sprintf(`{"name":"f","text":%q}`, file), 403, queueARNs+"team-denied")
 	}

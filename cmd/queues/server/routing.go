@@ -53,7 +53,7 @@ func (s *Server) sqsOptions(like awsapi.Like) awsapi.Options {
 
 func (s *Server) queuesAPI() gateway.API {
 	var limits rest.Limits
-	if s.config.APILimits != off {
+	if *s.config.APILimits {
 		limits = rest.DefaultLimits()
 	}
 	return rest.New(rest.Options{Engine: s.engine, Subscriptions: s.subscriptions, Limits: limits})

@@ -41,7 +41,7 @@ func heapLimit(budget Size) int64 {
 // memoryShare returns a fraction of the heap's limit in bytes, as the budget for something that callers
 // make the server keep. A lower GOMEMLIMIT replaces the limit.
 func (c *Config) memoryShare(divisor int64) int64 {
-	limit := heapLimit(c.MaxMemory)
+	limit := heapLimit(c.MaxRequestMemory)
 	if os.Getenv("GOMEMLIMIT") != "" {
 		limit = min(limit, debug.SetMemoryLimit(-1))
 	}

@@ -31,7 +31,7 @@ func Serve(ctx context.Context, config Config) error {
 		return err
 	}
 
-	Tune(config.MaxMemory)
+	Tune(config.MaxRequestMemory)
 	server, err := newServer(ctx, config)
 	if !config.Database.Given() && errors.Is(err, context.Canceled) {
 		return nil // a shutdown during startup is not a failure

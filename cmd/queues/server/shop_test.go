@@ -97,7 +97,7 @@ func newShop(t *testing.T, configure func(*Config)) *shop {
 	c.LogLevel = "info"
 	c.Clock = s.clock
 	c.Keys = filepath.Join(t.TempDir(), "keys.yaml")
-	c.Declare = "{queues: {jobs: {}}, topics: {news: {subscribers: [{queue: jobs}]}}}"
+	c.Declare = "{queues: {jobs: {}}, topics: {news: {subscriptions: [{queue: jobs}]}}}"
 	c.Hooks.WrapStore = func(store engine.Store, _ *engine.Options) (engine.Store, error) {
 		return faultyStore{Store: store, shop: s}, nil
 	}

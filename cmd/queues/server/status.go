@@ -39,7 +39,7 @@ func (s *Server) status() monitor.ServerStatus {
 	}
 
 	if s.fileWatcher != nil {
-		status.QueuesFile = s.fileWatcher.Err()
+		status.ConfigFile = s.fileWatcher.Err()
 	}
 	return status
 }

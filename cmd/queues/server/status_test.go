@@ -54,7 +54,7 @@ func TestEveryRejectedFileIsReported(t *testing.T) {
 	c.ConfigFile = withConfigFile(t, "queues: {jobs: }\n").ConfigFile
 	c.Keys, _, _ = keysFor(t)
 	r, log := runAudited(t, c)
-	files := map[string]string{"keys": c.Keys, "encryption_keys": c.EncryptionKeys, "certificate": c.TLSCert, "queues": c.ConfigFile}
+	files := map[string]string{"keys": c.Keys, "encryption_keys": c.EncryptionKeys, "certificate": c.TLSCert, "config": c.ConfigFile}
 	for name, path := range files {
 		valid, err := os.ReadFile(path)
 		noErrors(t, err)

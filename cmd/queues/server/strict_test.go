@@ -131,7 +131,7 @@ func TestStrictServer(t *testing.T) {
 	c.TrustedProxies = []string{"127.0.0.1", "192.0.2.1"}
 	c.ConfigFile = filepath.Join(t.TempDir(), "queues.yaml")
 	admitsTopic := strings.Replace(publicPolicy, "}]", `,"Condition":{"ArnEquals":{"aws:SourceArn":"`+ordersARN+`"}}}]`, 1)
-	noErrors(t, saveText(c.ConfigFile, "queues: {jobs: {policy: "+admitsTopic+"}}\ntopics: {orders: {subscribers: [{queue: jobs}]}}\n"))
+	noErrors(t, saveText(c.ConfigFile, "queues: {jobs: {policy: "+admitsTopic+"}}\ntopics: {orders: {subscriptions: [{queue: jobs}]}}\n"))
 	admin.runOverTLS(c)
 	r := admin.r
 

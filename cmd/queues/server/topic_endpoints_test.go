@@ -233,7 +233,7 @@ func TestFlagsOfTopicEnvelopes(t *testing.T) {
 	c := onFreePorts(t)
 	c.PublicURL = "https://queues.example.com"
 	c.TopicCertificateURL = "https://sns.us-east-1.amazonaws.com/"
-	c.TopicSignatures = off
+	c.TopicSignatures = new(false)
 	r := run(t, c)
 	sns := snsCaller{t: t, r: r}
 	r.wantSQS(t, "CreateQueue", `{"QueueName":"q"}`, 200, "")

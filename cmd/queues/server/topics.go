@@ -1,7 +1,6 @@
 package server
 
 import (
-	"errors"
 	"net/url"
 	"strings"
 
@@ -14,9 +13,7 @@ import (
 func (c Config) validateTopics() error {
 	base, err := url.Parse(c.TopicCertificateURL)
 	isBase := err == nil && (base.Scheme == "http" || base.Scheme == "https") && base.Host != "" && base.RawQuery == ""
-	return errors.Join(
-		requireOnOrOff("--topic-signatures", c.TopicSignatures),
-		require(c.TopicCertificateURL == "" || isBase, "--topic-certificate-url: %q is not a URL such as https://sns.us-east-1.amazonaws.com", c.TopicCertificateURL))
+	return require(c.TopicCertificateURL == "" || isBase, "--topic-certificate-url: %q is not a URL such as https://sns.us-east-1.amazonaws.com", c.TopicCertificateURL)
 }
 
 // openTopics creates the topic service and the SNS API. Deliveries to HTTP endpoints and Lambda functions
@@ -34,9 +31,9 @@ func (s *Server) openTopics() {
 		FixedBaseURL:       config.PublicURL != "",
 		BaseURLIsGuess:     !config.knowsOwnURL(s.Addr()),
 		CertificateBaseURL: strings.TrimSuffix(config.TopicCertificateURL, "/"),
-		Unsigned:           config.TopicSignatures == off,
+		Unsigned:           !*config.TopicSignatures,
 		KeepRecent:         config.showsRecent(),
-		MaxMemory:          int64(config.MaxMemory),
+		MaxRequestMemory:   int64(config.MaxRequestMemory),
 	})
 	s.stopOnClose(s.topics.Close)
 

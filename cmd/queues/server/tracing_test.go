@@ -39,11 +39,11 @@ func TestTracesPassThrough(t *testing.T) {
 functions: {of-topic: {}}
 queues:
   work: {functions: {of-queue: {}}}
-  raw: {consumer: {endpoint: URL/raw-queue, batchTimeout: 0}}
-  wrapped: {consumer: {endpoint: URL/wrapped-queue, batchTimeout: 0}}
+  raw: {consumer: {url: URL/raw-queue, batchTimeout: 0}}
+  wrapped: {consumer: {url: URL/wrapped-queue, batchTimeout: 0}}
 topics:
   orders:
-    subscribers: [{queue: raw, raw: true}, {queue: wrapped}, {queue: work}, {function: of-topic}, {url: URL/raw, raw: true}, {url: URL/wrapped}]
+    subscriptions: [{queue: raw, raw: true}, {queue: wrapped}, {queue: work}, {function: of-topic}, {url: URL/raw, raw: true}, {url: URL/wrapped}]
 `, "URL", endpoint.URL)
 	r := run(t, c)
 	caller := snsCaller{t: t, r: r}

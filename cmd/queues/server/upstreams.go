@@ -49,7 +49,7 @@ func (s *Server) hasConsumer(queue engine.QueueName) bool {
 	return slices.ContainsFunc(s.consumers.List(), func(c consumer.Status) bool { return c.Queue == queue })
 }
 
-// gatewayMemory is the budget of --max-memory. It looks the gateway up for each call, because the gateway is
+// gatewayMemory is the budget of --max-request-memory. It looks the gateway up for each call, because the gateway is
 // created after the upstreams.
 type gatewayMemory struct{ server *Server }
 

@@ -78,12 +78,12 @@ func (e *exporter) addTopic(ctx context.Context, n *queuefile.Namespace, name to
 			return err
 		}
 		if subscriber != nil {
-			out.Subscribers = append(out.Subscribers, subscriber)
+			out.Subscriptions = append(out.Subscriptions, subscriber)
 		}
 	}
 
 	// URLs that are equal after redaction must stay in ARN order, which a plan uses to match them.
-	slices.SortStableFunc(out.Subscribers, queuefile.CompareSubscribers)
+	slices.SortStableFunc(out.Subscriptions, queuefile.CompareSubscribers)
 	n.Topics[name.Name] = out
 	return nil
 }

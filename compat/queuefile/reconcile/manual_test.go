@@ -17,7 +17,7 @@ import (
 )
 
 const shop = `{owner: shop, queues: {a: {attributes: {MessageRetentionPeriod: 1h, VisibilityTimeout: 10}}, dead: },
-  topics: {t: {attributes: {DisplayName: x}, subscribers: [{queue: a, filter: {k: [v]}}]}}}`
+  topics: {t: {attributes: {DisplayName: x}, subscriptions: [{queue: a, filter: {k: [v]}}]}}}`
 
 // start applies a file as a starting server does.
 func (s server) start(text string) {
@@ -102,7 +102,7 @@ func TestUnchangedFileNeedsForceToUndoARescue(t *testing.T) {
 
 func TestRestartDoesNotRestoreTheRevokedAccessOfATopic(t *testing.T) {
 	t.Parallel()
-	const text = "{owner: shop, queues: {a: }, topics: {t: {subscribers: [{queue: a}]}, u: {subscribers: [%s]}}}"
+	const text = "{owner: shop, queues: {a: }, topics: {t: {subscriptions: [{queue: a}]}, u: {subscriptions: [%s]}}}"
 	one, both := fmt.Sprintf(text, ""), fmt.Sprintf(text, "{queue: a}")
 	for _, earlier := range []string{one, "{owner: other, queues: {a: {attributes: {DelaySeconds: 1}}}}"} {
 		s := newServer(t, auth.New(enginetest.New(t, enginetest.Options{}).Log))

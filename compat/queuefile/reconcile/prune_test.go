@@ -20,7 +20,7 @@ func TestPruningKeepsResourcesThatAreInUse(t *testing.T) {
 	// Each file has a user, which refers to the target %s, and a place for the target "old".
 	for _, tc := range []struct{ name, file, old, reason, changes string }{
 		{
-			"subscriber", `topics: {t: {subscribers: [{queue: a, deadLetterQueue: "arn:aws:sqs:us-east-1:000000000000:%s"}]}}, queues: {a: , new: , %s}`, "old: ",
+			"subscriber", `topics: {t: {subscriptions: [{queue: a, deadLetterQueue: "arn:aws:sqs:us-east-1:000000000000:%s"}]}}, queues: {a: , new: , %s}`, "old: ",
 			"the topic t delivers messages to it", "update subscriber queue a of topic t RedrivePolicy, delete old",
 		},
 		{

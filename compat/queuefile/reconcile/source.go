@@ -61,7 +61,7 @@ func (s Source) DeniedTopics(ctx context.Context, authorizer engine.Authorizer, 
 
 	grants := f.ImpliedGrants(s.Home)
 	for _, t := range f.TopicEntries(s.Home) {
-		for _, subscriber := range t.Subscribers {
+		for _, subscriber := range t.Subscriptions {
 			for _, name := range subscriber.Queues(t.Name) {
 				q := &engine.Queue{Name: name, Settings: engine.Settings{Extra: map[string]string{engine.ExtraPolicy: policies[name]}}}
 				if slices.Contains(grants[name], t.Name) || authorizer.Authorize(ctx, topic.SendAccess(t.Name, q, now)) == nil {

@@ -107,7 +107,7 @@ func (p *planner) planSubscribers(ctx context.Context, t *topicStep) error {
 // caller who is not an operator declares anything but a queue of their own account.
 func (p *planner) findSubscribers(t *topicStep) error {
 	seen := map[string]bool{}
-	for i, declared := range t.Subscribers {
+	for i, declared := range t.Subscriptions {
 		s := &subscriberStep{declared: declared, wanted: declared.Subscription(t.Name)}
 		// Only operators may declare URLs, because the server trusts them, and because a plan would
 		// confirm a guessed secret.

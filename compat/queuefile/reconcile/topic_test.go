@@ -165,7 +165,7 @@ func TestTopicsRoundTrip(t *testing.T) {
 	s.want(file(exported.Text), "none")
 	s.want(file(strings.Replace(exported.Text, "numRetries: 1\n", "numRetries: 2\n", 1)), "update "+url+" DeliveryPolicy")
 	s.want(file(text), "update "+url+" DeliveryPolicy")
-	s.want(file(`topics: {orders: {subscribers: [{url: "https://(hidden)@example.com/orders?(hidden)"}]}}`), "refused", "matches 2 subscriptions on the server and 1 in the file")
+	s.want(file(`topics: {orders: {subscriptions: [{url: "https://(hidden)@example.com/orders?(hidden)"}]}}`), "refused", "matches 2 subscriptions on the server and 1 in the file")
 	newServer(t, nil).want(file(exported.Text), "refused", "write the whole URL")
 
 	// Subscribers whose endpoint records are missing are subscribed again, and none is pruned.
@@ -188,8 +188,8 @@ func TestFileOwnsOnlyDeclaredTopicSettings(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, nil)
 	const (
-		full = "{owner: shop, queues: {a: }, topics: {t: {attributes: {DisplayName: x}, tags: {k: v}, subscribers: [{queue: a, raw: true, filter: {k: [v]}}]}}}"
-		bare = "{owner: shop, queues: {a: }, topics: {t: {subscribers: [{queue: a}]}}}"
+		full = "{owner: shop, queues: {a: }, topics: {t: {attributes: {DisplayName: x}, tags: {k: v}, subscriptions: [{queue: a, raw: true, filter: {k: [v]}}]}}}"
+		bare = "{owner: shop, queues: {a: }, topics: {t: {subscriptions: [{queue: a}]}}}"
 	)
 	s.want(file(full), "create a, create topic t, create subscriber queue a of topic t")
 	id := s.open(engine.ActionInspect, "t").Subscriptions()[0].ID
@@ -214,7 +214,7 @@ func TestFileOwnsOnlyDeclaredTopicSettings(t *testing.T) {
 func TestFilesShareATopic(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, nil)
-	const service = "{owner: %s, queues: {%[1]s: }, topics: {t: {subscribers: [{queue: %[1]s}]}}}"
+	const service = "{owner: %s, queues: {%[1]s: }, topics: {t: {subscriptions: [{queue: %[1]s}]}}}"
 	s.want(file(fmt.Sprintf(service, "a")), "create a, create topic t, create subscriber queue a of topic t")
 	s.want(file(fmt.Sprintf(service, "b")), "create b, create subscriber queue b of topic t")
 	s.want(pruning(fmt.Sprintf(service, "a")), "none")
@@ -232,7 +232,7 @@ func TestFilesShareATopic(t *testing.T) {
 func TestPruningKeepsBacklogsAndUnownedSubscribers(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, nil)
-	s.want(file("{owner: shop, queues: {a: }, topics: {t: {subscribers: [{function: f}]}, u: , again: }}"),
+	s.want(file("{owner: shop, queues: {a: }, topics: {t: {subscriptions: [{function: f}]}, u: , again: }}"),
 		"create a, create topic again, create topic t, create subscriber function f of topic t, create topic u")
 	s.subscribe("u", topic.SQS, compat.QueueARN(engine.QueueName{Namespace: home, Name: "a"}))
 	s.must(s.open(engine.ActionDelete, "again").Delete(t.Context()))
@@ -252,7 +252,7 @@ func TestPruningKeepsBacklogsAndUnownedSubscribers(t *testing.T) {
 func TestPruningKeepsTheDeadLetterQueueOfARemovedSubscriber(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, nil)
-	s.want(file("{owner: shop, queues: {dead: }, topics: {t: {subscribers: [{function: f, deadLetterQueue: dead}]}}}"),
+	s.want(file("{owner: shop, queues: {dead: }, topics: {t: {subscriptions: [{function: f, deadLetterQueue: dead}]}}}"),
 		"create dead, create topic t, create subscriber function f of topic t")
 	_, err := s.open(engine.ActionSend, "t").Publish(t.Context(), []topic.Message{{Body: "m"}}, nil)
 	s.must(err)
@@ -266,22 +266,22 @@ func TestRejectedTopicsChangeNothing(t *testing.T) {
 	s := newServer(t, auth.New(enginetest.New(t, enginetest.Options{}).Log))
 	with := func(topic string) Request { return file("{queues: {a: }, topics: {t: " + topic + "}}") }
 
-	s.want(with(`{subscribers: [{url: "http://169.254.169.254/?hunter2"}]}`), "refused", "subscriber 1: the address is not allowed")
-	s.want(with(`{subscribers: [{url: {env: HOME}}]}`), "refused", "does not read environment variables")
-	s.want(with(`{subscribers: [{queue: a}, {queue: "arn:aws:sqs:us-east-1:000000000000:a"}]}`), "refused", "already has this subscriber")
-	s.want(with(`{subscribers: [{queue: a, deadLetterQueue: "arn:aws:sqs:eu-west-1:000000000000:a"}]}`), "refused", "same region")
-	s.want(with(`{attributes: {MaximumMessageSize: 300000}, subscribers: [{url: "https://example.com"}]}`), "refused", "not supported")
+	s.want(with(`{subscriptions: [{url: "http://169.254.169.254/?hunter2"}]}`), "refused", "subscriber 1: the address is not allowed")
+	s.want(with(`{subscriptions: [{url: {env: HOME}}]}`), "refused", "does not read environment variables")
+	s.want(with(`{subscriptions: [{queue: a}, {queue: "arn:aws:sqs:us-east-1:000000000000:a"}]}`), "refused", "already has this subscriber")
+	s.want(with(`{subscriptions: [{queue: a, deadLetterQueue: "arn:aws:sqs:eu-west-1:000000000000:a"}]}`), "refused", "same region")
+	s.want(with(`{attributes: {MaximumMessageSize: 300000}, subscriptions: [{url: "https://example.com"}]}`), "refused", "not supported")
 	s.want(with(`{policy: {Statement: [{Effect: Maybe}]}}`), "refused", "Policy Error")
 	for _, subscriber := range []string{`url: "https://example.com"`, "function: f", `queue: "arn:aws:sqs:us-east-1:111111111111:a"`} {
-		s.as("*").want(with("{subscribers: [{"+subscriber+"}]}"), "refused", "queue:Operate")
+		s.as("*").want(with("{subscriptions: [{"+subscriber+"}]}"), "refused", "queue:Operate")
 	}
 
 	s.as("*").want(file("{account: 111111111111, topics: {t: }}"), "refused", "queue:Operate")
 	s.as("sqs:*").want(with("{}"), "refused", "sns:GetTopicAttributes")
 	s.as("sqs:*", "sns:Get*", "sns:List*").want(with("{}"), "refused", "sns:CreateTopic")
-	s.as("sqs:*", "sns:Get*", "sns:List*", "sns:CreateTopic").want(with("{subscribers: [{queue: a}]}"), "refused", "sns:Subscribe")
+	s.as("sqs:*", "sns:Get*", "sns:List*", "sns:CreateTopic").want(with("{subscriptions: [{queue: a}]}"), "refused", "sns:Subscribe")
 
-	const admits = `{owner: shop, topics: {t: {subscribers: [{queue: a}]}}, queues: {a: {policy: {Statement: [{Effect: Allow, Action: "sqs:SendMessage",
+	const admits = `{owner: shop, topics: {t: {subscriptions: [{queue: a}]}}, queues: {a: {policy: {Statement: [{Effect: Allow, Action: "sqs:SendMessage",
   Principal: {Service: sns.amazonaws.com}, Resource: "*", Condition: {ArnEquals: {"aws:SourceArn": "arn:aws:sns:us-east-1:000000000000:%s"}}}]}}}}`
 	user := s.as("sqs:*", "sns:*")
 	user.want(file(fmt.Sprintf(admits, "other")), "create a, create topic t, create subscriber queue a of topic t", "the queue a would reject every message from the topic")

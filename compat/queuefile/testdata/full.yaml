@@ -16,7 +16,7 @@ queues:
       Statement:
         - {Effect: Allow, Principal: {AWS: "111111111111"}, Action: "sqs:SendMessage", Resource: "*"}
     consumer:
-      endpoint: https://example.com/orders?key=hunter2
+      url: https://example.com/orders?key=hunter2
       headers: {Authorization: Bearer hunter2}
       signingSecret: whsec_hunter2AAAAAAAAAAAAAAAAAAAAAAAAA
       format: lambda
@@ -25,7 +25,7 @@ queues:
       maxConcurrency: 2
       maxRetries: 3
       retryDelay: 4
-      requestTimeout: 10
+      timeout: 10
   orders-dead:
     attributes:
       <<: *usual

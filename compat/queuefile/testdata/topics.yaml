@@ -12,7 +12,7 @@ topics:
     policy:
       Statement:
         - {Effect: Allow, Principal: {AWS: "111111111111"}, Action: "sns:Publish", Resource: "*"}
-    subscribers:
+    subscriptions:
       - queue: billing
         raw: true
         filter: {order: {cents: [{numeric: [">", 100]}], note: [null], code: ["7"]}}
@@ -26,4 +26,4 @@ topics:
         raw: true
   payments.fifo:
     attributes: {FifoTopic: true, ContentBasedDeduplication: true, FifoThroughputScope: MessageGroup}
-    subscribers: [{queue: ledger.fifo}]
+    subscriptions: [{queue: ledger.fifo}]

@@ -10,8 +10,8 @@ topics:
       Policy: {} # 7 write it as policy
     policy: {} # 5 needs a Statement
     tags: {"aws:x": y} # 12 system tags
-    subscription: {} # 5 did you mean subscribers?
-    subscribers:
+    subscription: {} # 5 did you mean subscriptions?
+    subscriptions:
       - a # 9 must be a mapping
       - {raw: true} # 9 exactly one of queue, url and function
       - {queue: a, function: f} # 9 exactly one of
@@ -27,6 +27,6 @@ topics:
       - {function: i, deadLetterQueue: "arn:aws:sqs:eu-west-1:111111111111:d"}
       - {url: {env: URL}, filter: {a: {b: [1]}}, filterScope: MessageBody}
   u.fifo:
-    subscribers: [{function: f}] # 20 only queues
+    subscriptions: [{function: f}] # 22 only queues
 namespaces:
   - topics: {t: {}} # 14 declared twice

@@ -8,7 +8,7 @@ queues:
     policy: {Statement: [{Effect: Maybe}]} # 5 Policy
     tags: {"": x} # 12 ag
     consumer:
-      endpoint: https://example.com
+      url: https://example.com
       signingSecret: hunter2 # 7 must be whsec_
     functions:
       f: {listen: nowhere} # 11 HOST:PORT
@@ -19,7 +19,7 @@ queues:
       f: # 7 unique name
       g: {batchTimeout: 1} # 11 not supported for FIFO
   c:
-    consumer: {endpoint: "https://example.com", maxRetries: 1} # 49 needs a dead-letter queue
+    consumer: {url: "https://example.com", maxRetries: 1} # 44 needs a dead-letter queue
     tags: {x: !Ref y} # 15 YAML tags
   c: {} # 3 first used in line 21
   d:

@@ -4,7 +4,7 @@ queus: {} # 1 did you mean queues?
 queues:
   no spaces: {} # 3 must be a name
   orders:
-    subscribers: [] # 5 list it in that topic's "subscribers"
+    subscriptions: [] # 5 list it in that topic's "subscriptions"
     attributes:
       visibilityTimeout: 5 # 7 did you mean VisibilityTimeout?
       DelaySeconds: -1 # 21 from 0 to 1209599
@@ -13,7 +13,7 @@ queues:
     redrive: {deadLetterQueue: orders} # 14 needs maxReceiveCount
     tags: [a] # 11 must be a mapping
     consumer:
-      endpoint: {env: URL}
+      url: {env: URL}
       format: hunter2 # 15 queues or lambda or sqsd
       signingSecret: {env: A, file: b} # 22 {env: NAME} or {file: PATH}
     functions:

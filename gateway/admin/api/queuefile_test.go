@@ -71,7 +71,7 @@ func TestFileRoundTrip(t *testing.T) {
 // The rules for topics are tested in package reconcile.
 func TestFileWithTopics(t *testing.T) {
 	e := setup{api: withFiles}.start(t)
-	e.apply("{queues: {a: }, topics: {t: {subscribers: [{queue: a}]}}, namespaces: [{region: eu-west-1, topics: {alone: }}]}").
+	e.apply("{queues: {a: }, topics: {t: {subscriptions: [{queue: a}]}}, namespaces: [{region: eu-west-1, topics: {alone: }}]}").
 		wantStatus(200).wantFields("changes.0.queue", "a", "changes.1.topic", "t", "changes.2.subscriber", "queue a")
 	e.get("/api/file?all=true").wantText("- queue: a", "alone: {}")
 }
@@ -96,7 +96,7 @@ func TestFileDeletesOnlyWhenTold(t *testing.T) {
 	e := setup{api: withFiles}.start(t)
 	e.apply(`owner: shop
 queues: {dead: , again: , a: {attributes: {DelaySeconds: 1}, tags: {x: y},
-  redrive: {deadLetterQueue: dead, maxReceiveCount: 1}, consumer: {endpoint: "https://example.com"}}}`).wantStatus(200)
+  redrive: {deadLetterQueue: dead, maxReceiveCount: 1}, consumer: {url: "https://example.com"}}}`).wantStatus(200)
 	e.apply("{owner: other, queues: {theirs: }}").wantStatus(200)
 	e.apply("{owner: shop, region: eu-west-1, queues: {far: }}").wantStatus(200)
 	e.must(e.open("again", engine.ActionDelete).Delete(t.Context()))
@@ -121,7 +121,7 @@ func TestRejectedFileChangesNothing(t *testing.T) {
 	t.Setenv("SERVER_SECRET", "https://example.com/hunter2")
 	const (
 		two    = "{owner: shop, queues: {a: , b: }}"
-		pushed = `queues: {a: {consumer: {endpoint: "https://example.com"}}}`
+		pushed = `queues: {a: {consumer: {url: "https://example.com"}}}`
 	)
 	operator := e.as("sqs:*", "queue:Operate")
 	author := e.as("sqs:Get*", "sqs:List*", "sqs:*@a")
@@ -134,7 +134,7 @@ func TestRejectedFileChangesNothing(t *testing.T) {
 	author.apply("{account: 111111111111, queues: {a: }}").wantError(403, "access_denied")
 	e.as("sqs:Get*", "sqs:List*", "sqs:Set*", "sqs:CreateQueue", "queue:Operate").apply(pushed).wantText("sqs:ReceiveMessage")
 
-	operator.apply("queues: {a: {consumer: {endpoint: {env: SERVER_SECRET}}}}").wantStatus(400).wantText("does not read environment variables")
+	operator.apply("queues: {a: {consumer: {url: {env: SERVER_SECRET}}}}").wantStatus(400).wantText("does not read environment variables")
 	operator.apply("queues: {a: {x: 1}}").wantStatus(400).wantText("queues.yaml:1:14")
 	operator.apply("{queues: {a: }, namespaces: [{region: us-east-1, queues: {a: }}]}").wantStatus(400).wantText("twice")
 	operator.apply(`queues: {a: {redrive: {deadLetterQueue: b, maxReceiveCount: 1}},

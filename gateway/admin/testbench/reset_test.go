@@ -17,7 +17,7 @@ import (
 )
 
 func TestResetAndNamespaces(t *testing.T) {
-	e := start(t, func(c *dev.Config) { c.Cooldowns = "on" })
+	e := start(t, func(c *dev.Config) { c.Cooldowns = new(true) })
 	var space struct{ Account string }
 	e.call("POST /test/namespaces", "").into(&space)
 	e.header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+space.Account+"/20300101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=0")
@@ -73,7 +73,7 @@ func TestResetKeepsTheConfigFile(t *testing.T) {
 	file := tempFile(t, "queues.yaml", "owner: shop\nqueues:\n  q: {attributes: {VisibilityTimeout: 7}}\n  f.fifo: {}\n  changed: {}\n")
 	e := start(t, func(c *dev.Config) {
 		c.ConfigFile = file
-		c.Cooldowns = "on"
+		c.Cooldowns = new(true)
 	})
 	e.fill("extra")
 	e.sqs("SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"VisibilityTimeout":"1"}}`).want(200)
@@ -93,7 +93,7 @@ func TestResetKeepsTheConfigFile(t *testing.T) {
 }
 
 func TestResetKeepsTheTopicsOfTheFile(t *testing.T) {
-	file := tempFile(t, "queues.yaml", "queues: {q: }\ntopics:\n  kept: &t {subscribers: [{queue: q, raw: true}]}\n  changed: *t\n  joined: *t\n  deleted: *t\n")
+	file := tempFile(t, "queues.yaml", "queues: {q: }\ntopics:\n  kept: &t {subscriptions: [{queue: q, raw: true}]}\n  changed: *t\n  joined: *t\n  deleted: *t\n")
 	e := start(t, func(c *dev.Config) { c.ConfigFile = file })
 	sns := func(action, topic, more string) response {
 		form := "Version=2010-03-31&Action=" + action + "&TopicArn=arn:aws:sns:us-east-1:000000000000:" + topic + more
@@ -127,7 +127,7 @@ func TestResetKeepsTheTopicsOfTheFile(t *testing.T) {
 
 func TestResetEndsAPause(t *testing.T) {
 	secret := tempFile(t, "secret", "whsec_"+strings.Repeat("A", 44))
-	file := tempFile(t, "queues.yaml", "queues:\n  q: {consumer: {endpoint: 'http://127.0.0.1:1/', signingSecret: {file: "+secret+"}}}\n")
+	file := tempFile(t, "queues.yaml", "queues:\n  q: {consumer: {url: 'http://127.0.0.1:1/', signingSecret: {file: "+secret+"}}}\n")
 	e := start(t, func(c *dev.Config) { c.ConfigFile = file })
 	const consumer = " /api/queues/q/consumers/subscription"
 	e.call("POST"+consumer+"/pause", "").want(200)

@@ -68,7 +68,7 @@ func (e *Env) StartServerWithIAM(t *testing.T) (root *Env, iam *IAM) {
 	iam = &IAM{root: e, path: filepath.Join(t.TempDir(), "keys.yaml")}
 	iam.write(t, "first-version")
 
-	config := server.Config{Keys: iam.path, AllowRegion: []string{"us-west-2"}, Cooldowns: "off"}
+	config := server.Config{Keys: iam.path, AllowRegion: []string{"us-west-2"}, Cooldowns: new(false)}
 	iam.root = e.StartServer(t, config).WithKey(t, "root-key", keySecret)
 	return iam.root, iam
 }

@@ -229,7 +229,7 @@ func fillMemory(s *server, service, form string) {
 	response, scrapeErr := client.Get(s.AdminURL() + "/metrics") // loads every queue into the monitor
 	s.check(scrapeErr)
 	s.check(response.Body.Close())
-	if err == nil || !strings.Contains(err.Error(), "--max-memory") {
+	if err == nil || !strings.Contains(err.Error(), "--max-request-memory") {
 		s.b.Errorf("got %v after %d calls, want the limit on memory", err, created)
 	}
 }

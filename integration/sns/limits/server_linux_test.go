@@ -55,7 +55,7 @@ func (s *server) check(err error) {
 // start uses the limits that the server derives in a container of containerMiB.
 func (s *server) start(env ...string) {
 	s.Process = &harness.Process{
-		Args: []string{s.binary, "serve", "--data=" + s.data, "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--max-memory=220MiB", "--max-connections=2048"},
+		Args: []string{s.binary, "serve", "--data=" + s.data, "--listen=127.0.0.1:0", "--admin=127.0.0.1:0", "--max-request-memory=220MiB", "--max-connections=2048"},
 		Env:  append(env, "GOMEMLIMIT=368MiB"),
 	}
 	s.check(s.Serve())

@@ -1,5 +1,14 @@
 # "queues help kubernetes" explains these values.
 
+# Objects are named RELEASE-queues, or RELEASE if the release's name contains "queues". nameOverride replaces
+# "queues", and fullnameOverride replaces the whole name. Do not change them after installation, because a
+# server with a new name gets a new, empty volume.
+nameOverride: ""
+fullnameOverride: ""
+
+# For a parent chart that lists this chart with "condition: queues.enabled".
+# enabled: true
+
 image:
   repository: queues
   # The default is the chart's appVersion.
@@ -44,8 +53,8 @@ backups:
   # The name of a PersistentVolumeClaim that you create. If set, the server writes hourly backups to it.
   claimName: ""
 
-# The content of the configuration file; see "queues help queues-file". Changes apply without a restart.
-queuesFile: ""
+# The content of the configuration file; see "queues help config-file". Changes apply without a restart.
+config: ""
 
 # Other settings, as the environment variables listed by "queues serve --help". QUEUES_DATA is set to
 # /data/queues on the volume, unless secrets.database is set.
@@ -59,7 +68,7 @@ envFrom: []
 serviceAccount:
   # Set to false to use a ServiceAccount that already exists.
   create: true
-  # The default is the release's name.
+  # The default is the name of the other objects.
   name: ""
   # For example, eks.amazonaws.com/role-arn: arn:aws:iam::123456789012:role/queues
   annotations: {}

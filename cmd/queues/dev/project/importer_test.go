@@ -77,10 +77,10 @@ func TestGolden(t *testing.T) {
 func TestServerlessFindsTheSourceOfAHandler(t *testing.T) {
 	const module = "import { a } from './a'\nexport const run = a"
 	for _, tc := range []struct{ settings, runtime, handler, file, source, want string }{
-		{"", "go1.x", "bin/worker", "worker/main.go", "package main", "folder: worker"},
-		{"", "go1.x", "./functions/worker", "functions/worker/main.go", "package main", "folder: functions/worker"},
-		{"", "provided.al2", "worker", "cmd/worker/main.go", "package main", "folder: cmd/worker"},
-		{"", "provided.al2", "worker/run.go", "worker/run.go", "package main", "folder: worker"},
+		{"", "go1.x", "bin/worker", "worker/main.go", "package main", "directory: worker"},
+		{"", "go1.x", "./functions/worker", "functions/worker/main.go", "package main", "directory: functions/worker"},
+		{"", "provided.al2", "worker", "cmd/worker/main.go", "package main", "directory: cmd/worker"},
+		{"", "provided.al2", "worker/run.go", "worker/run.go", "package main", "directory: worker"},
 		{"plugins: [serverless-bundle]", "nodejs20.x", "index.run", "index.js", module, "runtime: esbuild"},
 		{"build: {esbuild: {}}", "nodejs20.x", "index.run", "index.js", module, "runtime: esbuild"},
 		{"plugins: [serverless-webpack]", "nodejs20.x", "index.run", "index.js", "exports.run = run", "runtime: node"},
@@ -200,8 +200,8 @@ func TestAdviceLeavesRealDeploymentsAlone(t *testing.T) {
 	for name, want := range map[string]string{
 		"serverless.ts": "queues dev printed.yml",
 		"main.tf":       "new state",
-		"Pulumi.yaml":   "queues help queues-file",
-		"sst.config.ts": "queues help queues-file",
+		"Pulumi.yaml":   "queues help config-file",
+		"sst.config.ts": "queues help config-file",
 	} {
 		_, err := inFolder(t, name, "")
 		if err == nil {

@@ -63,9 +63,9 @@ func removeURLs(f *queuefile.File) (removed []string) {
 	}
 
 	for _, e := range f.TopicEntries(engine.Namespace{}) {
-		before := len(e.Subscribers)
-		e.Subscribers = slices.DeleteFunc(e.Subscribers, func(s *queuefile.Subscriber) bool { return s.URL != queuefile.Secret{} })
-		if len(e.Subscribers) < before {
+		before := len(e.Subscriptions)
+		e.Subscriptions = slices.DeleteFunc(e.Subscriptions, func(s *queuefile.Subscriber) bool { return s.URL != queuefile.Secret{} })
+		if len(e.Subscriptions) < before {
 			removed = append(removed, "the HTTP subscribers of the topic "+e.Name.Name)
 		}
 	}

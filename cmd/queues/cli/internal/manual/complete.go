@@ -53,6 +53,9 @@ func Complete(command *kong.Node, words []string) []string {
 	case strings.HasPrefix(current, "-"):
 		for _, flag := range slices.Concat(command.AllFlags(true)...) {
 			found = append(found, described("--"+flag.Name, flag.Help))
+			if flag.Tag.Negatable != "" {
+				found = append(found, described("--no-"+flag.Name, "Turn off --"+flag.Name))
+			}
 		}
 	default:
 		found = operands(command)

@@ -89,7 +89,11 @@ func (p *page) flags(flags []*kong.Flag) {
 		if len(flag.Envs) > 0 {
 			help += " Variable: " + strings.Join(flag.Envs, ", ") + "."
 		}
-		p.item(flag.String(), help)
+		label := flag.String()
+		if flag.Tag.Negatable != "" {
+			label += ", --no-" + flag.Name
+		}
+		p.item(label, help)
 	}
 }
 

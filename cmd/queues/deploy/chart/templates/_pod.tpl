@@ -3,7 +3,7 @@
 {{- $secrets := .Values.secrets }}
 {{- $env := .Values.env | default dict }}
 {{- $backups := (.Values.backups).claimName }}
-{{- $folders := omit $secrets "metrics" -}}
+{{- $directories := omit $secrets "metrics" -}}
 metadata:
   labels:
     {{- include "queues.selector" . | nindent 4 }}
@@ -71,8 +71,8 @@ spec:
         {{- if $secrets.encryption }}
         - {name: QUEUES_ENCRYPTION_KEYS, value: /etc/queues/encryption/encryption.yaml}
         {{- end }}
-        {{- if .Values.queuesFile }}
-        - {name: QUEUES_CONFIG, value: /etc/queues/queues/queues.yaml}
+        {{- if .Values.config }}
+        - {name: QUEUES_CONFIG, value: /etc/queues/config/queues.yaml}
         {{- end }}
         {{- if $backups }}
         - {name: QUEUES_BACKUPS, value: /backups}
@@ -86,6 +86,10 @@ spec:
         - {name: QUEUES_DATA, value: {{ $env.QUEUES_DATA | default "/data/queues" | quote }}}
         {{- end }}
         {{- range $name, $value := omit $env "QUEUES_DATA" }}
+        {{- /* Helm reads an unquoted off as false, which QUEUES_SYNC does not accept. */}}
+        {{- if and (kindIs "bool" $value) (hasPrefix "QUEUES_" $name) }}
+        {{- $value = ternary "on" "off" $value }}
+        {{- end }}
         {{- /* toJson keeps a large number from becoming 1e+06. */}}
         - {name: {{ quote $name }}, value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}}
         {{- end }}
@@ -116,13 +120,13 @@ spec:
         {{- if $backups }}
         - {name: backups, mountPath: /backups}
         {{- end }}
-        {{- range $folder, $secret := $folders }}
+        {{- range $directory, $secret := $directories }}
         {{- if $secret }}
-        - {name: {{ $folder }}, mountPath: /etc/queues/{{ $folder }}, readOnly: true}
+        - {name: {{ $directory }}, mountPath: /etc/queues/{{ $directory }}, readOnly: true}
         {{- end }}
         {{- end }}
-        {{- if .Values.queuesFile }}
-        - {name: queues, mountPath: /etc/queues/queues, readOnly: true}
+        {{- if .Values.config }}
+        - {name: config, mountPath: /etc/queues/config, readOnly: true}
         {{- end }}
   volumes:
     - {name: tmp, emptyDir: {}}
@@ -133,15 +137,15 @@ spec:
     # Unused, but the image declares a volume there.
     - {name: data, emptyDir: {}}
     {{- end }}
-    {{- range $folder, $secret := $folders }}
+    {{- range $directory, $secret := $directories }}
     {{- if $secret }}
-    - name: {{ $folder }}
+    - name: {{ $directory }}
       # 288 is 0440. The server warns about world-readable secrets.
       secret: {secretName: {{ quote $secret }}, defaultMode: 288}
     {{- end }}
     {{- end }}
-    {{- if .Values.queuesFile }}
-    - name: queues
-      configMap: {name: {{ quote .Release.Name }}}
+    {{- if .Values.config }}
+    - name: config
+      configMap: {name: {{ include "queues.fullname" . | quote }}}
     {{- end }}
 {{- end }}

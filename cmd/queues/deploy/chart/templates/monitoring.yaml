@@ -44,7 +44,7 @@ spec:
     - name: queues-kubernetes
       rules:
         - alert: QueuesDown
-          expr: absent(up{job="queues", namespace="{{ .Release.Namespace }}", service="{{ .Release.Name }}"})
+          expr: absent(up{job="queues", namespace="{{ .Release.Namespace }}", service="{{ include "queues.fullname" . }}"})
           for: 2m
           labels: {severity: critical}
           annotations:

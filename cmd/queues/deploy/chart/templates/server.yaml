@@ -15,7 +15,7 @@ spec:
   strategy:
     rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
   {{- else }}
-  serviceName: {{ .Release.Name | quote }}
+  serviceName: {{ include "queues.fullname" . | quote }}
   # Otherwise an upgrade would not replace a pod that cannot start.
   podManagementPolicy: Parallel
   volumeClaimTemplates:

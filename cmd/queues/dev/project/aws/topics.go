@@ -117,7 +117,7 @@ func (e *export) addSubscribers(ctx context.Context, name topic.Name, t *queuefi
 		}
 	}
 
-	slices.SortStableFunc(t.Subscribers, queuefile.CompareSubscribers)
+	slices.SortStableFunc(t.Subscriptions, queuefile.CompareSubscribers)
 	return nil
 }
 
@@ -152,7 +152,7 @@ func (e *export) addSubscriber(ctx context.Context, name topic.Name, t *queuefil
 
 	e.noteSkipped(label, skipped)
 	if subscriber != nil {
-		t.Subscribers = append(t.Subscribers, subscriber)
+		t.Subscriptions = append(t.Subscriptions, subscriber)
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func (t *template) program(function *yaml.Node) (queuefile.Program, error) {
 		return queuefile.Program{}, err
 	}
 
-	p := queuefile.Program{Folder: directory}
+	p := queuefile.Program{Directory: directory}
 	buildMethod := configfile.Text(function, "Metadata", "BuildMethod")
 	switch {
 	case buildMethod == "esbuild":

@@ -53,7 +53,7 @@ func topology(f *queuefile.File) (lines []string) {
 	}
 	for _, e := range f.TopicEntries(engine.Namespace{}) {
 		line := e.Name.Name
-		for _, s := range e.Subscribers {
+		for _, s := range e.Subscriptions {
 			line += " > " + s.Queue + s.Function
 		}
 		lines = append(lines, line)
@@ -120,7 +120,7 @@ func TestAssembly(t *testing.T) {
 				t.Fatalf("FunctionEntries returned the functions %v, want only the worker", functions)
 			}
 			p := functions[0].Program
-			if !strings.HasPrefix(p.Folder, "asset.") || p.Environment["TOPIC"] != "arn:aws:sns:eu-west-1:111111111111:Dev-Events-News" {
+			if !strings.HasPrefix(p.Directory, "asset.") || p.Environment["TOPIC"] != "arn:aws:sns:eu-west-1:111111111111:Dev-Events-News" {
 				t.Errorf("FunctionEntries returned the program %+v, want the asset's directory and the topic's ARN", p)
 			}
 		})

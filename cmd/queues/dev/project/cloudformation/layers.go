@@ -31,7 +31,7 @@ func (t *template) addLayers(p *queuefile.Program, layers *yaml.Node, runtime st
 	var paths []string
 	for _, name := range slices.Backward(arns) { // a later layer overwrites the files of an earlier layer
 		layer := t.layers[name]
-		directory := layerDirectory(layer, p.Folder)
+		directory := layerDirectory(layer, p.Directory)
 		if directory == "" || p.Handler == "" {
 			t.Note(t.at(layers), "skipped the layer %s: install its packages in the project", name)
 			continue

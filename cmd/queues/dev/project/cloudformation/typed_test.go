@@ -23,7 +23,7 @@ func TestRawMessageDeliveryIsAYAMLBoolean(t *testing.T) {
 		if err != nil {
 			t.Fatalf("RawMessageDelivery: %s was rejected: %v", value, err)
 		}
-		if got := f.Topics["News"].Subscribers[0].Raw; got != want {
+		if got := f.Topics["News"].Subscriptions[0].Raw; got != want {
 			t.Errorf("RawMessageDelivery: %s was imported as %t, want %t", value, got, want)
 		}
 	}

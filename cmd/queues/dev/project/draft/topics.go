@@ -88,7 +88,7 @@ func (d *Draft) addTopics(file *queuefile.File) {
 		d.section(file, t.Name.Namespace).Topics[t.Name.Name] = out
 		if d.checkTopicSettings(t, out) {
 			for _, s := range t.subscriptions {
-				out.Subscribers = append(out.Subscribers, d.convertSubscription(t, s)...)
+				out.Subscriptions = append(out.Subscriptions, d.convertSubscription(t, s)...)
 			}
 		}
 	}
@@ -123,7 +123,7 @@ func (d *Draft) convertSubscription(t *Topic, s subscription) []*queuefile.Subsc
 		d.Note(s.at, "skipped a subscription of %s: %v", t.Name.Name, err)
 	case err != nil:
 		d.Fail(s.at, "a subscription of the topic %q: %v", t.Name.Name, err)
-	case d.checkTopic(s.at, t, &queuefile.Topic{Subscribers: []*queuefile.Subscriber{alone}}):
+	case d.checkTopic(s.at, t, &queuefile.Topic{Subscriptions: []*queuefile.Subscriber{alone}}):
 		out, _, _ := queuefile.FromTopicSubscription(s.Subscription, func(queue string) bool { return d.findIn(t.Name.Namespace, queue) != nil })
 		return []*queuefile.Subscriber{out}
 	}

@@ -114,7 +114,12 @@ func flagRows(flags []*kong.Flag) (rows [][]string) {
 		if len(flag.Envs) > 0 {
 			help += " Environment: " + code(flag.Envs...) + "."
 		}
-		rows = append(rows, []string{code(flag.String()), help})
+
+		label := flag.String()
+		if flag.Tag.Negatable != "" {
+			label += ", --no-" + flag.Name
+		}
+		rows = append(rows, []string{code(label), help})
 	}
 	return rows
 }

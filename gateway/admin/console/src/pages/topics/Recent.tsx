@@ -50,7 +50,7 @@ export function Recent({ topic }: { topic: Topic }) {
         <button onClick={() => dialog.set(<Publish previewOnly topic={topic} />)}>Test a message</button>
         <span class="soft grow">
           {!isKept
-            ? 'To keep recent messages, start the server with --recent on.'
+            ? 'To keep recent messages, start the server with --recent.'
             : can.bodies
               ? 'Open a message to see the result for each subscription.'
               : 'You need the queue:Peek permission to view recent messages.'}
