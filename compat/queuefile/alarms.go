@@ -93,7 +93,7 @@ func alarmsShape() *shape {
 	const forHelp = "How long the condition must last. For a metric that is a sum, the period to sum over, in whole minutes (default: 5 minutes)."
 	one := &shape{kind: mapping, fields: fields{
 		"queues":  matching(alarm.QueuesPattern, "the name of a queue, in which * stands for any characters", `The queues to watch, such as "payments*".`),
-		"metric":  oneOf("The metric to watch, by its name in CloudWatch.", alarm.Metrics...),
+		"metric":  oneOf("The metric to watch.", alarm.Metrics...),
 		"notices": oneOf("Fire on every problem that the server detects, instead of on a metric.", alarm.AllNotices),
 		"above":   threshold("Fire when the metric exceeds this value. ApproximateAgeOfOldestMessage also accepts a duration such as 10m."),
 		"below":   threshold("Fire when the metric is below this value."),

@@ -48,7 +48,7 @@ func NoticeOf(h topic.Health) *diagnose.Notice {
 	case h.Failing:
 		return &diagnose.Notice{Code: diagnose.NotDelivering, Text: h.Notice}
 	case h.Lost:
-		return &diagnose.Notice{Code: diagnose.CopiesLost, Text: h.Notice}
+		return &diagnose.Notice{Code: diagnose.DeliveriesLost, Text: h.Notice}
 	case h.Dismissible:
 		return &diagnose.Notice{Code: diagnose.DeadLetters, Text: h.Notice}
 	case h.Notice != "":

@@ -39,7 +39,7 @@ func TestCrashAfterTheCommitRepeatsNothing(t *testing.T) {
 				n, local := crashAtCommit(w, true)
 				n.startSwitch("q", stage)
 				local.wantDrain("a b")
-				if got := n.status("q").Totals.Suppressed; got != 2 {
+				if got := n.status("q").Totals.Deduplicated; got != 2 {
 					w.Errorf("%d messages were suppressed, want 2", got)
 				}
 			})

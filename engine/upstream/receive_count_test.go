@@ -100,8 +100,8 @@ func TestPullWaitsWhileItsDeletesFail(t *testing.T) {
 				remote.send("a")
 				time.Sleep(time.Hour)
 				local.delete(local.wantReceive("a"))
-				if got := n.status(name); got.Totals.Suppressed != 0 || got.Failure == nil {
-					w.Errorf("got %d repeated receives and the failure %v, want none and a failure", got.Totals.Suppressed, got.Failure)
+				if got := n.status(name); got.Totals.Deduplicated != 0 || got.Failure == nil {
+					w.Errorf("got %d repeated receives and the failure %v, want none and a failure", got.Totals.Deduplicated, got.Failure)
 				}
 
 				w.aws.SetHook(nil)

@@ -43,7 +43,7 @@ func TestCallsSayWhoDidWhat(t *testing.T) {
 	})
 	who := e.Recent()[0].Who
 	wantEqual(t, "caller", who.Address+" "+who.Client, "192.0.2.1 Boto3/1.40.0")
-	wantEqual(t, "the Errors of SendMessage in Actions()", e.Actions()["SendMessage"].Errors, map[string]uint64{"QueueDoesNotExist": 1})
+	wantEqual(t, "the Errors of SendMessage in Actions()", e.Actions()["SendMessage"].Errors, map[requestlog.ErrorKind]uint64{{Code: "QueueDoesNotExist", Status: 400}: 1})
 	wantEqual(t, "failed entries", e.Actions()["DeleteMessageBatch"].FailedEntries, 1)
 
 	then := e.clock.Now().Add((requestlog.HistorySeconds - 1) * time.Second)

@@ -24,6 +24,14 @@ var latencyBounds = [...]time.Duration{
 	time.Second, 2500 * time.Millisecond, 10 * time.Second,
 }
 
+// ErrorKind is how a call failed.
+type ErrorKind struct {
+	// Code is the error code, which differs between the APIs.
+	Code string
+	// Status is the HTTP status.
+	Status int
+}
+
 // ActionTotals holds the totals for one API action since the server started.
 type ActionTotals struct {
 	Calls uint64
@@ -32,8 +40,8 @@ type ActionTotals struct {
 	// Empty counts empty receives. FailedEntries counts failed entries of successful
 	// batches.
 	Empty, FailedEntries uint64
-	// Errors counts failed calls by their code.
-	Errors  map[string]uint64
+	// Errors counts failed calls by their code and status.
+	Errors  map[ErrorKind]uint64
 	buckets [len(latencyBounds) + 1]uint64
 }
 
@@ -57,7 +65,7 @@ func (l *Log) count(c *Call) {
 	}
 	a := l.actions[c.Action]
 	if a == nil {
-		a = &ActionTotals{Errors: map[string]uint64{}}
+		a = &ActionTotals{Errors: map[ErrorKind]uint64{}}
 		l.actions[c.Action] = a
 	}
 
@@ -73,7 +81,7 @@ func (l *Log) count(c *Call) {
 		s.Errors++
 		a.FailedEntries += uint64(f.Entries)
 		if f.Entries == 0 {
-			a.Errors[f.Code]++
+			a.Errors[ErrorKind{Code: f.Code, Status: c.Status}]++
 		}
 	}
 }

@@ -466,7 +466,7 @@ components:
           type: string
           enum: [active, key_unavailable]
           description: Whether new messages are encrypted at rest. Absent if they are stored unencrypted.
-        onHold: {type: boolean, description: True if an operator has paused the queue. Receives return no messages.}
+        paused: {type: boolean, description: True if an operator has paused the queue. Receives return no messages.}
         partitions: {type: integer, description: "The number of partitions. With PostgreSQL it grows with the load, or can be raised with the tag `queues:partitions`."}
         counts: {$ref: '#/components/schemas/Counts'}
         subscription: {type: string, nullable: true, description: The slug of the subscription.}

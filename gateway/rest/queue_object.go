@@ -32,7 +32,7 @@ type inspected struct {
 	Redrive       *redriveRule `json:"redrive"`
 	EncryptionKey string       `json:"encryptionKey,omitempty"`
 	Encryption    string       `json:"encryption,omitempty"`
-	OnHold        bool         `json:"onHold"`
+	Paused        bool         `json:"paused"`
 	Partitions    int          `json:"partitions"`
 	Counts        *counts      `json:"counts,omitempty"`
 	Subscription  *string      `json:"subscription"`
@@ -58,7 +58,7 @@ func (api *API) describe(r *request, q *engine.Queue, counted bool) (o queueObje
 		return o, nil
 	}
 
-	o.inspected = &inspected{Values: compat.ValuesOf(&q.Settings), OnHold: q.Paused, Partitions: q.Partitions(), CreatedAt: wire.Time(q.CreatedTimestamp()), UpdatedAt: wire.Time(q.Modified)}
+	o.inspected = &inspected{Values: compat.ValuesOf(&q.Settings), Paused: q.Paused, Partitions: q.Partitions(), CreatedAt: wire.Time(q.CreatedTimestamp()), UpdatedAt: wire.Time(q.Modified)}
 	o.EncryptionKey = q.Extra[engine.ExtraKey]
 	if on, unusable := r.engine.Encrypts(q); unusable != nil {
 		o.Encryption = "key_unavailable"

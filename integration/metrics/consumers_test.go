@@ -47,7 +47,7 @@ func (s *testServer) withConsumers() {
 	s.send("pushed", 3)
 	s.clock.Advance(2 * time.Second)
 	s.subscribe("pushed", http.StatusOK)
-	s.await(`outcome="ack",queue="pushed",region="us-east-1"} 3`, 0)
+	s.await(`outcome="acknowledged",queue="pushed",region="us-east-1"} 3`, 0)
 }
 
 func TestConsumersAreMeasured(t *testing.T) {

@@ -57,18 +57,18 @@ func TestTopicsAreMeasured(t *testing.T) {
 		account = `{account="000000000000",`
 		news    = account + `region="us-east-1",topic="news"}`
 	)
-	copies := func(outcome string) string {
-		return "queues_topic_copies_total" + account + `outcome="` + outcome + `",region="us-east-1",topic="news"}`
+	deliveries := func(outcome string) string {
+		return "queues_topic_deliveries_total" + account + `outcome="` + outcome + `",region="us-east-1",topic="news"}`
 	}
 	want := map[string]float64{
-		"queues_topics": 2, "queues_topics_left_out": 1, "queues_queues": 1,
-		"queues_topic_published_total" + news: 2, "queues_topic_subscriptions" + news: 4, "queues_topic_backlog_copies" + news: 0,
-		copies("delivered"): 2, copies("filtered"): 2, copies("dead_lettered"): 2, copies("dropped"): 2,
+		"queues_topics": 2, "queues_topics_omitted": 1, "queues_queues": 1,
+		"queues_topic_published_total" + news: 2, "queues_topic_subscriptions" + news: 4, "queues_topic_backlog_deliveries" + news: 0,
+		deliveries("delivered"): 2, deliveries("filtered"): 2, deliveries("dead_lettered"): 2, deliveries("dropped"): 2,
 	}
 
 	got := s.scrape()
 	got.wantValues(t, want)
-	wantSameSet(t, "notices", []string{"copies_lost news", "not_delivering news"}, all(`^queues_topic_notice.*code="(\w+)".*topic="(\w+)"`, got))
+	wantSameSet(t, "notices", []string{"deliveries_lost news", "not_delivering news"}, all(`^queues_topic_notice.*code="(\w+)".*topic="(\w+)"`, got))
 
 	// A counter that fell would look like a restart.
 	for _, id := range all(`"arn":"arn:aws:sns:[^"]*:news:([^"]+)"`, s.admin("GET", "/topics/news", "")) {
@@ -102,14 +102,14 @@ func TestCopiesOfRemovedSubscriptionsAreMeasured(t *testing.T) {
 	}
 	await("/topics/stays", `"not_delivering".*awaiting delivery: 1`)
 	await("/server", `"deleted_topic".*awaiting delivery: 1.*the function fn, run .*:goes --id`)
-	s.scrape().wantValues(t, map[string]float64{"queues_deleted_topic_backlog_copies": 1})
+	s.scrape().wantValues(t, map[string]float64{"queues_deleted_topic_backlog_deliveries": 1})
 
 	s.clock.Advance(15 * 24 * time.Hour)
-	await("/topics/stays", `"copies_lost".*1 message was dropped`)
+	await("/topics/stays", `"deliveries_lost".*1 message was dropped`)
 	await("/server", `"deleted_topic".*1 message was dropped`)
 	s.scrape().wantValues(t, map[string]float64{
-		`queues_topic_copies_total{account="000000000000",outcome="dropped",region="us-east-1",topic="stays"}`: 1,
-		`queues_deleted_topic_copies_total{outcome="dropped"}`:                                                 1,
+		`queues_topic_deliveries_total{account="000000000000",outcome="dropped",region="us-east-1",topic="stays"}`: 1,
+		`queues_deleted_topic_deliveries_total{outcome="dropped"}`:                                                 1,
 	})
 	s.admin("POST", "/topics/stays/dismiss", "{}")
 	if found := all("^(queues_topic_notice.*)", s.scrape()); found != nil {
@@ -134,5 +134,5 @@ func TestAScrapeDoesNotWaitForTheWriteOfDrops(t *testing.T) {
 	})
 	s.publish("news")
 	<-hangs
-	wantSameSet(t, "notices", []string{"copies_lost", "not_delivering"}, all(`^queues_topic_notice.*code="(\w+)"`, s.scrapeNow()))
+	wantSameSet(t, "notices", []string{"deliveries_lost", "not_delivering"}, all(`^queues_topic_notice.*code="(\w+)"`, s.scrapeNow()))
 }

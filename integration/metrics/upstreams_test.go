@@ -63,9 +63,9 @@ func TestUpstreamsAreMeasured(t *testing.T) {
 		"queues_upstream_stage" + who + where + `,stage="proxy"}`:                                   0,
 		"queues_upstream_requests_total" + who + `action="SendMessage",outcome="ok",` + where + "}": 1,
 
-		"queues_upstream_pulled_total" + moved:     2,
-		"queues_upstream_suppressed_total" + moved: 0,
-		"queues_upstream_late_total" + moved:       0,
+		"queues_upstream_pulled_total" + moved:       2,
+		"queues_upstream_deduplicated_total" + moved: 0,
+		"queues_upstream_late_total" + moved:         0,
 	})
 }
 

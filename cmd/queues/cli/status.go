@@ -197,9 +197,9 @@ func (c *statusCommand) pauses(ctx context.Context, s *session, summary apitypes
 
 	list, err := (&listCommand{Only: "paused", Order: "worst"}).fetch(ctx, s, math.MaxInt)
 	for _, q := range list.Queues {
-		if !slices.ContainsFunc(q.value.Problems, func(n *apitypes.Notice) bool { return n.Code == diagnose.PauseHolds }) {
+		if !slices.ContainsFunc(q.value.Problems, func(n *apitypes.Notice) bool { return n.Code == diagnose.PausedByOperator }) {
 			text := fmt.Sprintf(`The queue is paused. Run "queues resume %s%s" to deliver its messages.`, q.value.Name, c.Client.namespaceFlags())
-			found = append(found, problem{Kind: "queue", Name: q.value.Name, Code: diagnose.PauseHolds, Message: text, Informational: true})
+			found = append(found, problem{Kind: "queue", Name: q.value.Name, Code: diagnose.PausedByOperator, Message: text, Informational: true})
 		}
 	}
 	return found, err

@@ -84,7 +84,7 @@ func (c *topicUpdateCommand) AfterApply() error {
 
 func (c *topicUpdateCommand) Run(ctx context.Context, s *session) error {
 	if c.Dismiss {
-		return s.dismissLostCopies(ctx, c.Topic)
+		return s.dismissLostDeliveries(ctx, c.Topic)
 	}
 	update := apitypes.TopicUpdate{Attributes: c.attributes(), Tags: tagChanges(c.Tag, c.Untag)}
 	var updated verbatim[apitypes.TopicDetail]
@@ -95,7 +95,7 @@ func (c *topicUpdateCommand) Run(ctx context.Context, s *session) error {
 	return nil
 }
 
-func (s *session) dismissLostCopies(ctx context.Context, name string) error {
+func (s *session) dismissLostDeliveries(ctx context.Context, name string) error {
 	var t verbatim[apitypes.TopicDetail]
 	if err := s.Post(ctx, topicPath(name)+"/dismiss", struct{}{}, &t); err != nil {
 		return err

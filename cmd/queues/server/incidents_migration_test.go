@@ -91,7 +91,7 @@ func TestIncidentsOfMigration(t *testing.T) {
 			fix: func(s *shop) { s.upstreamIsDown.Store(false) },
 		},
 		"SubscriptionInProxy": {
-			configure: withoutTopic, traffic: (*shop).produce, code: "switch_waits", text: "Switch the queue to pull or local", fix: switchTo("local"),
+			configure: withoutTopic, traffic: (*shop).produce, code: "switch_pending", text: "Switch the queue to pull or local", fix: switchTo("local"),
 			cause: func(s *shop) {
 				s.attach()
 				s.subscribe()

@@ -67,7 +67,7 @@ func TestIncidentsOfTheServer(t *testing.T) {
 			code: "corrupt_messages", text: "check the disk", fix: restartWith(func(*Config) {}),
 		},
 		"CorruptQueue": {
-			configure: withoutTopic, traffic: (*shop).work, code: "damaged", text: "Delete the queue and create it again",
+			configure: withoutTopic, traffic: (*shop).work, code: "corrupt", text: "Delete the queue and create it again",
 			cause: func(s *shop) {
 				q, err := s.engine.LookupName(s.t.Context(), engine.QueueName{Namespace: s.Home(), Name: "jobs"})
 				noErrors(s.t, err)

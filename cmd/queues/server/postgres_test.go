@@ -175,7 +175,7 @@ func TestPostgresCorruptQueueDoesNotHideOthers(t *testing.T) {
 
 	r = run(t, nodeOf(d))
 	r.wantPage(t, "/api/queues", http.StatusOK, `"name":"good"`)
-	r.wantPage(t, "/api/queues", http.StatusOK, `"code":"damaged"`)
+	r.wantPage(t, "/api/queues", http.StatusOK, `"code":"corrupt"`)
 	r.wantPage(t, "/metrics", http.StatusOK, `queues_messages_visible{account="000000000000",queue="good",region="us-east-1"} 1`)
 	wantExit(t, exitFailed, "its other queues are intact", d.args("backup", "verify")...)
 }

@@ -16,8 +16,10 @@ import (
 // Metric is the name of a queue metric that an alarm can watch.
 type Metric string
 
-// The metrics have CloudWatch's names. SQS has no equivalent of Returned, DeadLettered and Expired.
+// The metrics have CloudWatch's names, except for Returned, DeadLettered and Expired, which SQS lacks.
 // The first four are levels, and Oldest is in seconds. The others are sums.
+//
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-available-cloudwatch-metrics.html
 const (
 	Visible      Metric = "ApproximateNumberOfMessagesVisible"
 	InFlight     Metric = "ApproximateNumberOfMessagesNotVisible"

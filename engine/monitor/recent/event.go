@@ -18,7 +18,7 @@ const (
 	Sent         Kind = "sent"
 	Deduplicated Kind = "deduplicated"
 	Received     Kind = "received"
-	Undone       Kind = "undone"
+	Released     Kind = "released"
 	Deleted      Kind = "deleted"
 )
 

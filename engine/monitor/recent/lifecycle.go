@@ -48,7 +48,7 @@ func (s *Store) lifecycles(q *engine.Queue) []*lifecycle {
 			}
 			byRef[e.ref] = bySequence[e.sequence]
 			byRef[e.ref].receives = e.Receives
-		case Undone:
+		case Released:
 			if p := byRef[e.ref]; p != nil {
 				p.receives = max(0, p.receives-1)
 			}

@@ -67,7 +67,7 @@ func (r *ring) add(queue engine.QueueID, e Event) {
 		l.Sent++
 	case Received:
 		l.Received++
-	case Undone:
+	case Released:
 		l.Received--
 	case Deleted:
 		l.Deleted++

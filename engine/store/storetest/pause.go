@@ -30,7 +30,7 @@ func wantPaused(e *env, p engine.ReceiveParams) {
 	got := e.receiveAll(p)
 	r := e.log.take()[p.Queue]
 	if !reflect.DeepEqual(got, engine.ReceiveResult{}) || r.Ready > 0 {
-		e.t.Fatalf("a receive on hold gave %+v and reported %+v, want nothing", got, r)
+		e.t.Fatalf("a receive from a paused queue gave %+v and reported %+v, want nothing", got, r)
 	}
 }
 

@@ -152,7 +152,7 @@ func topicNotice(of topic.Name, n *diagnose.Notice) *apitypes.Notice {
 	if n == nil {
 		return nil
 	}
-	dismissible := n.Code == diagnose.CopiesLost || n.Code == diagnose.DeadLetters
+	dismissible := n.Code == diagnose.DeliveriesLost || n.Code == diagnose.DeadLetters
 	return &apitypes.Notice{Code: n.Code, Text: n.Text, Link: "/t/" + of.Name, Dismissible: dismissible}
 }
 

@@ -112,7 +112,7 @@ func TestDeadLettersOfATopicAreListed(t *testing.T) {
 	e.get("/api/queues").wantFields("summary.deadLetters", 1)
 }
 
-func TestLostCopiesStayUntilDismissed(t *testing.T) {
+func TestLostDeliveriesStayUntilDismissed(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
 	id := e.topic("t", `"queue":"a"`, `"queue":"b"`).wantFields("notice.code", "not_delivering").at("subscriptions.0.id")

@@ -33,7 +33,7 @@ func (o *Options) queues(s sink) {
 	now := view.Now
 	shown := chooseQueues(all, o.MaxQueues, now)
 	s.metric("queues_queues")(float64(len(all)))
-	s.metric("queues_queues_left_out")(float64(len(all) - len(shown)))
+	s.metric("queues_queues_omitted")(float64(len(all) - len(shown)))
 
 	each := func(add series, value func(queue) float64) {
 		for _, q := range shown {
@@ -70,7 +70,7 @@ func (o *Options) queues(s sink) {
 	gauge("queues_last_send_timestamp_seconds", func(q queue) float64 { return unix(view.Skew.Wall(q.LastSend)) })
 	gauge("queues_last_receive_timestamp_seconds", func(q queue) float64 { return unix(view.Skew.Wall(q.LastReceive)) })
 	gauge("queues_partitions", func(q queue) float64 { return float64(q.Queue.Partitions()) })
-	gauge("queues_on_hold", func(q queue) float64 { return oneIf(q.Queue.Paused) })
+	gauge("queues_paused", func(q queue) float64 { return oneIf(q.Queue.Paused) })
 
 	consumers(s, shown)
 	topics(s, view, o.MaxQueues)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -26,14 +27,14 @@ func (o *Options) server(s sink) {
 	s.metric("queues_certificate_expiring")(oneIf(node.Certificate.NeedsRenewal))
 	s.metric("queues_certificate_expiry_timestamp_seconds")(float64(max(node.Certificate.Expires.Unix(), 0)))
 	s.metric("queues_encryption_key_missing")(oneIf(keys.Missing != nil))
-	s.metric("queues_encryption_damaged_total")(float64(keys.Corrupt))
+	s.metric("queues_encryption_corrupt_total")(float64(keys.Corrupt))
 
 	s.metric("queues_migration_problems")(float64(len(node.Migration)))
-	copies := s.metric("queues_deleted_topic_copies_total")
+	deliveries := s.metric("queues_deleted_topic_deliveries_total")
 	for result, n := range byOutcome(node.DeletedTopics.Counts) {
-		copies(float64(n), string(result))
+		deliveries(float64(n), string(result))
 	}
-	s.metric("queues_deleted_topic_backlog_copies")(float64(node.DeletedTopics.Waiting))
+	s.metric("queues_deleted_topic_backlog_deliveries")(float64(node.DeletedTopics.Waiting))
 	s.metric("queues_run_messages_filtered_total")(float64(o.FilteredByListeners()))
 
 	s.metric("queues_store_replication_asynchronous")(oneIf(status.Durability.Asynchronous))
@@ -91,8 +92,8 @@ func (o *Options) requests(s sink) {
 	for name, a := range o.Calls.Actions() {
 		name = cmp.Or(name, "unknown")
 		requests(float64(a.Calls), name)
-		for code, n := range a.Errors {
-			failures(float64(n), name, code)
+		for kind, n := range a.Errors {
+			failures(float64(n), name, kind.Code, strconv.Itoa(kind.Status))
 		}
 		s <- prometheus.MustNewConstHistogram(duration, a.Calls, a.Took.Seconds(), a.Buckets(), name)
 		empty += a.Empty

@@ -19,13 +19,13 @@ func topics(s sink, view *monitor.View, limit int) {
 	}
 	shown := chooseTopics(view.Topics, limit, view.Now)
 	s.metric("queues_topics")(float64(len(view.Topics)))
-	s.metric("queues_topics_left_out")(float64(len(view.Topics) - len(shown)))
+	s.metric("queues_topics_omitted")(float64(len(view.Topics) - len(shown)))
 
 	published := s.metric("queues_topic_published_total")
 	deduplicated := s.metric("queues_topic_deduplicated_total")
-	copies := s.metric("queues_topic_copies_total")
+	deliveries := s.metric("queues_topic_deliveries_total")
 	subscriptions := s.metric("queues_topic_subscriptions")
-	backlog := s.metric("queues_topic_backlog_copies")
+	backlog := s.metric("queues_topic_backlog_deliveries")
 	notices := s.metric("queues_topic_notice")
 
 	for _, t := range shown {
@@ -46,7 +46,7 @@ func topics(s sink, view *monitor.View, limit int) {
 		subscriptions(float64(len(t.Subscriptions)), labels...)
 		backlog(float64(waiting), labels...)
 		for result, n := range byOutcome(t.Counts) {
-			copies(float64(n), append(labels, string(result))...)
+			deliveries(float64(n), append(labels, string(result))...)
 		}
 	}
 }
@@ -64,7 +64,7 @@ func noticeCodes(t *monitor.Topic) map[diagnose.Code]bool {
 	}
 	for i := range t.Subscriptions {
 		if t.Subscriptions[i].Lost {
-			codes[diagnose.CopiesLost] = true
+			codes[diagnose.DeliveriesLost] = true
 		}
 	}
 	return codes

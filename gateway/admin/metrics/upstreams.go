@@ -29,7 +29,7 @@ func (o *Options) upstreams(s sink) {
 	messages := s.metric("queues_upstream_messages")
 	lag := s.metric("queues_upstream_lag_seconds")
 	pulled := s.metric("queues_upstream_pulled_total")
-	suppressed := s.metric("queues_upstream_suppressed_total")
+	deduplicated := s.metric("queues_upstream_deduplicated_total")
 	late := s.metric("queues_upstream_late_total")
 	others := s.metric("queues_upstream_other_sender_total")
 	requests := s.metric("queues_upstream_requests_total")
@@ -45,7 +45,7 @@ func (o *Options) upstreams(s sink) {
 
 		lag(u.Lag.Seconds(), labels...)
 		pulled(float64(u.Totals.Pulled), labels...)
-		suppressed(float64(u.Totals.Suppressed), labels...)
+		deduplicated(float64(u.Totals.Deduplicated), labels...)
 		late(float64(u.Totals.Late), labels...)
 		others(float64(u.Totals.FromOthers), labels...)
 		for request, n := range u.Requests {

@@ -59,7 +59,7 @@ func (b *Bench) history(r *request) (any, error) {
 		return nil, err
 	}
 	kind := recent.Kind(r.query.Get("event"))
-	kinds := []recent.Kind{recent.Sent, recent.Deduplicated, recent.Received, recent.Undone, recent.Deleted}
+	kinds := []recent.Kind{recent.Sent, recent.Deduplicated, recent.Received, recent.Released, recent.Deleted}
 	if r.query.Has("event") && !slices.Contains(kinds, kind) {
 		return nil, jsonapi.Invalid("The parameter event must be one of %v.", kinds)
 	}

@@ -137,7 +137,7 @@ paths:
       operationId: getHistory
       summary: What was sent, received and deleted since the start or the last reset
       parameters:
-        - {name: event, in: query, description: Only events of this kind., schema: {type: string, enum: [sent, deduplicated, received, undone, deleted]}}
+        - {name: event, in: query, description: Only events of this kind., schema: {type: string, enum: [sent, deduplicated, received, released, deleted]}}
         - {name: limit, in: query, description: The maximum number of events. The newest are returned., schema: {type: integer, minimum: 0, maximum: 50000, default: 1000}}
       responses:
         '200': {description: Oldest first., content: {application/json: {schema: {$ref: '#/components/schemas/History'}}}}
@@ -278,7 +278,7 @@ components:
       additionalProperties: false
       required: [event, at]
       properties:
-        event: {type: string, enum: [sent, deduplicated, received, undone, deleted]}
+        event: {type: string, enum: [sent, deduplicated, received, released, deleted]}
         at: {type: string, format: date-time}
         messageId: {type: string}
         body: {type: string}

@@ -126,7 +126,7 @@ export interface Message {
 }
 
 export interface HistoryEvent extends Partial<Message> {
-  event: 'sent' | 'deduplicated' | 'received' | 'undone' | 'deleted'
+  event: 'sent' | 'deduplicated' | 'received' | 'released' | 'deleted'
   at: string
   receiveCount?: number
 }

@@ -85,10 +85,10 @@ func TestOnlyResumingReportsReadyAndDueMessages(t *testing.T) {
 	q := newFakeStore(t).standard(row{n: 2}, row{inFlight: time.Second})
 	quiet := engine.Report{Queue: q.settings.ID}
 	for i, c := range []struct {
-		onHold bool
+		paused bool
 		want   engine.Report
 	}{{true, quiet}, {true, quiet}, {false, engine.Report{Queue: q.settings.ID, Ready: 2, Due: q.store.in(time.Second)}}, {false, quiet}} {
-		q.configure(func(s *engine.Queue) { s.Paused = c.onHold })
+		q.configure(func(s *engine.Queue) { s.Paused = c.paused })
 		wantEqual(t, fmt.Sprintf("the report in step %d", i), q.last.Report, c.want)
 	}
 }
