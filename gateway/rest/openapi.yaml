@@ -6,6 +6,7 @@ info:
     An HTTP and JSON API for queues and messages. It shares its port and its queues with the SQS API.
     Unknown fields and parameters are rejected. An empty body is treated as `{}`.
     Every response has the header `Queues-Request-Id`.
+    A later release may add fields to responses, and values to each `x-extensible-enum`, so clients must accept both.
 security:
   - token: []
 paths:
@@ -401,7 +402,7 @@ components:
         Retry-After: {description: 'Seconds to wait after 429, 503 and `queue_deleted_recently`.', schema: {type: integer}}
       content: {application/json: {schema: {$ref: '#/components/schemas/Failure'}}}
   schemas:
-    QueueType: {type: string, enum: [standard, fifo]}
+    QueueType: {type: string, x-extensible-enum: [standard, fifo]}
     Policy: {type: object, description: The same document as the `Policy` attribute of SQS.}
     VisibilityTimeout: {type: integer, minimum: 0, maximum: 43200, description: How long a received message stays in flight. The default is 30.}
     Retention: {type: integer, minimum: 60, maximum: 1209600, description: How many seconds a message is kept. The default is 345600 (4 days). A change also applies to stored messages.}
@@ -447,7 +448,6 @@ components:
     Queue:
       type: object
       description: Tags need the permission `sqs:ListQueueTags`, and the other optional fields `sqs:GetQueueAttributes`.
-      additionalProperties: false
       required: [id, slug, name, type, sqs]
       properties:
         id: {type: string, format: uuid}
@@ -464,7 +464,7 @@ components:
         redrive: {$ref: '#/components/schemas/RedriveRule'}
         encryption:
           type: string
-          enum: [active, key_unavailable]
+          x-extensible-enum: [active, key_unavailable]
           description: Whether new messages are encrypted at rest. Absent if they are stored unencrypted.
         paused: {type: boolean, description: True if an operator has paused the queue. Receives return no messages.}
         partitions: {type: integer, description: "The number of partitions. With PostgreSQL it grows with the load, or can be raised with the tag `queues:partitions`."}
@@ -476,7 +476,6 @@ components:
         sqs: {$ref: '#/components/schemas/SQSNames'}
     SQSNames:
       type: object
-      additionalProperties: false
       required: [url, arn]
       properties:
         url: {type: string}
@@ -484,14 +483,12 @@ components:
     RedriveRule:
       type: object
       nullable: true
-      additionalProperties: false
       required: [deadLetterQueue, maxReceiveCount]
       properties:
         deadLetterQueue: {type: string, nullable: true, description: "The name, ID or slug of the dead-letter queue. Responses contain the ID, or null if that queue was deleted through the SQS API."}
         maxReceiveCount: {type: integer, minimum: 1, maximum: 1000}
     Counts:
       type: object
-      additionalProperties: false
       required: [visible, inFlight, delayed, truncated, oldestMessageAgeSeconds]
       properties:
         visible: {type: integer}
@@ -501,20 +498,17 @@ components:
         oldestMessageAgeSeconds: {type: integer}
     QueueList:
       type: object
-      additionalProperties: false
       required: [queues, nextCursor]
       properties:
         queues: {type: array, items: {$ref: '#/components/schemas/Queue'}}
         nextCursor: {type: string, nullable: true}
     Purge:
       type: object
-      additionalProperties: false
       required: [purgedBefore]
       properties:
         purgedBefore: {type: string, format: date-time, description: Every message sent before this time is gone.}
     Tags:
       type: object
-      additionalProperties: false
       properties:
         tags: {type: object, maxProperties: 50, additionalProperties: {type: string}}
     NewRedrive:
@@ -525,21 +519,19 @@ components:
         maxMessagesPerSecond: {type: integer, minimum: 1, maximum: 500}
     Redrive:
       type: object
-      additionalProperties: false
       required: [id, status, source, destination, moved, toMove, startedAt]
       properties:
         id: {type: string}
-        status: {type: string, enum: [running, completed, cancelling, cancelled, failed]}
+        status: {type: string, x-extensible-enum: [running, completed, cancelling, cancelled, failed]}
         source: {type: string}
         destination: {type: string, nullable: true}
         maxMessagesPerSecond: {type: integer}
         moved: {type: integer}
         toMove: {type: integer}
-        failureReason: {type: string, enum: [destination_gone, source_unknown, message_too_large, timed_out]}
+        failureReason: {type: string, x-extensible-enum: [destination_gone, source_unknown, message_too_large, timed_out]}
         startedAt: {type: string, format: date-time}
     RedriveList:
       type: object
-      additionalProperties: false
       required: [redrives]
       properties:
         redrives: {type: array, items: {$ref: '#/components/schemas/Redrive'}}
@@ -551,7 +543,7 @@ components:
         messages: {type: array, minItems: 1, maxItems: 100, items: {$ref: '#/components/schemas/NewMessage'}}
     ContentType:
       type: string
-      enum: [text, json, bytes]
+      x-extensible-enum: [text, json, bytes]
       description: >-
         What the string `body` holds: text (the default), JSON text, or base64. `json` and `bytes` are stored as the reserved attribute
         `queues.contentType`, which counts towards the ten attributes and the size. With `largeBody` it describes the body to fetch.
@@ -570,34 +562,30 @@ components:
         traceHeader: {type: string, maxLength: 1024, description: The `AWSTraceHeader` of SQS.}
     SendResult:
       type: object
-      additionalProperties: false
       required: [messages]
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/SentMessage'}}
     SentMessage:
       type: object
-      additionalProperties: false
       required: [messageId, sequence, state, deduplicated]
       properties:
         messageId: {type: string}
         sequence: {type: string}
-        state: {type: string, enum: [visible, delayed]}
+        state: {type: string, x-extensible-enum: [visible, delayed]}
         deduplicated: {type: boolean, description: True if the message was a duplicate and was not stored. The ID and sequence then belong to the original message.}
     SentBytes:
       type: object
-      additionalProperties: false
       required: [messageId, sequence, state, deduplicated, size, sha256]
       properties:
         messageId: {type: string}
         sequence: {type: string}
-        state: {type: string, enum: [visible, delayed]}
+        state: {type: string, x-extensible-enum: [visible, delayed]}
         deduplicated: {type: boolean}
         size: {type: integer, description: The size of the uploaded body in bytes.}
         sha256: {type: string, description: The SHA-256 of the uploaded body in hexadecimal.}
     LargeBody:
       type: object
       description: Present if the body is too large for this response, or binary and sent without a content type. `body` then contains this object as JSON under the key `queuesLargeBody`. Bodies with the content type `bytes` are returned inline up to 1 MiB.
-      additionalProperties: false
       required: [size, sha256, url]
       properties:
         size: {type: integer}
@@ -613,13 +601,11 @@ components:
         visibilityTimeoutSeconds: {$ref: '#/components/schemas/VisibilityTimeout'}
     ReceiveResult:
       type: object
-      additionalProperties: false
       required: [messages]
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/Message'}}
     Message:
       type: object
-      additionalProperties: false
       required: [messageId, receiptHandle, body, contentType, attributes, sequence, sentAt, firstReceivedAt, visibleAt, receiveCount, deadLetterSource]
       properties:
         messageId: {type: string}
@@ -664,25 +650,22 @@ components:
         visibilityTimeoutSeconds: {$ref: '#/components/schemas/VisibilityTimeout'}
     VisibilityResult:
       type: object
-      additionalProperties: false
       properties:
         visibleAt: {type: string, format: date-time}
         results: {type: array, items: {$ref: '#/components/schemas/Result'}}
     Results:
       type: object
-      additionalProperties: false
       required: [results]
       properties:
         results: {type: array, items: {$ref: '#/components/schemas/Result'}}
     Result:
       type: object
-      additionalProperties: false
       required: [index, ok]
       properties:
         index: {type: integer}
         ok: {type: boolean}
         visibleAt: {type: string, format: date-time}
-        error: {$ref: '#/components/schemas/Error'}
+        error: {$ref: '#/components/schemas/ErrorInfo'}
     NewSubscription:
       allOf: [{$ref: '#/components/schemas/SubscriptionChange'}, {required: [endpoint]}]
     SubscriptionChange:
@@ -701,7 +684,6 @@ components:
         signingSecret: {type: string, description: 'Your own secret, which replaces all others: `whsec_` and 24 to 64 bytes in base64.'}
     Subscription:
       type: object
-      additionalProperties: false
       required: [
         id, slug, queue, endpoint, format, state, stateReason, batchSize, batchTimeoutSeconds, maxConcurrency, maxRetries, retryDelaySeconds,
         requestTimeoutSeconds, headers, lastDelivery, lastError, consecutiveFailures, warning, createdAt, updatedAt]
@@ -709,10 +691,10 @@ components:
         id: {type: string}
         slug: {type: string}
         queue: {type: string, description: The ID of the queue.}
-        state: {type: string, enum: [active, paused, failing]}
-        stateReason: {type: string, nullable: true, enum: [manual, restored, endpoint_failing, store_failing, unreadable, null]}
+        state: {type: string, x-extensible-enum: [active, paused, failing]}
+        stateReason: {type: string, nullable: true, x-extensible-enum: [manual, restored, endpoint_failing, store_failing, unreadable, null]}
         endpoint: {type: string, maxLength: 2048}
-        format: {type: string, enum: [queues, lambda, sqsd]}
+        format: {type: string, x-extensible-enum: [queues, lambda, sqsd]}
         headers: {type: object, maxProperties: 20, additionalProperties: {type: string}}
         batchSize: {type: integer, minimum: 1, maximum: 100}
         batchTimeoutSeconds: {type: integer, minimum: 0, maximum: 60}
@@ -729,7 +711,6 @@ components:
         updatedAt: {type: string, format: date-time}
     Delivery:
       type: object
-      additionalProperties: false
       required: [at, status, durationMs, error]
       properties:
         at: {type: string, format: date-time}
@@ -743,18 +724,16 @@ components:
         overlapSeconds: {type: integer, minimum: 0, maximum: 2592000, default: 86400, description: How long pushes are also signed with the previous secrets. At most 5 secrets are active at a time.}
     Failure:
       type: object
-      additionalProperties: false
       required: [error]
       properties:
-        error: {$ref: '#/components/schemas/Error'}
-    Error:
+        error: {$ref: '#/components/schemas/ErrorInfo'}
+    ErrorInfo:
       type: object
-      additionalProperties: false
       required: [code, message]
       properties:
         code:
           type: string
-          enum: [
+          x-extensible-enum: [
             invalid_request, unknown_field, immutable_field, invalid_redrive, invalid_policy, invalid_endpoint, # 400
             missing_group_id, missing_dedup_id, unsupported_for_queue_type, invalid_message_contents, # 400
             receipt_handle_invalid, visibility_limit_exceeded, too_many_tags, not_a_dead_letter_queue, # 400
@@ -771,10 +750,9 @@ components:
             overloaded, unavailable] # 503
         message: {type: string, description: A human-readable message. It may change.}
         requestId: {type: string}
-        details: {$ref: '#/components/schemas/Details'}
-    Details:
+        details: {$ref: '#/components/schemas/ErrorDetails'}
+    ErrorDetails:
       type: object
-      additionalProperties: false
       properties:
         index: {type: integer, description: The zero-based index of the first invalid entry.}
         maxSeconds: {type: integer, description: The longest timeout that was still allowed.}

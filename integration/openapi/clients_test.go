@@ -3,6 +3,9 @@
 package openapi
 
 import (
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,7 +22,7 @@ func TestPythonClient(t *testing.T) {
 	url := startServer(t)
 	dir := generate(t, "python", url)
 
-	run(t, dir, "/usr/bin/python3", "calls.py", url)
+	run(t, dir, "/usr/bin/python3", "calls.py", url, startLaterRelease(t))
 }
 
 func TestTypeScriptClient(t *testing.T) {
@@ -27,8 +30,8 @@ func TestTypeScriptClient(t *testing.T) {
 	url := startServer(t)
 	dir := generate(t, "typescript-fetch", url)
 
-	run(t, dir, filepath.Join(tools, "node_modules/.bin/tsc"), "--strict", "--skipLibCheck", "--target", "es2022", "--module", "commonjs", "index.ts")
-	run(t, dir, "node", "calls.mjs", url)
+	run(t, dir, filepath.Join(tools, "node_modules/.bin/tsc"), "--strict", "--skipLibCheck", "--target", "es2022", "--module", "commonjs", "index.ts", "types.ts")
+	run(t, dir, "node", "calls.mjs", url, startLaterRelease(t))
 }
 
 // startServer runs the built binary until the test ends, and returns its URL.
@@ -40,6 +43,35 @@ func startServer(t *testing.T) string {
 	}
 	t.Cleanup(server.Kill)
 	return server.URL()
+}
+
+// startLaterRelease returns the URL of a server whose responses have values and fields that the OpenAPI file lacks.
+func startLaterRelease(t *testing.T) string {
+	t.Helper()
+	mux := http.NewServeMux()
+	respond := func(pattern string, status int, body string) {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			w.WriteHeader(status)
+			io.WriteString(w, body)
+		})
+	}
+
+	const failure = `"error": {"code": "new_code", "message": "It failed.", "newField": 1}`
+	respond("DELETE /", http.StatusConflict, `{`+failure+`}`)
+	respond("POST /", http.StatusOK, `{"results": [{"index": 0, "ok": false, `+failure+`}]}`)
+	respond("GET /", http.StatusOK, `{
+		"id": "09000000-0000-0000-0000-000000000000",
+		"slug": "que_000000000009",
+		"name": "orders",
+		"type": "new_type",
+		"sqs": {"url": "", "arn": ""},
+		"newField": 1
+	}`)
+
+	server := httptest.NewServer(mux)
+	t.Cleanup(server.Close)
+	return server.URL
 }
 
 // generate returns a directory with the programs of testdata, and a client for the file that the server at url serves.

@@ -2,10 +2,7 @@ package cli
 
 import (
 	"errors"
-	"reflect"
 	"time"
-
-	"github.com/alecthomas/kong"
 
 	"queues/engine"
 )
@@ -21,18 +18,4 @@ func (s *Seconds) UnmarshalText(text []byte) error {
 	}
 	*s = Seconds(d / time.Second)
 	return nil
-}
-
-// durationsWithDays makes [time.Duration] flags also accept days, such as 3d.
-func durationsWithDays() kong.Option {
-	decode := func(ctx *kong.DecodeContext, target reflect.Value) error {
-		var text string
-		if err := ctx.Scan.PopValueInto("duration", &text); err != nil {
-			return err
-		}
-		d, err := engine.ParseDuration(text)
-		target.SetInt(int64(d))
-		return err
-	}
-	return kong.TypeMapper(reflect.TypeFor[time.Duration](), kong.MapperFunc(decode))
 }

@@ -76,7 +76,7 @@ func (c *listCommand) Run(ctx context.Context, s *session) error {
 	}
 	elsewhere := problemsElsewhere(at)
 	for _, p := range elsewhere[:min(len(elsewhere), 3)] {
-		s.out.Say(terminal.Warn, "! region %s: %s", p.Name, p.Message)
+		s.out.Say(terminal.Warn, "! region %s: %s", p.Name, p.Text)
 	}
 
 	s.printIncidents(s.out, "Recently resolved", list.Incidents)

@@ -51,10 +51,10 @@ type serverStatus struct {
 // problem is something that needs attention. Kind is "server", "queue", "topic" or, for the
 // problems of another region or account, "region".
 type problem struct {
-	Kind    string        `json:"kind"`
-	Name    string        `json:"name"`
-	Code    diagnose.Code `json:"code,omitempty"`
-	Message string        `json:"message"`
+	Kind string        `json:"kind"`
+	Name string        `json:"name"`
+	Code diagnose.Code `json:"code,omitempty"`
+	Text string        `json:"text"`
 	// Informational is true if no action is required.
 	Informational bool `json:"informational,omitempty"`
 	// details is the command that shows the cause, without "queues", or empty if there is none.
@@ -169,11 +169,11 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 func (s *session) problems(list *queueList, at apitypes.Server) []problem {
 	found := []problem{}
 	if list.ServerNotice != nil {
-		found = append(found, problem{Kind: "server", Name: s.Address(), Code: list.ServerNotice.Code, Message: s.notice(list.ServerNotice), Informational: list.ServerNotice.Informational})
+		found = append(found, problem{Kind: "server", Name: s.Address(), Code: list.ServerNotice.Code, Text: s.notice(list.ServerNotice), Informational: list.ServerNotice.Informational})
 	}
 	found = append(found, problemsElsewhere(at)...)
 	for _, n := range list.TopicNotices {
-		found = append(found, problem{Kind: "topic", Name: n.Topic, Code: n.Code, Message: s.notice(&n.Notice), details: "topic show " + n.Topic})
+		found = append(found, problem{Kind: "topic", Name: n.Topic, Code: n.Code, Text: s.notice(&n.Notice), details: "topic show " + n.Topic})
 	}
 
 	for _, q := range list.Queues {
@@ -182,7 +182,7 @@ func (s *session) problems(list *queueList, at apitypes.Server) []problem {
 			if linked, ok := strings.CutPrefix(n.Link, "/q/"); ok { // it may be the dead-letter queue
 				cause, _, _ = strings.Cut(linked, "/")
 			}
-			found = append(found, problem{Kind: "queue", Name: q.value.Name, Code: n.Code, Message: s.notice(n), details: "show " + cause})
+			found = append(found, problem{Kind: "queue", Name: q.value.Name, Code: n.Code, Text: s.notice(n), details: "show " + cause})
 		}
 	}
 	return found
@@ -199,7 +199,7 @@ func (c *statusCommand) pauses(ctx context.Context, s *session, summary apitypes
 	for _, q := range list.Queues {
 		if !slices.ContainsFunc(q.value.Problems, func(n *apitypes.Notice) bool { return n.Code == diagnose.PausedByOperator }) {
 			text := fmt.Sprintf(`The queue is paused. Run "queues resume %s%s" to deliver its messages.`, q.value.Name, c.Client.namespaceFlags())
-			found = append(found, problem{Kind: "queue", Name: q.value.Name, Code: diagnose.PausedByOperator, Message: text, Informational: true})
+			found = append(found, problem{Kind: "queue", Name: q.value.Name, Code: diagnose.PausedByOperator, Text: text, Informational: true})
 		}
 	}
 	return found, err
@@ -210,7 +210,7 @@ func problemsElsewhere(at apitypes.Server) (found []problem) {
 	for _, n := range at.Namespaces {
 		if flags := flagsToReach(n, at); flags != "" && n.NeedAttention > 0 {
 			text := fmt.Sprintf(`Queues and topics that need attention: %s. Run "queues status %s".`, number(n.NeedAttention), flags)
-			found = append(found, problem{Kind: "region", Name: n.Region, Message: text})
+			found = append(found, problem{Kind: "region", Name: n.Region, Text: text})
 		}
 	}
 	return found
@@ -219,7 +219,7 @@ func problemsElsewhere(at apitypes.Server) (found []problem) {
 func (c *statusCommand) printProblems(out *terminal.Screen, problems []problem) {
 	shown := problems[:min(len(problems), terminalRows)]
 	for i, p := range shown {
-		out.Say(terminal.Warn, "! %s %s: %s", p.Kind, p.Name, p.Message)
+		out.Say(terminal.Warn, "! %s %s: %s", p.Kind, p.Name, p.Text)
 		isRepeated := i+1 < len(shown) && shown[i+1].details == p.details
 		if p.details != "" && !isRepeated {
 			out.Say(terminal.Dim, `  For details, run "queues %s%s".`, p.details, c.Client.namespaceFlags())

@@ -3,14 +3,14 @@ package queuestest
 import (
 	"testing"
 	"time"
-
-	"queues/engine/testbench/fault"
 )
+
+// FaultKind is a name from the testing guide, such as "duplicate", "throttle" or "bad_day".
+type FaultKind string
 
 // Fault describes a failure to inject. If only Kind is set, the fault triggers every time.
 type Fault struct {
-	// Kind is a name from the testing guide, such as "duplicate", "throttle" or "bad_day".
-	Kind fault.Kind `json:"fault"`
+	Kind FaultKind `json:"fault"`
 	// Action limits the fault to "Publish" or to one SQS action, such as "SendMessage".
 	Action string `json:"action,omitempty"`
 	// Topic limits the fault to the topic with this name or ARN.

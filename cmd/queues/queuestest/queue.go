@@ -27,7 +27,7 @@ type Counts struct{ Visible, InFlight, Delayed int }
 type Message struct {
 	ID         string `json:"messageId"`
 	Body       string
-	Group      string `json:"groupId"`
+	GroupID    string `json:"groupId"`
 	Attributes map[string]string
 }
 

@@ -11,16 +11,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 	"github.com/google/go-cmp/cmp"
 
-	"queues/cmd/queues/dev"
 	"queues/cmd/queues/queuestest"
 )
 
 func TestClockAndFaults(t *testing.T) {
 	t.Parallel()
-	s := queuestest.Start(t, func(c *dev.Config) {
-		c.Account = "111122223333"
-		c.Region = "eu-west-1"
-	})
+	s := queuestest.Start(t, queuestest.Args("--account=111122223333", "--region=eu-west-1"))
 	q := s.CreateQueue(t, "orders", nil)
 	other := s.CreateQueue(t, "other", nil)
 	s.Freeze(t)
@@ -53,9 +49,11 @@ func TestRunClock(t *testing.T) {
 	s.Freeze(t)
 	q.Send(t, "one")
 
-	wantFailure(t, "limit of 1s", func(t testing.TB) { s.RunClock(t, queuestest.Run{Limit: time.Second}) })
-	wantFailure(t, "Waited 1ms", func(t testing.TB) { s.RunClock(t, queuestest.Run{HandlerTime: time.Minute, Timeout: time.Millisecond}) })
-	if moved := s.RunClock(t, queuestest.Run{Queue: q, Until: queuestest.Counts{Visible: 1}}); moved != time.Minute {
+	wantFailure(t, "limit of 1s", func(t testing.TB) { s.RunClock(t, queuestest.RunOptions{Limit: time.Second}) })
+	wantFailure(t, "Waited 1ms", func(t testing.TB) {
+		s.RunClock(t, queuestest.RunOptions{HandlerTime: time.Minute, Timeout: time.Millisecond})
+	})
+	if moved := s.RunClock(t, queuestest.RunOptions{Queue: q, Until: queuestest.Counts{Visible: 1}}); moved != time.Minute {
 		t.Errorf("RunClock() = %s, want 1m", moved)
 	}
 }

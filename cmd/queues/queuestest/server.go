@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"queues/cmd/queues/dev"
-	"queues/cmd/queues/server"
 )
 
 // Server is a running server. Its embedded Namespace is the default account.
@@ -22,16 +21,18 @@ type Server struct {
 }
 
 // Start starts a server and waits until it is ready. The server logs to t and stops when the test ends.
+// It ignores QUEUES_* environment variables, so pass settings with [Args].
 func Start(t testing.TB, options ...Option) *Server {
 	t.Helper()
 	log := &testLog{to: t.Output()}
 	t.Cleanup(log.close)
 
-	c := dev.Config{Config: server.Config{Dev: true, TestBench: true, NoBanner: true, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Output: log}}
-	for _, option := range options {
-		option(&c)
-	}
-	a, err := dev.New(c)
+	c, err := configure(options)
+	check(t, err)
+	c.Output = log
+	c.Stdout = log
+
+	a, err := dev.New(*c)
 	check(t, err)
 
 	s := &Server{AdminURL: "http://" + a.AdminAddr(), http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 100}}}
@@ -73,9 +74,9 @@ func (s *Server) Advance(t testing.TB, d time.Duration) {
 	}
 }
 
-// Run configures [Server.RunClock]. With the zero value, the clock runs until all queues are empty, except
+// RunOptions configures [Server.RunClock]. With the zero value, the clock runs until all queues are empty, except
 // dead-letter queues without a consumer.
-type Run struct {
+type RunOptions struct {
 	// Queue, if set, ends the run when it has exactly the counts in Until.
 	Queue *Queue
 	Until Counts
@@ -91,7 +92,7 @@ type Run struct {
 
 // RunClock advances the clock of all namespaces in steps, and lets consumers process messages between
 // steps. It returns the total time advanced, and fails the test if it reaches run.Limit or run.Timeout.
-func (s *Server) RunClock(t testing.TB, run Run) time.Duration {
+func (s *Server) RunClock(t testing.TB, run RunOptions) time.Duration {
 	t.Helper()
 	in := object{"timeout": cmp.Or(run.Timeout, defaultTimeout).String()}
 	if run.Queue != nil {

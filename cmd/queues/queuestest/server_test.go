@@ -109,8 +109,50 @@ func TestServerEndsWithTheTest(t *testing.T) {
 
 func once(o *sqs.Options) { o.RetryMaxAttempts = 1 }
 
-func TestEnvironment(t *testing.T) {
+func TestStartReadsArgsButNotVariables(t *testing.T) {
+	data := t.TempDir()
+	t.Setenv("QUEUES_DATA", data)
 	t.Setenv("QUEUES_STORE", "postgres://production.invalid")
+	t.Setenv("QUEUES_REGION", "ap-south-1")
+	t.Setenv("QUEUES_MAX_QUEUES", "invalid")
+	t.Setenv("QUEUES_ACCESS_KEY_ID", "AKIAIOSFODNN7EXAMPLE")
+	t.Setenv("QUEUES_SECRET_ACCESS_KEY", strings.Repeat("s", 40))
+
+	for region, options := range map[string][]queuestest.Option{
+		"us-east-1": nil,
+		"eu-west-1": {queuestest.Args("--region", "eu-west-1")},
+	} {
+		s := queuestest.Start(t, options...)
+		s.CreateQueue(t, "orders", nil)
+		if s.Region != region {
+			t.Errorf("Start(%v) has the region %s, want %s", options, s.Region, region)
+		}
+	}
+
+	files, err := os.ReadDir(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(files) > 0 {
+		t.Errorf("QUEUES_DATA contains %v, want no files", files)
+	}
+}
+
+func TestInvalidArgsFailTheTest(t *testing.T) {
+	t.Parallel()
+	for args, want := range map[string]string{
+		"--demo":                  "unknown flag --demo",
+		"--help":                  "unknown flag --help",
+		"--dry-run":               "needs a running server",
+		"--admin off":             "with an admin port",
+		"--max-queues 0":          "at least 1",
+		"--declare a --declare b": "more than once",
+	} {
+		wantFailure(t, want, func(t testing.TB) { queuestest.Start(t, queuestest.Args(strings.Fields(args)...)) })
+	}
+}
+
+func TestEnvironment(t *testing.T) {
 	t.Setenv("AWS_ENDPOINT_URL_SQS", "http://production.invalid")
 	t.Setenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "true")
 	n := queuestest.Start(t).NewNamespace(t)

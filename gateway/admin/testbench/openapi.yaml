@@ -7,6 +7,7 @@ info:
 
     - Times are RFC 3339 in UTC with milliseconds. Durations are texts such as `500ms`, `31s` or `4d`.
     - Unknown fields and parameters are rejected. Content-Type is ignored.
+    - A later release may add fields to responses, and values to each `x-extensible-enum`, so clients must accept both.
     - With access keys, every call needs a token whose policy allows `queue:Operate`.
 security: [{}, {token: []}]
 x-errors: &errors
@@ -168,13 +169,11 @@ components:
   schemas:
     Failure:
       type: object
-      additionalProperties: false
       required: [error]
       properties:
-        error: {$ref: '#/components/schemas/Error'}
-    Error:
+        error: {$ref: '#/components/schemas/ErrorInfo'}
+    ErrorInfo:
       type: object
-      additionalProperties: false
       required: [code, message]
       properties:
         code: {type: string, description: "A machine-readable code from the Queues API, such as invalid_request or queue_not_found, or from this API, such as timeout or not_embedded."}
@@ -184,7 +183,6 @@ components:
     # Time
     Clock:
       type: object
-      additionalProperties: false
       required: [now, ahead, frozen, waiting]
       properties:
         now: {type: string, format: date-time}
@@ -218,19 +216,17 @@ components:
     # Faults
     Faults:
       type: object
-      additionalProperties: false
       required: [faults]
       properties:
         faults: {type: array, items: {$ref: '#/components/schemas/Fault'}}
     Fault:
       type: object
-      additionalProperties: false
       required: [fault]
       properties:
         fault:
           type: string
           description: "`queues help testing` describes each."
-          enum: [duplicate, late, out_of_order, lost_delete, stale_handle, partial_batch, empty_poll, lost_response, throttle, internal_error, unavailable, latency, bad_day]
+          x-extensible-enum: [duplicate, late, out_of_order, lost_delete, stale_handle, partial_batch, empty_poll, lost_response, throttle, internal_error, unavailable, latency, bad_day]
         queue: {type: string, description: "A name, URL or ARN, or a prefix followed by `*`. The default is every queue."}
         topic: {type: string, description: "A name or ARN, or a prefix followed by `*`. It limits the rule to calls on that topic."}
         account: {type: string, description: The default is every account.}
@@ -246,7 +242,6 @@ components:
     # Waits and history
     Counts:
       type: object
-      additionalProperties: false
       required: [visible, inFlight, delayed, sent, received, deleted]
       properties:
         visible: {type: integer}
@@ -257,40 +252,36 @@ components:
         deleted: {type: integer}
     Message:
       type: object
-      additionalProperties: false
       required: [messageId, body, attributes]
       properties:
         messageId: {type: string}
         body: {type: string, description: Empty if there is a `largeBody`.}
         largeBody: {type: object, description: The body is binary or over 1 MiB., required: [size, sha256], properties: {size: {type: integer}, sha256: {type: string}}}
         attributes: {type: object, additionalProperties: {type: string}, description: Binary values are in base64.}
-        contentType: {type: string, enum: [text, json, bytes], description: "With `bytes`, the body is base64."}
+        contentType: {type: string, x-extensible-enum: [text, json, bytes], description: "With `bytes`, the body is base64."}
         attributeTypes: {type: object, additionalProperties: {type: string}, description: Absent if all attributes are of type String.}
         groupId: {type: string}
     Messages:
       type: object
-      additionalProperties: false
       required: [messages]
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/Message'}}
     HistoryEvent:
       type: object
-      additionalProperties: false
       required: [event, at]
       properties:
-        event: {type: string, enum: [sent, deduplicated, received, released, deleted]}
+        event: {type: string, x-extensible-enum: [sent, deduplicated, received, released, deleted]}
         at: {type: string, format: date-time}
         messageId: {type: string}
         body: {type: string}
         largeBody: {$ref: '#/components/schemas/Message/properties/largeBody'}
         attributes: {type: object, additionalProperties: {type: string}, description: Binary values are in base64.}
-        contentType: {type: string, enum: [text, json, bytes], description: "With `bytes`, the body is base64."}
+        contentType: {type: string, x-extensible-enum: [text, json, bytes], description: "With `bytes`, the body is base64."}
         attributeTypes: {type: object, additionalProperties: {type: string}, description: Absent if all attributes are of type String.}
         groupId: {type: string}
         receiveCount: {type: integer, description: The receive count of the delivery.}
     History:
       type: object
-      additionalProperties: false
       required: [sent, received, deleted, complete, events]
       properties:
         sent: {type: integer}
@@ -308,7 +299,6 @@ components:
         keepQueues: {type: boolean, description: Empty the queues instead of deleting them.}
     Namespace:
       type: object
-      additionalProperties: false
       required: [account, region, endpoint, accessKeyId, secretAccessKey]
       properties:
         account: {type: string}

@@ -13,6 +13,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -30,9 +31,12 @@ type Contract struct {
 	called sync.Map
 }
 
-// MustLoad parses the contents of an OpenAPI file. It panics if the file is invalid, or has a named object
-// schema that would allow undocumented fields.
+// MustLoad parses the contents of an OpenAPI file. It panics if the file is invalid.
+//
+// A file leaves its responses open for later releases, but this release must send only what it documents.
+// The contract therefore closes each x-extensible-enum, and each named object that has no additionalProperties.
 func MustLoad(file string) *Contract {
+	file = strings.ReplaceAll(file, "x-extensible-enum:", "enum:")
 	doc, err := openapi3.NewLoader().LoadFromData([]byte(file))
 	if err != nil {
 		panic(err)
@@ -41,9 +45,10 @@ func MustLoad(file string) *Contract {
 	if err := errors.Join(err, doc.Validate(context.Background())); err != nil {
 		panic(err)
 	}
-	for name, s := range doc.Components.Schemas {
+
+	for _, s := range doc.Components.Schemas {
 		if len(s.Value.Properties) > 0 && s.Value.AdditionalProperties.Has == nil {
-			panic("the schema " + name + " lacks additionalProperties")
+			s.Value.AdditionalProperties.Has = new(false)
 		}
 	}
 	return &Contract{doc: doc, router: router}

@@ -19,7 +19,7 @@ paths:
       responses: {'200': {description: d, content: *json}, '400': {description: d}}
 components:
   schemas:
-    A: {type: object, additionalProperties: false, required: [a], properties: {a: {type: integer}}}
+    A: {type: object, required: [a], properties: {a: {type: integer, x-extensible-enum: [1]}}}
 `
 
 func TestUndocumentedBehaviorViolatesTheContract(t *testing.T) {
@@ -39,6 +39,7 @@ func TestUndocumentedBehaviorViolatesTheContract(t *testing.T) {
 		"Parameter":      {"/a?b=1", good, good, 200, false},
 		"RequestField":   {"/a", more, good, 200, false},
 		"AnswerField":    {"/a", good, more, 200, false},
+		"AnswerValue":    {"/a", good, `{"a":2}`, 200, false},
 		"MissingField":   {"/a", good, `{}`, 200, false},
 		"Status":         {"/a", good, good, 404, false},
 	} {

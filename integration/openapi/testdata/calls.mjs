@@ -1,11 +1,12 @@
-// Calls the server at the URL in the first argument through the generated and compiled TypeScript client.
+// Tests the generated and compiled TypeScript client. The arguments are the URLs of the server and of a simulated later release.
 
 import assert from 'node:assert/strict'
 import test from 'node:test'
 
-import { Configuration, DefaultApi } from './index.js'
+import { Configuration, DefaultApi, FailureFromJSON } from './index.js'
 
 const api = new DefaultApi(new Configuration({ basePath: process.argv[2] }))
+const later = new DefaultApi(new Configuration({ basePath: process.argv[3] }))
 
 // Creates a queue, and returns the parameters that address it.
 async function create(name, settings) {
@@ -72,4 +73,16 @@ test('deleted queue is not found', async () => {
 
   const { response } = await api.getQueue(queue).catch((error) => error)
   assert.equal((await response.json()).error.code, 'queue_not_found')
+})
+
+test('accepts an unknown value and field', async () => {
+  assert.equal((await later.getQueue({ project: 'default', queue: 'orders' })).type, 'new_type')
+})
+
+test('accepts an unknown error code', async () => {
+  const { results } = await later.acknowledgeMessages({ acknowledge: { receiptHandles: ['handle'] } })
+  assert.equal(results[0].error.code, 'new_code')
+
+  const { response } = await later.deleteQueue({ project: 'default', queue: 'orders' }).catch((error) => error)
+  assert.equal(FailureFromJSON(await response.json()).error.code, 'new_code')
 })

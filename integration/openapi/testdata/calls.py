@@ -1,4 +1,4 @@
-"""Calls the server at the URL in the first argument through the generated Python client."""
+"""Tests the generated Python client. The arguments are the URLs of the server and of a simulated later release."""
 
 import sys
 import unittest
@@ -6,6 +6,7 @@ import unittest
 import openapi_client as client
 
 api = client.DefaultApi(client.ApiClient(client.Configuration(host=sys.argv.pop(1))))
+later = client.DefaultApi(client.ApiClient(client.Configuration(host=sys.argv.pop(1))))
 
 
 def create(name, **settings):
@@ -67,6 +68,17 @@ class Calls(unittest.TestCase):
         with self.assertRaises(client.ApiException) as raised:
             api.get_queue(*queue)
         self.assertEqual(client.Failure.from_json(raised.exception.body).error.code, "queue_not_found")
+
+    def test_accepts_unknown_value_and_field(self):
+        self.assertEqual(later.get_queue("default", "orders").type, "new_type")
+
+    def test_accepts_unknown_error_code(self):
+        [result] = later.acknowledge_messages(client.Acknowledge(receipt_handles=["handle"])).results
+        self.assertEqual(result.error.code, "new_code")
+
+        with self.assertRaises(client.ApiException) as raised:
+            later.delete_queue("default", "orders")
+        self.assertEqual(client.Failure.from_json(raised.exception.body).error.code, "new_code")
 
 
 unittest.main()

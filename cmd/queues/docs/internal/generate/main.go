@@ -1,4 +1,4 @@
-// Command generate writes the reference pages for commands, configuration and metrics.
+// Command generate writes the reference pages for commands, configuration and metrics, and the list of stable names.
 // Run it with "go generate ./cmd/queues/docs".
 //
 // Each page has a template in this directory for its prose. The tables come from the command tree,
@@ -37,7 +37,12 @@ func write(dir string) error {
 			return err
 		}
 	}
-	return nil
+
+	names, err := stableNames()
+	if err != nil {
+		return err
+	}
+	return updateNames(filepath.Join(dir, namesFile), names)
 }
 
 // generate returns the text of each page by file name.

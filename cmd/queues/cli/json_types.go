@@ -1,0 +1,19 @@
+package cli
+
+import (
+	"reflect"
+
+	"queues/gateway/admin/apitypes"
+)
+
+// JSONTypes returns the types of the JSON that scripts may read, by their heading in the reference page json.md.
+func JSONTypes() map[string]reflect.Type {
+	return map[string]reflect.Type{
+		"queues list":            reflect.TypeFor[apitypes.Queue](),
+		"queues show":            reflect.TypeFor[shownQueue](),
+		"Queue details":          reflect.TypeFor[apitypes.QueueDetail](),
+		"queues status":          reflect.TypeFor[serverStatus](),
+		"Messages":               reflect.TypeFor[apitypes.ExportedMessage](),
+		"queues consumer create": reflect.TypeFor[apitypes.ConsumerDetail](),
+	}
+}

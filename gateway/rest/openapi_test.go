@@ -1,0 +1,12 @@
+package rest
+
+import (
+	"testing"
+
+	"queues/gateway/gatewaytest/openapitest"
+)
+
+func TestOpenAPIResponsesAreOpen(t *testing.T) {
+	t.Parallel()
+	openapitest.CheckResponsesAreOpen(t, OpenAPI)
+}
