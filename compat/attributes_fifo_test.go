@@ -33,7 +33,8 @@ func TestCreateFIFOQueue(t *testing.T) {
 	tests := map[string]struct {
 		attributes []string
 		want       map[string]string
-		code, text string
+		code       string
+		text       string
 	}{
 		"Plain":             {nil, fifoAttributeMap("false", "queue", "perQueue"), "", ""},
 		"DefaultsGiven":     {flat(fifoAttributeMap("False", "queue", "perQueue")), fifoAttributeMap("false", "queue", "perQueue"), "", ""},
@@ -84,9 +85,11 @@ func TestSetFIFOQueueAttributes(t *testing.T) {
 	t.Parallel()
 	high := []string{"DeduplicationScope", "messageGroup", "FifoThroughputLimit", "perMessageGroupId"}
 	tests := map[string]struct {
-		first, set []string
-		want       map[string]string
-		code, text string
+		first []string
+		set   []string
+		want  map[string]string
+		code  string
+		text  string
 	}{
 		"SameKind":                     {nil, []string{"FifoQueue", "true", "VisibilityTimeout", "5"}, fifoAttributeMap("false", "queue", "perQueue"), "", ""},
 		"OtherKind":                    {nil, []string{"FifoQueue", "false"}, nil, badAttrValue, "Invalid value for the parameter FifoQueue. Reason: Modifying queue type is not supported."},
@@ -134,8 +137,10 @@ func TestCreateExistingFIFOQueue(t *testing.T) {
 		return "A queue already exists with the same name and a different value for attribute " + name
 	}
 	tests := map[string]struct {
-		first, again []string
-		code, text   string
+		first []string
+		again []string
+		code  string
+		text  string
 	}{
 		"Plain":          {[]string{"ContentBasedDeduplication", "true"}, nil, "", ""},
 		"Same":           {[]string{"ContentBasedDeduplication", "true"}, []string{"ContentBasedDeduplication", "True"}, "", ""},

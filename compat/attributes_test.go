@@ -93,9 +93,11 @@ func TestGetQueueAttributesCounts(t *testing.T) {
 
 // attributeCase is an attribute value and its expected result in both CreateQueue and SetQueueAttributes.
 type attributeCase struct {
-	name, value string
-	want        string // what reads back; empty for nothing
-	code, text  string
+	name  string
+	value string
+	want  string // what reads back; empty for nothing
+	code  string
+	text  string
 }
 
 func integerCases() map[string]attributeCase {

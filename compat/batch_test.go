@@ -67,8 +67,9 @@ func TestBatchRequests(t *testing.T) {
 	)
 	eleven := strings.Fields("0 1 2 3 4 5 6 7 8 9 10")
 	tests := map[string]struct {
-		ids        []*string
-		code, text string // %s in the text stands for the name of the entry
+		ids  []*string
+		code string // %s in the text stands for the name of the entry
+		text string // %s in the text stands for the name of the entry
 	}{
 		"NoEntries":              {nil, missingMember, "The request must contain the parameter Entries."},
 		"Empty":                  {[]*string{}, prefix + "EmptyBatchRequest", "There should be at least one %s in the request."},
@@ -100,7 +101,11 @@ func TestBatchRequests(t *testing.T) {
 }
 
 // outcome is the result of a batch entry as a test compares it.
-type outcome struct{ ID, Code, Text string }
+type outcome struct {
+	ID   string
+	Code string
+	Text string
+}
 
 func outcomes(failed []sqs.BatchResultErrorEntry) []outcome {
 	var list []outcome

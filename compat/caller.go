@@ -11,7 +11,8 @@ import (
 // Caller describes who sent a request and how it arrived. The gateway fills it in.
 type Caller struct {
 	// Account and Region are the request's default namespace. Both are always set.
-	Account, Region string
+	Account string
+	Region  string
 	// Principal identifies the caller. It becomes the SenderId attribute of the caller's messages.
 	Principal string
 	// Identity and Request go to the engine's authorizer. They may be nil when
@@ -28,7 +29,8 @@ type Caller struct {
 	Receiver engine.Receiver
 	// Lenient corrects input that other emulators accept but AWS rejects, with a warning (see
 	// [RepairAttribute]). OneAccount ignores the account ID in queue URLs.
-	Lenient, OneAccount bool
+	Lenient    bool
+	OneAccount bool
 	// AnyPolicyAction accepts a queue policy whose actions SQS would reject by name, such as "sqs:Send*". It is
 	// for policies that AWS has already accepted, or that may have been exported from a queue.
 	AnyPolicyAction bool

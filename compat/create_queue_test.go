@@ -26,7 +26,8 @@ func TestCreateQueueNames(t *testing.T) {
 	tests := map[string]struct {
 		name       *string
 		attributes map[string]string
-		code, text string
+		code       string
+		text       string
 	}{
 		"OneCharacter":     {new("q"), nil, "", ""},
 		"EightyCharacters": {new(strings.Repeat("a", 80)), nil, "", ""},
@@ -80,8 +81,11 @@ func TestCreateExistingQueue(t *testing.T) {
 	}
 	target := "arn:aws:sqs:us-east-1:000000000000:dlq"
 	tests := map[string]struct {
-		first, set, again []string
-		code, text        string
+		first []string
+		set   []string
+		again []string
+		code  string
+		text  string
 	}{
 		"Plain":                  {[]string{"DelaySeconds", "5"}, nil, nil, "", ""},
 		"Same":                   {[]string{"DelaySeconds", "5"}, nil, []string{"DelaySeconds", "5"}, "", ""},

@@ -116,7 +116,10 @@ func (e *env) wantError(op protocol.Operation, input any, code, text string) {
 }
 
 // comparableError is the comparable form of a wire error.
-type comparableError struct{ Code, Text string }
+type comparableError struct {
+	Code string
+	Text string
+}
 
 func comparableErrorOf(err *protocol.Error, wanted string) comparableError {
 	f := comparableError{err.Kind.QueryCode, err.Message}
@@ -181,7 +184,11 @@ func (e *env) attributes(url *string, names ...string) map[string]string {
 }
 
 // counts holds the number of messages of a queue in each state.
-type counts struct{ Visible, InFlight, Delayed int64 }
+type counts struct {
+	Visible  int64
+	InFlight int64
+	Delayed  int64
+}
 
 // wantCounts checks the counts that GetQueueAttributes reports.
 func (e *env) wantCounts(url *string, want counts) {

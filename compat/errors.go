@@ -17,7 +17,8 @@ import (
 // errorContext holds the request values that error texts quote.
 type errorContext struct {
 	// Queue is the queue's name. URL identifies the queue or other requested resource.
-	Queue, URL string
+	Queue string
+	URL   string
 	// Handle is the receipt handle, as given.
 	Handle string
 	// IsStandardChange is true for a change of visibility on a standard queue.

@@ -138,7 +138,10 @@ func TestErrorsAboutUpstreamsKeepTheirText(t *testing.T) {
 
 func TestClip(t *testing.T) {
 	t.Parallel()
-	for name, test := range map[string]struct{ in, want string }{
+	for name, test := range map[string]struct {
+		in   string
+		want string
+	}{
 		"Short":           {"abc", "abc"},
 		"Exact":           {strings.Repeat("a", maxEchoed), strings.Repeat("a", maxEchoed)},
 		"Long":            {strings.Repeat("a", maxEchoed+1), strings.Repeat("a", maxEchoed) + "..."},

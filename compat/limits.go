@@ -15,7 +15,10 @@ import (
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SetQueueAttributes.html
 
 // Range is an inclusive range of integers.
-type Range struct{ Min, Max int64 }
+type Range struct {
+	Min int64
+	Max int64
+}
 
 // Contains reports whether n lies in the range.
 func (r Range) Contains(n int64) bool { return r.Min <= n && n <= r.Max }

@@ -26,7 +26,8 @@ type sendTexts struct {
 	Body string
 	// BadID returns the error for a malformed ID. NotThisKind returns the error for an ID
 	// that this kind of queue does not accept.
-	BadID, NotThisKind func(value, member string) *protocol.Error
+	BadID       func(value, member string) *protocol.Error
+	NotThisKind func(value, member string) *protocol.Error
 	// TooLong is the prefix of the error text for an oversized message.
 	TooLong string
 }

@@ -33,7 +33,10 @@ func invalidAttributeSends() map[string]invalidSend {
 	}
 	add("Eleven", eleven, "Number of message attributes [11] exceeds the allowed maximum [10].")
 
-	for name, test := range map[string]struct{ name, text string }{
+	for name, test := range map[string]struct {
+		name string
+		text string
+	}{
 		"LongName":      {strings.Repeat("n", 257), "Message (user) attribute name must be shorter than 256 bytes."},
 		"EmptyName":     {"", "The request must contain non-empty message (user) attribute names."},
 		"AWSName":       {"AWS.x", reserved},

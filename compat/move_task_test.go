@@ -79,8 +79,9 @@ func TestStartMessageMoveTaskErrors(t *testing.T) {
 	const rate = "Value for parameter MaxNumberOfMessagesPerSecond is invalid. Reason: You must enter a number that's between 1 and 500."
 	dlq := new(arnOf("dlq"))
 	tests := map[string]struct {
-		in         in
-		code, text string
+		in   in
+		code string
+		text string
 	}{
 		"NoSource":            {in{}, missingMember, "The request must contain the parameter SourceArn."},
 		"EmptySource":         {in{SourceARN: new("")}, missingMember, "The request must contain the parameter SourceArn."},
@@ -270,7 +271,11 @@ func TestCancelMessageMoveTaskErrors(t *testing.T) {
 	deadLetters(e, 0)
 	e.create("plain")
 
-	for name, test := range map[string]struct{ handle, code, text string }{
+	for name, test := range map[string]struct {
+		handle string
+		code   string
+		text   string
+	}{
 		"NotBase64":    {"foobared!", badValue, invalid},
 		"NotJSON":      {"foobared", badValue, invalid},
 		"Array":        {encoded(`["a","b"]`), badValue, invalid},

@@ -102,8 +102,9 @@ func TestAddPermissionErrors(t *testing.T) {
 	them := []string{"111111111111"}
 	long := strings.Repeat("l", 81)
 	tests := map[string]struct {
-		in         in
-		code, text string
+		in   in
+		code string
+		text string
 	}{
 		"Nothing":      {in{}, missingMember, fmt.Sprintf(missing, "Label")},
 		"EmptyLabel":   {in{Label: new(""), Actions: send, AWSAccountIDs: them}, missingMember, fmt.Sprintf(missing, "Label")},
@@ -149,7 +150,11 @@ func TestPermissionsPreserveAnExistingPolicy(t *testing.T) {
 	const theirs = `{"Sid":"","Effect":"Deny","Principal":"*","Action":"sqs:*","Resource":"<&>","Condition":{"Bool":{"aws:SecureTransport":"false"}}}`
 	const named = `{"Sid":"named","Effect":"Allow","Principal":{"AWS":"*"},"Action":"sqs:SendMessage"}`
 	mine := grant("l", one, `"SQS:SendMessage"`)
-	tests := map[string]struct{ policy, added, removed string }{
+	tests := map[string]struct {
+		policy  string
+		added   string
+		removed string
+	}{
 		"Single":    {`{"Statement":` + theirs + `}`, `{"Statement":[` + theirs + `,` + mine + `]}`, `{"Statement":[` + theirs + `]}`},
 		"Version":   {`{"Statement":[` + theirs + `],"Version":"2012-10-17"}`, `{"Version":"2012-10-17","Statement":[` + theirs + `,` + mine + `]}`, `{"Version":"2012-10-17","Statement":[` + theirs + `]}`},
 		"OwnID":     {`{"Id":"x","Statement":[` + named + `]}`, `{"Id":"x","Statement":[` + named + `,` + mine + `]}`, `{"Id":"x","Statement":[` + named + `]}`},

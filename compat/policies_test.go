@@ -101,7 +101,10 @@ func TestPolicyAttribute(t *testing.T) {
 
 func TestPolicyLimits(t *testing.T) {
 	t.Parallel()
-	for name, test := range map[string]struct{ value, text string }{
+	for name, test := range map[string]struct {
+		value string
+		text  string
+	}{
 		"Statements": {statements(22), "22 statements were found in the submitted policy, max allowed is 20"},
 		"Actions":    {`{"Statement":{"Effect":"Allow","Principal":"*","Action":` + list(8, "sqs:A%d") + `}}`, "8 actions were found in a statement from the submitted policy, max allowed is 7"},
 		"Size":       {`{"Id":"` + strings.Repeat("x", 8192) + `",` + statements(1)[1:], "Submitted policy is over max allowed size."},
@@ -150,7 +153,10 @@ func TestRedrivePolicyAttribute(t *testing.T) {
 		only    = "Only following attributes are supported: [maxReceiveCount, deadLetterTargetArn]."
 		owner   = "Dead-letter target owner should be same as the source."
 	)
-	for name, test := range map[string]struct{ value, reason string }{
+	for name, test := range map[string]struct {
+		value  string
+		reason string
+	}{
 		"EmptyObject":    {`{}`, fmt.Sprintf(lacks, "maxReceiveCount")},
 		"NoCount":        {`{"deadLetterTargetArn":"` + dlq + `"}`, fmt.Sprintf(lacks, "maxReceiveCount")},
 		"NullCount":      {redrive(dlq, "null"), fmt.Sprintf(lacks, "maxReceiveCount")},
@@ -234,7 +240,10 @@ func TestRedriveAllowPolicyAttribute(t *testing.T) {
 		cases["Reject"+name] = attributeCase{value: value, code: badAttrValue, text: format}
 	}
 
-	for name, test := range map[string]struct{ value, reason string }{
+	for name, test := range map[string]struct {
+		value  string
+		reason string
+	}{
 		"ARNsOnAllowAll": {`{"redrivePermission":"allowAll","sourceQueueArns":["` + ownARN + `"]}`, notARN},
 		"ARNsOnDenyAll":  {`{"redrivePermission":"denyAll","sourceQueueArns":["` + ownARN + `"]}`, notARN},
 		"ByQueueNoARNs":  {`{"redrivePermission":"byQueue"}`, noARN},

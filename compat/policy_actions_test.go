@@ -14,9 +14,10 @@ func TestExemptionsFromActionNames(t *testing.T) {
 	existing := &engine.Queue{Settings: engine.Settings{Extra: map[string]string{engine.ExtraPolicy: allowing(`"sqs:Get*"`)}}}
 
 	for _, tt := range []struct {
-		name, actions string
-		caller        Caller
-		wantErr       bool
+		name    string
+		actions string
+		caller  Caller
+		wantErr bool
 	}{
 		{name: "NewPatternIsRejected", actions: `"sqs:Get*","sqs:Send*"`, wantErr: true},
 		{name: "StoredPattern", actions: `"sqs:Get*","sqs:SendMessage"`},

@@ -18,8 +18,9 @@ import (
 // other statements exactly as written.
 type PolicyDocument struct {
 	// version and id are JSON values; nil where the document has none.
-	version, id json.RawMessage
-	statements  []json.RawMessage
+	version    json.RawMessage
+	id         json.RawMessage
+	statements []json.RawMessage
 }
 
 // changePolicy atomically changes a queue's policy. A policy left without statements is

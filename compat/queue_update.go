@@ -11,8 +11,9 @@ import (
 // Update combines SetQueueAttributes, TagQueue, UntagQueue and pausing or resuming in one atomic change.
 // It lets other APIs apply SQS's rules.
 type Update struct {
-	Attributes, Tags map[string]string
-	Untag            []string
+	Attributes map[string]string
+	Tags       map[string]string
+	Untag      []string
 	// Values are set after the Attributes.
 	Values Values
 	// Redrive replaces the queue's redrive policy if SetsRedrive is true. A nil Redrive removes the

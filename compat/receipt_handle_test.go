@@ -44,14 +44,16 @@ func (e *env) changeVisibility(url *string, handle *string, seconds int32) {
 
 // invalidHandles provides invalid receipt handles and the errors that they cause.
 func invalidHandles() map[string]struct {
-	handle     *string
-	code, text string
+	handle *string
+	code   string
+	text   string
 } {
 	const missing = "The request must contain the parameter ReceiptHandle."
 	long := strings.Repeat("A", 1025)
 	return map[string]struct {
-		handle     *string
-		code, text string
+		handle *string
+		code   string
+		text   string
 	}{
 		"Absent":      {nil, missingMember, missing},
 		"Empty":       {new(""), missingMember, missing},

@@ -134,8 +134,9 @@ func wireMessage(q *engine.Queue, d *engine.Delivery, system, user selection) sq
 
 // selection is the set of attributes that a receiver requested.
 type selection struct {
-	all             bool
-	exact, prefixes map[string]bool
+	all      bool
+	exact    map[string]bool
+	prefixes map[string]bool
 }
 
 // selectNames parses the attribute names in a ReceiveMessage request. "All", ".*" and "*" select every

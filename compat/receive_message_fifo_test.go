@@ -122,9 +122,10 @@ func TestFIFOHandles(t *testing.T) {
 	)
 	tests := map[string]struct {
 		// before happens between the receive and the use of the handle.
-		before         func(e *env, url, handle *string)
-		delete, change string
-		counts         counts // after a delete
+		before func(e *env, url, handle *string)
+		delete string
+		change string
+		counts counts // after a delete
 	}{
 		"InFlight":    {func(*env, *string, *string) {}, ok, ok, counts{}},
 		"LastMoment":  {func(e *env, _, _ *string) { e.clock.Advance(30*time.Second - time.Millisecond) }, ok, ok, counts{}},

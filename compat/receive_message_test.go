@@ -162,9 +162,10 @@ func TestReceiveMessageSystemAttributes(t *testing.T) {
 		return with(with(map[string]string{}, "AWSTraceHeader", traceHeader, "MessageGroupId", "tenant", "ApproximateReceiveCount", strconv.Itoa(n)), flat(common)...)
 	}
 	tests := []struct {
-		name     string
-		old, new []string
-		want     func(n int) map[string]string
+		name string
+		old  []string
+		new  []string
+		want func(n int) map[string]string
 	}{
 		{"None", nil, nil, func(int) map[string]string { return nil }},
 		{"EmptyLists", []string{}, []string{}, func(int) map[string]string { return nil }},

@@ -101,7 +101,8 @@ func TestSendMessageBatchSize(t *testing.T) {
 		limit      string
 		sizes      []int
 		attributes attrs
-		code, text string
+		code       string
+		text       string
 		failed     []outcome
 		counts     counts
 	}{

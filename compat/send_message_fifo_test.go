@@ -41,9 +41,11 @@ func badIDInBatch(member string) string {
 
 // invalidFIFOSends are messages that a FIFO queue rejects, singly and in a batch.
 func invalidFIFOSends() map[string]struct {
-	in                   sqs.SendMessageInput
-	code, text           string
-	batchCode, batchText string // of the batch, where they differ
+	in        sqs.SendMessageInput
+	code      string
+	text      string
+	batchCode string // of the batch, where they differ
+	batchText string // of the batch, where they differ
 } {
 	type in = sqs.SendMessageInput
 	const (
@@ -65,9 +67,11 @@ func invalidFIFOSends() map[string]struct {
 	nameless.MessageAttributes = attrs{"": text("x")}
 
 	return map[string]struct {
-		in                   sqs.SendMessageInput
-		code, text           string
-		batchCode, batchText string
+		in        sqs.SendMessageInput
+		code      string
+		text      string
+		batchCode string
+		batchText string
 	}{
 		"NoBody":        {in{MessageGroupID: new("g"), MessageDeduplicationID: new("d")}, missingMember, "The request must contain the parameter MessageBody.", badValue, "No Value Found for SendMessageBatchRequestEntry.2.MessageBody."},
 		"BadBody":       {fifoSend("\x00", "g", "d"), badContents, fmt.Sprintf(textContents, "#x0"), "", ""},
@@ -148,8 +152,10 @@ func TestFIFODuplicates(t *testing.T) {
 		sameHash = "0967115f2813a3541eaef77de9d9d5773f1c0c04314b0bbfe4ff3b3b1c55b5d5"
 	)
 	type send struct {
-		body, group, dedup string
-		stored             bool
+		body   string
+		group  string
+		dedup  string
+		stored bool
 	}
 	tests := map[string]struct {
 		attributes []string

@@ -41,8 +41,10 @@ func TestSendMessage(t *testing.T) {
 	timestamp := attrs{"timestamp": number("1493147359900")}
 	trace := attrs{"AWSTraceHeader": text(traceHeader)}
 	tests := map[string]struct {
-		in                    sqs.SendMessageInput
-		body, attrs, sysattrs string
+		in       sqs.SendMessageInput
+		body     string
+		attrs    string
+		sysattrs string
 	}{
 		"Body":     {sqs.SendMessageInput{MessageBody: new("hello")}, "5d41402abc4b2a76b9719d911017c592", "", ""},
 		"Umlauts":  {sqs.SendMessageInput{MessageBody: new("Zażółć")}, "f1607cd9abc293d131af748f41dc9556", "", ""},
@@ -85,8 +87,9 @@ func TestSendMessage(t *testing.T) {
 
 // invalidSend is an invalid message and its SendMessage error. The text may differ for a batch entry.
 type invalidSend struct {
-	in         sqs.SendMessageInput
-	code, text string
+	in   sqs.SendMessageInput
+	code string
+	text string
 	// batchText is the text in a batch, if it differs.
 	batchText string
 }
@@ -273,7 +276,11 @@ func TestSendMessageTrace(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
 	url := e.create("q")
-	for name, test := range map[string]struct{ request, attribute, want string }{
+	for name, test := range map[string]struct {
+		request   string
+		attribute string
+		want      string
+	}{
 		"None":      {"", "", ""},
 		"Request":   {"Root=1-request", "", "Root=1-request"},
 		"Attribute": {"", traceHeader, traceHeader},

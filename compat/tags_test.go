@@ -62,7 +62,11 @@ func TestTagValidation(t *testing.T) {
 		valueChars  = "Tag values may only contain unicode letters, digits, whitespace, or one of these symbols: _ . : / = + - @"
 		reserved    = "Caller is an end user and not allowed to mutate system tags"
 	)
-	tests := map[string]struct{ key, value, text string }{
+	tests := map[string]struct {
+		key   string
+		value string
+		text  string
+	}{
 		"Plain":        {"k", "v", ""},
 		"Symbols":      {"_.:/=+-@ 1", "_.:/=+-@ 1", ""},
 		"Letters":      {"ключ", "значение", ""},

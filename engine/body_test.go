@@ -20,10 +20,11 @@ const chunk = engine.ChunkBytes
 // faultyChunkStore wraps a store to track uploads and to inject faults into chunk calls.
 type faultyChunkStore struct {
 	engine.Store
-	put, dropped int
-	last         []byte
-	putErr       error
-	spoil        func(index int, data []byte) ([]byte, error)
+	put     int
+	dropped int
+	last    []byte
+	putErr  error
+	spoil   func(index int, data []byte) ([]byte, error)
 }
 
 func (s *faultyChunkStore) PutChunk(ctx context.Context, put engine.PutChunkParams) error {
@@ -162,10 +163,11 @@ func TestFailedUploadsAreDropped(t *testing.T) {
 	code := func(c engine.Code) error { return &engine.Error{Code: c} }
 	unread := iotest.ErrReader(errors.New("the body was read"))
 	for name, test := range map[string]struct {
-		body         io.Reader
-		length       int64
-		putErr, want error
-		dropped      int
+		body    io.Reader
+		length  int64
+		putErr  error
+		want    error
+		dropped int
 	}{
 		"announced too long":    {unread, 4*chunk + 1, nil, code(engine.MessageTooLong), 0},
 		"announced over limits": {unread, 4 * chunk, nil, code(engine.QueueFull), 0},

@@ -61,9 +61,10 @@ func TestEditChecksGrantsAndContent(t *testing.T) {
 		}
 
 		for name, tc := range map[string]struct {
-			from, to engine.Grant
-			edits    []engine.Edit
-			want     engine.Code
+			from  engine.Grant
+			to    engine.Grant
+			edits []engine.Edit
+			want  engine.Code
 		}{
 			"NotOpenedToEdit": {peek, to, move("b", "g"), engine.Internal},
 			"NotOpenedToSend": {from, b.openFor(engine.ActionEdit), move("b", "g"), engine.Internal},

@@ -30,7 +30,8 @@ type handleKeyring struct {
 // timedSigner is a [HandleKey] that is ready for use.
 type timedSigner struct {
 	*handleSigner
-	from, until time.Time
+	from  time.Time
+	until time.Time
 }
 
 func newHandleKeyring(clock Clock, secret [32]byte) *handleKeyring {

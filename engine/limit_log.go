@@ -31,7 +31,10 @@ const (
 )
 
 // limitTexts has each limit's name in logs and metrics, and the sentences for operators.
-var limitTexts = [LimitEnd]struct{ name, advice string }{
+var limitTexts = [LimitEnd]struct {
+	name   string
+	advice string
+}{
 	LimitConnections: {"connections", "The server has reached its connection limit, so long polls end early and new connections wait. " +
 		"Raise --max-connections, whose default follows the memory and the open file limit."},
 	LimitMemory: {"memory", "The server has reached its memory limit for messages in transit, so large requests and deliveries must wait or retry. " +

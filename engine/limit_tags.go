@@ -26,10 +26,11 @@ const (
 
 // limitTag defines the valid values of a tag that sets a limit: an integer with an optional unit.
 type limitTag struct {
-	key      string
-	min, max int64
-	units    map[string]int64
-	want     string
+	key   string
+	min   int64
+	max   int64
+	units map[string]int64
+	want  string
 }
 
 var (

@@ -8,7 +8,10 @@ import (
 // QueueRates limit the calls per second to each standard queue and each FIFO queue. Sends and receives are
 // counted separately, and a batch or a long poll counts as one call. Zero means no limit. Each node
 // applies the limits separately.
-type QueueRates struct{ Standard, FIFO int }
+type QueueRates struct {
+	Standard int
+	FIFO     int
+}
 
 // rateKey identifies the token bucket for either the sends or the receives of one queue.
 type rateKey struct {

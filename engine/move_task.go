@@ -63,8 +63,9 @@ type MoveTask struct {
 	Failure MoveFailure
 	// Moved counts the messages moved so far. ToMove is the number of messages in the source when the
 	// task started, including in-flight and delayed messages.
-	Moved, ToMove int64
-	Started       time.Time
+	Moved   int64
+	ToMove  int64
+	Started time.Time
 }
 
 // ListSourcesParams select a page of the queues that use Target as their dead-letter queue.

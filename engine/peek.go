@@ -69,21 +69,25 @@ type Peeked struct {
 	Message
 	Sequence uint64
 	// BodyBytes and Bytes are [Message.BodySize] and [Message.Size] before truncation.
-	BodyBytes, Bytes int
-	State            State
+	BodyBytes int
+	Bytes     int
+	State     State
 	// Until is when the message stops being in flight or delayed; zero if it is visible.
 	Until time.Time
 	// Sent is when its retention began, Arrived when it came into this queue. They
 	// differ for the dead letters of standard queues.
-	Sent, Arrived time.Time
+	Sent    time.Time
+	Arrived time.Time
 	// SentTimestamp is the send time that consumers see, as in [Delivery].Sent. It and FirstReceived are
 	// wall time, and the other times use the engine's clock.
 	SentTimestamp time.Time
 	// Receives counts the message's receives in all queues, and ReceivesHere only in this queue.
-	Receives, ReceivesHere int
+	Receives     int
+	ReceivesHere int
 	// FirstReceived is the first receive in any queue, and LastReceived is the last receive in this queue.
 	// They are zero if there was no such receive. LastReceived may reflect a receive that was undone.
-	FirstReceived, LastReceived time.Time
+	FirstReceived time.Time
+	LastReceived  time.Time
 	// Source is the queue from which the message was dead-lettered, or zero if it is not a dead letter.
 	Source QueueName
 	// LastError describes the latest failed delivery that the server knows of, if any. Dead-lettering

@@ -26,8 +26,9 @@ type Publication struct {
 	// Group is the message group, which a FIFO topic needs for deduplication.
 	Group string
 	// Dedup and OtherDedup have the same meaning as in [NewMessage]. They are set only for FIFO topics.
-	Dedup, OtherDedup string
-	Copies            []Copy
+	Dedup      string
+	OtherDedup string
+	Copies     []Copy
 }
 
 // Copy is the form of a published message that one subscribed queue receives. It cannot have a large body.

@@ -74,8 +74,9 @@ type Queue struct {
 	// Created and Modified are when the queue was made and when its settings
 	// last changed, to the millisecond. Modified is wall time. Created uses the
 	// engine's clock, which was then CreatedAhead ahead of the wall clock.
-	Created, Modified time.Time
-	CreatedAhead      time.Duration
+	Created      time.Time
+	Modified     time.Time
+	CreatedAhead time.Duration
 }
 
 // CreatedTimestamp returns Created as wall time.

@@ -33,9 +33,10 @@ func TestPollIsWoken(t *testing.T) {
 	tests := map[string]struct {
 		// before puts the queue into its state; then happens three seconds into
 		// the poll. Both may be nil.
-		before, then func(b *bubble)
-		took         time.Duration
-		bodies       []string
+		before func(b *bubble)
+		then   func(b *bubble)
+		took   time.Duration
+		bodies []string
 	}{
 		"Send":         {then: func(b *bubble) { b.send(0, "m") }, took: 3 * time.Second, bodies: []string{"m"}},
 		"AlreadyThere": {before: func(b *bubble) { b.send(0, "m") }, took: 0, bodies: []string{"m"}},
@@ -315,8 +316,9 @@ func (listener) Take(int64) bool { return true }
 // A receive says when it waits, so that nobody takes that for work.
 func TestReceiveSaysWhenItWaits(t *testing.T) {
 	for name, tt := range map[string]struct {
-		delay, wait time.Duration
-		want        []time.Duration // to its first wait, to the end of that, and so on
+		delay time.Duration
+		wait  time.Duration
+		want  []time.Duration // to its first wait, to the end of that, and so on
 	}{
 		"AlreadyVisible": {0, 20 * time.Second, nil},
 		"NoWait":         {time.Second, 0, nil},

@@ -10,7 +10,8 @@ import (
 type Record struct {
 	// Kind is a constant such as [AlarmRecord], and Key is unique within it. Both are printable
 	// ASCII, at most 128 characters each.
-	Kind, Key string
+	Kind string
+	Key  string
 	// Version changes with every write and is never reused, even if the record is deleted and recreated.
 	// It is zero if the record does not exist.
 	Version int64

@@ -23,7 +23,8 @@ type Totals struct {
 	Returned int64
 	// DeadLettered counts the messages that moved to this queue's dead-letter queue. DeadArrived counts
 	// the dead letters that arrived from source queues.
-	DeadLettered, DeadArrived int64
+	DeadLettered int64
+	DeadArrived  int64
 	// Expired counts the messages removed at the end of their retention.
 	Expired int64
 	// SentBytes is the size of the messages in Sent, measured as [QueueStats].Bytes
@@ -83,7 +84,8 @@ type QueueStats struct {
 	Totals   Totals
 	Lifetime LifetimeTotals
 	// LastSend and LastReceive are when Sent and Received last grew; zero for never.
-	LastSend, LastReceive time.Time
+	LastSend    time.Time
+	LastReceive time.Time
 	// LastPurge is when the queue was last purged; zero for never.
 	LastPurge time.Time
 	// Minutes are the minutes of the last hour in which the queue changed, oldest first,

@@ -48,7 +48,9 @@ const (
 
 // Peak holds a queue's highest message counts during an interval.
 type Peak struct {
-	Visible, InFlight, Delayed int64
+	Visible  int64
+	InFlight int64
+	Delayed  int64
 	// Age is the age of the oldest message, truncated to seconds. It is sampled once per minute.
 	Age time.Duration
 }
@@ -79,7 +81,8 @@ type Point struct {
 	Totals
 	// Before holds the counts before the interval's first change, which also apply to any idle time before
 	// the interval. Last holds the counts after its last change. Oldest is truncated to seconds in both.
-	Before, Last Counts
+	Before Counts
+	Last   Counts
 	// Peak covers the interval up to its last change, although the oldest message keeps aging after that.
 	Peak  Peak
 	Marks Marks

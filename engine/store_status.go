@@ -21,7 +21,9 @@ type StoreStatus struct {
 	Err error
 	// DataBytes and WALBytes are the sizes of the database and its write-ahead log. FreeBytes is the free
 	// disk space. Unknown sizes are negative.
-	DataBytes, WALBytes, FreeBytes int64
+	DataBytes int64
+	WALBytes  int64
+	FreeBytes int64
 	// Nodes counts the live nodes by server version. It is nil for an embedded store, and must not be
 	// modified.
 	Nodes map[string]int
@@ -45,7 +47,8 @@ type StoreStatus struct {
 type Durability struct {
 	// Asynchronous is true if commits do not wait for a standby, although there is or was a standby, or
 	// although they used to wait. TurnedOff is true in the second case.
-	Asynchronous, TurnedOff bool
+	Asynchronous bool
+	TurnedOff    bool
 	// CommitsLost is when a node last found that an acknowledged commit was missing, or zero.
 	CommitsLost time.Time
 }
@@ -66,7 +69,8 @@ const (
 // LockHolder describes a session of the database that keeps a queue locked.
 type LockHolder struct {
 	// Queue is the queue's name, and Who names the process and its role. Both are for operators only.
-	Queue, Who string
+	Queue string
+	Who   string
 }
 
 // VacuumBlocker describes something that keeps a database from reusing the space of
@@ -75,7 +79,8 @@ type VacuumBlocker struct {
 	// Kind is "transaction", "prepared transaction", "replication slot" or "standby".
 	Kind string
 	// Who names the holder, and Remedy says how to end it. Both are for operators only.
-	Who, Remedy string
+	Who    string
+	Remedy string
 	// Age is a lower bound on its duration.
 	Age time.Duration
 }

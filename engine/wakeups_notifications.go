@@ -3,7 +3,10 @@ package engine
 import "sync"
 
 // Channel identifies a kind of event that background work can wait for. See [Engine.Notified].
-type Channel struct{ about, kind string }
+type Channel struct {
+	about string
+	kind  string
+}
 
 // The channels other than [RecordsOf].
 var (

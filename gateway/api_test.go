@@ -69,11 +69,12 @@ func TestAPIsShareAPortAndSurvivePanics(t *testing.T) {
 		go func() { served <- s.Serve(l) }()
 
 		for _, test := range []struct {
-			path, host string
-			status     int
-			want       string
-			whole      bool
-			log        string
+			path   string
+			host   string
+			status int
+			want   string
+			whole  bool
+			log    string
 		}{
 			{"/whole", "h", 200, "a", true, "action=a protocol=\"\" queue=\"\" region=us-east-1 account=000000000000 principal=000000000000 remote=pipe status=200"},
 			{"/whole?b", "h", 200, "b", true, "action=b"},

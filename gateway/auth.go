@@ -21,10 +21,13 @@ const anonymous = "anonymous"
 // [Options.Signatures] finds.
 type Identity struct {
 	// Account has 12 digits. ID is stable across key changes. ARN names the principal.
-	Account, ID, ARN string
+	Account string
+	ID      string
+	ARN     string
 	// KeyID identifies the access key, token or session, and is not secret. Subject is the user's ID at an
 	// identity provider, if any. Both appear in the audit log.
-	KeyID, Subject string
+	KeyID   string
+	Subject string
 	// Role is the ARN of an assumed role, and Issued is when its session began. Both are zero for others.
 	Role   string
 	Issued time.Time

@@ -18,7 +18,8 @@ import (
 type Caller struct {
 	// Account (12 digits) and Region are the request's default namespace. Both are always
 	// set.
-	Account, Region string
+	Account string
+	Region  string
 	// Principal is the caller's user ID, which SQS reports as SenderId.
 	Principal string
 	// Signed is true if the headers or the URL carry a credential.

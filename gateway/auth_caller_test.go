@@ -30,9 +30,12 @@ func TestCaller(t *testing.T) {
 	const sigV4 = "AWS4-HMAC-SHA256 Credential="
 	const rest = ", SignedHeaders=host, Signature=abc"
 	for name, test := range map[string]struct {
-		auth, query, form string
-		account, region   string
-		unsigned          bool
+		auth     string
+		query    string
+		form     string
+		account  string
+		region   string
+		unsigned bool
 	}{
 		"Unsigned":          {account: "000000000000", region: "us-east-1", unsigned: true},
 		"Signed":            {auth: sigV4 + "AKIA/20260101/eu-west-1/sqs/aws4_request" + rest, account: "000000000000", region: "eu-west-1"},

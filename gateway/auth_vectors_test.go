@@ -28,18 +28,23 @@ var signedAt = time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 
 // vector is a signed request of sigv4/testdata/sqs.json.
 type vector struct {
-	Name, Method, Target, Body string
-	Headers                    [][2]string
-	Changes                    []change
+	Name    string
+	Method  string
+	Target  string
+	Body    string
+	Headers [][2]string
+	Changes []change
 }
 
 // change modifies a vector.
 type change struct {
-	Name, Expect string
-	Now          time.Time
-	Target, Body *string
-	Set          map[string]string `json:"set_headers"`
-	Remove       []string          `json:"remove_headers"`
+	Name   string
+	Expect string
+	Now    time.Time
+	Target *string
+	Body   *string
+	Set    map[string]string `json:"set_headers"`
+	Remove []string          `json:"remove_headers"`
 }
 
 func loadVectors(t *testing.T) map[string]vector {

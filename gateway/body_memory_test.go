@@ -50,8 +50,9 @@ func TestMemoryLimit(t *testing.T) {
 	<-entered
 
 	for name, test := range map[string]struct {
-		head, body string
-		status     int
+		head   string
+		body   string
+		status int
 	}{
 		"Declared":     {jsonHead + "ListQueues\nContent-Length: 10000", large, 503},
 		"Chunked":      {jsonHead + "ListQueues\nTransfer-Encoding: chunked", "2710\r\n" + large + "\r\n0\r\n\r\n", 503},

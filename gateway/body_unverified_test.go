@@ -198,10 +198,11 @@ func TestUploadsWaitForMemory(t *testing.T) {
 	t.Parallel()
 	const size = 1_000_000
 	for name, test := range map[string]struct {
-		memory         int64
-		senders, parts int
-		pause          time.Duration
-		isChunked      bool
+		memory    int64
+		senders   int
+		parts     int
+		pause     time.Duration
+		isChunked bool
 		// want counts the responses by status.
 		want map[int]int
 	}{

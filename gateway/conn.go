@@ -35,7 +35,8 @@ type countedConn struct {
 	writeTimeout time.Duration
 
 	// lastKey and lastPrincipal cache the last result of principalOf.
-	lastKey, lastPrincipal string
+	lastKey       string
+	lastPrincipal string
 	// lastPeer and lastBaseURL cache the last result of baseURLOf.
 	lastPeer    peer
 	lastBaseURL string
@@ -70,8 +71,9 @@ type countedConn struct {
 	started bool
 	// reading counts the reads in progress. readDeadline is the requested deadline, and appliedReadDeadline
 	// is the one applied to the socket.
-	reading                           int
-	readDeadline, appliedReadDeadline time.Time
+	reading             int
+	readDeadline        time.Time
+	appliedReadDeadline time.Time
 }
 
 // The values of idle before the first request, and once a stopping server has decided to close the connection.

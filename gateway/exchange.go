@@ -50,13 +50,15 @@ type Exchange struct {
 	body []byte
 	// resumed is when work on the request last resumed. worked is the total working time
 	// before that.
-	resumed, worked time.Duration
+	resumed time.Duration
+	worked  time.Duration
 	// memoryMu guards reservedBytes, responseBytes and ended. A store may call Take after the request has
 	// ended, because a receive can briefly outlive its client.
 	memoryMu sync.Mutex
 	// reservedBytes is how many bytes of the memory budget the request holds, and responseBytes how
 	// many of them are for the encoded response.
-	reservedBytes, responseBytes int64
+	reservedBytes int64
+	responseBytes int64
 	// unverifiedBytes is how much of Server.unverified the request holds.
 	unverifiedBytes int64
 	// headers backs the response's header values, and headerCount counts them; see SetHeader.
@@ -75,12 +77,14 @@ type Exchange struct {
 	originAllowed bool
 	// unread is true while body bytes may remain on the wire. read is true once the whole
 	// body has been read.
-	unread, read bool
+	unread bool
+	read   bool
 	// working is true while the server works on the request.
 	working bool
 	// written is true once the response has begun. clientGone is true if the client
 	// disconnected before getting it.
-	written, clientGone bool
+	written    bool
+	clientGone bool
 	// ended is true once reservedBytes has been released. Later calls to Take fail.
 	ended bool
 	// dropsResponse simulates a lost response: Write closes the connection without calling Undo.

@@ -49,7 +49,8 @@ type Limits struct {
 
 // Descriptors is a budget of file descriptors for the connections of several servers.
 type Descriptors struct {
-	open, persistent *semaphore.Weighted
+	open       *semaphore.Weighted
+	persistent *semaphore.Weighted
 }
 
 // NewDescriptors returns a budget of total connections. Persistent connections leave spare of them free, because

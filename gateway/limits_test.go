@@ -23,9 +23,10 @@ func TestBodyLimit(t *testing.T) {
 	srv := gatewaytest.Start(t, gatewaytest.Options{Limits: gateway.Limits{MaxBody: 64}})
 	fits := `{"QueueName":"` + strings.Repeat("q", 48) + `"}`
 	for name, test := range map[string]struct {
-		head, body string
-		status     int
-		want       string
+		head   string
+		body   string
+		status int
+		want   string
 	}{
 		"AtLimit":         {jsonHead + "GetQueueUrl\nContent-Length: 64", fits, 200, "QueueUrl"},
 		"Over":            {jsonHead + "GetQueueUrl\nContent-Length: 65", fits + " ", 400, `"__type":"com.amazon.coral.service#InvalidParameterValueException"`},
@@ -66,7 +67,10 @@ func TestRejectedWhileSending(t *testing.T) {
 func TestLongURL(t *testing.T) {
 	t.Parallel()
 	srv := gatewaytest.Start(t, gatewaytest.Options{Limits: gateway.Limits{MaxHeader: 8 << 10}})
-	for name, test := range map[string]struct{ length, status int }{
+	for name, test := range map[string]struct {
+		length int
+		status int
+	}{
 		"Fits":    {8000, 200},
 		"TooLong": {9000, 400},
 		// net/http rejects this one itself.

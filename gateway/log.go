@@ -141,14 +141,20 @@ func (x *Exchange) logLevel(failed, slow bool) slog.Level {
 type event struct {
 	action string
 	// code is the error code, if any.
-	code       string
-	slow, gone bool
-	injected   string
+	code     string
+	slow     bool
+	gone     bool
+	injected string
 	// cause tells errors of the same code apart; see fingerprint.
 	cause uint32
 	// many marks an event that merges callers and queues; see maxRepeats.
-	many                                             bool
-	queue, topic, region, account, principal, remote string
+	many      bool
+	queue     string
+	topic     string
+	region    string
+	account   string
+	principal string
+	remote    string
 }
 
 func (x *Exchange) logEvent() event {

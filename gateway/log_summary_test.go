@@ -36,8 +36,11 @@ func TestSummary(t *testing.T) {
 			t.Fatalf("after a minute: %v, want a line for each of two actions", got)
 		}
 		for _, want := range []struct {
-			action               string
-			count, p50, p99, max float64
+			action string
+			count  float64
+			p50    float64
+			p99    float64
+			max    float64
 		}{{"ReceiveMessage", 1, 3, 3, 3}, {"SendMessage", 100, 50, 99, 100}} {
 			l := got[0]
 			got = got[1:]

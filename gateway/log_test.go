@@ -28,7 +28,8 @@ type loggingServer struct {
 	*gateway.Server
 	l *pipeListener
 	// log is that of the server, audit that of changes.
-	log, audit gatewaytest.Log
+	log   gatewaytest.Log
+	audit gatewaytest.Log
 }
 
 // withLog runs a server with the given log level under synctest.
@@ -133,7 +134,11 @@ func sendTaking(took time.Duration) string {
 func TestRejectionsAreLoggedWithCause(t *testing.T) {
 	t.Parallel()
 	withLog(t, slog.LevelInfo, timedService, func(s *loggingServer) {
-		for _, test := range []struct{ request, cause, hint string }{
+		for _, test := range []struct {
+			request string
+			cause   string
+			hint    string
+		}{
 			{"PUT /", "The method of the request must be GET or POST.", ""},
 			{"GET /000000000000/jobs", "the request names no action", ""},
 			{"GET /health/ready", "the request names no action", "health checks are on the admin port: http://h:2/health/ready"},
@@ -179,7 +184,11 @@ func TestChangesAreAlwaysLogged(t *testing.T) {
 	t.Parallel()
 	handle := "eyJ0YXNrSWQiOiJ4Iiwic291cmNlQXJuIjoiYXJuOmF3czpzcXM6dXMtZWFzdC0xOjAwMDAwMDAwMDAwMDpqb2JzIn0="
 	withLog(t, slog.LevelError, timedService, func(s *loggingServer) {
-		for _, test := range []struct{ action, body, queue string }{
+		for _, test := range []struct {
+			action string
+			body   string
+			queue  string
+		}{
 			{"DeleteQueue", `{"QueueUrl":"http://h/000000000000/jobs"}`, "jobs"},
 			{"PurgeQueue", `{"QueueUrl":"http://h/000000000000/jobs"}`, "jobs"},
 			{"PurgeQueue", `{"QueueUrl":"jobs?/decoy"}`, "jobs"},

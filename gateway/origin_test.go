@@ -80,9 +80,10 @@ func TestPreflight(t *testing.T) {
 	t.Parallel()
 	srv := gatewaytest.Start(t, gatewaytest.Options{AllowOrigins: []string{"https://app.example.com/"}})
 	for name, test := range map[string]struct {
-		origin, headers string
-		status          int
-		allowed         string
+		origin  string
+		headers string
+		status  int
+		allowed string
 	}{
 		"Listed":     {"https://app.example.com", "content-type,x-amz-target", 204, "content-type,x-amz-target"},
 		"OddHeaders": {"https://app.example.com", "x: y", 204, ""},

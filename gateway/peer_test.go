@@ -16,7 +16,10 @@ func TestHost(t *testing.T) {
 	t.Parallel()
 	srv := gatewaytest.Start(t, gatewaytest.Options{})
 	port := srv.Addr[strings.LastIndexByte(srv.Addr, ':'):]
-	for name, test := range map[string]struct{ host, want string }{
+	for name, test := range map[string]struct {
+		host string
+		want string
+	}{
 		"NameAndPort":   {"mq.internal:18080", "http://mq.internal:18080"},
 		"NameAlone":     {"mq.internal", "http://mq.internal" + port},
 		"ColonAlone":    {"mq.internal:", "http://mq.internal" + port},
@@ -134,7 +137,10 @@ func TestBaseURLOfConnection(t *testing.T) {
 	c := srv.Dial(t)
 	answers := bufio.NewReader(c)
 
-	for _, test := range []struct{ headers, want string }{
+	for _, test := range []struct {
+		headers string
+		want    string
+	}{
 		{"Host: a:1", "http://a:1"},
 		{"Host: a:1", "http://a:1"},
 		{"Host: b:1", "http://b:1"},

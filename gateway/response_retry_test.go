@@ -16,8 +16,9 @@ import (
 func TestRetryAfter(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		err         *protocol.Error
-		least, most int // milliseconds
+		err   *protocol.Error
+		least int // milliseconds
+		most  int // milliseconds
 	}{
 		"Unavailable": {protocol.ServiceUnavailable.New(""), 1000, 5000},
 		"Throttled":   {sqs.RequestThrottled.New(""), 100, 1000},

@@ -50,7 +50,8 @@ type Options struct {
 	// without a token.
 	Sessions func(session string) (*Identity, error)
 	// Account (12 digits) and Region are the defaults for requests that do not specify their own.
-	Account, Region string
+	Account string
+	Region  string
 	// ResolveRegion, if set, returns the region of a request that is signed for the given region.
 	ResolveRegion func(signed string) string
 	// PublicURL is the prefix of the URLs that the server returns. If empty, URLs use the request's Host.

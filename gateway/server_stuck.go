@@ -17,7 +17,9 @@ type workTracker struct {
 	began time.Time
 	// count is the number of requests being worked on. busySince is when it last rose from
 	// zero, and ended is when it last fell. Both are relative to began.
-	count, busySince, ended atomic.Int64
+	count     atomic.Int64
+	busySince atomic.Int64
+	ended     atomic.Int64
 }
 
 // now returns the time since the server was created.

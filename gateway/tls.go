@@ -55,7 +55,8 @@ type secureConn struct {
 	*tls.Conn
 	raw *rawConn
 	// started is true once the first byte has arrived. unencrypted is true if it was not TLS.
-	started, unencrypted bool
+	started     bool
+	unencrypted bool
 }
 
 func newSecureConn(c net.Conn, config *tls.Config) *secureConn {

@@ -18,16 +18,22 @@ import (
 
 // decision is a case of the evaluator's tests; see engine/auth/policy/decide_test.go.
 type decision struct {
-	Name, Want, Who, Action, Queue string
-	Identity                       []json.RawMessage
-	Policy                         json.RawMessage
-	Values                         map[string]any
-	Refused                        bool
+	Name     string
+	Want     string
+	Who      string
+	Action   string
+	Queue    string
+	Identity []json.RawMessage
+	Policy   json.RawMessage
+	Values   map[string]any
+	Refused  bool
 
 	// These express the case in the terms of a request.
-	caller, owner   principal
-	header          http.Header
-	tags, queueTags map[string]string
+	caller    principal
+	owner     principal
+	header    http.Header
+	tags      map[string]string
+	queueTags map[string]string
 }
 
 // denials are the ends of AWS's texts, by the evaluator's reasons.

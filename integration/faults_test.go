@@ -25,8 +25,9 @@ import (
 // faulty is "queues dev" in a bubble, with two empty queues.
 type faulty struct {
 	*env
-	admin          *testserver.PipeListener
-	standard, fifo string
+	admin    *testserver.PipeListener
+	standard string
+	fifo     string
 	// stop stops the server and returns its log.
 	stop func() string
 }
@@ -231,8 +232,9 @@ func TestFaultLostResponse(t *testing.T) {
 func TestFaultsOfCalls(t *testing.T) {
 	forEachFaulty(t, func(t *testing.T, e faulty) {
 		for _, f := range []struct {
-			kind, code string
-			status     int
+			kind   string
+			code   string
+			status int
 		}{{"throttle", "RequestThrottled", 403}, {"internal_error", "InternalFailure", 500}, {"unavailable", "ServiceUnavailable", 503}} {
 			e.inject(t, fmt.Sprintf(`{"fault":%q,"count":1}`, f.kind))
 			e.wantError(t, e.trySend(t, e.standard, "a"), f.code, f.status)

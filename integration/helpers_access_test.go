@@ -42,7 +42,11 @@ type authServer struct {
 }
 
 // principal is a caller whose access key is derived from its name and account.
-type principal struct{ account, name, policy string }
+type principal struct {
+	account string
+	name    string
+	policy  string
+}
 
 func (h principal) keyID() string { return "AKIA" + strings.ToUpper(h.name) + h.account }
 

@@ -11,7 +11,10 @@ import (
 
 // outcome lists the IDs of a batch's successful entries, and "ID CODE" for its failed entries, in response
 // order.
-type outcome struct{ OK, Failed []string }
+type outcome struct {
+	OK     []string
+	Failed []string
+}
 
 // entry is one result in the response to a batch.
 type entry struct {
@@ -32,7 +35,10 @@ func (r *reply) entries(t *testing.T) (ok, failed []entry) {
 	t.Helper()
 	r.wantOK(t)
 	if !strings.HasPrefix(r.Header.Get("Content-Type"), "text/xml") {
-		var j struct{ Successful, Failed []entry }
+		var j struct {
+			Successful []entry
+			Failed     []entry
+		}
 		if err := json.Unmarshal([]byte(r.Body), &j); err != nil {
 			t.Fatalf("decoding the batch response: %v\n%s", err, r.Body)
 		}
@@ -84,6 +90,8 @@ func (r *reply) wantOutcome(t *testing.T, want outcome) *reply {
 
 // failedEntry is an entry of a batch that failed.
 type failedEntry struct {
-	Id, Code, Message string //nolint:revive // the wire's spelling
-	SenderFault       bool
+	Id          string //nolint:revive // the wire's spelling
+	Code        string //nolint:revive // the wire's spelling
+	Message     string //nolint:revive // the wire's spelling
+	SenderFault bool
 }

@@ -99,7 +99,11 @@ func readReply(t *testing.T, res *http.Response) *reply {
 	if strings.HasPrefix(res.Header.Get("Content-Type"), "text/xml") {
 		var x struct {
 			XMLName xml.Name
-			Error   struct{ Type, Code, Message string }
+			Error   struct {
+				Type    string
+				Code    string
+				Message string
+			}
 		}
 		if err := xml.Unmarshal(body, &x); err != nil {
 			t.Fatalf("decoding the error response as XML: %v\n%s", err, body)

@@ -9,8 +9,11 @@ import (
 
 // capQueue performs queue operations over the API that its client has selected.
 type capQueue struct {
-	c                  *capClient
-	id, name, url, arn string
+	c    *capClient
+	id   string
+	name string
+	url  string
+	arn  string
 }
 
 // capSQSNames translates the member names of the Queues API to SQS.
@@ -96,7 +99,11 @@ func (q capQueue) redrive(to capQueue, receives int) capResponse {
 }
 
 // messageCounts has the number of a queue's messages in each state.
-type messageCounts struct{ Visible, InFlight, Delayed int }
+type messageCounts struct {
+	Visible  int
+	InFlight int
+	Delayed  int
+}
 
 // wantCounts checks the counts on both APIs.
 func (q capQueue) wantCounts(want messageCounts) {
@@ -197,8 +204,9 @@ func (r capResponse) wantBodies(words string) []capResponse {
 // capMessage is a received message.
 type capMessage struct {
 	capResponse
-	q          capQueue
-	id, handle string
+	q      capQueue
+	id     string
+	handle string
 }
 
 func (q capQueue) message(m capResponse) capMessage {

@@ -132,8 +132,10 @@ func (w *rawWorker) wantClosed() {
 type invocation struct {
 	id      string
 	Records []struct {
-		MessageID, ReceiptHandle, Body string
-		Attributes                     map[string]string
+		MessageID     string
+		ReceiptHandle string
+		Body          string
+		Attributes    map[string]string
 	}
 }
 

@@ -21,14 +21,15 @@ import (
 // pushRig is a server in a bubble with one subscribed queue. The test acts as the endpoint, and decides
 // when to respond to each request.
 type pushRig struct {
-	t                  *testing.T
-	client             apiClient
-	config             server.Config
-	stop               func()
-	queue, deadLetters apiQueue
-	fifo               bool
-	secret             string
-	requests           chan *pushRequest
+	t           *testing.T
+	client      apiClient
+	config      server.Config
+	stop        func()
+	queue       apiQueue
+	deadLetters apiQueue
+	fifo        bool
+	secret      string
+	requests    chan *pushRequest
 }
 
 // withPush runs body with a subscribed queue of the given type and its dead-letter queue. The batch
@@ -64,9 +65,11 @@ func (r *pushRig) start() {
 }
 
 type pushSubscription struct {
-	State, StateReason, SigningSecret string
-	ConsecutiveFailures               int
-	LastDelivery                      struct{ Error string }
+	State               string
+	StateReason         string
+	SigningSecret       string
+	ConsecutiveFailures int
+	LastDelivery        struct{ Error string }
 }
 
 func (r *pushRig) wantSubscriptionCall(method, path string, body any, status int) (s pushSubscription) {

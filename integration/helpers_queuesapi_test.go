@@ -103,9 +103,13 @@ func (a apiResponse) wantError(t *testing.T, status int, code string) {
 }
 
 type apiQueue struct {
-	ID, Slug string
-	SQS      struct{ URL, ARN string }
-	path     string
+	ID   string
+	Slug string
+	SQS  struct {
+		URL string
+		ARN string
+	}
+	path string
 }
 
 func (c apiClient) create(t *testing.T, body any) (q apiQueue) {
@@ -122,11 +126,22 @@ func (c apiClient) send(t *testing.T, q apiQueue, messages ...string) {
 }
 
 type apiMessage struct {
-	MessageID, ReceiptHandle, Body, GroupID, DedupID, Sequence string
-	Sender, TraceHeader, DeadLetterSource, ContentType         string
-	Attributes, AttributeTypes                                 map[string]string
-	SentAt, FirstReceivedAt, VisibleAt                         time.Time
-	ReceiveCount                                               int
+	MessageID        string
+	ReceiptHandle    string
+	Body             string
+	GroupID          string
+	DedupID          string
+	Sequence         string
+	Sender           string
+	TraceHeader      string
+	DeadLetterSource string
+	ContentType      string
+	Attributes       map[string]string
+	AttributeTypes   map[string]string
+	SentAt           time.Time
+	FirstReceivedAt  time.Time
+	VisibleAt        time.Time
+	ReceiveCount     int
 }
 
 func (c apiClient) receive(t *testing.T, q apiQueue, body any) []apiMessage {

@@ -13,7 +13,11 @@ import (
 // message is a message in a raw ReceiveMessage response of either protocol. Calls
 // through the SDK return types.Message instead.
 type message struct {
-	MessageId, ReceiptHandle, Body, MD5OfBody, MD5OfMessageAttributes string //nolint:revive // the wire's spelling
+	MessageId              string //nolint:revive // the wire's spelling
+	ReceiptHandle          string //nolint:revive // the wire's spelling
+	Body                   string //nolint:revive // the wire's spelling
+	MD5OfBody              string //nolint:revive // the wire's spelling
+	MD5OfMessageAttributes string //nolint:revive // the wire's spelling
 
 	// encoding/xml cannot decode maps, so reply.messages fills them in.
 	Attributes        map[string]string        `xml:"-"`
@@ -21,7 +25,11 @@ type message struct {
 }
 
 // receivedValue is the value of a message attribute.
-type receivedValue struct{ DataType, StringValue, BinaryValue string }
+type receivedValue struct {
+	DataType    string
+	StringValue string
+	BinaryValue string
+}
 
 // messages decodes a ReceiveMessage response, which must be successful.
 func (r *reply) messages(t *testing.T) []message {
@@ -38,7 +46,10 @@ func (r *reply) messages(t *testing.T) []message {
 	var x struct {
 		Messages []struct {
 			message
-			Attribute        []struct{ Name, Value string }
+			Attribute []struct {
+				Name  string
+				Value string
+			}
 			MessageAttribute []struct {
 				Name  string
 				Value receivedValue

@@ -142,7 +142,11 @@ func (e *env) setAttributes(t *testing.T, url string, a attrs) {
 }
 
 // counts are the three counters of a queue, which partition its messages.
-type counts struct{ Visible, InFlight, Delayed string }
+type counts struct {
+	Visible  string
+	InFlight string
+	Delayed  string
+}
 
 // wantCounts checks the counters of a queue.
 func (e *env) wantCounts(t *testing.T, url string, want counts) {

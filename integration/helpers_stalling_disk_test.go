@@ -7,9 +7,12 @@ import (
 
 // stallingDisk is a disk that can be made to hang in the next commit of a send.
 type stallingDisk struct {
-	armed, sending  atomic.Bool
-	reached, resume chan struct{}
-	once, resumed   sync.Once
+	armed   atomic.Bool
+	sending atomic.Bool
+	reached chan struct{}
+	resume  chan struct{}
+	once    sync.Once
+	resumed sync.Once
 }
 
 func newStallingDisk() *stallingDisk {

@@ -196,7 +196,10 @@ func TestLambdaEventLimit(t *testing.T) {
 
 func TestLambdaFilters(t *testing.T) {
 	t.Parallel()
-	for filtered, want := range map[string]struct{ left, dead int }{"delete": {}, "leave": {left: 2}, "dead-letter": {dead: 2}} {
+	for filtered, want := range map[string]struct {
+		left int
+		dead int
+	}{"delete": {}, "leave": {left: 2}, "dead-letter": {dead: 2}} {
 		t.Run(filtered, func(t *testing.T) {
 			settings := `filter={"body":{"n":[{"numeric":[">",1]}]}} filter={"body":["yes"]} filtered=` + filtered
 			withLambda(t, "q", settings, func(t *testing.T, r *lambdaRig, url string) {

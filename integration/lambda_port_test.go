@@ -54,7 +54,11 @@ func TestLambdaGolden(t *testing.T) {
 
 func TestLambdaAcceptsOnlyListedNetworks(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ from, stranger, worker string }{{"", "10.1.0.1", "::1"}, {"10.1.0.0/16", "10.2.0.1", "10.1.0.1"}} {
+	for _, c := range []struct {
+		from     string
+		stranger string
+		worker   string
+	}{{"", "10.1.0.1", "::1"}, {"10.1.0.0/16", "10.2.0.1", "10.1.0.1"}} {
 		synctest.Test(t, func(t *testing.T) {
 			r := startLambda(t, "q", "", server.Config{Insecure: true, TrustedProxies: []string{"0.0.0.0/0"}, LambdaFrom: strings.Fields(c.from)})
 			r.send(t, r.createNamed(t, "q", nil), "a")

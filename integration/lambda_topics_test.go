@@ -55,7 +55,11 @@ type topicEvent struct {
 	invocation
 	text     string
 	deadline string
-	sns      struct{ Message, Signature, SigningCertURL string }
+	sns      struct {
+		Message        string
+		Signature      string
+		SigningCertURL string
+	}
 }
 
 func (w *rawWorker) wantEvent(wantMessage string) topicEvent {
@@ -86,8 +90,10 @@ func TestLambdaTopicEvent(t *testing.T) {
 		const message = `<"é">`
 		w := r.worker()
 		for _, c := range []struct {
-			parameters                         []string
-			subject, signedSubject, attributes string
+			parameters    []string
+			subject       string
+			signedSubject string
+			attributes    string
 		}{
 			{nil, "null", "", ""},
 			{

@@ -16,8 +16,10 @@ import (
 )
 
 type redriveTask struct {
-	ID, Status    string
-	Moved, ToMove int
+	ID     string
+	Status string
+	Moved  int
+	ToMove int
 }
 
 // startRedrive starts a task that redrives messages of a queue.

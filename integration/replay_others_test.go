@@ -73,7 +73,10 @@ var otherReplays = []replayCase{
 		c.createNamed(t, c.queue, nil)
 		c.send(t, c.url, "b")
 		handle := *c.receiveOne(t, c.url).ReceiptHandle
-		for _, x := range []struct{ action, form string }{
+		for _, x := range []struct {
+			action string
+			form   string
+		}{
 			{"AddPermission", "&AWSAccountId.1=111111111111&ActionName.1=SendMessage&Label=l"},
 			{"RemovePermission", "&Label=l"},
 			{"SetQueueAttributes", "&Attribute.1.Name=DelaySeconds&Attribute.1.Value=1&Attribute.2.Name=VisibilityTimeout&Attribute.2.Value=7"},

@@ -61,7 +61,8 @@ type replayClient struct {
 	*env
 	head string
 	// queue is the name of a queue that does not exist yet, and url its URL.
-	queue, url string
+	queue string
+	url   string
 }
 
 // postJSON posts a JSON action to a path. It expands $URL$, $QUEUE$, $ACCOUNT$ and $HOST$ in the body. more
@@ -170,8 +171,14 @@ func decode[T any](t *testing.T, r *reply) T {
 type (
 	urlResponse        struct{ QueueUrl string } //nolint:revive // the wire's spelling
 	attributesResponse struct{ Attributes map[string]string }
-	sendResponse       struct{ Id, MessageId, MD5OfMessageBody, MD5OfMessageAttributes, SequenceNumber string } //nolint:revive // the wire's spelling
-	batchResponse      struct {
+	sendResponse       struct {
+		Id                     string
+		MessageId              string
+		MD5OfMessageBody       string
+		MD5OfMessageAttributes string
+		SequenceNumber         string
+	} //nolint:revive // the wire's spelling
+	batchResponse struct {
 		Successful []sendResponse
 		Failed     []failedEntry
 	}

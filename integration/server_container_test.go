@@ -114,14 +114,16 @@ func readFile(t *testing.T, names ...string) string {
 type largeLoad struct {
 	testServer string
 	// text is what the messages consist of, escaped how it is written in JSON.
-	text, escaped string
-	query         bool
+	text    string
+	escaped string
+	query   bool
 	// most is how many messages a receive asks for. A slow client rests before it
 	// reads them.
 	most int
 	slow bool
 
-	sent, received atomic.Int64
+	sent     atomic.Int64
+	received atomic.Int64
 	// wrong is the first response that clients do not retry.
 	wrong atomic.Pointer[string]
 }

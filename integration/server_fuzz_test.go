@@ -42,7 +42,11 @@ func FuzzRequest(f *testing.F) {
 		}
 	})
 
-	for _, r := range []struct{ action, json, query string }{
+	for _, r := range []struct {
+		action string
+		json   string
+		query  string
+	}{
 		{"CreateQueue", `{"QueueName":"q","Attributes":{"DelaySeconds":"1"},"tags":{"a":"b"}}`, "QueueName=q&Attribute.1.Name=DelaySeconds&Attribute.1.Value=1"},
 		{"CreateQueue", `{"QueueName":"f.fifo","Attributes":{"FifoQueue":"true","ContentBasedDeduplication":"true"}}`, "QueueName=f.fifo&Attribute.Name=FifoQueue&Attribute.Value=true"},
 		{"SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"RedrivePolicy":"{\"deadLetterTargetArn\":\"arn:aws:sqs:us-east-1:000000000000:q\",\"maxReceiveCount\":2}"}}`, "QueueUrl=q&Attribute.1.Name=Policy&Attribute.1.Value=%7B%7D"},

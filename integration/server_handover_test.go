@@ -36,7 +36,12 @@ func socketActivated(t *testing.T) (start func(binary string) *process) {
 }
 
 // clientCounters is what clients did and saw.
-type clientCounters struct{ calls, retried, sent, deleted atomic.Int64 }
+type clientCounters struct {
+	calls   atomic.Int64
+	retried atomic.Int64
+	sent    atomic.Int64
+	deleted atomic.Int64
+}
 
 // count counts a call that succeeded, and whether that took more than one try.
 func (c *clientCounters) count(m middleware.Metadata) {

@@ -96,8 +96,9 @@ func TestBlockedLogDoesNotStallTheServer(t *testing.T) {
 				}
 
 				var l struct {
-					Msg, Action string
-					Lines       int
+					Msg    string
+					Action string
+					Lines  int
 				}
 				if err := json.Unmarshal([]byte(line), &l); err != nil {
 					t.Fatalf("decoding the log line %q: %v", line, err)

@@ -82,8 +82,9 @@ func TestPathologicalInputIsHandled(t *testing.T) {
 		q := `"QueueUrl":"` + queue + `",`
 
 		for name, tt := range map[string]struct {
-			action, body string
-			ok           bool
+			action string
+			body   string
+			ok     bool
 		}{
 			"DeepLists":        {"SendMessage", `{` + q + `"MessageBody":` + deep + strings.Repeat("]", len(deep)) + `}`, false},
 			"DeepUnknown":      {"ReceiveMessage", `{` + q + `"Unknown":` + deep + strings.Repeat("]", len(deep)) + `}`, false},

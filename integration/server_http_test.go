@@ -64,7 +64,9 @@ func TestMalformedRequests(t *testing.T) {
 		formType = "application/x-www-form-urlencoded"
 	)
 	for name, tt := range map[string]struct {
-		contentType, target, body string
+		contentType string
+		target      string
+		body        string
 	}{
 		"JSONInvalidUTF8": {jsonType, "AmazonSQS.ListQueues", "{\"QueueNamePrefix\":\"\xff\xfe\"}"},
 		"FormBadBase64":   {formType, "", "Action=SendMessage&QueueUrl=q&MessageBody=b&MessageAttribute.1.Name=a&MessageAttribute.1.Value.DataType=Binary&MessageAttribute.1.Value.BinaryValue=!"},

@@ -10,16 +10,20 @@ import (
 type lifecycleHistory struct {
 	clock int64
 	// removals has each queue's purges and deletions, and deletions has only the latter.
-	removals, deletions map[string][]span
-	sends               map[string][]recordedSend
-	deliveries          []recordedDelivery
+	removals   map[string][]span
+	deletions  map[string][]span
+	sends      map[string][]recordedSend
+	deliveries []recordedDelivery
 	// issued records the receive that first returned each handle.
 	issued  map[string]span
 	settles []handleUse
 }
 
 // span has the logical start and end times of a call.
-type span struct{ called, answered int64 }
+type span struct {
+	called   int64
+	answered int64
+}
 
 // before reports whether s ended before other started.
 func (s span) before(other span) bool { return s.answered < other.called }
@@ -31,18 +35,23 @@ func between(a span, all []span, b span) bool {
 
 type recordedSend struct {
 	span
-	queue, id string
+	queue string
+	id    string
 }
 
 type recordedDelivery struct {
 	span
-	queue, body string
+	queue string
+	body  string
 }
 
 // handleUse is a delete or a visibility change.
 type handleUse struct {
 	span
-	queue, action, handle, code string
+	queue  string
+	action string
+	handle string
+	code   string
 }
 
 func newLifecycleHistory() *lifecycleHistory {

@@ -9,14 +9,17 @@ import (
 
 // modelMessage is a message in the model of a queue.
 type modelMessage struct {
-	body, group string
+	body  string
+	group string
 	// id is the message ID, or empty until a client has seen it. previousID is the ID before a move task
 	// moved the message, and must not be reused.
-	id, previousID string
+	id         string
+	previousID string
 	// key distinguishes it from the same message in an earlier queue.
-	key             string
-	hidden, delayed bool
-	receives        int
+	key      string
+	hidden   bool
+	delayed  bool
+	receives int
 	// handle is the number of the latest receipt handle.
 	handle int
 	// missed is true when a receive took it and did not return it: it must have

@@ -8,14 +8,16 @@ import (
 
 // redrivePair models a source queue, its dead-letter queue, and the latest task that moves messages back.
 type redrivePair struct {
-	source, dead queueModel
-	task         taskProgress
+	source queueModel
+	dead   queueModel
+	task   taskProgress
 }
 
 // taskProgress is the state of a move task, as ListMessageMoveTasks reports it.
 type taskProgress struct {
-	status        string
-	moved, toMove int
+	status string
+	moved  int
+	toMove int
 }
 
 func (p *redrivePair) copy() *redrivePair {

@@ -11,7 +11,8 @@ import (
 
 // step is one call of a client of one queue.
 type step struct {
-	queue, do string
+	queue string
+	do    string
 	// entries are what is sent, in one call.
 	entries []outgoing
 	delayed bool
@@ -30,8 +31,10 @@ type step struct {
 // outgoing is a message to send, with a unique body. Only FIFO messages have a group and a deduplication
 // ID. A bad message has an invalid delay.
 type outgoing struct {
-	body, group, dedup string
-	bad                bool
+	body  string
+	group string
+	dedup string
+	bad   bool
 }
 
 // String formats a step on one line.
@@ -84,7 +87,11 @@ func (a stepResult) String() string {
 }
 
 // entryResult is an entry's error code and, for a send, its message ID and sequence number.
-type entryResult struct{ code, id, number string }
+type entryResult struct {
+	code   string
+	id     string
+	number string
+}
 
 // each returns the outcomes of n entries. An outcome of the whole call applies
 // to each entry.

@@ -51,7 +51,10 @@ func (r *reply) outcomes(t *testing.T, n int) []entryResult {
 		SequenceNumber string
 	}
 
-	var j struct{ Successful, Failed []line }
+	var j struct {
+		Successful []line
+		Failed     []line
+	}
 	err := json.Unmarshal([]byte(r.Body), &j)
 	lines := append(j.Successful, j.Failed...)
 	if strings.HasPrefix(r.Header.Get("Content-Type"), "text/xml") {

@@ -41,7 +41,8 @@ type stressTest struct {
 	mu sync.Mutex
 	// sent has the bodies that the stable queues accepted. removed has the bodies that a delete may have
 	// removed.
-	sent, removed map[string]bool
+	sent    map[string]bool
+	removed map[string]bool
 	// handles has the messages received from each queue, oldest first.
 	handles map[string][]message
 	tasks   map[string][]string

@@ -101,7 +101,10 @@ func (u *subscriber) awaitCounts(s *testServer, visible int) {
 	u.t.Helper()
 	c := u.at(s)
 	polltest.Succeeds(u.t, func() error {
-		var got struct{ Visible, InFlight int }
+		var got struct {
+			Visible  int
+			InFlight int
+		}
 		c.call(u.t, "GET", u.queue.path+"/counts", nil).want(u.t, 200, &got)
 		if got.Visible != visible || got.InFlight != 0 {
 			return fmt.Errorf("the queue has %+v, want %d visible and none in flight", got, visible)

@@ -8,7 +8,8 @@ import (
 // actionCase holds the expected input of an action's golden requests, and the output for its golden
 // responses.
 type actionCase struct {
-	input, output any
+	input  any
+	output any
 }
 
 // trickyBody contains the characters that a codec might escape or alter incorrectly.

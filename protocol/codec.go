@@ -10,7 +10,9 @@ type Request struct {
 	// RawQuery is the URL's query string, still encoded, without "?".
 	RawQuery string
 	// ContentType, Target (X-Amz-Target) and Accept are headers, verbatim.
-	ContentType, Target, Accept string
+	ContentType string
+	Target      string
+	Accept      string
 	// Body is the whole request body. Decoded values may share its memory, so it must
 	// never change afterwards.
 	Body []byte

@@ -57,9 +57,10 @@ func TestEmptyMembersLeftOut(t *testing.T) {
 		MessageAttributes: map[string]sqs.MessageAttributeValue{"a": {BinaryValue: []byte{}, StringListValues: []string{}, DataType: new("String")}},
 	}}}
 	for name, tc := range map[string]struct {
-		op                protocol.Operation
-		output            any
-		wantJSON, wantXML string
+		op       protocol.Operation
+		output   any
+		wantJSON string
+		wantXML  string
 	}{
 		"Batch": {
 			sqs.SendMessageBatch, batch, `{"Failed":[{"Id":"","SenderFault":true}]}`,

@@ -25,7 +25,10 @@ var (
 )
 
 // section is one named part of a golden file.
-type section struct{ name, text string }
+type section struct {
+	name string
+	text string
+}
 
 // mustReadSections reads a golden file: parts headed by "-- name --" lines.
 // The line feed before a heading belongs to no part.

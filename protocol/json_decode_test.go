@@ -18,8 +18,9 @@ func TestJSONDecode(t *testing.T) {
 	t.Parallel()
 	type attribute = sqs.MessageAttributeValue
 	for name, tc := range map[string]struct {
-		action, body string
-		want         any
+		action string
+		body   string
+		want   any
 	}{
 		"EmptyBodyHasNoMembers":  {"ListQueues", ``, &sqs.ListQueuesInput{}},
 		"BlankBodyHasNoMembers":  {"ListQueues", " \r\n\t", &sqs.ListQueuesInput{}},
@@ -92,7 +93,10 @@ func TestJSONNullValue(t *testing.T) {
 	t.Parallel()
 	const want = "400 application/x-amz-json-1.0\n" + "x-amzn-query-error: InvalidParameterValue;Sender\n" +
 		`{"__type":"com.amazon.coral.service#InvalidParameterValueException","message":"the parameter 'value' may not be null"}`
-	for name, tc := range map[string]struct{ action, body string }{
+	for name, tc := range map[string]struct {
+		action string
+		body   string
+	}{
 		"Tag":              {"TagQueue", `{"Tags":{"b":"","a":null}}`},
 		"Repeated":         {"TagQueue", `{"Tags":{"a":null,"a":"1"}}`},
 		"Attribute":        {"SetQueueAttributes", `{"Attributes":{"DelaySeconds":null}}`},
@@ -119,7 +123,11 @@ func TestJSONNullValue(t *testing.T) {
 func TestJSONRejected(t *testing.T) {
 	t.Parallel()
 	const malformed = "The request body is not valid JSON: "
-	for name, tc := range map[string]struct{ action, body, text string }{
+	for name, tc := range map[string]struct {
+		action string
+		body   string
+		text   string
+	}{
 		"CutOff":               {"SendMessage", `{"QueueUrl":`, malformed + "unexpected end at byte 12."},
 		"CutOffString":         {"SendMessage", `{"QueueUrl":"a`, malformed + "unexpected end at byte 14."},
 		"CutOffEscape":         {"SendMessage", `{"QueueUrl":"\`, malformed + "unexpected end at byte 14."},

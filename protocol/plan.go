@@ -46,23 +46,30 @@ type field struct {
 	shape *shape
 	// name is the member name of the model: the JSON name, and for leaves the Query name.
 	// alias is an optional second name accepted in requests.
-	name, alias string
+	name  string
+	alias string
 	// query is the name in Query parameters and XML. For a flattened list or map it names
 	// one item.
 	query string
 	// item names one item of a wrapped list or map, and is otherwise empty.
 	item string
 	// key and value are the Query names of a map entry's key and value.
-	key, value string
+	key   string
+	value string
 	// jsonPrefix and queryJSONPrefix are `"name":` in the formats JSON and QueryJSON.
-	jsonPrefix, queryJSONPrefix string
+	jsonPrefix      string
+	queryJSONPrefix string
 	// open and close are the XML tags of the member, or of one item. For maps
 	// they include the tags of the key before and the value after:
 	// open + key + middle + value + close.
-	open, middle, close string
+	open   string
+	middle string
+	close  string
 	// openWrapper and closeWrapper enclose the items of a wrapped list or map, and
 	// emptyWrapper stands for one without items. They are empty for other members.
-	openWrapper, closeWrapper, emptyWrapper string
+	openWrapper  string
+	closeWrapper string
+	emptyWrapper string
 }
 
 // accepts reports whether name refers to this field. name is a JSON member name, or the first segment of a

@@ -13,7 +13,8 @@ const maxParams = 10_000
 // param is one parameter of a Query request.
 type param struct {
 	// full is the whole name. name is the part not yet consumed.
-	full, name []byte
+	full []byte
+	name []byte
 	// index is the list index that the decoder has cut off the name, without
 	// leading zeros; empty for the un-numbered form.
 	index []byte

@@ -42,9 +42,10 @@ type Operation string
 
 // Definition ties an operation to the types of its input and output.
 type Definition struct {
-	name          Operation
-	newInput      func() any
-	input, output reflect.Type
+	name     Operation
+	newInput func() any
+	input    reflect.Type
+	output   reflect.Type
 }
 
 // NoOutput is the output type of an operation that returns nothing. It differs from an empty output

@@ -35,7 +35,10 @@ func TestValidText(t *testing.T) {
 
 func TestXMLText(t *testing.T) {
 	t.Parallel()
-	for name, tc := range map[string]struct{ text, want string }{
+	for name, tc := range map[string]struct {
+		text string
+		want string
+	}{
 		"Plain":               {"hello", "hello"},
 		"Empty":               {"", ""},
 		"Markup":              {`<a>&"'</a>]]>`, "&lt;a&gt;&amp;&quot;'&lt;/a&gt;]]&gt;"},

@@ -10,7 +10,8 @@ type xmlEnvelope struct {
 	head string
 	// full and empty close a result with and without members, up to the request ID. They
 	// are equal if the operation has no output.
-	full, empty string
+	full  string
+	empty string
 	// tail comes after the request ID.
 	tail string
 }

@@ -43,9 +43,10 @@ func run(args []string) error {
 
 // platform holds the names that npm and Python use for a GOOS/GOARCH pair.
 type platform struct {
-	npmOS, npmCPU string
-	wheelTags     []string
-	program       string
+	npmOS     string
+	npmCPU    string
+	wheelTags []string
+	program   string
 }
 
 // The Linux binaries are statically linked, so they run on both glibc and musl systems.

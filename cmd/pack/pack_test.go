@@ -11,7 +11,10 @@ import (
 )
 
 func TestLicensesOfAPackage(t *testing.T) {
-	for name, c := range map[string]struct{ files, want []string }{
+	for name, c := range map[string]struct {
+		files []string
+		want  []string
+	}{
 		"at the root":      {[]string{"m/LICENSE", "m/NOTICE.txt", "m/license.go"}, []string{"m/LICENSE", "m/NOTICE.txt"}},
 		"borrowed code":    {[]string{"m/COPYING", "m/a/LICENSE.md", "m/other/LICENSE"}, []string{"m/a/LICENSE.md", "m/COPYING"}},
 		"only a notice":    {[]string{"m/NOTICE"}, nil},

@@ -66,10 +66,11 @@ func (c checkedCaller) request(r policy.Request) *policy.Request {
 type accessCheck struct {
 	space engine.Namespace
 	// callers are the account's applications and operators. everyone also has its people, and other accounts.
-	callers, everyone []checkedCaller
-	accounts          policy.Accounts
-	hasTLS            bool
-	now               time.Time
+	callers  []checkedCaller
+	everyone []checkedCaller
+	accounts policy.Accounts
+	hasTLS   bool
+	now      time.Time
 }
 
 func (s *Service) newAccessCheck(space engine.Namespace) *accessCheck {

@@ -65,7 +65,11 @@ func denies(condition string) string {
 
 func TestCheckNamesTheKeyThatAFactSupplies(t *testing.T) {
 	const role = "arn:aws:iam::111111111111:role/team/app"
-	for key, test := range map[string]struct{ resource, identity, value string }{
+	for key, test := range map[string]struct {
+		resource string
+		identity string
+		value    string
+	}{
 		"aws:SourceVpce":        {denies(`'StringNotEquals':{'aws:SourceVpce':'vpce-1'}`), allowsAll, "vpce-1"},
 		"aws:PrincipalTag/team": {denies(`'StringNotEquals':{'aws:PrincipalTag/team':'a'}`), allowsAll, "a"},
 		"aws:SourceIp":          {denies(`'NotIpAddress':{'aws:SourceIp':'203.0.113.0/24'}`), allowsAll, "203.0.113.7"},

@@ -20,9 +20,14 @@ import (
 // lambda__sqs/sqs_esm_delivers_each_record_byte_exact_with_its_message_attributes, and
 // lambda__sqs/sqs_esm_message_attributes_keep_type_and_bytes.
 func TestRecordKeepsBodyAndAttributes(t *testing.T) {
-	type attribute struct{ DataType, StringValue, BinaryValue string }
+	type attribute struct {
+		DataType    string
+		StringValue string
+		BinaryValue string
+	}
 	type record struct {
-		Body, MD5OfBody   string
+		Body              string
+		MD5OfBody         string
 		MessageAttributes map[string]attribute
 	}
 
@@ -70,9 +75,10 @@ func TestFiltersOnBody(t *testing.T) {
 	prefix := []string{`{"body":[{"prefix":"ship:"}]}`}
 
 	for _, tt := range []struct {
-		name, body string
-		patterns   []string
-		want       bool
+		name     string
+		body     string
+		patterns []string
+		want     bool
 	}{
 		{name: "FirstPatternIsEnough", patterns: expressOrHeavy, body: `{"mode":"express","kg":1}`, want: true},
 		{name: "SecondPatternIsEnough", patterns: expressOrHeavy, body: `{"mode":"ground","kg":31}`, want: true},
@@ -90,8 +96,11 @@ func TestFiltersOnBody(t *testing.T) {
 // that AWS's filters see the same records.
 func TestFiltersOnNumberAttributes(t *testing.T) {
 	for _, tt := range []struct {
-		name, dataType, sent, allowed string
-		want                          bool
+		name     string
+		dataType string
+		sent     string
+		allowed  string
+		want     bool
 	}{
 		{name: "MatchesWithoutPadding", dataType: "Number", sent: "019.90", allowed: "19.9", want: true},
 		{name: "MatchesWithoutExponent", dataType: "Number.float", sent: "1e3", allowed: "1000", want: true},

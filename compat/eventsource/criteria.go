@@ -26,7 +26,8 @@ type criteria struct {
 	queue engine.Queue
 	// all holds every pattern. forText holds the patterns that do not refer to fields inside the body,
 	// which are the only patterns that can match a body that is not JSON.
-	all, forText []*filter.Pattern
+	all     []*filter.Pattern
+	forText []*filter.Pattern
 	// needsBody is true if a pattern names the body.
 	needsBody bool
 	// needsRecord is true if a pattern names more than the body.

@@ -16,8 +16,10 @@ func TestWorkOfFiltersIsBounded(t *testing.T) {
 	list := func(element string, n int) string { return "[" + strings.Repeat(element+",", n-1) + element + "]" }
 	long := `"` + strings.Repeat("a", 100_000) + `"`
 	for _, c := range []struct {
-		name, allowed, value string
-		want                 error
+		name    string
+		allowed string
+		value   string
+		want    error
 	}{
 		{"values", list("1", 2000), list("2", 400), filter.ErrTooExpensive},
 		{"anything-but", `[{"anything-but":` + strings.Replace(list("1", 2000), "1]", "2]", 1) + `}]`, list("2", 400), filter.ErrTooExpensive},

@@ -39,7 +39,11 @@ func TestSet(t *testing.T) {
 }
 
 func TestInvalidSettings(t *testing.T) {
-	for _, test := range []struct{ queue, setting, want string }{
+	for _, test := range []struct {
+		queue   string
+		setting string
+		want    string
+	}{
 		{"q", `size=1`, "settings are batch-size"},
 		{"q", `batch-size=0`, "positive integer"},
 		{"q", `batch-size=10001`, "1 to 10000"},
@@ -81,8 +85,9 @@ func TestValidateFunctions(t *testing.T) {
 
 func TestCriteria(t *testing.T) {
 	for _, c := range []struct {
-		pattern, body string
-		want          bool
+		pattern string
+		body    string
+		want    bool
 	}{
 		{`{"body":["5"]}`, `5`, true},
 		{`{"body":{"n":["10"]}}`, `{"n":10}`, true},

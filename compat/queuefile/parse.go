@@ -240,7 +240,10 @@ func (r *reader) mapping(n *yaml.Node, s *shape, at path) any {
 	return out
 }
 
-type entry struct{ key, value *yaml.Node }
+type entry struct {
+	key   *yaml.Node
+	value *yaml.Node
+}
 
 // entries returns the entries of a mapping, followed by those merged in with "<<".
 func (r *reader) entries(n *yaml.Node, depth int) []entry {

@@ -15,8 +15,9 @@ import (
 type Update struct {
 	// Attributes are interpreted as in SetTopicAttributes, except that an empty Policy restores the
 	// default.
-	Attributes, Tags map[string]string
-	Untag            []string
+	Attributes map[string]string
+	Tags       map[string]string
+	Untag      []string
 }
 
 // Update authorizes every part of u and applies it to a topic atomically. An error is either an engine

@@ -174,8 +174,10 @@ func TestSlowTargetsLeaveMemoryForOthers(t *testing.T) {
 
 func TestFilter(t *testing.T) {
 	for name, c := range map[string]struct {
-		rule           consumer.Filtered
-		batch, q, dead string
+		rule  consumer.Filtered
+		batch string
+		q     string
+		dead  string
 	}{
 		"Delete":     {consumer.FilteredDelete, "0s a1 a3", "", ""},
 		"DeadLetter": {consumer.FilteredDeadLetter, "0s a1 a3", "", "a2#1"},

@@ -21,7 +21,8 @@ type batcher struct {
 	// so the batcher polls their counts while it waits for a full batch.
 	fifo bool
 	// claimsWanted is the number of claims to start. claimsRunning is the number in progress.
-	claimsWanted, claimsRunning int
+	claimsWanted  int
+	claimsRunning int
 	// due is when the next hidden message becomes visible. If dueUnknown is set, there may be
 	// other due times, which only a claim can find.
 	due        time.Time
@@ -34,10 +35,12 @@ type batcher struct {
 	since time.Time
 	// visible is the last count minus later claims. notified is the number of messages
 	// that notifications have reported since that count.
-	visible, notified int
-	countedAt         time.Time
+	visible   int
+	notified  int
+	countedAt time.Time
 	// needsCount requests a count. claimNow requests a claim regardless of the batch timeout.
-	needsCount, claimNow bool
+	needsCount bool
+	claimNow   bool
 }
 
 // step is what a consumer does next.

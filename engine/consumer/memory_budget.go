@@ -5,8 +5,9 @@ import "sync"
 // budget is the memory that all consumers of a node share. Each may hold only a fraction of
 // the free memory, so slow targets cannot starve the others.
 type budget struct {
-	mu          sync.Mutex
-	limit, used int64
+	mu    sync.Mutex
+	limit int64
+	used  int64
 	// freed is closed when memory is released. It is nil without waiters.
 	freed chan struct{}
 }
@@ -58,9 +59,10 @@ func (s *share) blocked(n shortage) <-chan struct{} {
 type reservation struct {
 	*share
 	// maxBytes limits the claim. Zero means no limit.
-	maxBytes        int64
-	taken, rejected int64
-	released        bool
+	maxBytes int64
+	taken    int64
+	rejected int64
+	released bool
 }
 
 // Take reserves more memory for the batch, and reports whether the limits allowed it.

@@ -280,8 +280,9 @@ type checkingTarget struct {
 	mu   sync.Mutex
 	dice *rand.Rand
 	// out has the batch that holds a FIFO group or another message, last the body accepted last.
-	out, last map[string]string
-	accepted  int
+	out      map[string]string
+	last     map[string]string
+	accepted int
 }
 
 func (target *checkingTarget) answer(_ context.Context, b consumer.Batch) consumer.Result {

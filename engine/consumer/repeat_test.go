@@ -14,9 +14,12 @@ import (
 func TestThrottledBatchIsRepeated(t *testing.T) {
 	const s, m, h = time.Second, time.Minute, time.Hour
 	for name, c := range map[string]struct {
-		plainRetries                    bool
-		retention, age, retryAfter, run time.Duration
-		want                            []string
+		plainRetries bool
+		retention    time.Duration
+		age          time.Duration
+		retryAfter   time.Duration
+		run          time.Duration
+		want         []string
 	}{
 		"EverySecond": {
 			run:  2 * s,
@@ -151,8 +154,9 @@ type rateLimit struct {
 	// downFor is the length of an outage that starts with the first request.
 	downFor time.Duration
 
-	start, periodEnd time.Time
-	used             int
+	start     time.Time
+	periodEnd time.Time
+	used      int
 }
 
 // respond is a handler. Its calls must not overlap.
@@ -234,8 +238,9 @@ func TestHealthyMessagesGetPastAlwaysThrottledMessages(t *testing.T) {
 	}
 
 	for name, c := range map[string]struct {
-		maxConcurrency        int
-		retryAfter, wantDelay time.Duration
+		maxConcurrency int
+		retryAfter     time.Duration
+		wantDelay      time.Duration
 	}{
 		"NoRetryAfter":         {wantDelay: 5 * m},
 		"RetryAfterAMinute":    {retryAfter: m, wantDelay: 5 * m},

@@ -85,8 +85,9 @@ func TestDeadLettersAreNewToTheirOwnConsumer(t *testing.T) {
 
 func TestOldMessagesAreNotKept(t *testing.T) {
 	for name, c := range map[string]struct {
-		retention, age time.Duration
-		want           int
+		retention time.Duration
+		age       time.Duration
+		want      int
 	}{
 		"YoungerThanSixHours":   {96 * time.Hour, 6*time.Hour - time.Second, 0},
 		"SixHours":              {96 * time.Hour, 6 * time.Hour, 10},

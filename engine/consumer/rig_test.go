@@ -30,8 +30,9 @@ var overSQLite = flag.Bool("sqlite", false, "run the tests of one node over SQLi
 type setup struct {
 	kind engine.Kind
 	// maxReceives gives the queue "q" a redrive to "dead".
-	maxReceives    int
-	shared, sqlite bool
+	maxReceives int
+	shared      bool
+	sqlite      bool
 	// retention is 14 days if it is zero.
 	retention time.Duration
 	options   consumer.Options
@@ -51,11 +52,17 @@ type rig struct {
 // faultyStore counts the calls of consumers, and fails them while it is down.
 type faultyStore struct {
 	engine.Store
-	nodes                                  *sync.Map
-	down, noLeases, behind                 atomic.Bool
-	receives, acks, counts, leases, writes atomic.Int64
-	noEdits                                atomic.Bool
-	edits                                  atomic.Int64
+	nodes    *sync.Map
+	down     atomic.Bool
+	noLeases atomic.Bool
+	behind   atomic.Bool
+	receives atomic.Int64
+	acks     atomic.Int64
+	counts   atomic.Int64
+	leases   atomic.Int64
+	writes   atomic.Int64
+	noEdits  atomic.Bool
+	edits    atomic.Int64
 }
 
 func failIfDown[T any](down bool, calls *atomic.Int64, call func() (T, error)) (none T, err error) {

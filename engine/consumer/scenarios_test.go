@@ -17,9 +17,11 @@ type incident struct {
 	// groups is the number of FIFO groups, or zero for a standard queue.
 	groups int
 	// At the start, bad messages and then a backlog of healthy messages are sent.
-	bad, backlog int
+	bad     int
+	backlog int
 	// Then one healthy message is sent at each interval, for the time of traffic.
-	interval, traffic time.Duration
+	interval time.Duration
+	traffic  time.Duration
 	// failure responds to every batch during the outage, and always to a batch with a bad message.
 	failure handler
 	outage  time.Duration
@@ -30,7 +32,8 @@ type incident struct {
 	wantDead int
 	// wantDelay limits how long a healthy message waits after the outage, and wantBadGone when the last bad
 	// message is dead-lettered. Both allow 20 % more. If wantBadGone is zero, the bad messages must stay.
-	wantDelay, wantBadGone time.Duration
+	wantDelay   time.Duration
+	wantBadGone time.Duration
 }
 
 func (c incident) kind() engine.Kind {

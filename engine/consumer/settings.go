@@ -43,8 +43,9 @@ type Spec struct {
 	Kind Kind
 	// Name and Address are for display. Address is the destination. A URL has no query, but its
 	// path may still be secret: see [RedactURL].
-	Name, Address string
-	Queue         engine.QueueName
+	Name    string
+	Address string
+	Queue   engine.QueueName
 	// QueueID ties the consumer to one queue. With a zero ID it consumes whichever queue
 	// has the name, and waits while there is none.
 	QueueID  engine.QueueID

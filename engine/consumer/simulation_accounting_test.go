@@ -67,7 +67,8 @@ type world struct {
 	mayDrop bool
 
 	// sent counts the acknowledged sends. copies counts the confirmed subscriptions of each acknowledged publish.
-	sent, copies int64
+	sent   int64
+	copies int64
 	// These keep the counters that ended with a topic, a queue, a consumer or a restart.
 	endedCounts   topic.Counts
 	endedQueues   queueAccount
@@ -78,8 +79,9 @@ type world struct {
 	// failure is how all receivers fail at present.
 	failure failure
 	// processedCopies and processedMessages count the receivers' successes for topics and for queues.
-	processedCopies, processedMessages int64
-	tokens                             []string
+	processedCopies   int64
+	processedMessages int64
+	tokens            []string
 	// secondOutcomes counts the responses to copies that got an outcome during their request, because their
 	// endpoint had unsubscribed and its backlog was ended.
 	secondOutcomes int64
@@ -417,7 +419,8 @@ func (w *world) changeSubscription() {
 // queueAccount sums the counters of queues.
 type queueAccount struct {
 	// offered counts the sends and copies, and deleted the consumers' deletes.
-	offered, deleted int64
+	offered int64
+	deleted int64
 	// unexplained is what arrived, minus what is stored or has an outcome.
 	unexplained int64
 }

@@ -81,7 +81,8 @@ type scenario struct {
 	throttled bool
 	// outages happen that many times, with gap between them.
 	outages       int
-	outage, gap   time.Duration
+	outage        time.Duration
+	gap           time.Duration
 	outageFailure failure
 	// flaky makes half of the requests fail with 500 until the last outage would end.
 	flaky bool
@@ -132,18 +133,22 @@ func (s scenario) inOutage(at time.Duration) bool {
 
 // simulatedMessage is a message and what happened to it. Times count from the start.
 type simulatedMessage struct {
-	body, group    string
-	bad, throttled bool
-	sent           time.Duration
-	tries          []simulatedTry
+	body      string
+	group     string
+	bad       bool
+	throttled bool
+	sent      time.Duration
+	tries     []simulatedTry
 	// ends counts how often it was processed or dead-lettered.
 	ends int
 }
 
 // simulatedTry is one delivery of a message.
 type simulatedTry struct {
-	start, end          time.Duration
-	receives, batchSize int
+	start     time.Duration
+	end       time.Duration
+	receives  int
+	batchSize int
 	// failure is empty for a success, and for a message behind the failed one of its group.
 	failure failure
 }

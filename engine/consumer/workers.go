@@ -61,9 +61,10 @@ type Worker struct {
 // Call is one batch assigned to a worker.
 type Call struct {
 	Batch
-	worker          *Worker
-	result          Result
-	assigned, ended chan struct{}
+	worker   *Worker
+	result   Result
+	assigned chan struct{}
+	ended    chan struct{}
 }
 
 // NewWorkers returns a worker pool that has no workers until [Workers.Join] is called.
@@ -350,7 +351,8 @@ func closeAndRenew(c *chan struct{}) {
 // WorkerInfo describes a worker.
 type WorkerInfo struct {
 	// Client is the name of the worker's program, and Address is its network address.
-	Client, Address string
+	Client  string
+	Address string
 	// Busy is true while it has a batch.
 	Busy bool
 	// Since is when it joined.

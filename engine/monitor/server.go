@@ -23,8 +23,11 @@ type ServerStatus struct {
 	Backup     BackupStatus
 	// Each of these is the reason why the latest version of a watched file is not in use.
 	// It is nil if the file is in use or is not configured.
-	KeysFile, EncryptionKeysFile, CertificateFile, ConfigFile error
-	Certificate                                               CertificateStatus
+	KeysFile           error
+	EncryptionKeysFile error
+	CertificateFile    error
+	ConfigFile         error
+	Certificate        CertificateStatus
 	// Migration has a sentence for each problem of the attached AWS account.
 	Migration []string
 	// OutdatedPolicies has the sentences of Migration that are about a policy which could not be imported.
@@ -56,7 +59,8 @@ type BackupStatus struct {
 type CertificateStatus struct {
 	Expires time.Time
 	// NeedsRenewal is true from shortly before Expires, and Expired is true after it.
-	NeedsRenewal, Expired bool
+	NeedsRenewal bool
+	Expired      bool
 }
 
 // FileStatus is the state of a file that the server reloads when it changes.

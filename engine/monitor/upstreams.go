@@ -11,9 +11,10 @@ import (
 
 // upstreamState is the upstream state that affects a queue's status. It is zero without an upstream.
 type upstreamState struct {
-	stage            upstream.Stage
-	since, returning time.Time
-	notices          []diagnose.Notice
+	stage     upstream.Stage
+	since     time.Time
+	returning time.Time
+	notices   []diagnose.Notice
 }
 
 func (u upstreamState) equal(o upstreamState) bool {

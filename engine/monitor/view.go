@@ -49,7 +49,8 @@ type Queue struct {
 	Minute diagnose.Activity
 	// DeadLetteredLastHour and ArrivedLastHour count the dead letters that left this queue
 	// and that arrived in it. Messages that were sent directly to a dead-letter queue count as arrivals.
-	DeadLetteredLastHour, ArrivedLastHour int64
+	DeadLetteredLastHour int64
+	ArrivedLastHour      int64
 	// Problems lists everything that needs attention, most severe first: Notices and the
 	// firing alarms. Anything that reports the queue's health must use it.
 	Problems []*diagnose.Notice

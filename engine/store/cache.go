@@ -18,7 +18,8 @@ const (
 type cache struct {
 	queues map[rules.Number]*rules.Queue
 	// bytes and limit are in bytes.
-	bytes, limit int
+	bytes int
+	limit int
 	// trimmed is when trimIdle last shrank the idle queues.
 	trimmed rules.Time
 }

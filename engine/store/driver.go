@@ -108,7 +108,8 @@ type AccountParams struct {
 	Account string
 	// Limit is the account's quota, which is positive, and Adds is the size of the new data. If the
 	// account is far below its quota, the driver may reuse a size that is up to a second old.
-	Limit, Adds int64
+	Limit int64
+	Adds  int64
 	// Exact requests a size that includes all earlier commits, even if the account is far below its quota.
 	Exact bool
 }

@@ -35,10 +35,11 @@ type loadMeter struct {
 	// window is the minimum time between two decisions.
 	window time.Duration
 
-	mu                  sync.Mutex
-	start               time.Time
-	transactions, calls int
-	busy                time.Duration
+	mu           sync.Mutex
+	start        time.Time
+	transactions int
+	calls        int
+	busy         time.Duration
 }
 
 // add records a finished transaction. concurrency is how many transactions may currently run at once. If

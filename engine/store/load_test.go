@@ -11,10 +11,12 @@ func TestLoadMeterDecidesOncePerWindow(t *testing.T) {
 	now := time.Unix(1, 0)
 
 	for _, c := range []struct {
-		name               string
-		calls, concurrency int
-		took, pause        time.Duration
-		want               scaleDecision
+		name        string
+		calls       int
+		concurrency int
+		took        time.Duration
+		pause       time.Duration
+		want        scaleDecision
 	}{
 		{"full", 64, 1, 10 * ms, 0, scaleUp},
 		{"full, with pauses", 64, 1, 10 * ms, 10 * ms, keepScale},

@@ -32,7 +32,8 @@ type traffic struct {
 
 	mu sync.Mutex
 	// active is how many partitions take sends, and sends is the round-robin counter.
-	active, sends int
+	active int
+	sends  int
 	// lastID is the highest message ID that this node has seen in any partition.
 	lastID rules.ID
 	// busySince is when all partitions became saturated, or zero if they are not.

@@ -33,7 +33,10 @@ func TestPartitionsFollowTheLoad(t *testing.T) {
 		t.Errorf("%d of 4 partitions take sends, and need more after %v; want all 4, and at least %v", traffic.active, after, raiseAfter)
 	}
 
-	for _, step := range []struct{ least, want int }{{1, 2}, {1, 1}, {1, 1}, {3, 3}, {8, 4}} {
+	for _, step := range []struct {
+		least int
+		want  int
+	}{{1, 2}, {1, 1}, {1, 1}, {3, 3}, {8, 4}} {
 		now = now.Add(quietAfter + time.Second)
 		used := map[int]bool{}
 		for range 8 {

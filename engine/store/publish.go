@@ -57,7 +57,8 @@ type target struct {
 // placedCopy is a copy together with its position, Messages[message].Copies[index].
 type placedCopy struct {
 	*engine.Copy
-	message, index int
+	message int
+	index   int
 	// compressed is the compressed body, or empty. A body that is built in the transaction is not compressed.
 	compressed string
 }

@@ -9,7 +9,10 @@ func TestWorkersFollowTheLoadWithinTheirBounds(t *testing.T) {
 	s := New(nil, Options{Workers: 8})
 	s.Start()
 	now := time.Unix(1, 0)
-	for i, step := range []struct{ calls, want int }{{64, 4}, {64, 8}, {64, 8}, {1, 4}, {1, 2}, {1, 2}} {
+	for i, step := range []struct {
+		calls int
+		want  int
+	}{{64, 4}, {64, 8}, {64, 8}, {1, 4}, {1, 2}, {1, 2}} {
 		// One transaction stands for those of all workers.
 		now = now.Add(time.Second)
 		s.workers.load.start = now.Add(-time.Second)

@@ -38,7 +38,10 @@ func TestQueuePolicyMustAllowTheTopic(t *testing.T) {
 	own := `"` + orders.ARN() + `"`
 	other := `"` + fifo.ARN() + `"`
 	const notAllowed = "the policy of the queue q does not allow sqs:SendMessage to sns.amazonaws.com for this topic"
-	for name, test := range map[string]struct{ policy, refusal string }{
+	for name, test := range map[string]struct {
+		policy  string
+		refusal string
+	}{
 		"NoCondition":         {policyAllowingSend(sns, ""), ""},
 		"ThisTopic":           {policyAllowingSend(sns, from("ArnEquals", own)), ""},
 		"ListOfTopics":        {policyAllowingSend(sns, from("ArnLike", "["+other+","+own+"]")), ""},

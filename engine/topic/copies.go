@@ -58,8 +58,10 @@ type budget struct {
 	// memory is nil if the copies need no reservation.
 	memory engine.Receiver
 	// maxReserved is the maximum number of bytes to reserve.
-	maxReserved           int64
-	limit, used, reserved int64
+	maxReserved int64
+	limit       int64
+	used        int64
+	reserved    int64
 	// limitedByMemory is true if a larger memory budget would raise limit.
 	limitedByMemory bool
 }

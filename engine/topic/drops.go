@@ -21,11 +21,19 @@ import (
 // Counts holds the number of copies with each outcome, on this node since it started.
 type Counts struct {
 	// Delivered counts the copies that reached the queue, the endpoint or the function.
-	Delivered, Filtered, DeadLettered, Dropped int64
+	Delivered    int64
+	Filtered     int64
+	DeadLettered int64
+	Dropped      int64
 }
 
 // counters is the atomic form of [Counts]. All snapshots of a topic share their counters.
-type counters struct{ delivered, filtered, deadLettered, dropped atomic.Int64 }
+type counters struct {
+	delivered    atomic.Int64
+	filtered     atomic.Int64
+	deadLettered atomic.Int64
+	dropped      atomic.Int64
+}
 
 func (c *counters) load() Counts {
 	return Counts{Delivered: c.delivered.Load(), Filtered: c.filtered.Load(), DeadLettered: c.deadLettered.Load(), Dropped: c.dropped.Load()}

@@ -155,9 +155,10 @@ func secondsBetween(t *testing.T, posts []post) (seconds []int) {
 func TestRetriesEndInTheDeadLetterQueue(t *testing.T) {
 	const phases = `{"healthyRetryPolicy":{"numRetries":6,"minDelayTarget":2,"maxDelayTarget":60,"numNoDelayRetries":1,"numMinDelayRetries":1,"numMaxDelayRetries":1}}`
 	for name, test := range map[string]struct {
-		result      consumer.ResultKind
-		raw, policy string
-		want        []int
+		result consumer.ResultKind
+		raw    string
+		policy string
+		want   []int
 	}{
 		"Failed":    {consumer.Failed, "false", "", []int{20, 20, 20}},
 		"Unreached": {consumer.Unreached, "true", "", []int{20, 20, 20}},

@@ -71,7 +71,8 @@ type giveUpParams struct {
 	// messages has at most [engine.MaxEdits] entries.
 	messages []engine.Peeked
 	// reason must not quote a message. lastError may, and is stored with the dead letters.
-	reason, lastError string
+	reason    string
+	lastError string
 	// inFlight also takes the messages that a consumer has claimed.
 	inFlight bool
 }

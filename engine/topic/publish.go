@@ -25,7 +25,9 @@ type Message struct {
 	// Attributes are ordered by name.
 	Attributes []engine.Attribute
 	// Group, Dedup and Trace have the same meaning as in [engine.Message].
-	Group, Dedup, Trace string
+	Group string
+	Dedup string
+	Trace string
 }
 
 // Size returns the bytes that count against the topic's limit. The subject does not count.

@@ -45,7 +45,8 @@ type outgoing struct {
 	*Message
 	id engine.MessageID
 	// at is the time of the publish by the engine's clock, and timestamp is the same as wall time.
-	at, timestamp time.Time
+	at        time.Time
+	timestamp time.Time
 	// digest is the content-based deduplication ID, computed on first use.
 	digest string
 	texts  []*cachedBody
@@ -113,7 +114,8 @@ type router struct {
 	// dryRun is true if the copies will not be stored, and need no signature.
 	dryRun bool
 	// mayForward is true if AWS can take the publish. mustForward is then set once a queue cannot take its copy.
-	mayForward, mustForward bool
+	mayForward  bool
+	mustForward bool
 }
 
 // route builds a copy of a published message for each matching subscription, and charges the copies to the

@@ -81,7 +81,9 @@ type Service struct {
 	deletedTopicCounts counters
 
 	// These bound the memory, CPU time and store time that topics take from other requests.
-	expensiveFiltering, largeFanOuts, largeChanges *turns
+	expensiveFiltering *turns
+	largeFanOuts       *turns
+	largeChanges       *turns
 	// filterGrowth is held from the check of the filters' memory until the change is stored.
 	filterGrowth background.Semaphore
 

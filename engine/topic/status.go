@@ -55,7 +55,8 @@ type Health struct {
 	// dead-lettered copies are reported until [Grant.Dismiss].
 	Notice string
 	// Dismissible is true if Notice reports dropped or dead-lettered copies, and Lost if any were dropped.
-	Dismissible, Lost bool
+	Dismissible bool
+	Lost        bool
 	// Failing is true if Notice begins with a problem that currently prevents delivery to a subscriber.
 	Failing bool
 }

@@ -36,7 +36,8 @@ func withEndpoint(who engine.Principal, protocol Protocol, endpoint string) engi
 type SubscribeParams struct {
 	Attributes map[string]string
 	// Principal and BaseURL are copied to the [Subscription].
-	Principal, BaseURL string
+	Principal string
+	BaseURL   string
 	// CheckExisting, if not nil, is called if the endpoint is already subscribed. An error rejects the request.
 	CheckExisting func(existing *Subscription) error
 }

@@ -73,7 +73,8 @@ type Topic struct {
 // Definition is the mutable part of a topic.
 type Definition struct {
 	// Attributes and Tags are never nil.
-	Attributes, Tags map[string]string
+	Attributes map[string]string
+	Tags       map[string]string
 	// TagOrder optionally orders the keys of Tags. Repeated and unknown keys are dropped.
 	TagOrder      []string
 	Subscriptions []*Subscription

@@ -38,7 +38,8 @@ const maxBytes = 1024
 // Context names a trace. Each field is a valid value of its header, or empty.
 type Context struct {
 	// Parent and State are W3C's traceparent and tracestate. There is no State without a Parent.
-	Parent, State string
+	Parent string
+	State  string
 	// XRay is AWS's X-Amzn-Trace-Id.
 	XRay string
 }

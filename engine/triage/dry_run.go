@@ -26,9 +26,11 @@ type Plan struct {
 	Progress
 	// Scanned counts the messages examined, Count the messages to redrive or delete, and Changed the
 	// messages whose body is modified.
-	Scanned, Count, Changed int64
-	Targets                 []Target
-	Example                 *Example
+	Scanned int64
+	Count   int64
+	Changed int64
+	Targets []Target
+	Example *Example
 	// Ineffective has the indexes of the assignments that changed none of the modified bodies.
 	Ineffective []int `json:",omitempty"`
 	// Skipped counts the bodies that the filter could not read; see [search.Progress].
@@ -42,7 +44,10 @@ type Target struct {
 }
 
 // Example shows the edited fields of the first modified body, before and after the change.
-type Example struct{ Before, After string }
+type Example struct {
+	Before string
+	After  string
+}
 
 // newPlan returns an empty plan that covers the queue's current messages, up to the sequence number until
 // if it is not nil.

@@ -40,11 +40,13 @@ type fixture struct {
 // spyStore counts a store's calls and injects failures.
 type spyStore struct {
 	engine.Store
-	wakeups      *engine.Wakeups
-	reads, edits atomic.Int64
+	wakeups *engine.Wakeups
+	reads   atomic.Int64
+	edits   atomic.Int64
 	// slow makes every peek take a second, and full rejects records as a full disk does.
-	slow, full atomic.Bool
-	onEdit     atomic.Pointer[func(commit func() error) error]
+	slow   atomic.Bool
+	full   atomic.Bool
+	onEdit atomic.Pointer[func(commit func() error) error]
 }
 
 func (p *spyStore) Records(ctx context.Context, r engine.ListRecordsParams) ([]engine.Record, error) {

@@ -64,8 +64,9 @@ type item struct {
 	engine.Edit
 	target engine.Grant
 	// bytes is the message size. inChunks is the part stored in chunks, which a commit does not rewrite.
-	bytes, inChunks int
-	change          payload.Change
+	bytes    int
+	inChunks int
+	change   payload.Change
 	// group is the hash of its group if its order must be kept, else zero.
 	group uint64
 }
@@ -75,7 +76,8 @@ type selector struct {
 	Request
 	search *search.Searcher
 	// read and edit are the caller's grants on the source queue.
-	read, edit engine.Grant
+	read engine.Grant
+	edit engine.Grant
 	// sender becomes the sender of a changed body, which the original sender did not write.
 	sender string
 	// open opens a queue to send to it.

@@ -135,7 +135,12 @@ func TestIdleServiceLeavesTheStoreAlone(t *testing.T) {
 }
 
 func TestTaskEndsWhenQueueIsDeleted(t *testing.T) {
-	for name, c := range map[string]struct{ to, gone, want, why string }{
+	for name, c := range map[string]struct {
+		to   string
+		gone string
+		want string
+		why  string
+	}{
 		"Source":      {"", "dead", "failed, 1 of 3", "The queue dead was deleted. map[]"},
 		"NamedTarget": {"work", "work", "failed, 1 of 3", "The queue work was deleted. map[]"},
 		"WayBack":     {"", "work", "done, 1 of 3", " map[source_gone:2]"},

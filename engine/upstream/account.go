@@ -87,7 +87,8 @@ type Attachment struct {
 	// must update [Account].Synced.
 	Sync func(context.Context)
 
-	accountFollower, resourceFollower *background.Reconciler
+	accountFollower  *background.Reconciler
+	resourceFollower *background.Reconciler
 	// stopSyncing is nil while no account is attached. Only accountFollower uses it.
 	stopSyncing context.CancelFunc
 

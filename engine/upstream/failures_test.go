@@ -18,8 +18,9 @@ func TestUpstreamThatIsDown(t *testing.T) {
 		n := w.start()
 		local, remote := n.pair("q", nil)
 		for _, c := range []struct {
-			stage           upstream.Stage
-			sends, receives bool
+			stage    upstream.Stage
+			sends    bool
+			receives bool
 		}{{upstream.Proxy, false, false}, {upstream.Pull, false, true}, {upstream.Local, true, true}} {
 			n.completeSwitch("q", c.stage)
 			w.aws.SetHook(func(upstream.Action, bool) error { return upstreamtest.ErrLost })
@@ -237,11 +238,12 @@ func TestCheck(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.aws.Create("dead", nil)
 		for i, c := range []struct {
-			suffix, want string
-			remote       func(*engine.Settings)
-			local        func(*upstream.Subject)
-			broken       upstream.Action
-			err          error
+			suffix string
+			want   string
+			remote func(*engine.Settings)
+			local  func(*upstream.Subject)
+			broken upstream.Action
+			err    error
 		}{
 			{want: "stop The upstream cannot be read: the upstream cannot be reached", broken: upstream.ActionDescribe, err: upstreamtest.ErrLost},
 			{want: "stop Only one of the two is a FIFO", local: func(s *upstream.Subject) { s.Queue.Kind = engine.FIFO }},

@@ -21,9 +21,10 @@ type switchTest struct {
 	ledger upstreamtest.Checker
 	slots  [2]atomic.Pointer[node]
 	// failures counts the calls of clients that have failed.
-	failures         atomic.Int64
-	sending, working atomic.Bool
-	kills            atomic.Int64
+	failures atomic.Int64
+	sending  atomic.Bool
+	working  atomic.Bool
+	kills    atomic.Int64
 }
 
 func (t *switchTest) anyNode() *node { return t.slots[rand.IntN(len(t.slots))].Load() }

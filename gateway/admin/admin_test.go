@@ -41,7 +41,10 @@ func get(t *testing.T, o Options, method, path, host string) (int, status) {
 
 	var body struct {
 		status
-		Error struct{ Code, Message string }
+		Error struct {
+			Code    string
+			Message string
+		}
 	}
 	if err := json.Unmarshal(w.Body.Bytes(), &body); err != nil {
 		t.Errorf("%s %s = %q, want JSON: %v", method, path, w.Body, err)

@@ -27,8 +27,10 @@ func requestBackup(r *http.Request) (w *httptest.ResponseRecorder, made bool) {
 func TestBackupOnLoopbackOnly(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		peer, local, header string
-		made                bool
+		peer   string
+		local  string
+		header string
+		made   bool
 	}{
 		"Loopback":      {"127.0.0.1:1", "127.0.0.1:9325", "", true},
 		"AllOfLoopback": {"127.8.9.1:1", "127.0.0.1:9325", "", true},

@@ -20,9 +20,11 @@ func TestSQSCallsArePointedToTheAPIPort(t *testing.T) {
 	signed := "AWS4-HMAC-SHA256 Credential=k/20260101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=0"
 
 	for name, test := range map[string]struct {
-		method, target, body string
-		headers              []string
-		want                 string
+		method  string
+		target  string
+		body    string
+		headers []string
+		want    string
 	}{
 		"JSON":          {"POST", "/", "{}", []string{"Content-Type", "application/x-amz-json-1.0", "X-Amz-Target", "AmazonSQS.ListQueues"}, json},
 		"JSONNoType":    {"POST", "/", "{}", []string{"X-Amz-Target", "AmazonSQS.ListQueues"}, json},

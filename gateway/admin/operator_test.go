@@ -34,8 +34,12 @@ func TestWhoNeedsAToken(t *testing.T) {
 		remotePeer = "10.1.1.1:1"
 	)
 	for name, test := range map[string]struct {
-		method, path, peer, token, host string
-		status                          int
+		method string
+		path   string
+		peer   string
+		token  string
+		host   string
+		status int
 	}{
 		"Local":              {"GET", "/metrics", localPeer, "", "localhost", 200},
 		"LocalOtherName":     {"GET", "/metrics", localPeer, "", "evil.example", 403},

@@ -25,8 +25,9 @@ const (
 
 // signInStep is a call that needs no credentials. serve returns the response's JSON, or nil for none.
 type signInStep struct {
-	action, method string
-	serve          func(*port, *gateway.Exchange) (any, error)
+	action string
+	method string
+	serve  func(*port, *gateway.Exchange) (any, error)
 }
 
 var signInSteps = map[string]signInStep{

@@ -35,8 +35,10 @@ func TestMemoryLimitOfDecoding(t *testing.T) {
 	const size = 100 << 10
 	text := strings.Repeat("q", size)
 	for name, test := range map[string]struct {
-		target, contentType, body string
-		status                    int
+		target      string
+		contentType string
+		body        string
+		status      int
 	}{
 		"Plain":   {"AmazonSQS.ListQueues", "application/x-amz-json-1.0", `{"QueueNamePrefix":"` + text + `"}`, 200},
 		"Escaped": {"AmazonSQS.ListQueues", "application/x-amz-json-1.0", `{"QueueNamePrefix":"\u0071` + text + `"}`, 503},

@@ -17,7 +17,8 @@ type ExternalAddress struct {
 	Host string
 	// Port is empty if the setting has no port. Host then applies only to callers who use
 	// ListenPort. Any other caller came through a port mapping, and may be unable to resolve Host.
-	Port, ListenPort string
+	Port       string
+	ListenPort string
 	// Strategy is one of [EndpointStrategies].
 	Strategy string
 }

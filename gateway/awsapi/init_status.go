@@ -26,7 +26,8 @@ var (
 // Script is the state of an init script.
 type Script struct {
 	// Stage is one of [Stages], and Name is the name of the file.
-	Stage, Name string
+	Stage string
+	Name  string
 	// State is UNKNOWN before the script starts, then RUNNING, and finally SUCCESSFUL or ERROR.
 	State string
 }

@@ -28,8 +28,10 @@ func serveRouted(r *http.Request) *httptest.ResponseRecorder {
 func TestRouteToSTS(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		target, query, authorization string
-		want                         bool
+		target        string
+		query         string
+		authorization string
+		want          bool
 	}{
 		"Signed":       {authorization: signature, want: true},
 		"Presigned":    {query: "X-Amz-Credential=KEY%2F20260101%2Fus-east-1%2Fsts%2Faws4_request", want: true},
@@ -52,7 +54,11 @@ func TestRouteToSTS(t *testing.T) {
 func TestSTSErrors(t *testing.T) {
 	t.Parallel()
 	const hint = " for version 2011-06-15: this server only has AssumeRoleWithWebIdentity and GetCallerIdentity."
-	for name, test := range map[string]struct{ form, code, message string }{
+	for name, test := range map[string]struct {
+		form    string
+		code    string
+		message string
+	}{
 		"UnknownAction": {form: "Action=AssumeRole", code: "InvalidAction", message: "Could not find operation AssumeRole" + hint},
 		"NoAction":      {code: "InvalidAction", message: "Could not find operation " + hint},
 		"LongBody":      {form: strings.Repeat("a", 65<<10), code: "ValidationError", message: "The request is too long."},

@@ -20,9 +20,10 @@ func TestWelcomePageIsOnlyForBrowsers(t *testing.T) {
 	followed := []string{"Sec-Fetch-Mode", "navigate", "Sec-Fetch-Dest", "document"}
 	srv := gatewaytest.Start(t, gatewaytest.Options{HealthURL: func(host string) string { return "http://health-for-" + host }})
 	for name, test := range map[string]struct {
-		method, path string
-		headers      []string
-		status       int
+		method  string
+		path    string
+		headers []string
+		status  int
 	}{
 		"Browser":      {"GET", "/", []string{"Accept", chrome}, 200},
 		"WithTracking": {"GET", "/?utm=1", []string{"Accept", chrome}, 200},

@@ -21,8 +21,9 @@ import (
 type Options struct {
 	// CertFile holds the certificate chain and KeyFile the private key, both in PEM. They
 	// may be the same file.
-	CertFile, KeyFile string
-	Log               *slog.Logger
+	CertFile string
+	KeyFile  string
+	Log      *slog.Logger
 	// Audit records a replaced, rejected or expiring certificate.
 	Audit *audit.Log
 }

@@ -63,7 +63,8 @@ type Options struct {
 	Drain       func()
 	Busy        func(bytes int64) bool
 	// Log and ChangeLog discard their lines unless set.
-	Log, ChangeLog *slog.Logger
+	Log       *slog.Logger
+	ChangeLog *slog.Logger
 }
 
 // New returns an SQS server that is not listening yet.

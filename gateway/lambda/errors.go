@@ -20,7 +20,10 @@ const (
 
 // errorText formats the error that a function posted as one line of the form "type: message".
 func errorText(body []byte, h http.Header) string {
-	var e struct{ ErrorType, ErrorMessage string }
+	var e struct {
+		ErrorType    string
+		ErrorMessage string
+	}
 	_ = json.Unmarshal(body, &e) // a malformed body still reports a failure
 	text := cmp.Or(e.ErrorType, h.Get(errorTypeHeader), "the function failed")
 	if e.ErrorMessage != "" {

@@ -28,10 +28,12 @@ type workerSet struct {
 // worker is the client at the other end of one connection.
 type worker struct {
 	*consumer.Worker
-	client, host string
+	client string
+	host   string
 	// started and deadline are the wall-clock start and deadline of its last batch. The set's lock
 	// guards them.
-	started, deadline time.Time
+	started  time.Time
+	deadline time.Time
 }
 
 func newWorkerSet(pool *consumer.Workers) *workerSet {

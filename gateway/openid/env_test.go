@@ -32,10 +32,11 @@ principals:
 // env is a service with test issuers and a manual clock.
 type env struct {
 	*openid.Service
-	t           *testing.T
-	ours, other *openidtest.Provider
-	dir         string
-	now         time.Time
+	t     *testing.T
+	ours  *openidtest.Provider
+	other *openidtest.Provider
+	dir   string
+	now   time.Time
 }
 
 func newEnv(t *testing.T) *env {

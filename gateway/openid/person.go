@@ -66,8 +66,10 @@ func stringsOf(claim any) (texts []string) {
 // user's groups.
 type NoGroupError struct {
 	// Name and Subject are the person's, and Claim is the issuer's groupsClaim.
-	Name, Subject, Claim string
-	Groups               []string
+	Name    string
+	Subject string
+	Claim   string
+	Groups  []string
 	// Unverified is true if the claim was ignored because the provider has not verified it.
 	Unverified bool
 }

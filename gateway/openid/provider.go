@@ -49,7 +49,9 @@ func (m *metadata) keysWithID(id string) (keys []crypto.PublicKey) {
 // providerKey is the cache key for metadata. It contains only the settings that affect a fetch, so that
 // other changes to the keys file do not invalidate the cache.
 type providerKey struct {
-	url, jwksURL, clientID string
+	url      string
+	jwksURL  string
+	clientID string
 }
 
 // provider caches the metadata of one issuer.

@@ -190,9 +190,10 @@ func TestTokenFileIsSentOnlyToConfiguredHosts(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		// path is the path of the keys on a second host, which the discovery document names.
-		path                  string
-		configured            bool
-		wantIssuer, wantToken bool
+		path       string
+		configured bool
+		wantIssuer bool
+		wantToken  bool
 	}{
 		"DiscoveredHost": {path: "/keys"},
 		"ConfiguredHost": {path: "/keys", configured: true, wantToken: true},

@@ -62,8 +62,10 @@ type Service struct {
 
 // AssumeRequest asks for temporary credentials.
 type AssumeRequest struct {
-	Token, RoleARN, SessionName string
-	Duration                    time.Duration
+	Token       string
+	RoleARN     string
+	SessionName string
+	Duration    time.Duration
 }
 
 // Assume verifies a token and returns temporary credentials for the requested role. Its errors may wrap
@@ -124,7 +126,10 @@ func (s *Service) findIssuer(is func(*keyring.Issuer) bool) *keyring.Issuer {
 
 // unverifiedToken is a JWT with the untrusted fields that are needed to verify it.
 type unverifiedToken struct {
-	text, issuer, keyID, algorithm string
+	text      string
+	issuer    string
+	keyID     string
+	algorithm string
 }
 
 // parse extracts the issuer, key ID and algorithm from a JWT without verifying it. Its only error is

@@ -45,7 +45,8 @@ type Attempt struct {
 // Callback holds the parameters with which the browser returns from the provider.
 type Callback struct {
 	Attempt
-	Code, State string
+	Code  string
+	State string
 	// From is the browser's address.
 	From string
 	// Duration is the lifetime of the new session.

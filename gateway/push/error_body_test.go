@@ -34,9 +34,10 @@ func TestErrorBodyIsKeptOnlyForTrustedEndpoints(t *testing.T) {
 func TestEndlessErrorBodyDoesNotBlockDelivery(t *testing.T) {
 	const page = "<html><style>p { color: red }</style>\n<pre>TypeError: a &lt; b<br>at run</pre><scr"
 	for _, test := range []struct {
-		status     int
-		header     http.Header
-		body, want string
+		status int
+		header http.Header
+		body   string
+		want   string
 	}{
 		{500, nil, " half a <text>", "half a <text>"},
 		{500, nil, strings.Repeat("x", 2000), strings.Repeat("x", 1024)},

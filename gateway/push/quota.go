@@ -12,7 +12,10 @@ import (
 const accountSlotsPerFree = 7
 
 // slotOwner identifies a subscription in the quota. Alarms have no account.
-type slotOwner struct{ account, subscription string }
+type slotOwner struct {
+	account      string
+	subscription string
+}
 
 // quota divides a node's concurrent requests among its subscriptions.
 //

@@ -17,8 +17,10 @@ import (
 
 // In these responses ID stands for the ID of the batch's message.
 var responses = []struct {
-	format             subscription.Format
-	header, body, want string
+	format subscription.Format
+	header string
+	body   string
+	want   string
 }{
 	{"queues", isJSON, " \n", "answered"},
 	{"queues", "", "OK", "answered"},

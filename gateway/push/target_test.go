@@ -67,7 +67,11 @@ func wantResult(t testing.TB, p *Pusher, s subscription.Subscription, kind consu
 
 func TestSignatureVectors(t *testing.T) {
 	const first = `{"type":"queues.batch","messages":[{"body":"hello"}]}`
-	for _, c := range []struct{ secrets, body, want string }{
+	for _, c := range []struct {
+		secrets string
+		body    string
+		want    string
+	}{
 		{secretA + " " + secretB, first, "v1,MuRI+quPEvyfEaYC4LmY6BLeSVzAcP786AwGWcMd8aI= v1,qDkw5/crs1MNcfrxOeIQ9hJzGY7HTBED65HHplPCoFk="},
 		{secretA, "", "v1,04Sog4Y2/xXXzwYe01lYcJojIywvCwkts4Uy6tybcvA="},
 		{secretA, "héllo ✓ <a&b>\n", "v1,ytpxjCxD5v4uwqjC2prhwye+kX9kBCrBvepbHGJUOQI="},

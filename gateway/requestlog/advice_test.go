@@ -37,7 +37,12 @@ func TestAdviceFitsTheCall(t *testing.T) {
 	_, handle := e.receive("a", "orders.fifo")
 	e.clock.Advance(3 * time.Minute)
 
-	for _, c := range []struct{ action, queue, members, want string }{
+	for _, c := range []struct {
+		action  string
+		queue   string
+		members string
+		want    string
+	}{
 		{"SendMessage", "order-events", body, "The queue order-events exists in eu-west-1. This call was signed for us-east-1, so correct the client's region."},
 		{"SendMessage", "theirs", body, "The queue theirs exists in us-east-1 of account 111111111111. This call asked for account 000000000000,"},
 		{"SendMessage", "no name", body, "The queue URL is missing or malformed."},

@@ -15,9 +15,11 @@ import (
 type Call struct {
 	// ID stays the same when more empty receives are merged into the call. Rev is the log's revision at
 	// the call's last update.
-	ID, Rev uint64
+	ID  uint64
+	Rev uint64
 	// At is when the call finished. For merged receives, First is when the earliest of them finished.
-	At, First time.Time
+	At    time.Time
+	First time.Time
 	// Folded is the number of merged empty receives. It is zero for every other call.
 	Folded int
 	Who    Who
@@ -29,7 +31,8 @@ type Call struct {
 	Topic  string
 	Status int
 	// Took is the server's working time. Waited is the additional time that a receive waited for messages.
-	Took, Waited time.Duration
+	Took   time.Duration
+	Waited time.Duration
 	// Messages is the number of messages that were sent, published, received, deleted or changed.
 	Messages int
 	// Failure is nil for a success. It is shared and must not be changed.
@@ -43,7 +46,8 @@ type Call struct {
 	span time.Duration
 	// held and late are set if a message was deleted or changed after its visibility timeout. They are the
 	// time since its receive, and the time since the timeout expired.
-	held, late time.Duration
+	held time.Duration
+	late time.Duration
 }
 
 // Failure describes the error of a call, or of the first failed entry of a batch.
@@ -64,8 +68,9 @@ type Failure struct {
 	Advice string
 	// Principal is the ARN of the caller, and Key is the ID of its key or token. Both may be empty. They are
 	// only the caller's claim unless Authenticated is true, as [diagnose.FailingCall] defines it.
-	Principal, Key string
-	Authenticated  bool
+	Principal     string
+	Key           string
+	Authenticated bool
 	// Stray is true if the request is no call of a client, such as a browser's request for an icon.
 	Stray bool
 }

@@ -23,17 +23,24 @@ const (
 )
 
 // Counts holds the numbers of messages that a caller sent, received and deleted.
-type Counts struct{ Sends, Receives, Deletes int64 }
+type Counts struct {
+	Sends    int64
+	Receives int64
+	Deletes  int64
+}
 
 // Caller summarizes one client's use of a queue.
 type Caller struct {
 	Who
 	// Total counts since the caller was first seen. Minute counts the last minute; its
 	// oldest ten seconds are prorated.
-	Total, Minute Counts
+	Total  Counts
+	Minute Counts
 	// Last is the time of the last send, receive or delete. LastReceive includes
 	// receives that found nothing or still wait. Zero means never.
-	Last, LastSend, LastReceive time.Time
+	Last        time.Time
+	LastSend    time.Time
+	LastReceive time.Time
 }
 
 // verb indexes the counts of a caller.
@@ -48,8 +55,9 @@ const (
 
 // caller is the stored form of a [Caller]. Times are in Unix milliseconds.
 type caller struct {
-	who         unique.Handle[Who]
-	total, last [verbs]int64
+	who   unique.Handle[Who]
+	total [verbs]int64
+	last  [verbs]int64
 	// recent holds message counts for intervals of stepMillis, beginning with the interval of the latest
 	// call.
 	recent [steps + 1][verbs]uint32
@@ -83,8 +91,9 @@ func (c *caller) lastMinute(v verb, now int64) int64 {
 // young generation. When that generation is full, it replaces the old generation, which evicts unused
 // queues without a timer or a scan.
 type callers struct {
-	mu         sync.Mutex
-	young, old map[engine.QueueID][]caller
+	mu    sync.Mutex
+	young map[engine.QueueID][]caller
+	old   map[engine.QueueID][]caller
 	// size counts the callers in young.
 	size int
 }

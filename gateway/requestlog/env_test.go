@@ -78,7 +78,10 @@ func (e *env) create(name, attributes string) engine.QueueID {
 func (e *env) receive(by, queue string) (engine.MessageID, string) {
 	e.t.Helper()
 	var out struct {
-		Messages []struct{ MessageID, ReceiptHandle string }
+		Messages []struct {
+			MessageID     string
+			ReceiptHandle string
+		}
 	}
 	answer := e.do(by, "ReceiveMessage", queue)
 	if err := json.Unmarshal([]byte(answer), &out); err != nil || len(out.Messages) != 1 {

@@ -35,9 +35,10 @@ const (
 // share a row, and the region and account, so that a client's success after its correction ends the row.
 type callKey struct {
 	// caller is the ARN of a role, because each session has another key, or else the ID of the key or token.
-	caller           string
-	action, resource string
-	isTopic          bool
+	caller   string
+	action   string
+	resource string
+	isTopic  bool
 }
 
 // streak counts the repetitions of one error of a call.
@@ -52,7 +53,8 @@ type streak struct {
 	intervalEnd time.Time
 	// succeeded is true if the call has succeeded since its latest failure, and isMixed if it has ever
 	// succeeded between two failures.
-	succeeded, isMixed bool
+	succeeded bool
+	isMixed   bool
 }
 
 // isOver reports whether another failure would start a new streak.
@@ -99,7 +101,8 @@ type failures struct {
 	untilMS atomic.Int64
 	mu      sync.Mutex
 	// Anyone can fill anonymous, so it must not share a bound with authenticated.
-	authenticated, anonymous map[callKey][]streak
+	authenticated map[callKey][]streak
+	anonymous     map[callKey][]streak
 }
 
 // add records the outcome of a call.

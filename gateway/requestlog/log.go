@@ -28,7 +28,9 @@ type Log struct {
 	merged map[mergeKey]*slot
 	// latest is the newest Rev, zero for none, and last the newest ID. Both count up
 	// from first.
-	first, latest, last uint64
+	first  uint64
+	latest uint64
+	last   uint64
 	// changed is closed by the next request; nil while nobody waits.
 	changed chan struct{}
 	seconds [HistorySeconds]SecondTotals

@@ -38,8 +38,9 @@ type Receive struct {
 	// Number counts the message's receives in all queues, this one included.
 	Number int
 	// Until is the deadline, or when the message was released.
-	At, Until time.Time
-	End       End
+	At    time.Time
+	Until time.Time
+	End   End
 }
 
 // receive is the stored form of a [Receive]. Times are in Unix milliseconds.
@@ -47,10 +48,13 @@ type receive struct {
 	message engine.MessageID
 	queue   engine.QueueID
 	// ref is a hash of the delivery's reference, so it cannot be turned into a receipt handle.
-	ref                uint64
-	at, until          int64
-	number, prev, next int32
-	end                End
+	ref    uint64
+	at     int64
+	until  int64
+	number int32
+	prev   int32
+	next   int32
+	end    End
 }
 
 const blockSize = 1024
@@ -70,7 +74,8 @@ type receives struct {
 	blocks []*block
 	byRef  map[uint64]int32
 	// used is the highest row ever allocated. free is the head of the free list.
-	used, free int32
+	used int32
+	free int32
 }
 
 func (rs *receives) row(i int32) *receive { return &rs.blocks[i/blockSize].rows[i%blockSize] }

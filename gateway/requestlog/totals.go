@@ -11,8 +11,9 @@ const HistorySeconds = 600
 
 // SecondTotals counts the calls that ended in one second.
 type SecondTotals struct {
-	Calls, Errors int64
-	unix          int64
+	Calls  int64
+	Errors int64
+	unix   int64
 }
 
 // latencyBounds are the upper bounds of the latency buckets.
@@ -39,7 +40,8 @@ type ActionTotals struct {
 	Took time.Duration
 	// Empty counts empty receives. FailedEntries counts failed entries of successful
 	// batches.
-	Empty, FailedEntries uint64
+	Empty         uint64
+	FailedEntries uint64
 	// Errors counts failed calls by their code and status.
 	Errors  map[ErrorKind]uint64
 	buckets [len(latencyBounds) + 1]uint64

@@ -33,9 +33,12 @@ type Trace struct {
 	sns          bool
 	topic        string
 	// askedMS is when a receive began, and atMS when the engine returned, in Unix time.
-	askedMS, atMS    int64
-	messages         int
-	span, held, late time.Duration
+	askedMS  int64
+	atMS     int64
+	messages int
+	span     time.Duration
+	held     time.Duration
+	late     time.Duration
 }
 
 // Begin returns a trace that collects the activity of one request by who, until [Trace.End] adds it to the

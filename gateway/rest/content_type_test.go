@@ -57,7 +57,12 @@ func TestFalseContentTypeIsAnOrdinaryAttribute(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
 	q := e.create(`{"name":"q"}`)
-	for _, claim := range []struct{ body, attributeType, value, want string }{
+	for _, claim := range []struct {
+		body          string
+		attributeType string
+		value         string
+		want          string
+	}{
 		{"{", "String", "json", "text"},
 		{"1", "String.x", "json", "text"},
 		{"1", "String", "v8", "text"},

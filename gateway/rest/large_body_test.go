@@ -50,7 +50,10 @@ func TestUploadAndDownloadBytes(t *testing.T) {
 	).get("messages.0.receiptHandle")
 
 	for _, test := range []struct {
-		ask, ifRange, got, contentRange string
+		ask          string
+		ifRange      string
+		got          string
+		contentRange string
 	}{
 		{"", "", body, ""},
 		{"bytes=1048575-", `"` + sum + `"`, "\xffend", "bytes 1048575-1048578/1048579"},

@@ -24,7 +24,8 @@ type Limits struct {
 	// LiveRate limits the calls per second from one address under /live/v1. ForgedRate limits
 	// calls that have only forged handles. Separate limits keep an attacker from locking out
 	// workers behind the same proxy.
-	LiveRate, ForgedRate int
+	LiveRate   int
+	ForgedRate int
 }
 
 // DefaultLimits returns the limits of "queues serve".

@@ -30,9 +30,10 @@ func TestSendIsAtomic(t *testing.T) {
 	good := map[string]string{q: bodyOf(1024), fifo: `{"body":"b","groupId":"g","dedupId":"d","delaySeconds":0}`}
 
 	for _, test := range []struct {
-		queue, message string
-		status         int
-		code           string
+		queue   string
+		message string
+		status  int
+		code    string
 	}{
 		{q, `null`, 400, "invalid_request"},
 		{q, `{"body":"\u0000"}`, 400, "invalid_message_contents"},

@@ -90,7 +90,11 @@ func (*API) getCounts(r *request) (any, error) {
 func (api *API) updateQueue(r *request) (any, error) {
 	var in struct {
 		edit
-		ID, Slug, Name, Type, Partitions json.RawMessage
+		ID         json.RawMessage
+		Slug       json.RawMessage
+		Name       json.RawMessage
+		Type       json.RawMessage
+		Partitions json.RawMessage
 	}
 	g, err := r.openAndDecode(engine.ActionConfigure, &in)
 	if err != nil {

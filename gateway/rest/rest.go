@@ -40,7 +40,8 @@ type API struct {
 	// sqs changes queues by the rules that all APIs share.
 	sqs *compat.Service
 	// live and forged count calls under /live/v1 by address.
-	live, forged engine.Limiter[string]
+	live   engine.Limiter[string]
+	forged engine.Limiter[string]
 }
 
 // New returns the Queues API.

@@ -20,7 +20,8 @@ const (
 
 // route is one operation.
 type route struct {
-	method, path string
+	method string
+	path   string
 	// action is the operationId, and the name in the log and the metrics.
 	action string
 	// status is the success status of a response with a body; zero means 200.
@@ -106,7 +107,11 @@ var router = sync.OnceValue(func() *jsonapi.Router[*route] {
 })
 
 // variables holds the path variables. Absent ones are empty.
-type variables struct{ project, queue, redrive string }
+type variables struct {
+	project string
+	queue   string
+	redrive string
+}
 
 // findRoute returns the request's operation and sets its path variables.
 func (r *request) findRoute() (*route, error) {

@@ -139,7 +139,10 @@ func appendQuery(b []byte, query string) []byte {
 		return b
 	}
 
-	type param struct{ name, value string }
+	type param struct {
+		name  string
+		value string
+	}
 	params := make([]param, 0, 1+strings.Count(query, "&"))
 	for pair := range strings.SplitSeq(query, "&") {
 		name, value, _ := strings.Cut(pair, "=")

@@ -39,7 +39,8 @@ type Claim struct {
 	// KeyID is the ID of the access key.
 	KeyID string
 	// Region and Service are what the request was signed for.
-	Region, Service string
+	Region  string
+	Service string
 
 	parts parts
 	// scope is DATE/REGION/SERVICE/aws4_request.

@@ -94,13 +94,16 @@ func TestAWSVectors(t *testing.T) {
 		Refused         bool
 	}
 	var vectors []struct {
-		Name, Method, Target, Body string
-		Headers                    []header
-		Token                      string `json:"session_token"`
-		TokenSigned                bool   `json:"token_signed"`
-		PayloadHash                bool   `json:"payload_hash_header"`
-		HeaderForm                 form   `json:"header_form"`
-		QueryForm                  form   `json:"query_form"`
+		Name        string
+		Method      string
+		Target      string
+		Body        string
+		Headers     []header
+		Token       string `json:"session_token"`
+		TokenSigned bool   `json:"token_signed"`
+		PayloadHash bool   `json:"payload_hash_header"`
+		HeaderForm  form   `json:"header_form"`
+		QueryForm   form   `json:"query_form"`
 	}
 	load(t, "aws.json", &vectors)
 	now := time.Date(2015, 8, 30, 12, 36, 0, 0, time.UTC)
@@ -163,14 +166,19 @@ func TestAWSVectors(t *testing.T) {
 func TestSQSVectors(t *testing.T) {
 	t.Parallel()
 	var vectors []struct {
-		Name, Method, Target, Body string
-		Headers                    []header
-		Changes                    []struct {
-			Name, Expect string
-			Now          time.Time
-			Target, Body *string
-			Set          map[string]string `json:"set_headers"`
-			Remove       []string          `json:"remove_headers"`
+		Name    string
+		Method  string
+		Target  string
+		Body    string
+		Headers []header
+		Changes []struct {
+			Name   string
+			Expect string
+			Now    time.Time
+			Target *string
+			Body   *string
+			Set    map[string]string `json:"set_headers"`
+			Remove []string          `json:"remove_headers"`
 		}
 	}
 	load(t, "sqs.json", &vectors)

@@ -44,9 +44,10 @@ func TestErrorTextsDoNotRevealTheReason(t *testing.T) {
 func TestHosts(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		signed, sent string
-		forwarded    []string
-		refused      bool
+		signed    string
+		sent      string
+		forwarded []string
+		refused   bool
 	}{
 		"Same":                  {signed: "localhost:9324", sent: "localhost:9324"},
 		"SignedWithoutPort":     {signed: "localhost", sent: "localhost:9324"},
@@ -76,8 +77,9 @@ func TestHosts(t *testing.T) {
 func TestPaths(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
-		signed, sent string
-		want         Code
+		signed string
+		sent   string
+		want   Code
 	}{
 		{signed: "/http://localhost:9324/111122223333/jobs", sent: "/http://localhost:9324/111122223333/jobs"},
 		{signed: "/a/../jobs//", sent: "/a/../jobs//"},

@@ -47,13 +47,15 @@ func Connector(transports Transports, profiles *Profiles) upstream.Connect {
 }
 
 type client struct {
-	queueURL, region string
+	queueURL string
+	region   string
 	// endpoint is the SQS endpoint, and identityEndpoint is the STS endpoint.
-	endpoint, identityEndpoint string
-	isAWS                      bool
-	transport                  http.RoundTripper
-	credentials                *credentials
-	signer                     *v4.Signer
+	endpoint         string
+	identityEndpoint string
+	isAWS            bool
+	transport        http.RoundTripper
+	credentials      *credentials
+	signer           *v4.Signer
 }
 
 var (

@@ -146,7 +146,12 @@ func wantError(t *testing.T, err error, code engine.Code, text string) {
 func anyTransport(string) (http.RoundTripper, error) { return http.DefaultTransport, nil }
 
 func TestEndpointsAndRegionComeFromTheURL(t *testing.T) {
-	for _, c := range []struct{ base, given, region, identity string }{
+	for _, c := range []struct {
+		base     string
+		given    string
+		region   string
+		identity string
+	}{
 		{"https://sqs.eu-west-1.amazonaws.com/", "", "eu-west-1", "https://sts.eu-west-1.amazonaws.com/"},
 		{"https://sqs-fips.us-east-2.amazonaws.com/", "us-east-2", "us-east-2", "https://sts.us-east-2.amazonaws.com/"},
 		{"https://sqs.cn-north-1.amazonaws.com.cn/", "", "cn-north-1", "https://sts.cn-north-1.amazonaws.com.cn/"},

@@ -28,7 +28,10 @@ type Profiles struct {
 }
 
 // profileKey includes the region, because the region selects the STS endpoint at which a role is assumed.
-type profileKey struct{ profile, region string }
+type profileKey struct {
+	profile string
+	region  string
+}
 
 // credentials returns the shared credential cache for an AWS profile and region, creating it on first use.
 // An empty profile selects the SDK's default chain.

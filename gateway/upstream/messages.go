@@ -141,10 +141,11 @@ func entryOf(index int, m *engine.NewMessage) map[string]any {
 }
 
 type message struct {
-	ID                  string `json:"MessageId"`
-	ReceiptHandle, Body string
-	Attributes          map[string]string
-	MessageAttributes   map[string]attribute
+	ID                string `json:"MessageId"`
+	ReceiptHandle     string
+	Body              string
+	Attributes        map[string]string
+	MessageAttributes map[string]attribute
 }
 
 // Receive makes one ReceiveMessage call to the upstream, requesting all attributes.

@@ -31,21 +31,24 @@ var chartTemplate = template.Must(template.New("").Parse(
 `))
 
 type chart struct {
-	Width, Height int
-	Panels        []panel
+	Width  int
+	Height int
+	Panels []panel
 }
 
 type panel struct {
-	X, Y  int
+	X     int
+	Y     int
 	Title string
 	Bars  []bar
 }
 
 type bar struct {
-	Y, Length int
-	System    string
-	IsQueues  bool
-	Median    float64
+	Y        int
+	Length   int
+	System   string
+	IsQueues bool
+	Median   float64
 }
 
 // writeChart writes the median rates to an SVG file, in two columns of panels. Each panel has its own scale.

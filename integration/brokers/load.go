@@ -74,7 +74,9 @@ func receiveOne(ctx context.Context, c client) (int, error) {
 
 // sendPlan describes a phase that sends messages with consecutive IDs.
 type sendPlan struct {
-	firstID, limit, batch int
+	firstID int
+	limit   int
+	batch   int
 	// deadline, unless zero, ends the phase even if fewer than limit messages were sent.
 	deadline time.Time
 	// due, unless nil, returns the earliest time at which to send a message.

@@ -22,12 +22,23 @@ import (
 
 // settings holds the command-line flags.
 type settings struct {
-	binary, baseline, dataDir, profileDir  string
-	systems, scenarios, chart              string
-	rounds, connections, backlog, messages int
-	rates                                  rates
-	phase, syncDelay, warmUpLimit          time.Duration
-	regression, short                      bool
+	binary      string
+	baseline    string
+	dataDir     string
+	profileDir  string
+	systems     string
+	scenarios   string
+	chart       string
+	rounds      int
+	connections int
+	backlog     int
+	messages    int
+	rates       rates
+	phase       time.Duration
+	syncDelay   time.Duration
+	warmUpLimit time.Duration
+	regression  bool
+	short       bool
 	// tools is not a flag. It has the path that each installer printed.
 	tools map[installer]string
 }

@@ -14,7 +14,10 @@ type report struct {
 	values       map[cell][]float64
 }
 
-type cell struct{ measurement, system string }
+type cell struct {
+	measurement string
+	system      string
+}
 
 func newReport(systems []string) *report {
 	return &report{systems: systems, values: map[cell][]float64{}}

@@ -20,7 +20,8 @@ type step func(*trial, context.Context) error
 type scenario struct {
 	steps func(settings) []step
 	// durable and minimalClient restrict the scenario to the systems that have these properties.
-	durable, minimalClient bool
+	durable       bool
+	minimalClient bool
 	// warm means that each system has one server for all rounds, which the first step warms up.
 	warm bool
 }
@@ -64,8 +65,9 @@ func (t *trial) measureBodySize(ctx context.Context, kib int) error {
 
 	total := 0
 	for _, phase := range []struct {
-		name               string
-		connections, batch int
+		name        string
+		connections int
+		batch       int
 	}{{"send on 1 connection", 1, 1}, {"send", t.connections, 1}, {"send in batches", t.connections, batchSize}} {
 		err := t.measureRate(ctx, q.name+" "+phase.name, func() (int, time.Time, error) {
 			plan := sendPlan{firstID: total, limit: maxPhaseBytes / (kib << 10), batch: phase.batch, deadline: time.Now().Add(t.phase)}
@@ -242,8 +244,9 @@ func (t *trial) measureDisk(ctx context.Context, q queue) error {
 
 // queue describes a queue and its messages.
 type queue struct {
-	name                  string
-	bodies, escapedBodies *bodies
+	name          string
+	bodies        *bodies
+	escapedBodies *bodies
 	// groups is the number of message groups of a FIFO queue, or zero. Only the minimal client supports it.
 	groups int
 }

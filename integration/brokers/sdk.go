@@ -27,7 +27,10 @@ func configureQueuesSDK(ctx context.Context, s *server, o settings) error {
 		return fmt.Errorf("%s: %w", create, err)
 	}
 
-	var key struct{ ID, Secret string }
+	var key struct {
+		ID     string
+		Secret string
+	}
 	if err := json.Unmarshal(output, &key); err != nil {
 		return err
 	}

@@ -15,7 +15,11 @@ import (
 )
 
 // cpuTimes is the user and system time that a server and its client, this program, have used since they started.
-type cpuTimes struct{ nodes, database, client time.Duration }
+type cpuTimes struct {
+	nodes    time.Duration
+	database time.Duration
+	client   time.Duration
+}
 
 func (s *server) cpuTimes() (times cpuTimes, err error) {
 	if times.client, err = processCPU(os.Getpid()); err != nil {

@@ -12,7 +12,10 @@ import (
 // grant lists the actions and the queue and topic names that a client's policy allows, separated by
 // spaces. Actions belong to SQS unless they start with "sns:". A trailing "?" marks an action that only
 // some runs need.
-type grant struct{ actions, names string }
+type grant struct {
+	actions string
+	names   string
+}
 
 // Parts of grants.
 const (
@@ -55,7 +58,9 @@ func splitAction(action string) (service, name string) {
 type rejection struct {
 	// code is the server's error code, text is what the client must report, and why explains the rejection
 	// in the report.
-	code, text, why string
+	code string
+	text string
+	why  string
 }
 
 // endpointToken is the token in QUEUES_TOKEN_ENDPOINT. It starts with its ID.
@@ -103,8 +108,11 @@ func (g grant) verify(log string) (why []string) {
 	used := map[string]bool{}
 	for line := range strings.Lines(log) {
 		var l struct {
-			Code, Action, Permission, Principal string
-			Status                              int
+			Code       string
+			Action     string
+			Permission string
+			Principal  string
+			Status     int
 		}
 		if json.Unmarshal([]byte(line), &l) != nil {
 			continue

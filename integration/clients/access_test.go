@@ -8,7 +8,11 @@ import (
 func TestPolicyMustBeMinimal(t *testing.T) {
 	t.Parallel()
 	const sent = `{"permission":"sqs:SendMessage","principal":"arn:aws:iam::000000000000:user/client"}` + "\n"
-	for name, test := range map[string]struct{ actions, log, want string }{
+	for name, test := range map[string]struct {
+		actions string
+		log     string
+		want    string
+	}{
 		"Exact":      {"SendMessage", sent, ""},
 		"Sometimes":  {"SendMessage PurgeQueue?", sent, ""},
 		"TooMuch":    {"SendMessage PurgeQueue", sent, "allows PurgeQueue"},
@@ -30,8 +34,9 @@ func TestRejectionMustMatch(t *testing.T) {
 	t.Parallel()
 	r := rejection{code: "InvalidSecurity", text: "Version 4"}
 	for name, test := range map[string]struct {
-		said, code string
-		ok         bool
+		said string
+		code string
+		ok   bool
 	}{
 		"Refused":   {"not ok push: use Version 4", "InvalidSecurity", true},
 		"GotIn":     {"ok push", "InvalidSecurity", false},

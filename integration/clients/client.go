@@ -48,7 +48,8 @@ type client struct {
 	pip []string
 	// maven is a profile of java/pom.xml, whose libraries are installed in $home/lib. class is the
 	// script in that directory, which is compiled into $home/classes.
-	maven, class string
+	maven string
+	class string
 	// cargo is true for the crate in rust, which is built in $home/target.
 	cargo bool
 	// module is the directory of a Go module and its file, such as "go-v2/go.mod";

@@ -21,10 +21,12 @@ type example struct {
 	// section is the heading.
 	section string
 	// file is where the section's code is saved. wrapper, if set, surrounds the code, which replaces %s.
-	file, wrapper string
+	file    string
+	wrapper string
 	// before and after are the shell commands around the section's commands, for what the guide leaves to the
 	// reader. They can use $home and $scripts.
-	before, after string
+	before string
+	after  string
 }
 
 const (
@@ -153,7 +155,11 @@ func (p *runner) runExample(ctx context.Context, c client, home string) (printed
 func (p *runner) holds(ctx context.Context, n *nodes, queue string, want int) bool {
 	out, err := newCommand(ctx, p.server, "show", queue, "-n0", "--json", "--region=us-east-1", "--server", n.servers[0].Addresses().Admin).Output()
 	var shown struct {
-		Queue struct{ Visible, InFlight, Delayed int }
+		Queue struct {
+			Visible  int
+			InFlight int
+			Delayed  int
+		}
 	}
 	return err == nil && json.Unmarshal(out, &shown) == nil && shown.Queue.Visible+shown.Queue.InFlight+shown.Queue.Delayed == want
 }

@@ -21,8 +21,11 @@ import (
 type runner struct {
 	// server is the built server, scripts this program's directory, cache where
 	// installations are kept, work the run's temporary directory.
-	server, scripts, cache, work string
-	debian                       *debian
+	server  string
+	scripts string
+	cache   string
+	work    string
+	debian  *debian
 	// store is the URL of a database; empty for data directories.
 	store string
 	// lock is the cache's lock file.

@@ -78,7 +78,10 @@ func TestRouting(t *testing.T) {
 
 	t.Run("other requests take turns", func(t *testing.T) {
 		late := `{"MessageBody":"` + strings.Repeat("x", 100_000) + `","QueueUrl":"` + queueURL("jobs") + `"}`
-		for _, c := range []struct{ path, body string }{{"/", "{}"}, {"/", late}, {"/live/v1/acknowledge", "{}"}, {"/v1/projects/000000000000/queues", "{}"}} {
+		for _, c := range []struct {
+			path string
+			body string
+		}{{"/", "{}"}, {"/", late}, {"/live/v1/acknowledge", "{}"}, {"/v1/projects/000000000000/queues", "{}"}} {
 			nodes := map[string]int{}
 			for range 40 {
 				nodes[must(t, plain(t, "POST", front+c.path, c.body))]++

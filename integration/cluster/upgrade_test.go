@@ -23,8 +23,9 @@ var older = flag.String("older", binary, "the program to upgrade from, which mus
 
 // traffic is clients that never repeat a call.
 type traffic struct {
-	t             *testing.T
-	sent, deleted atomic.Int64
+	t       *testing.T
+	sent    atomic.Int64
+	deleted atomic.Int64
 }
 
 func (tr *traffic) call(action string, in request.Args, out any) bool {

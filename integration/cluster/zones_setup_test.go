@@ -65,7 +65,8 @@ func (z zone) others() (others []zone) {
 type cluster struct {
 	t *testing.T
 	// dir has the configuration files and the data, and logs has a file for each program.
-	dir, logs string
+	dir  string
+	logs string
 	// synchronous is false if the cluster has Patroni's default replication.
 	synchronous bool
 	// client calls from the namespace outside.

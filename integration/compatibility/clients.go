@@ -8,17 +8,24 @@ import (
 
 // client is how the round trip of one real client went.
 type client struct {
-	Name, Version, Protocol string
+	Name     string
+	Version  string
+	Protocol string
 	// Outcome is passed, failed or skipped; Reason says why, unless it passed.
-	Outcome, Reason string
-	Steps           []step
+	Outcome string
+	Reason  string
+	Steps   []step
 	// Refused is the error that a server with keys answers; empty for none.
 	Refused string
 }
 
 // step is one part of a round trip, with the same outcomes. A step is skipped
 // if the client does not support it.
-type step struct{ Name, Outcome, Reason string }
+type step struct {
+	Name    string
+	Outcome string
+	Reason  string
+}
 
 // readClients reads the results that integration/clients writes. A file without
 // clients is an error.

@@ -13,7 +13,8 @@ import (
 // test is a test or subtest of a run.
 type test struct {
 	// suite is the last element of the package's path, such as "sqs".
-	suite, name string
+	suite string
+	name  string
 	// outcome is "pass", "fail" or "skip", or empty if the test did not end.
 	outcome string
 	// attributes has the values of T.Attr by key.
@@ -47,7 +48,14 @@ func readTests(events []byte) ([]*test, error) {
 		output strings.Builder
 	)
 	for line := range bytes.Lines(events) {
-		var event struct{ Action, Package, Test, Output, Key, Value string }
+		var event struct {
+			Action  string
+			Package string
+			Test    string
+			Output  string
+			Key     string
+			Value   string
+		}
 		if err := json.Unmarshal(line, &event); err != nil {
 			return nil, fmt.Errorf("go test printed %q, which is not an event: %w", line, err)
 		}

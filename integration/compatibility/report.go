@@ -41,11 +41,16 @@ func (r *report) check() error {
 
 // counts describes a group of conformance cases.
 type counts struct {
-	Cases, Observed, Documented, Inferred int
+	Cases      int
+	Observed   int
+	Documented int
+	Inferred   int
 	// InferredText counts the observed and documented cases that compare a guessed error text.
-	InferredText          int
-	Portable, JSON, Query int
-	Differences           int
+	InferredText int
+	Portable     int
+	JSON         int
+	Query        int
+	Differences  int
 }
 
 func (c *counts) add(t *test) {

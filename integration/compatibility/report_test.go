@@ -48,7 +48,10 @@ var sampleInputs = map[string]string{
 }
 
 // edit replaces a text in the sample inputs. The zero value changes nothing.
-type edit struct{ from, to string }
+type edit struct {
+	from string
+	to   string
+}
 
 // generate runs the command on the edited sample inputs, and returns the contents of the report in dir.
 func generate(t *testing.T, dir string, change edit, flags ...string) (string, error) {
@@ -143,9 +146,10 @@ func TestFailureWritesNoReport(t *testing.T) {
 		buildError = `{"Action":"build-output","Output":"no such type"}` + "\n" + `{"Action":"fail","Package":"i/sqs"}` + "\n"
 	)
 	for name, tt := range map[string]struct {
-		from, to string
-		flags    []string
-		want     string
+		from  string
+		to    string
+		flags []string
+		want  string
 	}{
 		"FailedCase":               {from: "pass" + testEnd, to: "fail" + testEnd, want: "sqs/TestGrant/Guess/Query did not pass"},
 		"SkippedCase":              {from: "pass" + testEnd, to: "skip" + testEnd, want: "sqs/TestGrant/Guess/Query did not pass"},

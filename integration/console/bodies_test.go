@@ -63,7 +63,11 @@ func TestBodiesInXMLAndBase64(t *testing.T) {
 	s.create("jobs")
 	p := open(t, s.console, "/")
 	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
-	for _, b := range []struct{ name, body, want string }{
+	for _, b := range []struct {
+		name string
+		body string
+		want string
+	}{
 		{
 			"xml", `<?xml version="1.0"?><label id="7"><to><city>Malmö</city><note><![CDATA[Ring <twice>]]></note>` +
 				`<way>` + strings.Repeat("Up the stairs, then left. ", 5) + `</way></to><fragile/></label>`,

@@ -15,8 +15,9 @@ import (
 // manualClockServer is an in-process server with a manual clock.
 type manualClockServer struct {
 	// Endpoint and Console are the URLs of the SQS API and of the admin port.
-	Endpoint, Console string
-	Clock             *storetest.ManualClock
+	Endpoint string
+	Console  string
+	Clock    *storetest.ManualClock
 
 	stop    context.CancelFunc
 	stopped <-chan struct{}

@@ -27,8 +27,9 @@ func TestDeliveryStatusExplanations(t *testing.T) {
 		attributes []string
 		group      string
 		// before and after run before and after the message is sent.
-		before, after func(c client, queue string)
-		want          string
+		before func(c client, queue string)
+		after  func(c client, queue string)
+		want   string
 		// question is the heading above want, if it is not the usual one.
 		question string
 		// then performs further steps once the explanation is shown.

@@ -24,7 +24,11 @@ func TestNavigationReachesEveryView(t *testing.T) {
 	}
 	p.seeNo("Migration")
 
-	for _, step := range []struct{ link, destination, heading string }{
+	for _, step := range []struct {
+		link        string
+		destination string
+		heading     string
+	}{
 		{"Topology", "Queues", "Topology"},
 		{"Topics", "Topics", "No topics yet"},
 		{"Dead letters", "Dead letters", "No dead letters"},

@@ -33,8 +33,9 @@ type page struct {
 
 // pageLog records a tab's requests, and the errors that fail the test.
 type pageLog struct {
-	mu               sync.Mutex
-	requests, faults []string
+	mu       sync.Mutex
+	requests []string
+	faults   []string
 	// allowOtherHosts allows requests to other hosts, for sign-in with an identity provider.
 	allowOtherHosts atomic.Bool
 }

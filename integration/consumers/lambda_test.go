@@ -15,8 +15,10 @@ import (
 var handlers = []struct {
 	name string
 	// again is the second batch, and dead how many messages end as dead letters.
-	again, againFIFO string
-	dead, deadFIFO   int
+	again     string
+	againFIFO string
+	dead      int
+	deadFIFO  int
 }{
 	{name: "succeed"},
 	{"throw", "a#2 throw#2 z#2", "a#2 throw#2 z#2", 3, 3},

@@ -18,9 +18,11 @@ const mappingPatience = time.Minute
 
 // mapping is the built server with one function, its queue and a dead-letter queue.
 type mapping struct {
-	t                      *testing.T
-	server                 *harness.Process
-	queue, api, runtimeAPI string
+	t          *testing.T
+	server     *harness.Process
+	queue      string
+	api        string
+	runtimeAPI string
 	// args and sockets are the same for every start of the server.
 	args    []string
 	sockets []harness.Socket

@@ -33,8 +33,9 @@ type orderedEndpoint struct {
 func (e *orderedEndpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var batch struct {
 		Messages []struct {
-			Body, GroupID string
-			ReceiveCount  int
+			Body         string
+			GroupID      string
+			ReceiveCount int
 		}
 	}
 	err := json.NewDecoder(r.Body).Decode(&batch)

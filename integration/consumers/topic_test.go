@@ -33,7 +33,10 @@ func TestHandlersGetTheEventsOfATopic(t *testing.T) {
 	}
 
 	call("Action=CreateTopic&Name=t")
-	for name, c := range map[string]struct{ handler, want string }{
+	for name, c := range map[string]struct {
+		handler string
+		want    string
+	}{
 		"a": {"node.handler", "a got hello null"},
 		"b": {"python.handler", "b got hello None"},
 		"c": {"module.queue", "a queue handler cannot take the event of a topic"},

@@ -112,7 +112,10 @@ func TestDeployFunctions(t *testing.T) {
 	cdkCommand := func(args ...string) []string {
 		return append([]string{filepath.Join(*cdk, "node_modules/.bin/cdk"), "--app", "node app.cjs", "--no-notices"}, args...)
 	}
-	for name, tool := range map[string]struct{ prepare, deploy []string }{
+	for name, tool := range map[string]struct {
+		prepare []string
+		deploy  []string
+	}{
 		"CLI":      {},
 		"OpenTofu": {[]string{tofu, "init", "-plugin-dir=" + filepath.Join(*opentofu, "plugins")}, []string{tofu, "apply", "-auto-approve", "-no-color"}},
 		"CDK":      {cdkCommand("bootstrap"), cdkCommand("deploy", "--require-approval", "never")},

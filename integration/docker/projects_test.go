@@ -19,9 +19,10 @@ const (
 
 // Each row is written for another server's image. The check runs in the container once it is ready.
 var projects = []struct {
-	name        string
-	service     service
-	check, want string
+	name    string
+	service service
+	check   string
+	want    string
 }{
 	{"FIFONameAsArrayKey", service{hook: `declare -A delays=([pay.fifo]=5)
 		for name in "${!delays[@]}"; do awslocal sqs create-queue --queue-name $name --attributes FifoQueue=true; done`}, queueNames, "pay.fifo"},

@@ -22,7 +22,10 @@ const shellHelpers = `source /run/queues/env
 `
 
 // A check is a script that runs in the container, and the output that it must print.
-type check struct{ script, want string }
+type check struct {
+	script string
+	want   string
+}
 
 // configurations combine the supported variables with the kinds of value and volume that Compose files use.
 var configurations = []struct {

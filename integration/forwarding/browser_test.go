@@ -39,12 +39,14 @@ const (
 // stack is a server with MiniStack behind it, and a browser.
 type stack struct {
 	client
-	port, adminPort string
+	port      string
+	adminPort string
 	// pagePort serves an empty page under every host name.
 	pagePort string
 	browser  *rod.Browser
 	// api and function are the IDs of an API and a function URL.
-	api, function string
+	api      string
+	function string
 }
 
 func startStack(t *testing.T) *stack {
@@ -144,7 +146,11 @@ func (s *stack) deploy() {
 	fmt.Fprintf(file, handler, s.page("localhost"))
 	check(s.t, archive.Close())
 
-	var created struct{ FunctionArn, FunctionURL, APIID string }
+	var created struct {
+		FunctionArn string
+		FunctionURL string
+		APIID       string
+	}
 	post := func(service, path, body string) {
 		check(s.t, json.Unmarshal([]byte(s.aws(service, http.MethodPost, path, "application/json", body)), &created))
 	}

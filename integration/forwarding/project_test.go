@@ -83,8 +83,9 @@ func startProject(t *testing.T) string {
 
 // client calls every service at one endpoint.
 type client struct {
-	t                *testing.T
-	endpoint, secret string
+	t        *testing.T
+	endpoint string
+	secret   string
 }
 
 // newSigner returns a signer for one request. A shared one would keep the key of the first secret.

@@ -14,8 +14,9 @@ func TestValuesAreRendered(t *testing.T) {
 	const policy = "networkPolicy.enabled=true,"
 	const peers = ` from: [{"ipBlock":{"cidr":"10.0.0.0/8"}}]`
 	for name, c := range map[string]struct {
-		values          string
-		present, absent []string
+		values  string
+		present []string
+		absent  []string
 	}{
 		"Defaults": {
 			present: []string{"kind: ServiceAccount", `serviceAccountName: "queues"`},

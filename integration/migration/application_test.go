@@ -63,8 +63,9 @@ type application struct {
 	// subscriptions has the ARN that Subscribe first returned for each topic and queue.
 	subscriptions map[[2]string]string
 	// fifoPause is locked to pause everything that sends to the FIFO topic or its FIFO queue.
-	fifoPause            sync.RWMutex
-	producers, consumers workers
+	fifoPause sync.RWMutex
+	producers workers
+	consumers workers
 	// returnsMessages is set if the test kills the server while it returns messages to AWS.
 	returnsMessages bool
 }

@@ -101,7 +101,10 @@ func drain(t testing.TB, sdk *sqs.Client, url string) {
 // BenchmarkBacklog measures how fast a backlog leaves an upstream that is 50 ms away and returns batches of five.
 func BenchmarkBacklog(b *testing.B) {
 	behavior := fakeaws.Behavior{MinLatency: 50 * time.Millisecond, MaxLatency: 50 * time.Millisecond, MinBatch: 5, MaxBatch: 5}
-	for _, backlog := range []struct{ messages, groups int }{{900, 0}, {900, 100}, {9000, 0}, {200, 1}} {
+	for _, backlog := range []struct {
+		messages int
+		groups   int
+	}{{900, 0}, {900, 100}, {9000, 0}, {200, 1}} {
 		b.Run(fmt.Sprintf("messages=%d,groups=%d", backlog.messages, backlog.groups), func(b *testing.B) {
 			c := newCluster(b, startFake(b, behavior), false)
 			c.useRealWaits()

@@ -32,7 +32,8 @@ type load struct {
 	// ignoresViolations limits the checks to lost messages.
 	ignoresViolations bool
 	// waitSeconds and timeoutSeconds are the wait time and the visibility timeout of each receive.
-	waitSeconds, timeoutSeconds int32
+	waitSeconds    int32
+	timeoutSeconds int32
 
 	mu sync.Mutex
 	// pending has the time of each send whose message has not been received, by body.

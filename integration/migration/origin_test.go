@@ -73,7 +73,8 @@ func newSDK(endpoint string, key aws.Credentials, client *http.Client) *sqs.Clie
 type origin struct {
 	sdk *sqs.Client
 	// env and args are what a server needs to reach it.
-	env, args []string
+	env  []string
+	args []string
 	// fake is nil for other servers. distant has the fake's latency and faults, which sdk bypasses.
 	fake    *fakeaws.AWS
 	distant *sqs.Client

@@ -25,8 +25,9 @@ var switches = flag.Int("switches", 10, "random switches of each queue in a long
 // switchTest switches one queue between stages under steady sends and receives.
 type switchTest struct {
 	*cluster
-	name, deadLetterQueue string
-	isFIFO                bool
+	name            string
+	deadLetterQueue string
+	isFIFO          bool
 	// direct sends to the upstream, as a producer that cannot move does.
 	direct client
 	// function is the address of the Runtime API, if the queue has a function.
@@ -35,8 +36,10 @@ type switchTest struct {
 	pace   time.Duration
 	ledger upstreamtest.Checker
 
-	cuts, invoked, failures atomic.Int64
-	firstFailure            atomic.Pointer[error]
+	cuts         atomic.Int64
+	invoked      atomic.Int64
+	failures     atomic.Int64
+	firstFailure atomic.Pointer[error]
 }
 
 // switchTestMaxReceiveCount is the lowest limit that a switch accepts without --force.

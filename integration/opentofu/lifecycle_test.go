@@ -123,7 +123,10 @@ func (a *application) drain(url string) (messages []string) {
 
 // describe returns a raw body as it is, and an envelope as enveloped does.
 func describe(body string) string {
-	var envelope struct{ Type, Message string }
+	var envelope struct {
+		Type    string
+		Message string
+	}
 	err := json.Unmarshal([]byte(body), &envelope)
 	if err == nil && envelope.Type == "Notification" {
 		return enveloped(envelope.Message)

@@ -85,7 +85,10 @@ func startWebhook(t *testing.T) string {
 
 // confirm visits the link in a SubscriptionConfirmation. It ignores other messages.
 func confirm(r *http.Request) error {
-	var message struct{ Type, SubscribeURL string }
+	var message struct {
+		Type         string
+		SubscribeURL string
+	}
 	if err := json.NewDecoder(r.Body).Decode(&message); err != nil {
 		return err
 	}

@@ -17,7 +17,11 @@ import (
 )
 
 // platforms gives each platform's name in our files, in npm's and in Python's.
-var platforms = []struct{ name, npm, wheel string }{
+var platforms = []struct {
+	name  string
+	npm   string
+	wheel string
+}{
 	{"linux-amd64", "linux-x64", "manylinux2014_x86_64.manylinux_2_17_x86_64.musllinux_1_1_x86_64"},
 	{"linux-arm64", "linux-arm64", "manylinux2014_aarch64.manylinux_2_17_aarch64.musllinux_1_1_aarch64"},
 	{"darwin-amd64", "darwin-x64", "macosx_13_0_x86_64"},

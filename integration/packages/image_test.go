@@ -18,9 +18,10 @@ import (
 
 // container runs the image. Its /data and /keys outlive each command.
 type container struct {
-	api, admin string
-	run        func(args ...string) *exec.Cmd
-	health     func() *exec.Cmd
+	api    string
+	admin  string
+	run    func(args ...string) *exec.Cmd
+	health func() *exec.Cmd
 }
 
 func (c container) serve(t *testing.T, args ...string) {
@@ -61,9 +62,11 @@ func TestImageInChroot(t *testing.T) {
 
 	var image struct {
 		Config struct {
-			User                 string
-			Env, Entrypoint, Cmd []string
-			Healthcheck          struct{ Test []string }
+			User        string
+			Env         []string
+			Entrypoint  []string
+			Cmd         []string
+			Healthcheck struct{ Test []string }
 		}
 	}
 	check(t, json.Unmarshal([]byte(read(t, saved+"/config.json")), &image))

@@ -14,7 +14,8 @@ import (
 // checkout is a small repository for our scripts. Its programs stand in for those on the PATH.
 type checkout struct {
 	*testing.T
-	root, programs string
+	root     string
+	programs string
 }
 
 func newCheckout(t *testing.T) checkout {

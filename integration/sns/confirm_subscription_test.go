@@ -20,8 +20,10 @@ func TestPendingSubscription(t *testing.T) {
 	)
 
 	for _, row := range []struct {
-		name, protocol, endpoint string
-		evidence                 Evidence
+		name     string
+		protocol string
+		endpoint string
+		evidence Evidence
 	}{
 		{name: "HTTP", protocol: "http", endpoint: unreachableURL, evidence: Inferred},
 		{name: "HTTPS", protocol: "https", endpoint: "https://subscriber.test", evidence: Inferred},
@@ -199,10 +201,11 @@ func TestConfirmSubscriptionInvalidParameters(t *testing.T) {
 	unknownToken := invalidParameter("Token")
 
 	for _, row := range []struct {
-		name               string
-		evidence           Evidence
-		topicSuffix, token string
-		want               Error
+		name        string
+		evidence    Evidence
+		topicSuffix string
+		token       string
+		want        Error
 	}{
 		{name: "RejectsNonHexadecimalToken", evidence: recording, token: "token", want: Error{Code: InvalidParameter, Text: "Invalid token"}},
 		{name: "RejectsTokenOfThreeDigits", evidence: Inferred, token: "abc", want: unknownToken},

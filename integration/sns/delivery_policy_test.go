@@ -21,7 +21,11 @@ const (
 )
 
 // deliveryPolicy has the sections of a subscription's delivery policy as JSON.
-type deliveryPolicy struct{ retries, throttle, request string }
+type deliveryPolicy struct {
+	retries  string
+	throttle string
+	request  string
+}
 
 // String returns the policy as SNS returns it, with null for each absent section.
 func (p deliveryPolicy) String() string {
@@ -149,7 +153,11 @@ func TestSubscriptionDeliveryPolicy(t *testing.T) {
 	})
 
 	const onePerSecond = `{"maxReceivesPerSecond":1}`
-	for _, row := range []struct{ name, disableOverrides, wantThrottle string }{
+	for _, row := range []struct {
+		name             string
+		disableOverrides string
+		wantThrottle     string
+	}{
 		{name: "SubscriptionOverridesTopicBySection", disableOverrides: "false", wantThrottle: tenPerSecond},
 		{name: "TopicCanDisableOverrides", disableOverrides: "true", wantThrottle: onePerSecond},
 	} {
@@ -173,9 +181,10 @@ func TestInvalidSubscriptionDeliveryPolicy(t *testing.T) {
 	retries := func(members string) string { return `{"healthyRetryPolicy":{` + members + `}}` }
 
 	for _, row := range []struct {
-		name           string
-		evidence       Evidence
-		policy, reason string
+		name     string
+		evidence Evidence
+		policy   string
+		reason   string
 	}{
 		{name: "RejectsMalformedJSON", evidence: Inferred, policy: "{x}", reason: "Invalid JSON: " + unquotedNameError},
 		{name: "RejectsUnknownMember", evidence: Inferred, policy: retries(fiveRetries + `,"x":1`), reason: "Unexpected JSON member: healthyRetryPolicy.x"},

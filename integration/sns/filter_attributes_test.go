@@ -18,10 +18,11 @@ func attributeFilter(policy string) Attributes {
 
 // attributeMatch is a policy with the attributes of the messages that it delivers and withholds.
 type attributeMatch struct {
-	name                string
-	evidence            Evidence
-	policy              string
-	delivered, withheld []messageAttributes
+	name      string
+	evidence  Evidence
+	policy    string
+	delivered []messageAttributes
+	withheld  []messageAttributes
 }
 
 func (tt attributeMatch) run(s Suite) {

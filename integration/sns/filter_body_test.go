@@ -14,10 +14,11 @@ func bodyFilter(policy string) Attributes {
 
 // bodyMatch is a policy with the messages that it delivers and withholds.
 type bodyMatch struct {
-	name                string
-	evidence            Evidence
-	policy              string
-	delivered, withheld []string
+	name      string
+	evidence  Evidence
+	policy    string
+	delivered []string
+	withheld  []string
 }
 
 func (tt bodyMatch) run(s Suite) {

@@ -127,9 +127,11 @@ func TestFilterWithinLimits(t *testing.T) {
 
 // filterRejection is a policy that both Subscribe and SetSubscriptionAttributes reject.
 type filterRejection struct {
-	name                  string
-	evidence              Evidence
-	scope, policy, reason string
+	name     string
+	evidence Evidence
+	scope    string
+	policy   string
+	reason   string
 }
 
 func (tt filterRejection) run(s Suite) {

@@ -60,10 +60,11 @@ func wantStoredFilter(t *testing.T, e *Env, subscription, scope, policy string) 
 
 // syntaxError is a policy whose error quotes the policy and names a column.
 type syntaxError struct {
-	name           string
-	evidence       Evidence
-	policy, reason string
-	column         int
+	name     string
+	evidence Evidence
+	policy   string
+	reason   string
+	column   int
 }
 
 // run tries both actions and both scopes. The quoted policy and its columns have no white space.

@@ -20,9 +20,19 @@ var rawDelivery = Attributes{"RawMessageDelivery": "true"}
 
 // envelope is the JSON document around a notification or a confirmation.
 type envelope struct {
-	Type, MessageID, SequenceNumber, TopicARN, Subject, Message, Timestamp string
-	SignatureVersion, Signature, SigningCertURL                            string
-	Token, SubscribeURL, UnsubscribeURL                                    string
+	Type             string
+	MessageID        string
+	SequenceNumber   string
+	TopicARN         string
+	Subject          string
+	Message          string
+	Timestamp        string
+	SignatureVersion string
+	Signature        string
+	SigningCertURL   string
+	Token            string
+	SubscribeURL     string
+	UnsubscribeURL   string
 
 	MessageAttributes attributeTexts
 }
@@ -30,7 +40,10 @@ type envelope struct {
 // attributeTexts are message attributes as an envelope shows them, with binary values in base64.
 type attributeTexts map[string]attributeText
 
-type attributeText struct{ Type, Value string }
+type attributeText struct {
+	Type  string
+	Value string
+}
 
 func decodeEnvelope(t *testing.T, body string) (decoded envelope) {
 	t.Helper()
@@ -48,7 +61,8 @@ func receiveEnvelope(t *testing.T, e *Env, queue Queue) envelope {
 
 // subscriber is an HTTP endpoint that only in-process servers can reach, so it is for local cases.
 type subscriber struct {
-	host, url string
+	host string
+	url  string
 	// failing makes the endpoint respond with status 500.
 	failing atomic.Bool
 	posts   chan post

@@ -17,9 +17,10 @@ func invalidAttribute(text string) Error { return Error{Code: ParameterValueInva
 type attributeRejection struct {
 	name string
 	// evidence is for Publish, and batchEvidence for PublishBatch, where the zero value means inferred.
-	evidence, batchEvidence Evidence
-	attributes              messageAttributes
-	want                    Error
+	evidence      Evidence
+	batchEvidence Evidence
+	attributes    messageAttributes
+	want          Error
 }
 
 func (tt attributeRejection) run(s Suite) {

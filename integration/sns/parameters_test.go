@@ -26,7 +26,12 @@ func TestTopicARNParameter(t *testing.T) {
 		name string
 		call callWithARN
 		// This is the evidence for each kind of wrong ARN. A field that is left out means Inferred.
-		empty, plainName, fiveElements, otherRegion, unknown, deleted Evidence
+		empty        Evidence
+		plainName    Evidence
+		fiveElements Evidence
+		otherRegion  Evidence
+		unknown      Evidence
+		deleted      Evidence
 	}{
 		{
 			name: "AddPermission", unknown: recorded("test_add_permission_errors"), deleted: AWSTest("sns/add_permission_nonexistent_topic_fails"),
@@ -214,7 +219,11 @@ func TestSubscriptionARNParameter(t *testing.T) {
 		name string
 		call callWithARN
 		// This is the evidence for each kind of wrong ARN. A field that is left out means Inferred.
-		absent, plainName, placeholder, topicARN, unknownTopic Evidence
+		absent       Evidence
+		plainName    Evidence
+		placeholder  Evidence
+		topicARN     Evidence
+		unknownTopic Evidence
 	}{
 		{
 			name: "GetSubscriptionAttributes", plainName: AWSTest("sns/get_subscription_attributes_malformed_id_rejected"), placeholder: placeholderTest,
@@ -288,8 +297,9 @@ func TestRequiredParameters(t *testing.T) {
 	s := SNS(t, AnyAction)
 
 	for _, row := range []struct {
-		action, parameter string
-		call              callWithARN
+		action    string
+		parameter string
+		call      callWithARN
 	}{
 		{action: "AddPermission", parameter: "Label", call: func(t *testing.T, e *Env, arn *string) error {
 			return errorOf(e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{TopicArn: arn, AWSAccountId: []string{foreignAccount}, ActionName: []string{"Publish"}}))

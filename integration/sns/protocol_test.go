@@ -123,8 +123,9 @@ func TestEmptyResponses(t *testing.T) {
 	s := SNS(t, AnyAction)
 
 	for _, row := range []struct {
-		action, result string
-		local          bool
+		action string
+		result string
+		local  bool
 		// call must make the action its last request.
 		call func(*testing.T, *Env)
 	}{
@@ -184,7 +185,12 @@ func TestRouting(t *testing.T) {
 	const snsVersion, sqsVersion = "&Version=2010-03-31", "&Version=2012-11-05"
 
 	// signedFor is the service in the signature's scope, or empty for an unsigned request.
-	for _, row := range []struct{ name, signedFor, form, want string }{
+	for _, row := range []struct {
+		name      string
+		signedFor string
+		form      string
+		want      string
+	}{
 		{name: "SignatureSelectsSNS", signedFor: "sns", form: "Action=AddPermission", want: snsNamespace},
 		{name: "SignatureSelectsSQS", signedFor: "sqs", form: "Action=AddPermission", want: sqsNamespace},
 		{name: "SNSSignatureOverridesVersion", signedFor: "sns", form: "Action=RemovePermission" + sqsVersion, want: snsNamespace},

@@ -17,10 +17,11 @@ func TestSetTopicAttributes(t *testing.T) {
 	reference := SNSReference("SetTopicAttributes")
 
 	for _, row := range []struct {
-		name             string
-		evidence         Evidence
-		fifo             bool
-		attribute, value string
+		name      string
+		evidence  Evidence
+		fifo      bool
+		attribute string
+		value     string
 		// normalized is the value that is read back, if it differs.
 		normalized string
 	}{
@@ -107,7 +108,9 @@ type invalidTopicAttribute struct {
 	evidence Evidence
 	fifo     bool
 	// previous is the attribute's value before the call, if it has one.
-	attribute, previous, value string
+	attribute string
+	previous  string
+	value     string
 	// reason is the error text after "Invalid parameter: ".
 	reason string
 }

@@ -124,11 +124,12 @@ func TestSubscribeInvalidEndpoints(t *testing.T) {
 	}
 
 	for _, row := range []struct {
-		name               string
-		evidence           Evidence
-		fifo               bool
-		protocol, endpoint string
-		want               Error
+		name     string
+		evidence Evidence
+		fifo     bool
+		protocol string
+		endpoint string
+		want     Error
 	}{
 		{
 			name: "RejectsUnknownProtocol", evidence: AWSTest("sns/subscribe_unknown_protocol_rejected"),
@@ -235,10 +236,11 @@ func TestSubscribeAgain(t *testing.T) {
 	conflict := invalidParameter("Attributes Reason: Subscription already exists with different attributes")
 
 	for _, row := range []struct {
-		name          string
-		evidence      Evidence
-		first, second Attributes
-		conflicts     bool
+		name      string
+		evidence  Evidence
+		first     Attributes
+		second    Attributes
+		conflicts bool
 	}{
 		{name: "ReturnsExistingSubscription", evidence: idempotent},
 		{name: "AcceptsOmittedAttributes", evidence: idempotent, first: rawAndFiltered},

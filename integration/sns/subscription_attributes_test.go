@@ -95,10 +95,12 @@ func TestSetSubscriptionAttributes(t *testing.T) {
 	anyCase := AWSTest("sns/raw_message_delivery_flag_is_case_insensitive_and_reads_back_lowercase")
 
 	for _, row := range []struct {
-		name                   string
-		evidence               Evidence
-		attribute, value, want string
-		local                  bool
+		name      string
+		evidence  Evidence
+		attribute string
+		value     string
+		want      string
+		local     bool
 	}{
 		{name: "LowercasesRawDeliveryTrue", evidence: anyCase, attribute: "RawMessageDelivery", value: "TRUE", want: "true"},
 		{name: "LowercasesRawDeliveryFalse", evidence: anyCase, attribute: "RawMessageDelivery", value: "False", want: "false"},
@@ -140,7 +142,10 @@ func TestSetSubscriptionAttributes(t *testing.T) {
 
 		setSubscriptionAttribute(t, e, subscription, "RawMessageDelivery", "FALSE")
 
-		var got struct{ Type, Message string }
+		var got struct {
+			Type    string
+			Message string
+		}
 		e.WantSettled(t, func() error {
 			e.Publish(t, topic, "wrapped")
 			message := e.ReceiveOne(t, queue)
@@ -160,8 +165,9 @@ func TestSetSubscriptionAttributes(t *testing.T) {
 	})
 
 	for _, row := range []struct {
-		name, value string
-		evidence    Evidence
+		name     string
+		value    string
+		evidence Evidence
 	}{
 		{name: "EmptyValueRemovesFilterPolicyAndScope", value: "", evidence: subscriptionFieldsTest},
 		{name: "EmptyObjectRemovesFilterPolicyAndScope", value: "{}", evidence: Inferred},
@@ -187,7 +193,12 @@ func TestSetSubscriptionAttributes(t *testing.T) {
 	s.Portable("RemovingFilterPolicyResetsScope", Inferred, func(t *testing.T, e *Env) {
 		subscription := newSubscription(t, e, nil)
 
-		for _, step := range []struct{ attribute, value, wantPolicy, wantScope string }{
+		for _, step := range []struct {
+			attribute  string
+			value      string
+			wantPolicy string
+			wantScope  string
+		}{
 			{attribute: "FilterPolicyScope", value: "MessageBody", wantPolicy: Absent, wantScope: Absent},
 			{attribute: "FilterPolicy", value: nestedFilter, wantPolicy: nestedFilter, wantScope: "MessageBody"},
 			{attribute: "FilterPolicy", value: "{}", wantPolicy: Absent, wantScope: Absent},
@@ -228,8 +239,11 @@ func TestInvalidSubscriptionAttributes(t *testing.T) {
 	for _, row := range []struct {
 		name string
 		// If subscribeEvidence is left out, it means Inferred.
-		evidence, subscribeEvidence Evidence
-		attribute, value, reason    string
+		evidence          Evidence
+		subscribeEvidence Evidence
+		attribute         string
+		value             string
+		reason            string
 	}{
 		{
 			name: "RejectsEmptyRawDelivery", evidence: validation,

@@ -96,9 +96,10 @@ func TestValidTags(t *testing.T) {
 	s := SNS(t, "TagResource")
 
 	for _, row := range []struct {
-		name                     string
-		evidence, createEvidence Evidence
-		tags                     []types.Tag
+		name           string
+		evidence       Evidence
+		createEvidence Evidence
+		tags           []types.Tag
 	}{
 		{
 			name: "AcceptsKeyOf128Characters", tags: []types.Tag{tag(strings.Repeat("x", 128), "v")},

@@ -124,10 +124,11 @@ func TestAddPermission(t *testing.T) {
 	outOfScope := invalidParameter("Policy statement action out of service scope!")
 	invalidAccount := invalidParameter("A provided account ID is not valid")
 	for _, row := range []struct {
-		name            string
-		evidence        Evidence
-		account, action string
-		want            Error
+		name     string
+		evidence Evidence
+		account  string
+		action   string
+		want     Error
 	}{
 		{
 			name: "RejectsUnknownAction", evidence: AWSTest("sns/add_permission_invalid_action_rejected"),
@@ -203,8 +204,10 @@ func TestTopicPolicyAttribute(t *testing.T) {
 	})
 
 	for _, row := range []struct {
-		name, policy             string
-		evidence, createEvidence Evidence
+		name           string
+		policy         string
+		evidence       Evidence
+		createEvidence Evidence
 	}{
 		{name: "RejectsMalformedJSON", policy: "{policy", evidence: invalidPolicy, createEvidence: AWSTest("sns/create_topic_invalid_attribute_creates_nothing")},
 		{name: "RejectsPlainText", policy: "policy", evidence: Inferred, createEvidence: Inferred},

@@ -74,8 +74,10 @@ func TestUnsubscribe(t *testing.T) {
 	})
 
 	for _, row := range []struct {
-		name, protocol, endpoint string
-		evidence                 Evidence
+		name     string
+		protocol string
+		endpoint string
+		evidence Evidence
 	}{
 		{name: "RejectsPendingEmailSubscription", protocol: "email", endpoint: emailAddress, evidence: AWSTest("sns/unsubscribe_pending_subscription_rejected")},
 		{name: "RejectsPendingHTTPSubscription", protocol: "http", endpoint: unreachableURL, evidence: Inferred},

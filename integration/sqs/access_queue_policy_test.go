@@ -48,7 +48,12 @@ func TestQueuePolicyAccess(t *testing.T) {
 		e.WantCounts(t, queue, Counts{})
 	})
 
-	for _, tt := range []struct{ name, awsTest, otherName, otherRegion string }{
+	for _, tt := range []struct {
+		name        string
+		awsTest     string
+		otherName   string
+		otherRegion string
+	}{
 		{
 			name: "GrantsNothingForOtherQueue", otherName: "invoices", otherRegion: "us-east-1",
 			awsTest: "sqs/queue_policy_statement_for_another_queue_grants_nothing",

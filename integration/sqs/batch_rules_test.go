@@ -19,7 +19,13 @@ type batchAction struct {
 	// call sends a batch with one entry for each ID. Entries that need a receipt handle all get the same one.
 	call func(t *testing.T, e *Env, queue Queue, handle *string, ids ...*string) (output any, err error)
 	// The evidence that AWS applies each rule to this action.
-	emptyBatch, tenEntries, repeatedID, emptyID, idWithSpace, idWithPeriod, longID Evidence
+	emptyBatch   Evidence
+	tenEntries   Evidence
+	repeatedID   Evidence
+	emptyID      Evidence
+	idWithSpace  Evidence
+	idWithPeriod Evidence
+	longID       Evidence
 }
 
 var entryIDTest = AWSTest("sqs/batch_entry_id_character_and_length_rules_rejected")

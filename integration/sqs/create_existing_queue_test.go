@@ -35,9 +35,10 @@ func TestCreateExistingQueue(t *testing.T) {
 	nameConflict := AWSTest("sqs/queue_name_exists", "sqs/create_queue_name_conflict_different_attributes_rejected")
 
 	for _, tt := range []struct {
-		name          string
-		evidence      Evidence
-		first, second Attributes
+		name     string
+		evidence Evidence
+		first    Attributes
+		second   Attributes
 	}{
 		{name: "AcceptsNoAttributes", evidence: recorded, first: Attributes{"DelaySeconds": "5"}},
 		{
@@ -72,8 +73,10 @@ func TestCreateExistingQueue(t *testing.T) {
 		evidence Evidence
 		fifo     bool
 		// The queue is created with first, then set to changed unless that is nil, and then created with second.
-		first, changed, second Attributes
-		want                   Error
+		first   Attributes
+		changed Attributes
+		second  Attributes
+		want    Error
 	}{
 		{
 			name: "RejectsDifferentDelay", evidence: recorded,
@@ -292,7 +295,8 @@ func TestCreateExistingQueueWithPolicy(t *testing.T) {
 		name     string
 		evidence Evidence
 		// The second call's policy has to in place of from.
-		from, to string
+		from     string
+		to       string
 		conflict bool
 	}{
 		{name: "IgnoresDifferentSid", evidence: compared, from: "first", to: "second"},

@@ -49,9 +49,11 @@ func TestEncryptionAttributes(t *testing.T) {
 	})
 
 	for _, tt := range []struct {
-		name                   string
-		evidence               Evidence
-		created, changed, want Attributes
+		name     string
+		evidence Evidence
+		created  Attributes
+		changed  Attributes
+		want     Attributes
 	}{
 		{
 			name: "RemovingKeyLeavesManagedEncryptionOff", evidence: setAndReset,

@@ -52,9 +52,10 @@ func TestFairQueuePriority(t *testing.T) {
 	})
 
 	for _, tt := range []struct {
-		name                             string
-		groupInFlight, ungroupedInFlight int
-		want                             []string
+		name              string
+		groupInFlight     int
+		ungroupedInFlight int
+		want              []string
 	}{
 		{name: "GroupWith29InFlightIsQuiet", groupInFlight: 29, want: []string{"busy-next", "other-1"}},
 		{name: "GroupWith30InFlightIsNoisy", groupInFlight: 30, want: []string{"other-1"}},
@@ -147,7 +148,10 @@ func TestFairQueueGroupIDs(t *testing.T) {
 		e.WantMessages(t, queue, "b", "b")
 	})
 
-	for _, tt := range []struct{ name, group string }{
+	for _, tt := range []struct {
+		name  string
+		group string
+	}{
 		{name: "Accepts128Characters", group: strings.Repeat("g", 128)},
 		{name: "AcceptsPunctuation", group: "shop:eu/west-1_a.b!"},
 	} {

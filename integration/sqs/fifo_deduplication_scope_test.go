@@ -124,7 +124,8 @@ func TestDeduplicationScopeChange(t *testing.T) {
 	for _, tt := range []struct {
 		name      string
 		evidence  Evidence
-		from, to  string
+		from      string
+		to        string
 		wantPerID int
 	}{
 		{name: "QueueScopeLastsBrieflyAfterChange", evidence: LocalStackRecording("sqs/test_sqs.py", "test_fifo_change_to_high_throughput_after_creation"), from: "queue", to: "messageGroup", wantPerID: 1},

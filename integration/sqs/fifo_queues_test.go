@@ -79,11 +79,12 @@ func TestFIFOSendAfterRejection(t *testing.T) {
 	const groupRequired = "The request must contain the parameter MessageGroupId."
 
 	for _, tt := range []struct {
-		name                   string
-		evidence               Evidence
-		attributes             Attributes
-		group, deduplicationID *string
-		want                   Error
+		name            string
+		evidence        Evidence
+		attributes      Attributes
+		group           *string
+		deduplicationID *string
+		want            Error
 	}{
 		{
 			name: "SucceedsAfterMissingGroup",

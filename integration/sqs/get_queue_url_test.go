@@ -61,9 +61,10 @@ func TestGetQueueUrl(t *testing.T) {
 	})
 
 	for _, tt := range []struct {
-		name                string
-		evidence            Evidence
-		existing, requested string
+		name      string
+		evidence  Evidence
+		existing  string
+		requested string
 	}{
 		{name: "RejectsUnknownName", evidence: unvalidatedNames.And(queryErrors), existing: "q", requested: "nowhere"},
 		{name: "TreatsInvalidNameAsUnknown", evidence: unvalidatedNames, existing: "q", requested: "a b!"},

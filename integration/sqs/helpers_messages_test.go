@@ -109,7 +109,10 @@ func decodeMessages(response *Response) (messages []types.Message, err error) {
 	var out struct {
 		Messages []struct {
 			types.Message
-			Attribute []struct{ Name, Value string }
+			Attribute []struct {
+				Name  string
+				Value string
+			}
 		} `xml:"ReceiveMessageResult>Message"`
 	}
 	err = xml.Unmarshal([]byte(response.Body), &out)

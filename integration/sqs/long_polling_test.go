@@ -204,9 +204,10 @@ func TestSeveralPolls(t *testing.T) {
 	})
 
 	for _, tt := range []struct {
-		name                   string
-		suite                  Suite
-		polls, messagesPerPoll int
+		name            string
+		suite           Suite
+		polls           int
+		messagesPerPoll int
 	}{
 		{name: "OneBatchWakesFivePolls", suite: s, polls: 5, messagesPerPoll: 2},
 		{name: "HundredsOfPollsGetOneMessageEach", suite: s.Only(JSON), polls: fullOrShortRun(500, 200), messagesPerPoll: 1},

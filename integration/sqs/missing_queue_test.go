@@ -16,7 +16,10 @@ var batchThenDelete = AWSTest("sqs/queue_moves_a_batch_of_exact_messages_and_the
 
 // queueActions has the actions that take a QueueUrl. Where no source shows AWS's response, the evidence is the
 // action's page, which lists the error QueueDoesNotExist.
-var queueActions = map[string]struct{ neverCreated, deleted Evidence }{
+var queueActions = map[string]struct {
+	neverCreated Evidence
+	deleted      Evidence
+}{
 	"AddPermission":                {neverCreated: AWSTest("sqs/add_permission_nonexistent_queue_rejected"), deleted: AWSTest("sqs/permission_operations_on_a_deleted_queue_rejected")},
 	"ChangeMessageVisibility":      {neverCreated: SQSReference("ChangeMessageVisibility"), deleted: AWSTest("sqs/single_message_operations_on_a_deleted_queue_rejected")},
 	"ChangeMessageVisibilityBatch": {neverCreated: SQSReference("ChangeMessageVisibilityBatch"), deleted: AWSTest("sqs/batch_message_operations_on_a_deleted_queue_rejected")},

@@ -18,8 +18,9 @@ var permissionLifecycle = localStackTest("test_sqs_permission_lifecycle")
 
 // permission has the parameters of AddPermission.
 type permission struct {
-	label             string
-	accounts, actions []string
+	label    string
+	accounts []string
+	actions  []string
 }
 
 // ownPermission returns a permission for the queue owner's own account.
@@ -181,11 +182,12 @@ func TestAddPermissionValidation(t *testing.T) {
 	}
 
 	type rejection struct {
-		name              string
-		evidence          Evidence
-		label             *string
-		accounts, actions []string
-		want              Error
+		name     string
+		evidence Evidence
+		label    *string
+		accounts []string
+		actions  []string
+		want     Error
 	}
 	tests := []rejection{
 		{name: "RejectsMissingLabel", evidence: Inferred, accounts: accounts, actions: actions, want: missing("Label")},

@@ -18,9 +18,10 @@ func TestJSONSyntaxErrors(t *testing.T) {
 	s := SQS(t, AnyAction).Only(JSON)
 
 	for _, tt := range []struct {
-		name         string
-		evidence     Evidence
-		action, body string
+		name     string
+		evidence Evidence
+		action   string
+		body     string
 	}{
 		{name: "RejectsTruncatedBody", evidence: pailRecording("sqs-errors"), action: "GetQueueUrl", body: `{"QueueName":`},
 		{name: "RejectsForm", evidence: Inferred, action: "GetQueueUrl", body: `QueueName=q`},
@@ -55,7 +56,12 @@ func TestJSONTypeErrors(t *testing.T) {
 		notAnInteger     = " cannot be converted to Integer"
 	)
 
-	for _, tt := range []struct{ name, action, members, wantText string }{
+	for _, tt := range []struct {
+		name     string
+		action   string
+		members  string
+		wantText string
+	}{
 		{name: "RejectsListForString", action: "SendMessage", members: `"MessageBody":["b"]`, wantText: unexpectedList},
 		{name: "RejectsObjectForString", action: "SendMessage", members: `"MessageBody":{"b":1}`, wantText: unexpectedObject},
 		{name: "RejectsListForInteger", action: "ReceiveMessage", members: `"MaxNumberOfMessages":[1]`, wantText: unexpectedList},
@@ -85,7 +91,11 @@ func TestJSONTypeErrors(t *testing.T) {
 	}
 
 	wrongTypes := AWSTest("sqs/receive_message_attribute_names_wrong_json_type_rejected")
-	for _, tt := range []struct{ name, value, wantText string }{
+	for _, tt := range []struct {
+		name     string
+		value    string
+		wantText string
+	}{
 		{name: "RejectsNumberInListOfNames", value: `[1]`, wantText: unexpectedNumber},
 		{name: "RejectsObjectInListOfNames", value: `[{"k":"v"}]`, wantText: unexpectedObject},
 		{name: "RejectsNumberForList", value: `1`, wantText: "Unexpected field type"},
@@ -106,7 +116,11 @@ func TestJSONTypeErrors(t *testing.T) {
 		})
 	}
 
-	for _, tt := range []struct{ name, action, members string }{
+	for _, tt := range []struct {
+		name    string
+		action  string
+		members string
+	}{
 		{name: "TagQueueRejectsNullTag", action: "TagQueue", members: `"Tags":{"b":"1","a":null}`},
 		{name: "CreateQueueRejectsNullTag", action: "CreateQueue", members: `"tags":{"a":null}`},
 		{name: "CreateQueueRejectsNullAttribute", action: "CreateQueue", members: `"Attributes":{"DelaySeconds":null}`},
@@ -136,7 +150,11 @@ func TestJSONTypeErrors(t *testing.T) {
 func TestJSONDecoding(t *testing.T) {
 	s := SQS(t, "SendMessage").Only(JSON)
 
-	for _, tt := range []struct{ name, members, wantBody string }{
+	for _, tt := range []struct {
+		name     string
+		members  string
+		wantBody string
+	}{
 		{name: "AcceptsQuotedInteger", members: `"MessageBody":"b","DelaySeconds":"0"`, wantBody: "b"},
 		{name: "AcceptsNumberAsBody", members: `"MessageBody":12`, wantBody: "12"},
 		{name: "AcceptsBooleanAsBody", members: `"MessageBody":true`, wantBody: "true"},

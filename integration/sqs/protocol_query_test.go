@@ -50,10 +50,12 @@ func TestQueryRouting(t *testing.T) {
 
 	withoutAction := localStackTest("test_get_without_query_returns_unknown_operation").And(localStackTest("test_get_without_query_json_format_returns_returns_xml"))
 	for _, tt := range []struct {
-		name                string
-		evidence            Evidence
-		onQueuePath         bool
-		method, query, body string
+		name        string
+		evidence    Evidence
+		onQueuePath bool
+		method      string
+		query       string
+		body        string
 	}{
 		{name: "GetOnQueuePathNeedsAction", evidence: withoutAction, method: http.MethodGet, onQueuePath: true},
 		{name: "GetWithVersionNeedsAction", evidence: Inferred, method: http.MethodGet, onQueuePath: true, query: "?Version=2012-11-05"},
@@ -258,7 +260,11 @@ func TestQueryLists(t *testing.T) {
 func TestQueryValues(t *testing.T) {
 	s := SQS(t, "SendMessage").Only(Query)
 
-	for _, tt := range []struct{ name, form, wantBody string }{
+	for _, tt := range []struct {
+		name     string
+		form     string
+		wantBody string
+	}{
 		{name: "PlusMeansSpace", form: "MessageBody=a+b", wantBody: "a b"},
 		{name: "DecodesPercentEscapesOnceInEitherCase", form: "MessageBody=a%2Bb+c%2520d%26e%3df", wantBody: "a+b c%20d&e=f"},
 		{name: "AcceptsExplicitZero", form: "MessageBody=b&DelaySeconds=0", wantBody: "b"},

@@ -29,8 +29,10 @@ func unknownQueueAttribute(name string) Error {
 type queueAttributeCase struct {
 	name string
 	// onCreate and onSet are the evidence for each action. The zero value is Inferred.
-	onCreate, onSet Evidence
-	fifo, local     bool
+	onCreate Evidence
+	onSet    Evidence
+	fifo     bool
+	local    bool
 
 	given Attributes
 	// want is what GetQueueAttributes returns afterwards, if it differs from given.
@@ -120,9 +122,11 @@ func TestIntegerQueueAttributes(t *testing.T) {
 
 	for _, tt := range []struct {
 		attribute string
-		min, max  int
+		min       int
+		max       int
 		// AWS documents every range. These maps have the values that were also observed.
-		observedOnCreate, observedOnSet map[string]Evidence
+		observedOnCreate map[string]Evidence
+		observedOnSet    map[string]Evidence
 	}{
 		{
 			attribute: "DelaySeconds", min: 0, max: 900,

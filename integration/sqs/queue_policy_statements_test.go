@@ -72,8 +72,9 @@ func TestQueuePolicyStatementLimits(t *testing.T) {
 
 	const found = " were found in a statement from the submitted policy, max allowed is "
 	for _, tt := range []struct {
-		name, policy string
-		wantErr      Error
+		name    string
+		policy  string
+		wantErr Error
 	}{
 		{name: "Accepts7Actions", policy: withActions(7)},
 		{name: "Accepts10Conditions", policy: withConditions(10, "v")},

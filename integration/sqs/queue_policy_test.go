@@ -85,7 +85,11 @@ func TestQueuePolicySyntax(t *testing.T) {
 	})
 
 	// AWS documents these limits, but not that the two actions report them with different codes.
-	for _, tt := range []struct{ name, policy, wantText string }{
+	for _, tt := range []struct {
+		name     string
+		policy   string
+		wantText string
+	}{
 		{
 			name:     "RejectsOver8192Bytes",
 			policy:   `{"Id":"` + strings.Repeat("x", 8192) + `","Statement":[{"Effect":"Allow",` + anyoneAnything + `}]}`,

@@ -95,11 +95,13 @@ func TestRedrivePolicyTarget(t *testing.T) {
 	const otherType = "Dead-letter queue must be same type of queue as the source.."
 
 	for _, tt := range []struct {
-		name            string
-		onCreate, onSet Evidence
-		fifo, local     bool
-		targetARN       func(*testing.T, *Env) string
-		wantReason      string
+		name       string
+		onCreate   Evidence
+		onSet      Evidence
+		fifo       bool
+		local      bool
+		targetARN  func(*testing.T, *Env) string
+		wantReason string
 	}{
 		{
 			name:       "RejectsMalformedARN",

@@ -20,8 +20,9 @@ func TestQueueURLForms(t *testing.T) {
 		bug      BugKind
 		local    bool
 		// The URL is start, the account and a slash unless noAccount is true, the queue's name, and end.
-		start, end string
-		noAccount  bool
+		start     string
+		end       string
+		noAccount bool
 	}{
 		{name: "AcceptsBareName", evidence: localStackTest("test_posting_to_queue_via_queue_name"), noAccount: true},
 		{name: "AcceptsSlashAndName", evidence: Inferred, local: true, start: "/", noAccount: true},
@@ -122,7 +123,10 @@ func TestQueuePaths(t *testing.T) {
 		})
 	}
 
-	for _, tt := range []struct{ name, path string }{
+	for _, tt := range []struct {
+		name string
+		path string
+	}{
 		{name: "RejectsUnknownQueue", path: "/" + defaultAccount + "/nowhere"},
 		{name: "RejectsUnknownName", path: "/nowhere"},
 		{name: "RejectsUnknownNameInDeepPath", path: "/a/b/c/d/nowhere"},

@@ -122,10 +122,12 @@ func TestRetentionOfDeadLetters(t *testing.T) {
 	observed := AWSTest("sqs/dlq_move_preserves_standard_enqueue_timestamp_and_resets_it_for_fifo")
 
 	for _, tt := range []struct {
-		name                           string
-		evidence                       Evidence
-		fifo                           bool
-		retention, ageAtMove, wantLeft time.Duration
+		name      string
+		evidence  Evidence
+		fifo      bool
+		retention time.Duration
+		ageAtMove time.Duration
+		wantLeft  time.Duration
 	}{
 		{name: "StandardMessageKeepsItsAge", evidence: guide, retention: 4 * day, ageAtMove: day, wantLeft: 3 * day},
 		{name: "FIFOMessageStartsAnew", evidence: guide, fifo: true, retention: 4 * day, ageAtMove: day, wantLeft: 4 * day},

@@ -25,7 +25,8 @@ func TestUnverifiedSignatures(t *testing.T) {
 		name   string
 		header http.Header
 		// Empty values mean the default account and us-east-1.
-		wantAccount, wantRegion string
+		wantAccount string
+		wantRegion  string
 	}{
 		{name: "UnsignedRequestUsesDefaults", header: http.Header{"Authorization": nil}},
 		{name: "OrdinaryKeyUsesDefaultAccount", header: http.Header{"Authorization": {fakeAuthorization("AKIAIOSFODNN7EXAMPLE", "us-east-1", "sqs")}}},

@@ -158,9 +158,10 @@ func TestUntagQueue(t *testing.T) {
 		name     string
 		evidence Evidence
 		// CreateQueue gets created, TagQueue gets added, and UntagQueue gets removed.
-		created, added queueTags
-		removed        []string
-		want           queueTags
+		created queueTags
+		added   queueTags
+		removed []string
+		want    queueTags
 	}{
 		{
 			name: "RemovesOneOfTwoTags", evidence: AWSTest("sqs/tag_queue_roundtrip"),

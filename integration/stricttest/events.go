@@ -10,7 +10,12 @@ import (
 )
 
 // event is one line of go test -json.
-type event struct{ Action, Package, Test, Output string }
+type event struct {
+	Action  string
+	Package string
+	Test    string
+	Output  string
+}
 
 // packageRun is a package whose tests run.
 type packageRun struct {

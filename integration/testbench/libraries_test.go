@@ -40,7 +40,10 @@ func TestNode(t *testing.T) {
 	t.Parallel()
 	dir := withLibraries(t, "node/.")
 	runIn(t, dir, "ln", "-s", nodeModules(t))
-	for name, test := range map[string]struct{ command, want string }{
+	for name, test := range map[string]struct {
+		command string
+		want    string
+	}{
 		"sqs-consumer": {"node retries.test.mjs", "pass 7"},
 		"node:test":    {"node library.test.mjs", "pass 5"},
 		"jest":         {"node_modules/.bin/jest --testRegex=jest.spec.cjs", "1 passed"},

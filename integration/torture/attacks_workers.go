@@ -35,7 +35,12 @@ const workerQueues = 20
 
 // fleet counts what the workers of manyWorkers have done.
 type fleet struct {
-	failedSends, polls, failedPolls, runs, deleted, failedDeletes atomic.Int64
+	failedSends   atomic.Int64
+	polls         atomic.Int64
+	failedPolls   atomic.Int64
+	runs          atomic.Int64
+	deleted       atomic.Int64
+	failedDeletes atomic.Int64
 
 	mu          sync.Mutex
 	deletesTook latencies

@@ -31,11 +31,13 @@ const abortTime = 10 * time.Second
 // backupTrial takes backups of a server under load, and kills the server or the backup client.
 type backupTrial struct {
 	*torture
-	dir, data, copies string
-	ballast           int
-	load              *load.Load
-	server            *server
-	usual             time.Duration
+	dir     string
+	data    string
+	copies  string
+	ballast int
+	load    *load.Load
+	server  *server
+	usual   time.Duration
 	// abandoned is when a client was last cut off.
 	abandoned time.Time
 	// made counts completed backups, and ended counts interrupted backups by the process that was killed.

@@ -37,13 +37,16 @@ const (
 // recordedBackup is one backup whose client was recorded.
 type recordedBackup struct {
 	// dir is the client's output directory, and log is the recording of its system calls.
-	dir, log string
+	dir string
+	log string
 	// data is the backup's content, or nil if the backup failed.
 	data []byte
 	// before and after are the backup's start and end times. from and to are the lengths of the server's
 	// recording at those times.
-	before, after time.Duration
-	from, to      int64
+	before time.Duration
+	after  time.Duration
+	from   int64
+	to     int64
 }
 
 // backupPowerTrial simulates power loss on a server and its backup clients.

@@ -24,9 +24,10 @@ type cluster struct {
 	nodes  []*node
 	// There are two database hosts. The primary is on one, and the standby, if
 	// there is any, on the other.
-	primary, standby *pgtest.Server
-	primaryHost      int
-	replication      *pgtest.Proxy
+	primary     *pgtest.Server
+	standby     *pgtest.Server
+	primaryHost int
+	replication *pgtest.Proxy
 	// disk holds all databases. It is nil if this machine cannot make one.
 	disk *disk
 	// logs collects the logs of processes that have exited.

@@ -24,7 +24,8 @@ const stuckAfter = time.Minute
 // consumerTrial is the state of the "consumers" part.
 type consumerTrial struct {
 	*torture
-	dir, data   string
+	dir         string
+	data        string
 	competitors *load.Competitors
 	server      *server
 }

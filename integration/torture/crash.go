@@ -20,13 +20,15 @@ const killsPerCheck = 12
 // crashTrial repeatedly kills a server under load.
 type crashTrial struct {
 	*torture
-	dir, data string
-	load      *load.Load
-	server    *server
+	dir    string
+	data   string
+	load   *load.Load
+	server *server
 	// kills counts the kills by trigger.
-	kills         map[string]int
-	total, wanted int
-	checks        int
+	kills  map[string]int
+	total  int
+	wanted int
+	checks int
 	// checked is how many kills there were at the last check.
 	checked int
 	stored  int

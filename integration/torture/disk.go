@@ -30,7 +30,8 @@ const shutdownUnflushed = 2 // EXT4_GOING_FLAGS_NOLOGFLUSH
 
 // disk is a loop-mounted ext4 file system.
 type disk struct {
-	dir, image string
+	dir   string
+	image string
 	// options are those of mount.
 	options string
 	// folder is the open mount point, for calls on the whole file system.

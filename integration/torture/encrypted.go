@@ -22,8 +22,10 @@ type encryptionState struct {
 	loads []*load.Load
 	// storesRead counts the stores that were read. large and loose count their large bodies and orphaned
 	// chunks.
-	storesRead, large, loose int
-	scanner                  *logScanner
+	storesRead int
+	large      int
+	loose      int
+	scanner    *logScanner
 }
 
 // logScanner looks for plaintext in the logs of servers.

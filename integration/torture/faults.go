@@ -21,13 +21,16 @@ import (
 // diskFaultTrial injects disk faults into a server.
 type diskFaultTrial struct {
 	*torture
-	dir, data, library string
-	faults             *powercut.Faults
-	faultFile          string
-	load               *load.Load
-	server             *server
+	dir       string
+	data      string
+	library   string
+	faults    *powercut.Faults
+	faultFile string
+	load      *load.Load
+	server    *server
 	// changes and deletes count the calls that succeeded.
-	changes, deletes atomic.Int64
+	changes atomic.Int64
+	deletes atomic.Int64
 	// refusedPublishes counts those that were answered with a 503.
 	refusedPublishes atomic.Int64
 	// results counts scenarios by outcome, and fired counts the injected failures by scenario.

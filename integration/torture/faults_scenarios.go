@@ -18,7 +18,8 @@ type scenario struct {
 	starting bool
 	// mustExit requires the server to exit with a message and status 1, and mayExit
 	// allows it. Otherwise it must keep running.
-	mustExit, mayExit bool
+	mustExit bool
+	mayExit  bool
 }
 
 // point is a kind of call on a kind of file.

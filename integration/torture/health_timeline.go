@@ -23,22 +23,28 @@ const (
 
 // timeline is a timeline of client results and health checks.
 type timeline struct {
-	from, until time.Duration
+	from  time.Duration
+	until time.Duration
 	// sent holds the times of successful sends, and refused the times of sends that the store rejected.
-	sent, refused []time.Duration
+	sent    []time.Duration
+	refused []time.Duration
 	// late is the worst delay seen by the health monitor's own work.
 	late time.Duration
 	// ready, unready and live are the times of health checks with that result. A
 	// timeout counts as a failure.
-	ready, unready, live []time.Duration
+	ready   []time.Duration
+	unready []time.Duration
+	live    []time.Duration
 	// removed holds the times of successful receives, deletes and purges, and
 	// denied those of rejected ones.
-	removed, denied []time.Duration
+	removed []time.Duration
+	denied  []time.Duration
 	// changed counts the purges and deletions of queues.
 	changed int
 	// stalled is true when nothing could be changed for a while, suspended when
 	// the process was stopped.
-	stalled, suspended bool
+	stalled   bool
+	suspended bool
 }
 
 // slack is how much longer things may take because the machine is busy.
@@ -106,7 +112,10 @@ func (r *timeline) maxDetectionDelay() (limit time.Duration) {
 }
 
 // span is a time interval.
-type span struct{ from, until time.Duration }
+type span struct {
+	from  time.Duration
+	until time.Duration
+}
 
 func (s span) String() string {
 	return fmt.Sprintf("%v from %v on", (s.until - s.from).Round(time.Millisecond), s.from.Round(time.Millisecond))

@@ -53,8 +53,9 @@ func TestLatencyLimitFollowsDisk(t *testing.T) {
 	quick := latencies{time.Millisecond, 100 * time.Millisecond}
 	slow := latencies{time.Millisecond, 1500 * time.Millisecond}
 	for name, tc := range map[string]struct {
-		calls, syncs latencies
-		want         string
+		calls latencies
+		syncs latencies
+		want  string
 	}{
 		"Served":          {calls(0, 0), quick, ""},
 		"AtTheBound":      {calls(1, 2600*time.Millisecond), quick, ""},

@@ -142,11 +142,13 @@ func withDoubleDashes(args []string) []string {
 type torture struct {
 	settings
 	encryptionState
-	server, dir string
-	random      *rand.Rand
+	server string
+	dir    string
+	random *rand.Rand
 	// out gets every line, and report all but those of progress.
-	out, report io.Writer
-	begun       time.Time
+	out    io.Writer
+	report io.Writer
+	begun  time.Time
 	// violations are those of all parts so far. before is their number when the
 	// part in progress began.
 	violations []string
@@ -231,7 +233,10 @@ func (s *settings) replayFlags() string {
 	if s.Duration > 0 {
 		flags = append(flags, "-duration="+s.Duration.String())
 	}
-	for _, text := range []struct{ name, value string }{{"fault", s.Fault}, {"attack", s.Attack}} {
+	for _, text := range []struct {
+		name  string
+		value string
+	}{{"fault", s.Fault}, {"attack", s.Attack}} {
 		if text.value != "" {
 			flags = append(flags, fmt.Sprintf("-%s='%s'", text.name, text.value))
 		}

@@ -44,7 +44,8 @@ type attack struct {
 	env []string
 	// memory and log bound the resident memory and the write-ahead log, in
 	// bytes.
-	memory, log int64
+	memory int64
+	log    int64
 	// tlsMemory is the additional resident memory that is allowed with TLS, in bytes.
 	tlsMemory int64
 	run       func(context.Context, *overload) error

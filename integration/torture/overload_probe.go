@@ -29,9 +29,10 @@ type probeClient struct {
 	stop   context.CancelFunc
 	group  sync.WaitGroup
 
-	calls, again int
-	took         latencies
-	err          error
+	calls int
+	again int
+	took  latencies
+	err   error
 }
 
 // newProbeClient creates the client's queue and runs one round, so that the client is connected before the

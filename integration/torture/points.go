@@ -32,11 +32,14 @@ const (
 // a client, for every n.
 type killPointTrial struct {
 	*torture
-	dir, data, library string
-	faults             *powercut.Faults
-	faultFile          string
+	dir       string
+	data      string
+	library   string
+	faults    *powercut.Faults
+	faultFile string
 	// kills counts the tested kill points, and again counts the additional kills during recovery.
-	kills, again int
+	kills int
+	again int
 }
 
 // base is the data that a script starts from.

@@ -50,17 +50,23 @@ type clusterTrial struct {
 	// nodes had done their work.
 	recoveries map[string][]time.Duration
 	// refusedPublishes and unansweredPublishes count the calls since the last fault began.
-	refusedPublishes, unansweredPublishes atomic.Int64
+	refusedPublishes    atomic.Int64
+	unansweredPublishes atomic.Int64
 	// succeeded counts the calls of load that succeeded.
 	succeeded atomic.Int64
 	// failedPublishes has the totals of failed publishes for each kind of fault.
 	failedPublishes map[string]failedCalls
 	// checked is the history's time of the last check.
-	checked                time.Duration
-	faults, checks, stored int
+	checked time.Duration
+	faults  int
+	checks  int
+	stored  int
 }
 
-type failedCalls struct{ refused, unanswered int64 }
+type failedCalls struct {
+	refused    int64
+	unanswered int64
+}
 
 // overPostgres runs the "postgres" part.
 func overPostgres(ctx context.Context, t *torture) (err error) {

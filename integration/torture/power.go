@@ -20,9 +20,12 @@ import (
 type recording struct {
 	*torture
 	// name identifies it in messages.
-	name                 string
-	sync, dir, data, log string
-	args                 []string
+	name string
+	sync string
+	dir  string
+	data string
+	log  string
+	args []string
 	// ballast is how many messages the queue of that name has.
 	ballast int
 	// unfinished checks an unfinished copy in an image.
@@ -38,8 +41,9 @@ type recording struct {
 
 // sample is the recording's length at some time between before and after.
 type sample struct {
-	before, after time.Duration
-	length        int64
+	before time.Duration
+	after  time.Duration
+	length int64
 }
 
 // power runs the "power" part.

@@ -33,17 +33,18 @@ const (
 // soakTrial is the state of the "soak" part.
 type soakTrial struct {
 	*torture
-	dir, data string
-	endpoint  string
-	server    *server
-	client    *wire.Client
-	churn     *churnClients
-	samples   []usage
-	rounds    int
-	calls     uint64
-	events    int
-	stored    int
-	pushed    int
+	dir      string
+	data     string
+	endpoint string
+	server   *server
+	client   *wire.Client
+	churn    *churnClients
+	samples  []usage
+	rounds   int
+	calls    uint64
+	events   int
+	stored   int
+	pushed   int
 	// unwatched counts the rounds in which the store was never idle long enough to be copied.
 	unwatched int
 }

@@ -21,12 +21,15 @@ import (
 // queue.
 type churnClients struct {
 	// server and admin are the URLs of the server's ports, and endpoint is where it pushes.
-	server, admin, endpoint string
-	group                   sync.WaitGroup
-	mu                      sync.Mutex
-	texts                   []string
+	server   string
+	admin    string
+	endpoint string
+	group    sync.WaitGroup
+	mu       sync.Mutex
+	texts    []string
 	// queues and pushed count the queues that came and went, and the messages sent to pushedQueue.
-	queues, pushed int
+	queues int
+	pushed int
 }
 
 // idleQueue is a queue of the load to which nobody sends.

@@ -31,7 +31,8 @@ const (
 // environmentTrial is the state of the "surroundings" part, which runs a server in a failing environment.
 type environmentTrial struct {
 	*torture
-	dir, data string
+	dir       string
+	data      string
 	load      *load.Load
 	server    *server
 	logReader *logReader
@@ -51,7 +52,8 @@ type environmentTrial struct {
 	removed atomic.Int64
 	killed  int
 	// shown is the longest delay until readiness reported an outage, and ended is the longest shutdown.
-	shown, ended time.Duration
+	shown time.Duration
+	ended time.Duration
 }
 
 // surroundings runs the "surroundings" part.

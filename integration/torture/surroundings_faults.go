@@ -30,7 +30,9 @@ type environmentFault struct {
 	onDisk bool
 	// stalls means that the fault prevents writes, suspends that it prevents liveness responses, and blocksExit
 	// that it prevents the process from exiting.
-	stalls, suspends, blocksExit bool
+	stalls     bool
+	suspends   bool
+	blocksExit bool
 }
 
 // outage is long enough to see whether readiness reports it.
@@ -137,8 +139,9 @@ func idle(ctx context.Context, s *environmentTrial) (func() error, error) {
 
 // deck returns each of its cards once, in random order, and then all again.
 type deck[T any] struct {
-	random    *rand.Rand
-	all, left []T
+	random *rand.Rand
+	all    []T
+	left   []T
 }
 
 func (d *deck[T]) draw() T {

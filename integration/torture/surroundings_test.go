@@ -142,7 +142,10 @@ func TestWrongLogLinesAreDetected(t *testing.T) {
 		slow  = "time=x level=WARN msg=request action=SendMessage queue=plain status=200 slow=true\n"
 	)
 
-	for name, tc := range map[string]struct{ log, want string }{
+	for name, tc := range map[string]struct {
+		log  string
+		want string
+	}{
 		"Good":      {purge + hint + slow, ""},
 		"NoChange":  {hint, "0 purges and deletions"},
 		"Chatty":    {purge + hint + sends, "for a successful call"},

@@ -39,7 +39,9 @@ const warmUp = 0.1
 // trend is how a gauge went from the first third of a soak to its last.
 type trend struct {
 	gauge
-	first, last, peak int64
+	first int64
+	last  int64
+	peak  int64
 }
 
 // grew reports whether it grew beyond the tolerance.

@@ -18,9 +18,15 @@ import (
 type usage struct {
 	at time.Time
 	// resident, heap, database and log are in bytes.
-	resident, heap, database, log int64
-	files, threads, goroutines    int64
-	connections, requests         int64
+	resident    int64
+	heap        int64
+	database    int64
+	log         int64
+	files       int64
+	threads     int64
+	goroutines  int64
+	connections int64
+	requests    int64
 	// reserved is what requests and responses hold of their budget, in bytes.
 	reserved int64
 }

@@ -215,9 +215,10 @@ func TestErrors(t *testing.T) {
 	t.Parallel()
 	_, unknownAction := codec.Decode(post("Action=SendMessage"))
 	for _, tc := range []struct {
-		err           *protocol.Error
-		status        int
-		code, message string
+		err     *protocol.Error
+		status  int
+		code    string
+		message string
 	}{
 		{unknownAction, 400, "InvalidAction", "Could not find operation SendMessage for version 2010-03-31"},
 		{sns.Invalid("TopicArn"), 400, "InvalidParameter", "Invalid parameter: TopicArn"},

@@ -22,9 +22,10 @@ var backupName = regexp.MustCompile(`^queues-([0-9a-f]{16})-([0-9]{6,18})-([0-9]
 type File struct {
 	Path string
 	// taken is when the backup began, by the wall clock.
-	taken        time.Time
-	series       string
-	number, size int64
+	taken  time.Time
+	series string
+	number int64
+	size   int64
 }
 
 // Series returns the ID in the names of one data directory's backups. secret is the store's secret, and

@@ -36,8 +36,11 @@ type Options struct {
 	// Endpoint is a URL with the scheme http or https.
 	Endpoint string
 	// Region, KeyID, Secret and the optional Token sign the requests.
-	Region, KeyID, Secret, Token string
-	FIFO                         bool
+	Region string
+	KeyID  string
+	Secret string
+	Token  string
+	FIFO   bool
 	// Batch is the number of messages per request, up to 10. A batch of 1 uses the non-batch actions.
 	Batch int
 	// Body is the size of a message, in bytes.

@@ -184,7 +184,10 @@ func TestUntrustedFilesRevealNoSecrets(t *testing.T) {
 	const secret = "hunter2"
 	t.Setenv("SHOP_PASSWORD", secret)
 	admin := "--server=" + run(t, onFreePorts(t)).AdminAddr()
-	for name, test := range map[string]struct{ file, text string }{
+	for name, test := range map[string]struct {
+		file string
+		text string
+	}{
 		"Hidden":  {file: "a.conf", text: `include ".private.conf"`},
 		"Include": {file: "a.conf", text: `include "../private.conf"`},
 		"HOCON":   {file: "a.conf", text: "queues { q { tags { a = ${SHOP_PASSWORD} } } }"},
@@ -248,7 +251,11 @@ func TestPlanShowsNoHeaderValueOrSigningSecret(t *testing.T) {
 	const secret = "hunter2"
 	admin := "--server=" + run(t, onFreePorts(t)).AdminAddr()
 	outside := filepath.Join(t.TempDir(), "token")
-	for _, test := range []struct{ setting, value, want string }{
+	for _, test := range []struct {
+		setting string
+		value   string
+		want    string
+	}{
 		{setting: "headers: {A: {env: SHOP_TOKEN}}", value: secret, want: `"create"`},
 		{setting: "headers: {A: {file: " + outside + "}}", value: secret + "b", want: `"update"`},
 		{setting: "headers: {A: {file: " + outside + "}}", value: secret + "\n" + secret, want: "not printable"},

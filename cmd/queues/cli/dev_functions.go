@@ -72,7 +72,8 @@ func (f runFunctionsFlags) runner(c server.Config, env Env) dev.FunctionRunner {
 // devFunctions runs the functions of the configuration file. Each is a worker on the server's own
 // admin port, as it is in "queues run".
 type devFunctions struct {
-	admin, endpoint string
+	admin    string
+	endpoint string
 	// directory contains the configuration file.
 	directory string
 	watch     bool

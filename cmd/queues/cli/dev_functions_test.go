@@ -18,10 +18,14 @@ import (
 
 // devServer is "queues dev" with a configuration file.
 type devServer struct {
-	t        *testing.T
-	out, log gatewaytest.Log
-	ports    struct{ Listen, Admin string }
-	stop     func()
+	t     *testing.T
+	out   gatewaytest.Log
+	log   gatewaytest.Log
+	ports struct {
+		Listen string
+		Admin  string
+	}
+	stop func()
 }
 
 func startDev(t *testing.T, file string, flags ...string) *devServer {

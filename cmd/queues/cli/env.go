@@ -15,7 +15,10 @@ import (
 )
 
 // shells has, for each shell, the format of a variable and the line that applies the output.
-var shells = map[string]struct{ format, apply string }{
+var shells = map[string]struct {
+	format string
+	apply  string
+}{
 	"sh":         {"export %s='%s'\n", `eval "$(queues env)"`},
 	"fish":       {"set -gx %s '%s'\n", "queues env --shell fish | source"},
 	"powershell": {"$env:%s = '%s'\n", "queues env --shell powershell | Invoke-Expression"},

@@ -100,10 +100,12 @@ func StopSignals(args []string) []os.Signal {
 
 // Env holds a command's streams and environment.
 type Env struct {
-	In       io.Reader
-	Out, Err io.Writer
+	In  io.Reader
+	Out io.Writer
+	Err io.Writer
 	// OutWidth and ErrWidth are the terminal's width in columns, or zero for a pipe or file.
-	OutWidth, ErrWidth int
+	OutWidth int
+	ErrWidth int
 	// Interactive is true if the command can prompt the user.
 	Interactive bool
 	// Color enables colored output on a terminal.

@@ -46,7 +46,8 @@ type fixture struct {
 	// modify, if set, changes responses in transit.
 	modify atomic.Pointer[func(*http.Response)]
 	// token and sqsPath authenticate commands and SQS calls. They are empty without access keys.
-	token, sqsPath string
+	token   string
+	sqsPath string
 }
 
 func newFixture(t *testing.T, c server.Config, queues ...string) *fixture {
@@ -128,8 +129,10 @@ func (w *fixture) start() {
 }
 
 type received struct {
-	Body, ReceiptHandle, MessageID string
-	Attributes                     map[string]string
+	Body          string
+	ReceiptHandle string
+	MessageID     string
+	Attributes    map[string]string
 }
 
 // sqs calls the SQS API, and returns the messages of its response.
@@ -210,7 +213,8 @@ func typed(input string) cli.Env {
 type process struct {
 	w         *fixture
 	command   string // for failure messages
-	out, err  gatewaytest.Log
+	out       gatewaytest.Log
+	err       gatewaytest.Log
 	interrupt func()
 	exit      chan int
 }

@@ -19,8 +19,9 @@ func TestFunctionEndpointsAndCredentials(t *testing.T) {
 	)
 	type variables map[string]string
 	for name, test := range map[string]struct {
-		isDev       bool
-		shell, want variables
+		isDev bool
+		shell variables
+		want  variables
 	}{
 		"Serve":           {false, variables{s3: theirs, sqs: "", key: "real"}, variables{all: "", sqs: ours, sns: ours, s3: theirs, key: "real"}},
 		"ServeOwnDefault": {false, variables{all: theirs}, variables{all: theirs, sqs: theirs, sns: theirs}},

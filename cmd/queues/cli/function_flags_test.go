@@ -29,7 +29,12 @@ func TestFunctionFilters(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "deleting", "leaving")
 	h := newHandler(t)
-	for _, c := range []struct{ queue, flag, said, left string }{
+	for _, c := range []struct {
+		queue string
+		flag  string
+		said  string
+		left  string
+	}{
 		{"deleting", "", "match no filter are deleted", ""},
 		{"leaving", "--filtered leave", "", "c:0"},
 	} {

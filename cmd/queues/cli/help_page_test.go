@@ -13,8 +13,9 @@ import (
 
 func TestHelpPages(t *testing.T) {
 	for _, c := range []struct {
-		line, want string
-		code       int
+		line string
+		want string
+		code int
 	}{
 		{"help pages", "\nReference\n  commands ", exitOK},
 		{"help compatibility", "(queues help differences)", exitOK},

@@ -86,7 +86,11 @@ func (w *weekend) playHour(isOutage bool) {
 
 func TestWeekendWithThreeIncidents(t *testing.T) {
 	t.Parallel()
-	size := struct{ queues, hours, outageHours int }{queues: 1000, hours: 60, outageHours: 20}
+	size := struct {
+		queues      int
+		hours       int
+		outageHours int
+	}{queues: 1000, hours: 60, outageHours: 20}
 	if testing.Short() {
 		size.queues = 20
 		size.hours = 5

@@ -17,7 +17,8 @@ const maxExamples = 3
 type migratingResource struct {
 	upstream.ResourceName
 	// stage and target are empty if the resource has not been imported.
-	stage, target upstream.Stage
+	stage  upstream.Stage
+	target upstream.Stage
 	apitypes.Advice
 }
 
@@ -185,8 +186,9 @@ func (s *session) printNextCommands(all []migratingResource) {
 
 // migrationStep is an advised command without the name of its resource.
 type migrationStep struct {
-	kind        upstream.ResourceType
-	verb, flags string
+	kind  upstream.ResourceType
+	verb  string
+	flags string
 	// acceptsRemoval is true for a switch to the current target, which works only by name.
 	acceptsRemoval bool
 }

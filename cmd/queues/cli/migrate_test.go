@@ -121,7 +121,10 @@ func TestUpstreamIsAddedShownAndRemoved(t *testing.T) {
 	list.wantRow("Queue Stage per min")
 	list.wantRow("jobs proxy 0")
 	var listed struct {
-		Queues []struct{ Queue, Profile string }
+		Queues []struct {
+			Queue   string
+			Profile string
+		}
 	}
 	m.run(piped(""), "migrate status").wantExit(0).decode(&listed)
 	if listed.Queues[0].Queue != "jobs" || listed.Queues[0].Profile != "work" {

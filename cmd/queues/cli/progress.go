@@ -12,9 +12,10 @@ import (
 
 // byteProgress shows how many bytes of a backup or a move are done.
 type byteProgress struct {
-	display     *terminal.Screen
-	start       time.Time
-	done, total int64
+	display *terminal.Screen
+	start   time.Time
+	done    int64
+	total   int64
 }
 
 func newByteProgress(stderr io.Writer, totalBytes int64) *byteProgress {

@@ -27,7 +27,10 @@ type deletion struct {
 }
 
 // verb holds the words for a deletion in messages, such as "purge it" and "purged".
-type verb struct{ present, past string }
+type verb struct {
+	present string
+	past    string
+}
 
 // deletionResult is the JSON output of "queues purge", which sets Purged, and of "queues delete", which sets
 // Deleted. Messages is counted before the deletion.

@@ -58,10 +58,11 @@ func TestPurge(t *testing.T) {
 func TestSaveKeepsMessagesThatArriveMeanwhile(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		command        string
-		before, status int
-		output         string
-		left           int
+		command string
+		before  int
+		status  int
+		output  string
+		left    int
 	}{
 		"purge":                    {"purge", 2, 0, `"purged":true,"saved":2`, 1},
 		"purge of an empty queue":  {"purge", 0, 0, `"purged":true,"saved":0`, 1},

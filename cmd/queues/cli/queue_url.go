@@ -13,7 +13,8 @@ import (
 
 // queueURL is a queue URL from the command line.
 type queueURL struct {
-	text, name string
+	text string
+	name string
 	// readOnly is true if the command changes nothing.
 	readOnly bool
 }

@@ -6,8 +6,10 @@ func TestBelongsToEndpoint(t *testing.T) {
 	t.Parallel()
 	const local = "http://127.0.0.1:9324"
 	for _, test := range []struct {
-		base, endpoint string
-		isLocal, want  bool
+		base     string
+		endpoint string
+		isLocal  bool
+		want     bool
 	}{
 		{"http://localhost:9324", local, true, true},
 		{"http://sqs.eu-west-1.localhost.localstack.cloud:9324", local, true, true},

@@ -16,7 +16,11 @@ func TestCommandsChooseTheRegionAsTheAWSCLIDoes(t *testing.T) {
 	w.must(os.WriteFile(config, []byte("[default]\nregion = eu-west-1\n[profile shop]\nregion = eu-west-2\n"), 0o600))
 	w.run(typed(""), "list").wantExit(0, "--region us-east-1 ")
 	// Each setting overrides those before it.
-	for _, step := range []struct{ variable, value, want string }{
+	for _, step := range []struct {
+		variable string
+		value    string
+		want     string
+	}{
 		{variable: "AWS_CONFIG_FILE", value: config, want: "eu-west-1"},
 		{variable: "AWS_PROFILE", value: "shop", want: "eu-west-2"},
 		{variable: "AWS_DEFAULT_REGION", value: "eu-west-3", want: "eu-west-3"},

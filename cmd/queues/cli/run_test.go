@@ -217,7 +217,11 @@ func TestFunctionGetsTheRegionOfItsQueueAndCredentials(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for name, c := range map[string]struct{ variable, value, wantKey string }{
+	for name, c := range map[string]struct {
+		variable string
+		value    string
+		wantKey  string
+	}{
 		"OtherRegion": {variable: "AWS_DEFAULT_REGION", value: "eu-west-1", wantKey: "111122223333"},
 		"OwnKey":      {variable: "AWS_ACCESS_KEY_ID", value: "mine", wantKey: "mine"},
 		"OwnProfile":  {variable: "AWS_CONFIG_FILE", value: profile, wantKey: ""},

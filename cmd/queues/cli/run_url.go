@@ -110,7 +110,8 @@ type endpoint struct {
 	worker  *worker
 	// up is false before the first connection and after a delivery that could not connect. warned is
 	// true once the current outage has been reported.
-	up, warned atomic.Bool
+	up     atomic.Bool
+	warned atomic.Bool
 }
 
 // Reserve waits until the endpoint accepts connections, and then reserves a delivery slot.

@@ -19,8 +19,9 @@ import (
 // kept is what a load keeps of a saved message.
 type kept struct {
 	apitypes.Content
-	GroupID, TraceHeader string
-	LargeBody            struct{ Untyped bool }
+	GroupID     string
+	TraceHeader string
+	LargeBody   struct{ Untyped bool }
 }
 
 func (w *fixture) keptOf(lines string) (all []kept) {

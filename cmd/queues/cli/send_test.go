@@ -16,9 +16,11 @@ func TestSend(t *testing.T) {
 	w := newFixture(t, server.Config{}, "jobs")
 	large := strings.Repeat("y", 1<<20)
 	for _, test := range []struct {
-		flags, input string
-		code         int
-		says, stored string
+		flags  string
+		input  string
+		code   int
+		says   string
+		stored string
 	}{
 		{"", "a\nb\n", 0, "Sent to jobs: ID", "a\nb\n|"},
 		{"", "", 1, "rejected", ""},

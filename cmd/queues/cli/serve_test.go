@@ -17,8 +17,10 @@ import (
 
 // settings lists every flag with a non-default value and its expected effect.
 var settings = []struct {
-	flag, env, value string
-	want             func(*server.Config)
+	flag  string
+	env   string
+	value string
+	want  func(*server.Config)
 }{
 	{"--listen", "QUEUES_LISTEN", "127.0.0.1:1", func(c *server.Config) { c.Listen = "127.0.0.1:1" }},
 	{"--like", "QUEUES_LIKE", "localstack", func(c *server.Config) { c.Like = "localstack" }},
@@ -150,7 +152,10 @@ func TestPortFlag(t *testing.T) {
 // Wrong values are rejected in words that name the flag and say what to do.
 func TestBadSettings(t *testing.T) {
 	t.Parallel()
-	for name, test := range map[string]struct{ flag, want string }{
+	for name, test := range map[string]struct {
+		flag string
+		want string
+	}{
 		"NoPort":           {"--listen=localhost", "use HOST:PORT"},
 		"BareAddress":      {"--listen=0.0.0.0", "--insecure"},
 		"Like":             {"--like=aws", "floci or elasticmq"},

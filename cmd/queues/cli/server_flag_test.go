@@ -8,8 +8,10 @@ import (
 
 func TestAdminVariableDoesNotSilentlySelectTheDefaultServer(t *testing.T) {
 	for _, test := range []struct {
-		admin, server, line string
-		rejected            bool
+		admin    string
+		server   string
+		line     string
+		rejected bool
 	}{
 		{"10.1.1.1:9325", "", "purge jobs --yes", true},
 		{"https://queues.example.com:9325", "", "backup create today.db", true},

@@ -48,7 +48,8 @@ type Flags struct {
 	Table   bool   `group:"Server and output" xor:"form" help:"Print human-readable output (default on a terminal)."`
 
 	// command is the command's name. argument is the name of its queue or topic; empty if it has none.
-	command, argument string
+	command  string
+	argument string
 	// queueURLs are the queue URLs on the command line.
 	queueURLs []queueURL
 }

@@ -86,7 +86,10 @@ func TestListPrintsJSON(t *testing.T) {
 		t.Errorf("queues list printed %d lines, want %d", got, len(names))
 	}
 
-	var q struct{ Name, Type string }
+	var q struct {
+		Name string
+		Type string
+	}
 	w.run(typed(""), "list q0007 --json").wantExit(0).decode(&q)
 	if q.Name != "q0007" || q.Type != "standard" {
 		t.Errorf("queues list --json printed %+v, want the standard queue q0007", q)

@@ -15,8 +15,10 @@ type streams struct {
 	// inBytes is the size of the input if it is a file, and otherwise zero.
 	inBytes int64
 	// out receives results. errOut receives prompts and progress.
-	out, errOut       *terminal.Screen
-	json, interactive bool
+	out         *terminal.Screen
+	errOut      *terminal.Screen
+	json        bool
+	interactive bool
 }
 
 func newStreams(ctx context.Context, env Env, asJSON bool) *streams {

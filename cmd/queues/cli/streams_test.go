@@ -10,7 +10,10 @@ func TestFileCommandsPrintJSON(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("QUEUES_SERVER", run(t, withConfigFile(t, `queues: {"1": {tags: {"2": "3"}}}`)).AdminAddr())
 	noErrors(t, saveText("queues.yaml", "queues: {jobs: }"))
-	for _, step := range []struct{ line, want string }{
+	for _, step := range []struct {
+		line string
+		want string
+	}{
 		{"version", `"version":`},
 		{"key create worker --role consumer", `"secret":`},
 		{"key list", `"principal":"worker"`},

@@ -119,8 +119,10 @@ func checkCallsOfSNS(w *fixture) {
 	w.sns("Publish", "TopicArn="+ordersARN+"-none", "Message=m")
 
 	type row struct {
-		Topic, Queue, Hint string
-		Messages           int
+		Topic    string
+		Queue    string
+		Hint     string
+		Messages int
 	}
 	byTopic := map[string]row{}
 	polltest.Until(w.t, "both calls", func() bool {

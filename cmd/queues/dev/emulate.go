@@ -18,14 +18,16 @@ type emulated struct {
 	// origins are like [server.Config.AllowOrigin], but may contain "*" and schemes other than HTTP.
 	origins []string
 	// services are the names in LocalStack's SERVICES.
-	services                    []string
-	purgeCooldown, nameCooldown bool
+	services      []string
+	purgeCooldown bool
+	nameCooldown  bool
 	// extraPorts also serve the API. elasticMQPort, if set, is the one that behaves like ElasticMQ.
 	extraPorts    []string
 	elasticMQPort string
 	// optionalTLS serves HTTPS besides HTTP. Without certificateFile, the certificate is self-signed.
-	optionalTLS              bool
-	certificateFile, keyFile string
+	optionalTLS     bool
+	certificateFile string
+	keyFile         string
 	// properties override settings in ElasticMQ's configuration.
 	properties map[string]string
 	// miniStackData is the directory of MiniStack's persistent data, or empty.

@@ -244,7 +244,11 @@ func (c *Config) adoptServices(v variables) {
 }
 
 // unsupportedVariables affect SQS, SNS or start-up, and have no equivalent in Queues.
-var unsupportedVariables = []struct{ name, defaultValue, reason string }{
+var unsupportedVariables = []struct {
+	name         string
+	defaultValue string
+	reason       string
+}{
 	{name: "SQS_DISABLE_MAX_NUMBER_OF_MESSAGE_LIMIT", reason: "a receive returns at most 10 messages, as on AWS"},
 	{name: "SNS_SES_SENDER_ADDRESS", reason: "topics send no email"},
 	{name: "USE_SINGLE_REGION", reason: "each region has its own queues, as on AWS"},

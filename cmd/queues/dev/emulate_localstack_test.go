@@ -23,7 +23,12 @@ const (
 
 func TestHostVariablesDetermineQueueURLs(t *testing.T) {
 	const strategy = "LOCALSTACK_HOST=aws:4566 SQS_ENDPOINT_STRATEGY="
-	for _, test := range []struct{ env, host, region, want string }{
+	for _, test := range []struct {
+		env    string
+		host   string
+		region string
+		want   string
+	}{
 		{"LOCALSTACK_HOST=localhost:4566", "caller:1", "us-east-1", "caller:1"},
 		{"LOCALSTACK_HOST=172.17.0.1", "caller:PORT", "us-east-1", "caller:PORT"},
 		{"LOCALSTACK_HOST=aws:4566", "caller:1", "eu-west-1", "sqs.eu-west-1.aws:4566"},
@@ -66,7 +71,11 @@ func TestHostVariableDeterminesLinks(t *testing.T) {
 
 // The commands check their flags before they read other settings, so this test starts at the command line.
 func TestInvalidVariablesDoNotStopTheServer(t *testing.T) {
-	for _, test := range []struct{ command, variables, want string }{
+	for _, test := range []struct {
+		command   string
+		variables string
+		want      string
+	}{
 		{"dev --like localstack", `DEFAULT_REGION="eu-west-2"`, "DEFAULT_REGION is not used"},
 		{"serve --like localstack --data " + t.TempDir(), `AWS_DEFAULT_REGION="eu-west-2"`, "AWS_DEFAULT_REGION is not used"},
 		{"dev", `AWS_REGION="eu-west-2"`, "is not a valid region"},
@@ -106,7 +115,11 @@ func TestDryRunNamesWhatIsNotCarriedOver(t *testing.T) {
 	t.Setenv("LOCALSTACK_SQS_ENDPOINT_STRATEGY", "unknown")
 	t.Setenv("SERVICES", "sqs,s3,kms")
 	t.Setenv("JAVA_OPTS", "-Xmx1g -Dqueues.a.delay=1s")
-	for _, c := range []struct{ like, declare, want string }{
+	for _, c := range []struct {
+		like    string
+		declare string
+		want    string
+	}{
 		{"localstack", "a", "PERSISTENCE is not used"},
 		{"localstack", "a", "SQS_ENDPOINT_STRATEGY is not used"},
 		{"localstack", "a", "SERVICES has kms, which"},

@@ -95,8 +95,9 @@ func devLike(t *testing.T, like awsapi.Like) Config {
 // running is a started server.
 type running struct {
 	*server.Server
-	output, stdout *output
-	client         *http.Client
+	output *output
+	stdout *output
+	client *http.Client
 	// end stops the server and returns the error of Run.
 	end func() error
 }

@@ -280,7 +280,12 @@ func TestImageMentionsPersistedDataAfterHookFails(t *testing.T) {
 
 func TestImageAppliesSettings(t *testing.T) {
 	const storage = `messages-storage { enabled = true, uri = "jdbc:h2:/state/mq;MODE=x" }`
-	for _, test := range []struct{ env, file, content, want string }{
+	for _, test := range []struct {
+		env     string
+		file    string
+		content string
+		want    string
+	}{
 		{"", "", "", "localstack 0.0.0.0:4566 [9324] 0.0.0.0:9325 us-east-1"},
 		{"", readyHooks + "a.sh", "", "0.0.0.0:4566 [] "},
 		{"SERVICES=sqs:4576,s3 GATEWAY_LISTEN=:5000,0.0.0.0:443", "", "", "0.0.0.0:5000 [5000 443 4576]"},

@@ -36,7 +36,11 @@ func serverlessWith(queueName string) string {
 
 func TestProjectNeedsTrustForPrivateInputs(t *testing.T) {
 	const variable = "the variable SECRET"
-	for name, test := range map[string]struct{ file, text, want string }{
+	for name, test := range map[string]struct {
+		file string
+		text string
+		want string
+	}{
 		"Serverless":   {"serverless.yml", serverlessWith(`${env:SECRET, "jobs"}`), variable},
 		"ElasticMQ":    {"a.conf", `include "../private.conf"`, "private.conf"},
 		"Link":         {"a.conf", `include "link/private.conf"`, "private.conf"},
@@ -63,7 +67,10 @@ func TestProjectNeedsTrustForPrivateInputs(t *testing.T) {
 }
 
 func TestProjectLoadsWithoutUnrelatedInputs(t *testing.T) {
-	for name, test := range map[string]struct{ file, text string }{
+	for name, test := range map[string]struct {
+		file string
+		text string
+	}{
 		"FunctionSecret": {"serverless.yml", serverlessWith("${env:OWN}") +
 			"functions: {f: {handler: a.b, environment: {A: '${env:SECRET}'}, events: [{sqs: {arn: !GetAtt Q.Arn}}]}}"},
 		"SameAsDefault": {"serverless.yml", serverlessWith("jobs") + `custom: {stage: '${env:STAGE, "dev"}'}`},

@@ -29,7 +29,11 @@ var (
 )
 
 // attachments are the files that "queues help" prints as they are.
-var attachments = []struct{ name, title, text string }{
+var attachments = []struct {
+	name  string
+	title string
+	text  string
+}{
 	{name: "alerts.yml", title: "The alert rules, for Prometheus", text: deploy.Alerts},
 	{name: "dashboard.json", title: "The dashboard, for Grafana", text: deploy.Dashboard},
 }

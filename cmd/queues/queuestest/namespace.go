@@ -20,7 +20,9 @@ const defaultTimeout = 20 * time.Second
 
 // Namespace is an account with its own queues.
 type Namespace struct {
-	Endpoint, Account, Region string
+	Endpoint string
+	Account  string
+	Region   string
 	// Client is an SDK client for this namespace, with the SDK's usual retries.
 	Client *sqs.Client
 
@@ -37,7 +39,10 @@ func (s *Server) namespace(endpoint, account, region string) *Namespace {
 // share the server's clock.
 func (s *Server) NewNamespace(t testing.TB) *Namespace {
 	t.Helper()
-	var made struct{ Account, Region string }
+	var made struct {
+		Account string
+		Region  string
+	}
 	s.Call(t, "POST /test/namespaces", nil, &made)
 	n := s.namespace(s.Endpoint, made.Account, made.Region)
 	t.Cleanup(func() { n.Reset(t) })

@@ -13,7 +13,8 @@ import (
 
 // Queue is a queue in a [Namespace].
 type Queue struct {
-	Name, URL string
+	Name string
+	URL  string
 	// Timeout is how long the Wait methods wait before they fail the test. The default is 20 seconds.
 	Timeout time.Duration
 
@@ -21,7 +22,11 @@ type Queue struct {
 }
 
 // Counts are the numbers of messages in a queue.
-type Counts struct{ Visible, InFlight, Delayed int }
+type Counts struct {
+	Visible  int
+	InFlight int
+	Delayed  int
+}
 
 // Message is a message that was sent. Binary attributes are in base64.
 type Message struct {
@@ -40,7 +45,9 @@ type Match struct {
 
 // History holds a queue's message totals and recent events.
 type History struct {
-	Sent, Received, Deleted int
+	Sent     int
+	Received int
+	Deleted  int
 	// Events are the latest events, oldest first. Complete is false if earlier ones are missing.
 	Events   []Event
 	Complete bool

@@ -30,7 +30,8 @@ type auditOutput struct {
 	file *auditFile
 	log  *slog.Logger
 	// failing is true after a write has failed. closed ends the retries.
-	failing, closed atomic.Bool
+	failing atomic.Bool
+	closed  atomic.Bool
 }
 
 func (c Config) validateAudit() error {

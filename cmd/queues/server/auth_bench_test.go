@@ -84,7 +84,10 @@ func BenchmarkSigned(b *testing.B) {
 	if err := os.WriteFile(file, []byte(principals), 0o600); err != nil {
 		b.Fatal(err)
 	}
-	for _, bench := range []struct{ name, keys string }{{"Unsigned", ""}, {"Signed", file}} {
+	for _, bench := range []struct {
+		name string
+		keys string
+	}{{"Unsigned", ""}, {"Signed", file}} {
 		b.Run(bench.name, func(b *testing.B) {
 			a, err := New(Config{Listen: "127.0.0.1:0", Admin: off, Data: b.TempDir(), Sync: "normal", Keys: bench.keys})
 			if err != nil {

@@ -151,8 +151,10 @@ func TestTokens(t *testing.T) {
 	r := run(t, c)
 
 	for name, test := range map[string]struct {
-		path, token, forwarded string
-		status                 int
+		path      string
+		token     string
+		forwarded string
+		status    int
 	}{
 		"Operator":       {"/metrics", operator, "", 200},
 		"OperatorAfar":   {"/metrics", operator, "10.1.1.1", 200},

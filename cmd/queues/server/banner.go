@@ -26,7 +26,8 @@ type Summary struct {
 	Suggestion string
 	// RunsFunctions is true with --run-functions. CouldRunFunctions is true if adding that flag would
 	// start at least one function.
-	RunsFunctions, CouldRunFunctions bool
+	RunsFunctions     bool
+	CouldRunFunctions bool
 	// DemoFunction names the function that --demo runs itself.
 	DemoFunction string
 }

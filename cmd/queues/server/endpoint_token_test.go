@@ -92,9 +92,11 @@ func TestEndpointTokenIsRestrictedAndNeverRevealed(t *testing.T) {
 
 	outputs := map[string]string{}
 	for _, call := range []struct {
-		name, url, form string
-		headers         []string
-		want            string
+		name    string
+		url     string
+		form    string
+		headers []string
+		want    string
 	}{
 		{"create", endpoint, "Action=CreateQueue&QueueName=jobs", nil, api + "/000000000000/jobs"},
 		{"topic", endpoint + "/", "Action=CreateTopic&Name=news", signed("sns"), "<TopicArn>"},

@@ -34,9 +34,10 @@ func TestSignInThroughAProvider(t *testing.T) {
 	stranger, strangersCookie := visit("sales")
 
 	for name, test := range map[string]struct {
-		step, body string
-		headers    []string
-		want       int
+		step    string
+		body    string
+		headers []string
+		want    int
 	}{
 		"StartFromOtherSite":  {"start", `{"issuer":"company"}`, []string{"Origin", "https://evil.example"}, 403},
 		"StartWithRedirect":   {"start", `{"issuer":"company","redirect":"https://evil.example"}`, nil, 400},

@@ -105,7 +105,10 @@ func TestPoliciesAndLimitsOfARole(t *testing.T) {
 			`"Condition":{"DateLessThan":{"aws:TokenIssueTime":"` + before.UTC().Format(time.RFC3339) + `"}}}`
 	}
 
-	for name, test := range map[string]struct{ statements, want string }{
+	for name, test := range map[string]struct {
+		statements string
+		want       string
+	}{
 		"Role":          {allow, "<nil>"},
 		"User":          {strings.Replace(allow, "role/", "user/", 1), "User: arn:aws:sts::000000000000:assumed-role/guest/pod is not authorized"},
 		"Revoked":       {allow + revokes(time.Now().Add(time.Hour)), "explicit deny"},
@@ -149,7 +152,12 @@ func TestResponsesOfAssumeRole(t *testing.T) {
 		return f.provider.Token(openidtest.Claims{"sub": podSubject, "aud": "queues", name: value})
 	}
 	const param = "WebIdentityToken"
-	for name, test := range map[string]struct{ param, value, code, text string }{
+	for name, test := range map[string]struct {
+		param string
+		value string
+		code  string
+		text  string
+	}{
 		"NotAToken":     {param, "SECRET", "InvalidIdentityToken", "The ID Token provided is not a valid JWT."},
 		"Forged":        {param, f.podToken() + "AA", "InvalidIdentityToken", "could not be validated"},
 		"Audience":      {param, token("aud", "vault"), "InvalidIdentityToken", "Incorrect token audience"},

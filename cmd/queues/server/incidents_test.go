@@ -19,10 +19,12 @@ import (
 type incident struct {
 	configure func(*Config)
 	// cause starts the incident, and traffic is repeated throughout.
-	cause, traffic func(*shop)
+	cause   func(*shop)
+	traffic func(*shop)
 	// code and text describe the notice or the advice for a failing call. The notice is about the whole server if ofServer is true.
-	code, text string
-	ofServer   bool
+	code     string
+	text     string
+	ofServer bool
 	// fix follows the advice. If it is nil, the test runs the command in the notice.
 	fix func(*shop)
 	// slowsDown is true if the application follows the advice by sending less.

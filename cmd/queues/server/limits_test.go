@@ -31,9 +31,12 @@ type application struct {
 	listener *pipeListener
 	clients  sync.WaitGroup
 
-	sent, polls, deleted, failedSettles atomic.Int64
-	mu                                  sync.Mutex
-	runs                                map[string]int
+	sent          atomic.Int64
+	polls         atomic.Int64
+	deleted       atomic.Int64
+	failedSettles atomic.Int64
+	mu            sync.Mutex
+	runs          map[string]int
 }
 
 // repeat calls step with a new client until ctx ends, and pauses after each error.
@@ -98,10 +101,11 @@ func (a *application) consume(ctx context.Context, waitSeconds int32) {
 func TestApplicationBeyondALimit(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		config             Config
-		producers, workers int
-		waitSeconds        int32
-		notice             string
+		config      Config
+		producers   int
+		workers     int
+		waitSeconds int32
+		notice      string
 	}{
 		"ConnectionsOfPolls":   {Config{MaxConnections: 20}, 1, 25, 20, "--max-connections"},
 		"ManyMorePolls":        {Config{MaxConnections: 20}, 1, 100, 20, "--max-connections"},
@@ -193,8 +197,9 @@ func TestDeletesOverdrawTheRateOfAKey(t *testing.T) {
 	endpoint := "http://" + r.Addr() + "/t/" + endpointToken
 
 	type call struct {
-		address, body string
-		headers       []string
+		address string
+		body    string
+		headers []string
 	}
 	inQuery := func(action string) call {
 		return call{endpoint, "QueueUrl=jobs&Action=" + action, []string{"Content-Type", "application/x-www-form-urlencoded"}}

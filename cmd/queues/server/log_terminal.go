@@ -20,7 +20,8 @@ const maxStartupNotes = 20
 type terminalLog struct {
 	output io.Writer
 	// region and account are the server's defaults, which lines omit.
-	region, account string
+	region  string
+	account string
 	// loading is true while the configuration is applied for the first time. The banner
 	// summarizes the result, so the lines about each created resource are omitted.
 	loading atomic.Bool

@@ -40,9 +40,11 @@ type logWriter struct {
 	chunks []*chunk
 	// bytes is the size of the buffered ordinary lines, and changes is the number of
 	// buffered change lines. Both include the chunk being written.
-	bytes, changes int
+	bytes   int
+	changes int
 	// gapLines and gapChanges count what was dropped since the last line.
-	gapLines, gapChanges int
+	gapLines   int
+	gapChanges int
 	// lost counts all lines that were ever dropped.
 	lost int64
 	// current is the chunk being written, or nil, and currentSince is when that write began. err is the
@@ -52,8 +54,9 @@ type logWriter struct {
 	err          error
 	// writing is true while the write goroutine runs. due means to write without waiting
 	// for more lines. timer, if set, triggers the next write.
-	writing, due bool
-	timer        *time.Timer
+	writing bool
+	due     bool
+	timer   *time.Timer
 	// backoff is zero if there was no failure.
 	backoff time.Duration
 	// closeDeadline is zero before close. idle is closed when nothing is left to write, or a
@@ -64,8 +67,9 @@ type logWriter struct {
 
 // chunk is a batch of lines and its share of the buffer limits.
 type chunk struct {
-	text           []byte
-	bytes, changes int
+	text    []byte
+	bytes   int
+	changes int
 	// dropped is the number of dropped lines that the chunk's warnings report.
 	dropped int
 	// waiting are the callers of confirm.

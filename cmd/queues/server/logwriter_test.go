@@ -144,7 +144,9 @@ func readNumbered(t *testing.T, text string) (lines, dropped, changes, gaps int)
 func TestLogWriterWithBlockedOutput(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
-		total, dropped, changes int
+		total   int
+		dropped int
+		changes int
 	}{
 		// Each ordinary line of four to six digits takes some 206 bytes.
 		"AllChangesKept":  {10 * maxChangeLines, 10*maxChangeLines - maxChangeLines - maxBufferedBytes/207, 0},

@@ -171,10 +171,12 @@ func TestFirstPageCountsTheWarningsOfOtherPages(t *testing.T) {
 		s.command("update jobs --dead-letter-queue dead")
 	}
 	for name, test := range map[string]struct {
-		configure  func(*Config)
-		prepare    func(*shop)
-		cause, fix string
-		code, text string
+		configure func(*Config)
+		prepare   func(*shop)
+		cause     string
+		fix       string
+		code      string
+		text      string
 	}{
 		"MissingDeadLetterQueue": {
 			prepare: withDLQ, cause: "delete dead --yes", code: "misconfigured", text: "which does not exist", fix: "update jobs --no-dead-letter-queue",

@@ -19,7 +19,8 @@ func TestRevocationDuringLongPoll(t *testing.T) {
 	withoutKey := strings.Replace(keys, "AKIABENCH", "AKIAOTHER", 1)
 
 	for name, test := range map[string]struct {
-		keys, policy  string
+		keys          string
+		policy        string
 		usesQueueWait bool
 		delivered     bool
 	}{

@@ -21,9 +21,11 @@ func TestRequestsAreRoutedToTheirAPI(t *testing.T) {
 	)
 	r := run(t, onFreePorts(t))
 	for name, test := range map[string]struct {
-		method, path, body string
-		headers            []string
-		want               string
+		method  string
+		path    string
+		body    string
+		headers []string
+		want    string
 	}{
 		"Native":          {"GET", "/v1/queues", "", nil, native},
 		"NativePost":      {"POST", "/v1/projects/p/queues", `{"name":"q"}`, []string{"Content-Type", "application/json"}, native},

@@ -203,7 +203,11 @@ func TestBusyAdminPortFallsBackToAFreePort(t *testing.T) {
 
 func TestReachable(t *testing.T) {
 	t.Parallel()
-	for _, test := range []struct{ address, known, want string }{
+	for _, test := range []struct {
+		address string
+		known   string
+		want    string
+	}{
 		{"127.0.0.1:1", "queues:2", "127.0.0.1:1"},
 		{"[::1]:1", "queues:2", "[::1]:1"},
 		{"pipe", "queues:2", "pipe"},

@@ -38,8 +38,10 @@ type shop struct {
 	// console reaches the admin port as an operator.
 	console string
 	// secret is the secret of the application's key APP, and token and endpointToken are its tokens.
-	secret, token, endpointToken string
-	notified                     chan alarm.Notification
+	secret        string
+	token         string
+	endpointToken string
+	notified      chan alarm.Notification
 	// session is the session token that accompanies the key, or is empty.
 	session string
 	// upstreamIsDown makes the upstream of jobs fail.

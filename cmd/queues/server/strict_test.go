@@ -81,8 +81,9 @@ func TestStrictListsAllThatIsMissing(t *testing.T) {
 
 func TestStrictVerifiesTheDatabase(t *testing.T) {
 	for _, test := range []struct {
-		url, variable string
-		want          bool
+		url      string
+		variable string
+		want     bool
 	}{
 		{"db/q?sslmode=verify-full", "disable", true},
 		{"db/q", "verify-full", true},

@@ -8,7 +8,11 @@ import (
 
 // Each case has a pattern for the field "v", and values for it, separated by spaces. A
 // dash is no value.
-var cases = []struct{ pattern, match, others string }{
+var cases = []struct {
+	pattern string
+	match   string
+	others  string
+}{
 	{`["a",5,null,"",true]`, `"a" 5 5.0 5e0 null "" true [0,[5]] "5" "true"`, `"A" "6" 5.1 false - [] {"a":5}`},
 	{`["10","true"]`, `"10" 10 true`, `"10.0" 1 false null`},
 	{`[9007199254740993]`, `9007199254740993`, `9007199254740992`},

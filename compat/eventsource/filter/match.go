@@ -36,10 +36,12 @@ func MatchAny(ctx context.Context, patterns []*Pattern, document any, maxSteps i
 // matcher holds the state of one call to [MatchAny]. Once err is set, its methods return quickly and
 // their results are meaningless.
 type matcher struct {
-	ctx                        context.Context
-	document                   any
-	steps, nextCheck, maxSteps int
-	err                        error
+	ctx       context.Context
+	document  any
+	steps     int
+	nextCheck int
+	maxSteps  int
+	err       error
 	// leaf is reused for each leaf, to avoid allocations.
 	leaf leaf
 }

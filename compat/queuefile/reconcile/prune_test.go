@@ -18,7 +18,13 @@ func newServerWithAlarms(t *testing.T) server {
 func TestPruningKeepsResourcesThatAreInUse(t *testing.T) {
 	t.Parallel()
 	// Each file has a user, which refers to the target %s, and a place for the target "old".
-	for _, tc := range []struct{ name, file, old, reason, changes string }{
+	for _, tc := range []struct {
+		name    string
+		file    string
+		old     string
+		reason  string
+		changes string
+	}{
 		{
 			"subscriber", `topics: {t: {subscriptions: [{queue: a, deadLetterQueue: "arn:aws:sqs:us-east-1:000000000000:%s"}]}}, queues: {a: , new: , %s}`, "old: ",
 			"the topic t delivers messages to it", "update subscriber queue a of topic t RedrivePolicy, delete old",

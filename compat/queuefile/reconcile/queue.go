@@ -19,12 +19,15 @@ import (
 type queueStep struct {
 	queuefile.Entry
 	*resource
-	before, after *engine.Queue
+	before *engine.Queue
+	after  *engine.Queue
 	// update holds the changes to attributes and tags.
-	update                        compat.Update
-	setsRedrive, setsSubscription bool
+	update           compat.Update
+	setsRedrive      bool
+	setsSubscription bool
 	// skipsUpstream is true if the file still has an upstream that was removed by hand.
-	setsUpstream, skipsUpstream bool
+	setsUpstream  bool
+	skipsUpstream bool
 	// seeds is true if the file's messages are to be sent.
 	seeds bool
 	// grants are the topics that the queue must allow although the file gives it no policy. extendsPolicy is

@@ -11,7 +11,8 @@ import (
 
 // reference says that one resource needs another, as a queue needs its dead-letter queue.
 type reference struct {
-	from, to resourceKey
+	from resourceKey
+	to   resourceKey
 	// reason tells the caller why the target cannot be pruned.
 	reason string
 }

@@ -22,8 +22,9 @@ type subscriberStep struct {
 	// wanted is the declared subscription. compareSubscriber normalizes its attributes.
 	wanted topics.Subscription
 	// existing is nil if the topic has no such subscription.
-	existing               *topic.Subscription
-	subscribes, configures bool
+	existing   *topic.Subscription
+	subscribes bool
+	configures bool
 }
 
 // subscriberName returns the display name of a subscription's endpoint, such as "queue orders", "function

@@ -71,9 +71,10 @@ func TestRoleSessionDuration(t *testing.T) {
 	t.Parallel()
 	f, rewrite := federate(t, trusting)
 	for _, test := range []struct {
-		field       string
-		asked, want time.Duration
-		err         error
+		field string
+		asked time.Duration
+		want  time.Duration
+		err   error
 	}{
 		{"", time.Hour, time.Hour, nil},
 		{"", time.Hour + time.Second, 0, keyring.ErrTooLong},
@@ -104,8 +105,10 @@ func TestTemporaryKeyFollowsTheFile(t *testing.T) {
 	}
 
 	for name, test := range map[string]struct {
-		old, new, secret string
-		want             bool
+		old    string
+		new    string
+		secret string
+		want   bool
 	}{
 		"StillTrusted":  {"*", "a", sessionSecret, true},
 		"OtherSubject":  {"*", "b", sessionSecret, false},
@@ -196,7 +199,11 @@ func TestSessionSecretWrapsHandles(t *testing.T) {
 func TestInvalidTrust(t *testing.T) {
 	t.Parallel()
 	_, rewrite := federate(t, trusting)
-	for name, test := range map[string]struct{ old, new, want string }{
+	for name, test := range map[string]struct {
+		old  string
+		new  string
+		want string
+	}{
 		"NoSecret":        {"sessionSecretFile: secret", "", `:3: issuers need a "sessionSecretFile:"`},
 		"MissingSecret":   {"File: secret", "File: none", "sessionSecretFile: "},
 		"PlainHTTP":       {"https:", "http:", ":3: expected an https URL"},

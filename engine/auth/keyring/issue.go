@@ -32,7 +32,8 @@ func newToken(id string) string {
 
 // Request describes the key or token to issue.
 type Request struct {
-	Account, Name string
+	Account string
+	Name    string
 	// Token asks for a token in place of an access key.
 	Token bool
 	// EndpointToken asks for an endpoint token instead. From has its source networks, in CIDR notation.

@@ -42,7 +42,8 @@ type Issuer struct {
 	Scopes      []string
 	GroupsClaim string
 
-	caFile, clientSecretFile string
+	caFile           string
+	clientSecretFile string
 }
 
 // Issuers returns the configured issuers. The result must not be modified.

@@ -46,7 +46,10 @@ func withoutColumns(err error) string {
 // the text, which may be a misplaced secret.
 func TestInvalidFiles(t *testing.T) {
 	t.Parallel()
-	for name, test := range map[string]struct{ text, want string }{
+	for name, test := range map[string]struct {
+		text string
+		want string
+	}{
 		"Empty":            {"", "the file is empty"},
 		"HalfAFile":        {"{}", `:1: there is no "principals:"`},
 		"NotYAML":          {root + "    keys: [{", ":6: this is not YAML"},

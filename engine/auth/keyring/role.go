@@ -16,7 +16,8 @@ import (
 // role has the actions that a role allows.
 type role struct {
 	// queues and topics are the actions allowed on the queues and topics within the principal's scope.
-	queues, topics []string
+	queues []string
+	topics []string
 	// server concerns all queues and accounts, so a role with such actions cannot be narrowed.
 	server []string
 	// forPeople is true if the role is meant for people rather than for services.
@@ -64,7 +65,8 @@ type Roles struct {
 	Names []string
 	// Queues and Topics are names or patterns with * and ?, in the principal's account and in every
 	// region. If either is given, the roles apply to nothing else.
-	Queues, Topics []string
+	Queues []string
+	Topics []string
 }
 
 // ForPeople reports whether any of the roles is meant for people: viewer, oncall, admin or operator.
@@ -107,8 +109,10 @@ func (r Roles) validate(principal string) error {
 
 // statement is the JSON form of a statement in a generated policy.
 type statement struct {
-	Sid, Effect      string
-	Action, Resource []string
+	Sid      string
+	Effect   string
+	Action   []string
+	Resource []string
 }
 
 // policy compiles the roles, which must be valid, into an identity policy for a principal in the given

@@ -50,7 +50,11 @@ func TestRolesAllowNoMoreThanTheySay(t *testing.T) {
 	t.Parallel()
 	const viewsTopic = "GetSubscriptionAttributes GetTopicAttributes ListSubscriptionsByTopic ListTagsForResource ListTopics"
 	const produces = "GetQueueAttributes GetQueueUrl ListQueues SendMessage"
-	for _, test := range []struct{ fields, queue, topic string }{
+	for _, test := range []struct {
+		fields string
+		queue  string
+		topic  string
+	}{
 		{"role: producer", produces, "GetTopicAttributes ListTopics Publish"},
 		{"role: consumer", "ChangeMessageVisibility DeleteMessage GetQueueAttributes GetQueueUrl ListQueues ReceiveMessage", "ListTopics"},
 		{"role: viewer", "GetQueueAttributes GetQueueUrl ListDeadLetterSourceQueues ListMessageMoveTasks ListQueueTags ListQueues", viewsTopic},

@@ -45,8 +45,9 @@ type Recorder struct {
 	mu sync.RWMutex
 	// noted maps each key ID to its last recorded use. unwritten holds the entries that are not stored
 	// yet.
-	noted, unwritten map[string]time.Time
-	wake             chan struct{}
+	noted     map[string]time.Time
+	unwritten map[string]time.Time
+	wake      chan struct{}
 }
 
 // New returns a recorder of when each key was last used. It writes nothing before [Recorder.Start].

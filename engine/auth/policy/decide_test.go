@@ -16,10 +16,11 @@ import (
 // decision is a case of testdata/decisions.json. By default the user alice of
 // account 111122223333 sends to the queue jobs of the same account.
 type decision struct {
-	Name, Want string
-	Who        string
-	Action     string
-	Queue      string
+	Name   string
+	Want   string
+	Who    string
+	Action string
+	Queue  string
 	// Identity and Policy have documents, or only the statements of one.
 	Identity []json.RawMessage
 	Policy   json.RawMessage

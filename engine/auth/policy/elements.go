@@ -16,10 +16,13 @@ import (
 type Elements struct {
 	Sid string
 	// Allow is true only if the effect is exactly "Allow".
-	Allow                   bool
-	Principal, NotPrincipal Principals
-	Action, NotAction       []string
-	Resource, NotResource   []string
+	Allow        bool
+	Principal    Principals
+	NotPrincipal Principals
+	Action       []string
+	NotAction    []string
+	Resource     []string
+	NotResource  []string
 	// Conditions are sorted by operator, then by key.
 	Conditions []ConditionElement
 }
@@ -40,8 +43,9 @@ func (p Principals) Count() int {
 // ConditionElement is one key under one operator. Each value is a string, a bool or a
 // float64.
 type ConditionElement struct {
-	Operator, Key string
-	Values        []any
+	Operator string
+	Key      string
+	Values   []any
 }
 
 // parseStatement checks the structure of a statement and the types of its elements.

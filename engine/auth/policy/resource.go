@@ -31,8 +31,11 @@ func (r *Resource) ARN() string {
 
 // resourcePattern is a compiled entry of a policy's Resource element.
 type resourcePattern struct {
-	services                         serviceSet
-	partition, region, account, name pattern
+	services  serviceSet
+	partition pattern
+	region    pattern
+	account   pattern
+	name      pattern
 }
 
 // covers reports whether the pattern matches the request's resource. It compares the resource name first,

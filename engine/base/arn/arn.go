@@ -8,7 +8,11 @@ import "strings"
 // ARN is arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE. Any part may be empty, and only
 // Resource may contain colons.
 type ARN struct {
-	Partition, Service, Region, Account, Resource string
+	Partition string
+	Service   string
+	Region    string
+	Account   string
+	Resource  string
 }
 
 // New returns the ARN of a resource, in the partition of its region. Without a region,
@@ -55,7 +59,10 @@ func (a ARN) String() string {
 
 // partitions maps region prefixes to the AWS partitions other than "aws". The prefixes
 // do not overlap.
-var partitions = []struct{ prefix, name string }{
+var partitions = []struct {
+	prefix string
+	name   string
+}{
 	{"cn-", "aws-cn"},
 	{"us-gov-", "aws-us-gov"},
 	{"us-iso-", "aws-iso"},

@@ -9,8 +9,9 @@ import (
 func TestParse(t *testing.T) {
 	t.Parallel()
 	for text, test := range map[string]struct {
-		want          arn.ARN
-		valid, simple bool
+		want   arn.ARN
+		valid  bool
+		simple bool
 	}{
 		"arn:aws-cn:sqs:cn-north-1:1:q":         {want: arn.New("sqs", "cn-north-1", "1", "q"), valid: true, simple: true},
 		"arn:aws:iam::1:root":                   {want: arn.Root("1"), valid: true, simple: true},

@@ -17,7 +17,8 @@ import (
 type Output struct {
 	// Changes and Traffic accept a line without blocking, and count the lines that they drop. They have
 	// separate buffers, so that a flood of denials or messages cannot displace a configuration change.
-	Changes, Traffic io.Writer
+	Changes io.Writer
+	Traffic io.Writer
 	// Confirm writes a line and waits until it has left the process or the write has failed.
 	Confirm func(line []byte) error
 	// Status must not block.
@@ -35,7 +36,8 @@ type Status struct {
 // Log is an audit log. Make one with [New].
 type Log struct {
 	// Changes and Traffic log to the corresponding writers of [Output]. The log message is the event name.
-	Changes, Traffic *slog.Logger
+	Changes *slog.Logger
+	Traffic *slog.Logger
 	// Messages is true if sends, publishes and receives are recorded too.
 	Messages bool
 

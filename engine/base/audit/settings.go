@@ -47,7 +47,11 @@ func FieldsOf(prefix string, object any) Settings {
 }
 
 // Difference is a setting that has changed. A missing setting has the value "".
-type Difference struct{ Setting, Old, New string }
+type Difference struct {
+	Setting string
+	Old     string
+	New     string
+}
 
 // Differences returns the settings that differ between before and after, ordered by name and with secrets
 // masked.

@@ -21,8 +21,10 @@ type jsonParser struct {
 
 // cursor converts increasing byte offsets to lines and columns, which start at 1.
 type cursor struct {
-	data                 []byte
-	offset, line, column int
+	data   []byte
+	offset int
+	line   int
+	column int
 }
 
 func newCursor(data []byte) cursor { return cursor{data: data, line: 1, column: 1} }

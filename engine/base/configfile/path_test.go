@@ -13,8 +13,9 @@ import (
 // entry is a file that belongs to somebody.
 type entry struct {
 	fs.FileInfo
-	mode         fs.FileMode
-	owner, group uint32
+	mode  fs.FileMode
+	owner uint32
+	group uint32
 }
 
 func (e entry) Mode() fs.FileMode { return e.mode }

@@ -10,9 +10,10 @@ import (
 // Problem is a mistake in a file, or a note on it. Line and Column count from 1, and are
 // zero if unknown.
 type Problem struct {
-	File         string
-	Line, Column int
-	Text         string
+	File   string
+	Line   int
+	Column int
+	Text   string
 	// IsDetail marks a note that needs no action from the user. A server logs it at the debug level.
 	IsDetail bool
 }

@@ -24,7 +24,8 @@ type Reader struct {
 	// File is the name under which problems are reported.
 	File string
 	// EmptyAdvice and SecondDocumentAdvice say what to do about those problems. They are optional.
-	EmptyAdvice, SecondDocumentAdvice string
+	EmptyAdvice          string
+	SecondDocumentAdvice string
 	// AllowAliases is for a caller that follows aliases, and bounds their expansion.
 	AllowAliases bool
 

@@ -20,7 +20,11 @@ func valueIn(env []string, name string) string {
 }
 
 func TestHidesDevelopersSettings(t *testing.T) {
-	for name, want := range map[string]struct{ inChild, withRealAWS, afterIsolate string }{
+	for name, want := range map[string]struct {
+		inChild      string
+		withRealAWS  string
+		afterIsolate string
+	}{
 		"AWS_PROFILE":                         {withRealAWS: "mine"},
 		"AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": {withRealAWS: "mine"},
 		"AWS_CONFIG_FILE":                     {inChild: os.DevNull, withRealAWS: "mine", afterIsolate: os.DevNull},

@@ -13,9 +13,10 @@ var globalMemoryStatus = windows.NewLazySystemDLL("kernel32.dll").NewProc("Globa
 // Memory returns the machine's RAM in bytes, and zero for unknown.
 func Memory() int64 {
 	var status struct {
-		length, _ uint32
-		physical  uint64
-		_         [6]uint64
+		length   uint32
+		_        uint32
+		physical uint64
+		_        [6]uint64
 	}
 	status.length = uint32(unsafe.Sizeof(status))
 	_, _, _ = globalMemoryStatus.Call(uintptr(unsafe.Pointer(&status))) // a failure leaves zero

@@ -42,8 +42,9 @@ func poll(c syscall.Conn) int16 {
 	}
 
 	var request struct {
-		socket         uintptr
-		wanted, events int16
+		socket uintptr
+		wanted int16
+		events int16
 	}
 	request.wanted = pollRead
 	err = raw.Control(func(socket uintptr) {

@@ -44,8 +44,10 @@ type node struct {
 	consumers *consumer.Registry
 	service   *Service
 
-	away, refusing, slow atomic.Bool
-	reads                atomic.Int64
+	away     atomic.Bool
+	refusing atomic.Bool
+	slow     atomic.Bool
+	reads    atomic.Int64
 	// beforePut runs once, before the next change of a subscription.
 	beforePut atomic.Pointer[func()]
 	// pushed gets the subscription of each delivery.

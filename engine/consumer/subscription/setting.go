@@ -9,9 +9,10 @@ import (
 // Choices is set.
 type Setting struct {
 	// Name is the field in both APIs. The key in the configuration file omits the suffix "Seconds".
-	Name     string
-	Min, Max int
-	Choices  []string
+	Name    string
+	Min     int
+	Max     int
+	Choices []string
 	// Help is one line for users.
 	Help string
 

@@ -15,7 +15,8 @@ var ErrBlock = errors.New("a stored part of a queue's history cannot be read")
 // BlockKey identifies a stored row of a queue's metrics history.
 type BlockKey struct {
 	// Step is the resolution of the points in minutes. Start is in minutes since the Unix epoch.
-	Step, Start int64
+	Step  int64
+	Start int64
 }
 
 // Block is a stored row of a queue's metrics history. It holds up to 60 minutes, 24 hours or 32 days.

@@ -45,8 +45,9 @@ func TestDigestIsStoredOnlyForTheCurrentBody(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("a", minDigestedBytes)
 	for name, tc := range map[string]struct {
-		body, hashed string
-		stored       bool
+		body   string
+		hashed string
+		stored bool
 	}{
 		"Long":     {body: long, hashed: long, stored: true},
 		"Short":    {body: long[1:], hashed: long[1:]},

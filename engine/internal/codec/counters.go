@@ -15,12 +15,14 @@ var ErrCounters = errors.New("the stored totals cannot be read")
 type Counters struct {
 	Totals engine.Totals
 	// LastSendMS and LastReceiveMS are Unix milliseconds; zero for never.
-	LastSendMS, LastReceiveMS int64
+	LastSendMS    int64
+	LastReceiveMS int64
 	// Open is the last minute in which the queue changed. It has no row of its own yet.
 	Open Minute
 	// Closed and FirstRow are the numbers of the newest and the oldest minute that has its own row, or
 	// zero if there is no row.
-	Closed, FirstRow int64
+	Closed   int64
+	FirstRow int64
 }
 
 // Change is what one commit does to a queue.

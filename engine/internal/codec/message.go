@@ -225,9 +225,11 @@ const refBytes = 32
 // Ref is the decoded form of an [engine.Ref], which identifies one delivery of one message.
 type Ref struct {
 	// Queue is the queue's number. Epoch changes with each purge.
-	Queue, Epoch int64
+	Queue int64
+	Epoch int64
 	// Message is the message's number, Stamp is random and new with each receive.
-	Message, Stamp int64
+	Message int64
+	Stamp   int64
 }
 
 // Encode packs the message reference into the opaque bytes that a receipt handle carries.

@@ -15,9 +15,10 @@ type Minute struct {
 	Number int64
 	Totals engine.Totals
 	// Last.Oldest is zero until the minute has ended, because finding it takes a query.
-	Before, Last engine.Counts
-	Peak         engine.Peak
-	Marks        engine.Marks
+	Before engine.Counts
+	Last   engine.Counts
+	Peak   engine.Peak
+	Marks  engine.Marks
 }
 
 // Point converts the minute's statistics to a point of the metrics history. The point's peak includes the

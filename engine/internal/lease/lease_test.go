@@ -25,10 +25,11 @@ var statusNames = map[lease.Status]string{
 // node is one node of a cluster. It wraps its store to inject faults, and records status changes.
 type node struct {
 	engine.Store
-	t            *testing.T
-	parts        *enginetest.Node
-	group        *background.Group
-	fails, hangs atomic.Bool
+	t     *testing.T
+	parts *enginetest.Node
+	group *background.Group
+	fails atomic.Bool
+	hangs atomic.Bool
 
 	mu      sync.Mutex
 	changes []string
@@ -144,8 +145,9 @@ func TestLeaseIsNotHeldUntilPrepareSucceeds(t *testing.T) {
 
 func TestHandoverWaitsForWorkInProgress(t *testing.T) {
 	for name, c := range map[string]struct {
-		drainLimit   time.Duration
-		wantA, wantB []string
+		drainLimit time.Duration
+		wantA      []string
+		wantB      []string
 	}{
 		"work that outlasts the term": {
 			drainLimit: time.Minute,

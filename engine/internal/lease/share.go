@@ -24,8 +24,9 @@ const (
 type Set struct {
 	nodes func() int
 
-	mu           sync.Mutex
-	wanted, held int
+	mu     sync.Mutex
+	wanted int
+	held   int
 	// overSince is when the node was first seen with more than its share; zero if it has no more.
 	overSince time.Time
 }

@@ -23,11 +23,13 @@ const (
 
 // transition is what one evaluation changes in an alarm.
 type transition struct {
-	before, after Alarm
-	at            time.Time
-	changed       bool
+	before  Alarm
+	after   Alarm
+	at      time.Time
+	changed bool
 	// fired and ended are the new and the resolved causes to include in the notification.
-	fired, ended []Cause
+	fired []Cause
+	ended []Cause
 }
 
 func (a Alarm) causesByKey() map[causeKey]*Cause {

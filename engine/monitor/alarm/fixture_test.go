@@ -42,7 +42,8 @@ type fixture struct {
 	diskFull    atomic.Bool
 	backupFails atomic.Bool
 	// commits counts the sends that have stored a change, and views the evaluations.
-	commits, views atomic.Int64
+	commits atomic.Int64
+	views   atomic.Int64
 
 	mu   sync.Mutex
 	down map[string]bool

@@ -12,7 +12,8 @@ import (
 type Incident struct {
 	Queue engine.QueueName
 	// Alarm is the alarm's name, and Condition describes its current rule.
-	Alarm, Condition string
+	Alarm     string
+	Condition string
 	// Started is zero if the start of a resolved incident is no longer in the alarm's log.
 	Started time.Time
 	// Resolved is zero while the alarm is firing.

@@ -11,7 +11,10 @@ import (
 )
 
 // route is a pair of an alarm and one of its channels.
-type route struct{ alarm, channel Name }
+type route struct {
+	alarm   Name
+	channel Name
+}
 
 // hasServerRoute reports whether the route's alarm still watches the server and notifies the route's channel.
 func (d *definitions) hasServerRoute(r route) bool {

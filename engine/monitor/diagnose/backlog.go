@@ -15,7 +15,9 @@ type Window struct {
 	// VisibleBefore is the number of messages that were available when the period began.
 	VisibleBefore int64
 	// Sent, Received and Deleted count messages during the period.
-	Sent, Received, Deleted int64
+	Sent     int64
+	Received int64
+	Deleted  int64
 }
 
 // WindowMinutes returns the length of [Queue].Window: the second half of the oldest message's wait, up to an

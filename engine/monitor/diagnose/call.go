@@ -11,7 +11,8 @@ import (
 // FailingCall is a call that keeps failing on this node.
 type FailingCall struct {
 	// Action is the API's name for the call, or empty if it is unknown. Code is the API's error code.
-	Action, Code string
+	Action string
+	Code   string
 	// Resource is the queue, or the topic if IsTopic is true. It need not exist, and its Name is empty if
 	// the call names none.
 	Resource engine.QueueName
@@ -20,9 +21,10 @@ type FailingCall struct {
 	// accepted. On a server without keys it is always true.
 	Authenticated bool
 	// Account is the caller's account.
-	Account     string
-	Count       int64
-	Since, Last time.Time
+	Account string
+	Count   int64
+	Since   time.Time
+	Last    time.Time
 	// Advice names no caller and no other resource, so it may be shown to everyone who may see Resource.
 	Advice string
 	// Private may be shown only to operators.
@@ -33,7 +35,9 @@ type FailingCall struct {
 type CallDetails struct {
 	// Caller is the name of the principal, or empty if it is unknown. Key is the ID of its key or token.
 	// Unless the call is authenticated, both are only the caller's claim.
-	Caller, Key, Address string
+	Caller  string
+	Key     string
+	Address string
 	// Text is the error that the caller got, and may quote its input.
 	Text string
 	// Advice replaces [FailingCall].Advice.

@@ -4,7 +4,8 @@ package diagnose
 // is no problem.
 type Keys struct {
 	// Sends says why sends fail, and Receives why messages are skipped.
-	Sends, Receives string
+	Sends    string
+	Receives string
 }
 
 func keyUnavailable(q Queue) *Notice {

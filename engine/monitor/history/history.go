@@ -24,7 +24,8 @@ var steps = []time.Duration{
 // Range selects the time range and resolution of a [Series].
 type Range struct {
 	// To is excluded. Zero, or a time in the future, means up to now.
-	From, To time.Time
+	From time.Time
+	To   time.Time
 	// Step is the minimum length of a period. Zero selects the finest resolution that is retained and fits
 	// MaxPeriods.
 	Step time.Duration
@@ -38,8 +39,9 @@ type Period struct {
 	IsGap bool
 	engine.Totals
 	// Last has the gauges at the end of the period, and Peak has their maximums during the period.
-	Last, Peak engine.Peak
-	Marks      engine.Marks
+	Last  engine.Peak
+	Peak  engine.Peak
+	Marks engine.Marks
 }
 
 // Series is a queue's history in periods of the same length, oldest first.

@@ -14,7 +14,12 @@ import (
 func TestStep(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 3, 4, 5, 6, 7, 0, time.UTC)
-	for _, c := range []struct{ ago, length, asked, want time.Duration }{
+	for _, c := range []struct {
+		ago    time.Duration
+		length time.Duration
+		asked  time.Duration
+		want   time.Duration
+	}{
 		{time.Hour, time.Hour, 0, time.Minute},
 		{day, day, 0, 2 * time.Minute},
 		{day, day, 20 * time.Minute, 30 * time.Minute},

@@ -39,10 +39,11 @@ type Event struct {
 
 	// order is a logical timestamp that sorts causes before their effects. begun is the logical time at
 	// which the store call began.
-	order, begun uint64
-	ref          engine.Ref
-	id           engine.MessageID
-	sequence     uint64
+	order    uint64
+	begun    uint64
+	ref      engine.Ref
+	id       engine.MessageID
+	sequence uint64
 	// sent is when the message was sent.
 	sent time.Time
 	meta []byte
@@ -84,7 +85,12 @@ func (e Event) Message() (engine.Message, bool) {
 }
 
 // Counts are the totals of a queue's events, including the Dropped events that were evicted from the ring.
-type Counts struct{ Sent, Received, Deleted, Dropped int64 }
+type Counts struct {
+	Sent     int64
+	Received int64
+	Deleted  int64
+	Dropped  int64
+}
 
 // Cursor is a position in a queue's events. The zero value is the beginning.
 type Cursor struct {

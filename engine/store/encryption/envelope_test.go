@@ -31,8 +31,9 @@ func testKey() *dataKey {
 func TestXAES(t *testing.T) {
 	t.Parallel()
 	for _, v := range []struct {
-		key                    byte
-		additionalData, sealed string
+		key            byte
+		additionalData string
+		sealed         string
 	}{
 		{1, "", "ce546ef63c9cc60765923609b33a9a1974e96e52daf2fcf7075e2271"},
 		{3, "c2sp.org/XAES-256-GCM", "986ec1832593df5443a179437fd083bf3fdb41abd740a21f71eb769d"},

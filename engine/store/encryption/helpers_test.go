@@ -34,8 +34,9 @@ type node struct {
 // flaky is a store whose records can fail, and whose messages can be corrupt.
 type flaky struct {
 	engine.Store
-	full, away atomic.Bool
-	damage     atomic.Bool
+	full   atomic.Bool
+	away   atomic.Bool
+	damage atomic.Bool
 }
 
 var errAway = &engine.Error{Code: engine.Unavailable, Text: "away"}

@@ -15,7 +15,8 @@ const maxSkippedQueues = 100_000
 // unreadableStats tracks the messages that this node could not decrypt.
 type unreadableStats struct {
 	// version grows whenever a result of [Store.KeyErrors] may have changed.
-	version, corrupt atomic.Uint64
+	version atomic.Uint64
+	corrupt atomic.Uint64
 	// unreadableVersion is the result of [Store.UnreadableVersion].
 	unreadableVersion atomic.Uint64
 

@@ -43,12 +43,15 @@ type account struct {
 	size  atomic.Pointer[accountSize]
 	// admitted sums the bytes of all calls that have started on this node, and finished the bytes of the
 	// calls that have returned.
-	admitted, finished atomic.Int64
+	admitted atomic.Int64
+	finished atomic.Int64
 }
 
 // accountSize is the size of an account as of one database read.
 type accountSize struct {
-	read, at, total int64
+	read  int64
+	at    int64
+	total int64
 	// finished is the value of [account].finished before the read. The size includes those calls.
 	finished int64
 	byQueue  map[rules.Number]int64

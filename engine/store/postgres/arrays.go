@@ -9,8 +9,9 @@ import (
 // arrays holds rows in column order, so that each column can be passed to a statement as one array
 // parameter.
 type arrays struct {
-	columns    []array
-	rows, next int
+	columns []array
+	rows    int
+	next    int
 }
 
 // array is one column. Only one of its slices is used.

@@ -35,10 +35,12 @@ const databaseNow = `floor(extract(epoch from clock_timestamp()) * 1000)::bigint
 type clock struct {
 	mu sync.Mutex
 	// base is the value that the clock had at the local time seen.
-	base, seen time.Time
+	base time.Time
+	seen time.Time
 	// ahead is the offset from the database's clock, and doubted is [engine.Skew].Doubted, before which
 	// no message expires. Both are in milliseconds, and are shared through the table meta.
-	ahead, doubted int64
+	ahead   int64
+	doubted int64
 	// jumped is like doubted, but covers only the jumps that this node has seen.
 	jumped int64
 	// shared is the value of ahead that this node last agreed to.

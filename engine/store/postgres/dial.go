@@ -18,7 +18,8 @@ import (
 
 // dialer opens connections to whichever of the URL's hosts is the primary.
 type dialer struct {
-	url, schema string
+	url    string
+	schema string
 	// primary is the last known primary. It stays nil if the URL has only one host.
 	primary atomic.Pointer[primary]
 	// searching is true while [driver.followPromotion] runs.

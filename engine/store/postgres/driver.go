@@ -33,7 +33,9 @@ type driver struct {
 	// shared is a semaphore for the connections used outside the workers.
 	shared chan struct{}
 	// These semaphores keep large transfers from using all shared connections.
-	chunkWrites, chunkReads, contentReads chan struct{}
+	chunkWrites  chan struct{}
+	chunkReads   chan struct{}
+	contentReads chan struct{}
 	// lockWaits is a semaphore for the connections that wait for long-held queue locks.
 	lockWaits chan struct{}
 	// writeTexts caches the result of writeStatement for each set of parts.

@@ -45,8 +45,9 @@ const (
 // a restore.
 type incarnation struct {
 	// started is when the database server started, in microseconds since 1970.
-	started            int64
-	schemaOID, renewed int64
+	started   int64
+	schemaOID int64
+	renewed   int64
 	// recorded is true if the latest renewal has a record. A new or imported store has none.
 	recorded bool
 }

@@ -33,11 +33,13 @@ const (
 // healthState is the database's health as this node has observed it.
 type healthState struct {
 	// failed is permanent. outage lasts until a health check succeeds.
-	failed, outage atomic.Pointer[error]
-	full, measured atomic.Pointer[time.Time]
-	checking       atomic.Bool
-	bytes          atomic.Int64
-	durability     atomic.Pointer[engine.Durability]
+	failed     atomic.Pointer[error]
+	outage     atomic.Pointer[error]
+	full       atomic.Pointer[time.Time]
+	measured   atomic.Pointer[time.Time]
+	checking   atomic.Bool
+	bytes      atomic.Int64
+	durability atomic.Pointer[engine.Durability]
 	// denied is true from a "permission denied" until the role has all its permissions.
 	denied atomic.Bool
 	holder lastHolder

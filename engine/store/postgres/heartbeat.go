@@ -27,13 +27,15 @@ type heartbeat struct {
 	*node
 	// now is the database's time at the last heartbeat, and renewed is when the node's row was last
 	// renewed.
-	now, renewed int64
+	now     int64
+	renewed int64
 	// listened and knows are the values last written to the row's listens and revision columns.
 	listened bool
 	revision int64
 	// snapshot is the database snapshot of the last heartbeat. caughtUp is the last snapshot that catchUp
 	// processed.
-	snapshot, caughtUp string
+	snapshot string
+	caughtUp string
 	// peers has the names of the other nodes.
 	peers map[int64]string
 	// tokens holds the last seen token of each queue with waiting receives.

@@ -28,7 +28,11 @@ const (
 )
 
 // Imported counts what an import has copied.
-type Imported struct{ Queues, Messages, Bytes int64 }
+type Imported struct {
+	Queues   int64
+	Messages int64
+	Bytes    int64
+}
 
 // Import copies another store into a schema, which it creates if needed. The source's receipt handles stay
 // valid. Everything is written and verified in one transaction, so nothing is imported after any error
@@ -107,7 +111,10 @@ func (im *importer) checkTargetUnused() error {
 }
 
 // table is a table name and the space-separated columns that an import fills.
-type table struct{ name, columns string }
+type table struct {
+	name    string
+	columns string
+}
 
 // add buffers a row, and flushes the buffer if it is full. bytes is the size of the row's variable-length
 // columns.

@@ -33,13 +33,17 @@ const (
 // meta is the result of readMetaSQL: the store's identity, its shared clock state, and the values that
 // reveal a restore or failover.
 type meta struct {
-	secret                  []byte
-	renewed, ahead, doubted int64
-	schemaOID               int64
-	hasMarker, recorded     bool
-	transactions            int64
-	version                 int
-	started, now            int64
+	secret       []byte
+	renewed      int64
+	ahead        int64
+	doubted      int64
+	schemaOID    int64
+	hasMarker    bool
+	recorded     bool
+	transactions int64
+	version      int
+	started      int64
+	now          int64
 }
 
 func (d *driver) readMeta(ctx context.Context, c *conn) (m meta, err error) {
@@ -56,7 +60,8 @@ func (d *driver) readMeta(ctx context.Context, c *conn) (m meta, err error) {
 // counts, because a failover that lost commits can look the same as one that did not. That is harmless,
 // because the handle of a message's last receive stays valid.
 type timeline struct {
-	renewed, transactions atomic.Int64
+	renewed      atomic.Int64
+	transactions atomic.Int64
 	// lastCommit is this node's latest change to queues, messages or records, or nil.
 	lastCommit atomic.Pointer[acknowledgedCommit]
 }

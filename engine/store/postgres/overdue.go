@@ -15,8 +15,14 @@ const overdueColumns = `least((select at from sweeps where at >= $3 and at < $2 
 // overdue is the heartbeat's check for abandoned background work: the node that
 // knew of it has died, or a notification was lost.
 type overdue struct {
-	now, sweepsFrom, garbageFrom, uploadsFrom int64
-	sweep, garbage, task, upload              int64
+	now         int64
+	sweepsFrom  int64
+	garbageFrom int64
+	uploadsFrom int64
+	sweep       int64
+	garbage     int64
+	task        int64
+	upload      int64
 }
 
 func (d *driver) newOverdue() overdue {

@@ -92,8 +92,11 @@ func TestPlans(t *testing.T) {
 	p.analyse("empty")
 
 	for _, shape := range []struct {
-		name, queue, group, rare string
-		rows                     int
+		name  string
+		queue string
+		group string
+		rare  string
+		rows  int
 	}{
 		{"one row", "1", "1", "true", 1},
 		{"a few rows", "i % 3", "i", "i % 2 = 0", 20},

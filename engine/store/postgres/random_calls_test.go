@@ -25,8 +25,9 @@ const workloadMaxReceives = 4
 // checks the results against a model.
 type randomWorkload struct {
 	*manualNode
-	random       *rand.Rand
-	source, dead *store.Entry
+	random *rand.Rand
+	source *store.Entry
+	dead   *store.Entry
 	// alive has the messages that must still be there, in the order of their sends.
 	alive []*tracked
 	sent  int
@@ -35,8 +36,9 @@ type randomWorkload struct {
 // tracked is the expected state of a message.
 type tracked struct {
 	engine.Message
-	sent, due time.Time
-	receives  int
+	sent     time.Time
+	due      time.Time
+	receives int
 	// ref is from its last receive, in queue.
 	ref   engine.Ref
 	queue *store.Entry

@@ -91,8 +91,9 @@ func coldCopy(t *testing.T, server *pgtest.Server, _ *pgtest.Proxy) func() {
 func TestDatabaseRollbackDoesNotReuseIDs(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		copy            rollbackMethod
-		restart, byHand bool
+		copy    rollbackMethod
+		restart bool
+		byHand  bool
 	}{
 		"LaggingStandby":          {copy: laggingStandby},
 		"LaggingStandbyAtOpening": {copy: laggingStandby, restart: true},

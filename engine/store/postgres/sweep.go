@@ -35,15 +35,19 @@ const (
 
 // sweeps holds a node's state between sweeps. It is only an optimization.
 type sweeps struct {
-	queues, garbage, uploads scanStart
-	oldRows                  oldRows
+	queues  scanStart
+	garbage scanStart
+	uploads scanStart
+	oldRows oldRows
 }
 
 // scanStart remembers where the live rows of a time-ordered index begin. Scans start there to skip deleted
 // rows, which stay in the index while an older transaction is open.
 type scanStart struct {
-	mu                   sync.Mutex
-	at, started, renewed int64
+	mu      sync.Mutex
+	at      int64
+	started int64
+	renewed int64
 }
 
 // from returns the time at which the next scan should start. It resets that time to zero periodically, and

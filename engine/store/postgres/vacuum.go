@@ -54,8 +54,9 @@ type vacuumBlockers struct {
 	// since records when each blocker was first seen with its transaction ID. That
 	// is the only known age of a slot, a standby or a session that this role may
 	// not inspect.
-	since           map[string]int64
-	checked, warned int64
+	since   map[string]int64
+	checked int64
+	warned  int64
 }
 
 // check updates v.current with whatever is blocking vacuum. It logs when a blocker appears, persists or

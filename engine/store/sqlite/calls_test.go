@@ -220,7 +220,11 @@ func (f *fixture) rows(table string) int64 {
 }
 
 // counts holds the number of messages in each state.
-type counts struct{ Visible, InFlight, Delayed int64 }
+type counts struct {
+	Visible  int64
+	InFlight int64
+	Delayed  int64
+}
 
 func (f *fixture) wantCounts(q *engine.Queue, want counts) {
 	f.t.Helper()

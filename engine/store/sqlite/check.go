@@ -38,7 +38,10 @@ func rowRules() datafile.Rules {
 
 // tableRule is an invariant of this driver's tables. The query returns one row per violation, with a
 // description in the first column.
-type tableRule struct{ text, query string }
+type tableRule struct {
+	text  string
+	query string
+}
 
 // fileRules check SQLite's own structures, independently of our schema.
 var fileRules = []tableRule{

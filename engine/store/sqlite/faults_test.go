@@ -109,7 +109,10 @@ var errDisk = sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoE
 
 // held is a pause of the writer. It closes reached and waits until resume is
 // closed.
-type held struct{ reached, resume chan struct{} }
+type held struct {
+	reached chan struct{}
+	resume  chan struct{}
+}
 
 // hold stops the writer at a point, once.
 func (f *faults) hold(at string) held {

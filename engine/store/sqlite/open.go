@@ -45,9 +45,13 @@ type Store struct {
 
 	// failed is set after a fatal error, corrupt after corruption was found, and lost
 	// while a file is missing.
-	failed, corruption, lost atomic.Pointer[error]
+	failed     atomic.Pointer[error]
+	corruption atomic.Pointer[error]
+	lost       atomic.Pointer[error]
 	// backingUp is true while a backup is made or read.
-	backingUp, backupHoldsWAL, diskFull atomic.Bool
+	backingUp      atomic.Bool
+	backupHoldsWAL atomic.Bool
+	diskFull       atomic.Bool
 	// shuttingDown is true once shutdown has begun.
 	shuttingDown atomic.Bool
 }

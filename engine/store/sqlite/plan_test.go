@@ -112,8 +112,9 @@ func TestStatementsOfACycle(t *testing.T) {
 	}
 
 	for i, tc := range []struct {
-		q           *engine.Queue
-		group, want string
+		q     *engine.Queue
+		group string
+		want  string
 	}{
 		{plain, "", `states.put messages.insert
 			states.put deliveries.insert

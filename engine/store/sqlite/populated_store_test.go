@@ -15,8 +15,9 @@ type populatedStore struct {
 	// mixed are a plain, a fair and a FIFO queue, with deliveries in flight.
 	mixed []populatedQueue
 	// letters has dead letters and a move task. other is empty.
-	letters, other *engine.Queue
-	task           engine.MoveTask
+	letters *engine.Queue
+	other   *engine.Queue
+	task    engine.MoveTask
 	// sealed has a large body in flight, an upload, and messages of the keys 7 and 8.
 	sealed  populatedQueue
 	pending *engine.LargeBody

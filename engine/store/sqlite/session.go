@@ -10,10 +10,12 @@ import (
 // statement is a piece of SQL that connections prepare when they first need it.
 type statement struct {
 	// name identifies the statement in errors and for fault injection.
-	name, text string
+	name string
+	text string
 	// row and tail are set only for multi-row inserts, whose SQL is text, then row once per row, then
 	// tail.
-	row, tail string
+	row  string
+	tail string
 	// index is the statement's position in statements.
 	index int
 }
@@ -51,7 +53,8 @@ type session struct {
 	buffering []int
 	// writes counts the buffered rows and modifying statements, and bytes the message content written.
 	// They are used to estimate the growth of the WAL.
-	writes, bytes int
+	writes int
+	bytes  int
 }
 
 func newSession(c *sqlitedb.Conn) *session {

@@ -33,20 +33,25 @@ const (
 type walState struct {
 	// unmaintained counts the transactions since the last maintenance. grown estimates the
 	// pages that they added to the WAL.
-	unmaintained, grown int
+	unmaintained int
+	grown        int
 	// maintenanceOwed is true while maintenance that was due is left to the maintainer.
 	maintenanceOwed bool
 	// transactions is the total number of transactions. The WAL's size is checked when it reaches
 	// nextWALCheck. Checkpoints are postponed until it reaches postponedTo, or until postponedPages, the
 	// number of pages added in the meantime, reaches walPages.
-	transactions, nextWALCheck, postponedTo, postponedPages int
+	transactions   int
+	nextWALCheck   int
+	postponedTo    int
+	postponedPages int
 	// filesCheckedAt is the time of the last check that the files exist. sinceFileCheck counts the
 	// transactions since.
 	filesCheckedAt int64
 	sinceFileCheck int
 	// shrunk is true while the file may still hold vacuumed pages. mustTruncate requests the
 	// checkpoint that truncates it.
-	shrunk, mustTruncate bool
+	shrunk       bool
+	mustTruncate bool
 }
 
 // noteCommit updates the maintenance counters after a commit. pages estimates the growth of the WAL. The
@@ -68,7 +73,11 @@ func (w *writer) maintenanceDue() bool {
 
 // maintainer controls the goroutine that runs file maintenance when the store is idle, or when running it
 // inline would delay a caller.
-type maintainer struct{ wake, stop, stopped chan struct{} }
+type maintainer struct {
+	wake    chan struct{}
+	stop    chan struct{}
+	stopped chan struct{}
+}
 
 func (w *writer) startMaintainer() {
 	m := maintainer{wake: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{})}

@@ -27,18 +27,20 @@ type writer struct {
 	doubted    rules.Time
 	savedClock clockMarks
 	// loggedSuspect and loggedAhead keep a problem of the clock from being logged again.
-	loggedSuspect, loggedAhead atomic.Bool
-	maintainer                 maintainer
+	loggedSuspect atomic.Bool
+	loggedAhead   atomic.Bool
+	maintainer    maintainer
 
 	// mu is held during a transaction and during maintenance, and guards the rest.
 	mu   sync.Mutex
 	conn *sqlitedb.Conn
 	// session runs the statements of a transaction, which it begins on first use. control runs BEGIN,
 	// COMMIT and ROLLBACK.
-	session, control *session
-	begun            bool
-	lastNumber       int64
-	sizes            sizes
+	session    *session
+	control    *session
+	begun      bool
+	lastNumber int64
+	sizes      sizes
 	// nextShrink is when the pause after a step of shrinking ends.
 	nextShrink rules.Time
 	// usesShutdownTimeout is true once the shorter lock timeout for shutdown is in effect.

@@ -91,7 +91,8 @@ func testConcurrentOnce(t testing.TB, e *env) {
 
 // inFlightPeriod is a time during which a consumer held a message.
 type inFlightPeriod struct {
-	from, to time.Time
+	from     time.Time
+	to       time.Time
 	receives int
 }
 

@@ -16,7 +16,8 @@ import (
 type busyTopic struct {
 	*engine.Queue
 	// begun is the last version whose update has begun, and done the last that was answered.
-	begun, done atomic.Int64
+	begun atomic.Int64
+	done  atomic.Int64
 }
 
 // fanOutRace is the state of testConcurrentPublish.
@@ -31,7 +32,8 @@ type fanOutRace struct {
 
 	mu sync.Mutex
 	// published and received have the bodies of each queue.
-	published, received map[*engine.Queue][]string
+	published map[*engine.Queue][]string
+	received  map[*engine.Queue][]string
 }
 
 // testConcurrentPublish publishes to overlapping queues, in any order, while they are received

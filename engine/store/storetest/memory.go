@@ -8,7 +8,10 @@ import (
 )
 
 // receiver has a memory budget, and counts what it was asked for.
-type receiver struct{ has, asked int64 }
+type receiver struct {
+	has   int64
+	asked int64
+}
 
 func (r *receiver) Take(bytes int64) bool {
 	r.asked += bytes

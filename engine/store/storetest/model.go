@@ -127,9 +127,11 @@ type modelMessage struct {
 	// due is the end of the delay or the deadline; it stays when that is over.
 	due time.Time
 	// receives counts the receives in all queues, and receivesHere only in this queue.
-	receives, receivesHere int
+	receives     int
+	receivesHere int
 	// first and last are the times of the first and the last receive.
-	first, last time.Time
+	first time.Time
+	last  time.Time
 	// before is the previous value of last.
 	before time.Time
 	// delivery is the number of the last receive; zero when there is none or

@@ -16,7 +16,8 @@ type modelAttempt struct {
 
 // modelMember is one delivery of a receive that can be repeated.
 type modelMember struct {
-	arrival, delivery uint64
+	arrival  uint64
+	delivery uint64
 }
 
 // repeated returns the messages of an earlier receive with the same attempt ID

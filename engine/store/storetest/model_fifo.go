@@ -32,7 +32,8 @@ type modelGroup struct {
 	// earliest and latest bound the group's position. They differ where the contract leaves it
 	// unspecified: for groups that became available at the same time, and after an expiry, which a store
 	// may notice late.
-	earliest, latest modelTurn
+	earliest modelTurn
+	latest   modelTurn
 }
 
 // turn allocates the next position in the group order.

@@ -10,7 +10,10 @@ import (
 	"queues/engine"
 )
 
-type recordName struct{ kind, key string }
+type recordName struct {
+	kind string
+	key  string
+}
 
 type modelLease struct {
 	holder string

@@ -123,7 +123,11 @@ func testPointsMarks(t testing.TB, e *env) {
 }
 
 // figures are what the long test expects of a point.
-type figures struct{ Sent, Deleted, PeakVisible int64 }
+type figures struct {
+	Sent        int64
+	Deleted     int64
+	PeakVisible int64
+}
 
 // traffic sends and deletes messages, and tracks the expected statistics for each resolution.
 type traffic struct {

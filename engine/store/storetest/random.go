@@ -58,10 +58,11 @@ type randomTest struct {
 
 // queuePair is one queue in both stores. It stays when it is deleted.
 type queuePair struct {
-	number      int
-	name        engine.QueueName
-	real, model engine.QueueID
-	deleted     bool
+	number  int
+	name    engine.QueueName
+	real    engine.QueueID
+	model   engine.QueueID
+	deleted bool
 	// crowded is true if the queue has exceeded maxRandomMessages since it was last fully swept and counted.
 	crowded bool
 	kind    engine.Kind
@@ -77,10 +78,11 @@ func (q *queuePair) String() string { return fmt.Sprintf("queue%d(%s)", q.number
 
 // deliveryPair is one delivery in both stores.
 type deliveryPair struct {
-	queue       *queuePair
-	real, model engine.Ref
-	body        string
-	receives    int
+	queue    *queuePair
+	real     engine.Ref
+	model    engine.Ref
+	body     string
+	receives int
 }
 
 func (h deliveryPair) String() string { return fmt.Sprintf("%s#%d", h.body, h.receives) }

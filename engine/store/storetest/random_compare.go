@@ -35,8 +35,9 @@ func newComparer(e *env, view modelView, log *callLog) *comparer {
 
 // moveProgress is how far a task had come before and after an instant.
 type moveProgress struct {
-	at          time.Time
-	from, moved int64
+	at    time.Time
+	from  int64
+	moved int64
 }
 
 // sameError checks that both stores succeeded or both failed with the same code. It reports whether they

@@ -8,8 +8,9 @@ import (
 
 // taskPair is one move task in both stores.
 type taskPair struct {
-	queue       *queuePair
-	real, model engine.MoveID
+	queue *queuePair
+	real  engine.MoveID
+	model engine.MoveID
 }
 
 // startMove starts a move task in both stores, unless the contract leaves its outcome unspecified.

@@ -9,8 +9,9 @@ import (
 
 // topicPair is one topic in both stores. No other call of the randomized test goes to it.
 type topicPair struct {
-	real, model *engine.Queue
-	version     int
+	real    *engine.Queue
+	model   *engine.Queue
+	version int
 	// sequences has the number of each message, and last the highest.
 	sequences map[engine.MessageID]uint64
 	last      uint64

@@ -240,9 +240,10 @@ func tryLease(e *env, name, holder string, span time.Duration) bool {
 
 func testLeaseHolder(t testing.TB, e *env) {
 	steps := []struct {
-		name, holder string
-		span         time.Duration
-		want         bool
+		name   string
+		holder string
+		span   time.Duration
+		want   bool
 	}{
 		{"n", "a", time.Minute, true},
 		{"n", "b", time.Minute, false},

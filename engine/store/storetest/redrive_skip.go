@@ -45,20 +45,23 @@ const skipGroups = 250
 
 // skipTest makes the random calls of testRedriveSkip, and tracks the messages that it has sent.
 type skipTest struct {
-	e             *env
-	rng           *rand.Rand
-	name          string
-	q             *engine.Queue
-	fifo, grouped bool
-	limit, sent   int
-	messages      []*skipMessage
+	e        *env
+	rng      *rand.Rand
+	name     string
+	q        *engine.Queue
+	fifo     bool
+	grouped  bool
+	limit    int
+	sent     int
+	messages []*skipMessage
 }
 
 type skipMessage struct {
-	body, group string
-	receives    int
-	ref         engine.Ref
-	held        bool
+	body     string
+	group    string
+	receives int
+	ref      engine.Ref
+	held     bool
 	// mayBeGone: it could have moved to the dead-letter queue.
 	mayBeGone bool
 }

@@ -54,7 +54,11 @@ func contentType(value string) string {
 func TestTopicPolicyJSON(t *testing.T) {
 	t.Parallel()
 	const overridable = `"disableSubscriptionOverrides":false`
-	for _, tc := range []struct{ given, read, effective string }{
+	for _, tc := range []struct {
+		given     string
+		read      string
+		effective string
+	}{
 		{"", "", `{"http":{"defaultHealthyRetryPolicy":` + defaultRetry + `,` + overridable + `,"defaultRequestPolicy":` + defaultRequest + `}}`},
 		{
 			`{"http": {"defaultRequestPolicy": ` + jsonRequest + `, "defaultHealthyRetryPolicy": null}}`,
@@ -93,7 +97,12 @@ func TestEffectivePolicy(t *testing.T) {
 	t.Parallel()
 	const sections = `"defaultHealthyRetryPolicy":` + shortRetry + `,"defaultRequestPolicy":` + jsonRequest
 	const own = `{"throttlePolicy":{"maxReceivesPerSecond":10},"requestPolicy":{"headerContentType":"text/csv"}}`
-	for name, tc := range map[string]struct{ topic, subscription, want, contentType string }{
+	for name, tc := range map[string]struct {
+		topic        string
+		subscription string
+		want         string
+		contentType  string
+	}{
 		"Default": {
 			"", "",
 			`{"healthyRetryPolicy":` + defaultRetry + `,"sicklyRetryPolicy":null,"throttlePolicy":null,"requestPolicy":` + defaultRequest + `,"guaranteed":false}`,
@@ -160,7 +169,10 @@ func reason(err error) string {
 func TestInvalidSubscriptionPolicies(t *testing.T) {
 	t.Parallel()
 	const bounds = `"minDelayTarget":1,"maxDelayTarget":2,`
-	for _, tc := range []struct{ policy, want string }{
+	for _, tc := range []struct {
+		policy string
+		want   string
+	}{
 		{`{x}`, "Invalid JSON: " + jsonsyntax.Describe(`{x}`)},
 		{`{"a":1e400}`, "Invalid JSON: a number is out of range"},
 		{`[]`, "Invalid JSON: expecting object, received an array"},
@@ -215,7 +227,10 @@ func TestRawContentTypeMustFitAHeader(t *testing.T) {
 
 func TestInvalidTopicPolicies(t *testing.T) {
 	t.Parallel()
-	for _, tc := range []struct{ policy, want string }{
+	for _, tc := range []struct {
+		policy string
+		want   string
+	}{
 		{retry(``), "Unexpected JSON member: healthyRetryPolicy"},
 		{`{"http":{"guaranteed":true}}`, "Unexpected JSON member: http.guaranteed"},
 		{`{"http":{"defaultHealthyRetryPolicy":{}}}`, "http.defaultHealthyRetryPolicy.numRetries must be specified"},

@@ -52,7 +52,10 @@ func unsigned(n envelope.Notification) *envelope.Envelope {
 func TestLayout(t *testing.T) {
 	t.Parallel()
 	other := envelope.Subscription{ARN: topicARN + ":s2", BaseURL: "http://other:1", CertificateBaseURL: "https://sns.example"}
-	for name, tc := range map[string]struct{ got, want string }{
+	for name, tc := range map[string]struct {
+		got  string
+		want string
+	}{
 		"Full": {unsigned(full).Body(subscription), `{
   "Type" : "Notification",
   "MessageId" : "$ID",
@@ -190,8 +193,10 @@ func FuzzTexts(f *testing.F) {
 
 		for _, body := range []string{e.Body(to), record(t, lambdaEvent(e, to))} {
 			var got struct {
-				TopicARN, Subject, Message string
-				MessageAttributes          map[string]struct{ Value string }
+				TopicARN          string
+				Subject           string
+				Message           string
+				MessageAttributes map[string]struct{ Value string }
 			}
 			if err := json.Unmarshal([]byte(body), &got); err != nil {
 				t.Fatal(err)

@@ -14,8 +14,15 @@ import (
 // As on AWS, the event names signature version 1 even if the signature is of version 2.
 func LambdaEvent(body, subscriptionARN string) string {
 	var n struct {
-		MessageID, TopicARN, Subject, Message, Timestamp, Signature, SigningCertURL, UnsubscribeURL string
-		MessageAttributes                                                                           json.RawMessage
+		MessageID         string
+		TopicARN          string
+		Subject           string
+		Message           string
+		Timestamp         string
+		Signature         string
+		SigningCertURL    string
+		UnsubscribeURL    string
+		MessageAttributes json.RawMessage
 	}
 	_ = json.Unmarshal([]byte(body), &n) // Envelope.Body always produces valid JSON
 
@@ -47,7 +54,10 @@ func lambdaAttributes(object json.RawMessage) string {
 	for d.More() {
 		token, _ := d.Token()
 		name, _ := token.(string)
-		var a struct{ Type, Value string }
+		var a struct {
+			Type  string
+			Value string
+		}
 		if d.Decode(&a) != nil {
 			break
 		}

@@ -13,7 +13,10 @@ import (
 )
 
 // field is a member of a body, with its value not yet escaped.
-type field struct{ name, value string }
+type field struct {
+	name  string
+	value string
+}
 
 // openBody returns the opening brace of a JSON body and one line for each field, each with a trailing
 // comma.

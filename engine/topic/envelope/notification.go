@@ -57,7 +57,8 @@ type Envelope struct {
 	// certificatePath is empty on a FIFO topic.
 	certificatePath string
 	// head and tail are the text before and after the links.
-	head, tail string
+	head string
+	tail string
 }
 
 // Sign makes the envelope of a standard topic's message. It fails only if the process forbids

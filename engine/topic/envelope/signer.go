@@ -52,8 +52,9 @@ const (
 
 // Signer signs messages. It is safe for concurrent use.
 type Signer struct {
-	key                          *rsa.PrivateKey
-	certificate, certificatePath string
+	key             *rsa.PrivateKey
+	certificate     string
+	certificatePath string
 	// unsubscribeKey is derived from key, so all nodes share it and nothing more is stored.
 	unsubscribeKey []byte
 }

@@ -20,7 +20,8 @@ type conditions struct {
 	mayBeAbsent bool
 	// patterns counts the "wildcard" and "anything-but" conditions, and points is their complexity score
 	// on AWS.
-	patterns, points int
+	patterns int
+	points   int
 }
 
 func (c *conditions) addStringTest(test func(text string) bool) {

@@ -32,9 +32,10 @@ func TestExplain(t *testing.T) {
 	t.Parallel()
 	const either = `{"a":[1],"$or":[{"b":[1],"c":[1]},{"d":[1]}]}`
 	for _, c := range []struct {
-		policy, body string
-		attributes   []engine.Attribute
-		want         string
+		policy     string
+		body       string
+		attributes []engine.Attribute
+		want       string
 	}{
 		{`{"a":[1]}`, ``, nil, `The message has no attributes.`},
 		{`{"a":[1]}`, ``, attributes("b String.Array ["), `The attribute "b" is a String.Array that is not JSON.`},
@@ -73,7 +74,11 @@ func TestBodyIsParsedOnceAndOnlyIfNeeded(t *testing.T) {
 	wantMatch(t, p, m, true)
 }
 
-type hostileCase struct{ name, policy, body string }
+type hostileCase struct {
+	name   string
+	policy string
+	body   string
+}
 
 // hostileCases returns policies and bodies that do not match. A body has about size bytes.
 func hostileCases(size int) []hostileCase {

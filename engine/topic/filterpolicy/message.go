@@ -17,7 +17,8 @@ type Message struct {
 	// Attributes must have passed the checks of Publish.
 	Attributes []engine.Attribute
 
-	parsedBody, parsedAttributes *document
+	parsedBody       *document
+	parsedAttributes *document
 }
 
 // document is the part of a message that one scope reads.

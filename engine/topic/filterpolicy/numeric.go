@@ -94,7 +94,10 @@ func significantDigits(number string) string {
 }
 
 // interval is a closed interval of numbers.
-type interval struct{ low, high float64 }
+type interval struct {
+	low  float64
+	high float64
+}
 
 var everyNumber = interval{math.Inf(-1), math.Inf(1)}
 

@@ -40,8 +40,9 @@ func wantParseError(t *testing.T, text string, scope Scope, want string) {
 
 // These error texts have not been compared with responses from AWS.
 var grammarFaults = []struct {
-	policy, reason string
-	column         int
+	policy string
+	reason string
+	column int
 }{
 	{`{"k":[1e999]}`, `Cannot compare number : 1e999`, 12},
 	{`{"k":{}}`, `Empty objects are not allowed`, 8},
@@ -66,7 +67,11 @@ func TestSyntaxErrorsReportTheirColumn(t *testing.T) {
 func TestTextThatIsNotJSON(t *testing.T) {
 	t.Parallel()
 	const values = "': was expecting (JSON String, Number, Array, Object or token 'null', 'true' or 'false')"
-	for _, c := range []struct{ text, words, position string }{
+	for _, c := range []struct {
+		text     string
+		words    string
+		position string
+	}{
 		{"{\n\"a\":[nope]}", `Unrecognized token 'nope` + values, "2, column: 6"},
 		{`{"a":[1]}}`, `invalid character '}' after top-level value`, "1, column: 10"},
 	} {

@@ -20,8 +20,9 @@ type tokens struct {
 	text    string
 	decoder *json.Decoder
 	// token is the last one read. It is text[start:end].
-	token      json.Token
-	start, end int
+	token json.Token
+	start int
+	end   int
 }
 
 func newTokens(text string) tokens {

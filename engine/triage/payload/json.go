@@ -22,7 +22,8 @@ type member struct {
 	// key is the member's name or the element's index.
 	key string
 	// label is the name and colon as they were sent, and raw is the value. An element has no label.
-	label, raw string
+	label string
+	raw   string
 	// offset is where raw begins in its container.
 	offset int
 }

@@ -39,7 +39,12 @@ func notification(message string) string {
 const fromSpring = `{"TopicArn":"arn","Message":"hi","MessageAttributes":{"id":{"Type":"String","Value":"db64d2fc-f84d-1873-7fed-6d28a8b7bbee"},` +
 	`"kind":{"Type":"String","Value":"book"},"timestamp":{"Type":"Number.java.lang.Long","Value":"1798715551169"}}}`
 
-var decodeCases = map[string]struct{ body, text, encodings, summary string }{
+var decodeCases = map[string]struct {
+	body      string
+	text      string
+	encodings string
+	summary   string
+}{
 	"Base64Text":   {b64("hello there"), "hello there", "base64", "hello there"},
 	"LineBreaks":   {"eyJhIjox\nfQ==\n", `{"a":1}`, "base64", `{"a":1}`},
 	"Gzip":         {b64(gz(`[1.50]`)), `[1.50]`, "base64 gzip", `{"0":1.50}`},

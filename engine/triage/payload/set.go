@@ -23,7 +23,8 @@ type Change struct {
 	Body string
 	// Before and After are the keys and decoded values of the changed fields in the old and the new body. Before
 	// is empty if fields were only added, and After is empty if fields were only removed.
-	Before, After string
+	Before string
+	After  string
 	// Ineffective has the indexes of the assignments that changed nothing.
 	Ineffective []int
 }
@@ -110,16 +111,18 @@ type editor struct {
 	text  *string
 	value string
 	// removes is true to remove the field, and adds is true if the field is known to be missing.
-	removes, adds bool
+	removes bool
+	adds    bool
 	// envelopes is the number of outer levels that accept no new field, because no consumer would read it.
 	envelopes int
 
 	// found counts the fields at the path. oldValue is the last one in JSON, and oldText is its decoded content
 	// if it is a string.
-	found             int
-	oldValue, oldText string
-	change            Change
-	err               error
+	found    int
+	oldValue string
+	oldText  string
+	change   Change
+	err      error
 }
 
 // position is a place in a body on the way to the field.
@@ -130,7 +133,8 @@ type position struct {
 	rest    string
 	isField bool
 	// depth counts the encodings around this place, and level the keys.
-	depth, level int
+	depth int
+	level int
 }
 
 // runOnPayload edits the payload of the innermost envelope, or the whole body if it has no envelope.

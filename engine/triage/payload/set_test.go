@@ -15,8 +15,10 @@ func celeryTask(arguments string) string {
 
 // setCases have their assignments in one string, separated by " ; ".
 var setCases = map[string]struct {
-	body, set, want string
-	err             error
+	body string
+	set  string
+	want string
+	err  error
 }{
 	"OtherBytesStay":   {"{ \"n\":12345678901234567890.10e0,\n\"p\" : \"a\" ,\"u\":\"\\u003c\"} ", "p=<b", "{ \"n\":12345678901234567890.10e0,\n\"p\" : \"<b\" ,\"u\":\"\\u003c\"} ", nil},
 	"NumberAsWritten":  {`{"n":"1"}`, "n:=9007199254740993.10", `{"n":9007199254740993.10}`, nil},

@@ -80,7 +80,8 @@ type matcher struct {
 	// incomplete is true if the last message's body could not be decoded in full.
 	incomplete bool
 	// folded is the result of fold for Text, or nil if Text is not ASCII. buffer is reused for other texts.
-	folded, buffer []byte
+	folded []byte
+	buffer []byte
 }
 
 func (f Filter) compile() *matcher {

@@ -33,7 +33,8 @@ type Searcher struct {
 	clock engine.Clock
 	// Steps that read whole bodies hold the semaphore scans, so that they use one core
 	// however many people search. Other steps hold lists, and do not wait behind them.
-	scans, lists background.Semaphore
+	scans background.Semaphore
+	lists background.Semaphore
 }
 
 // New returns a searcher.

@@ -19,7 +19,10 @@ type Message struct {
 func (m Message) Body() string { return fmt.Sprint(m.Group, " ", m.N) }
 
 // Delivery is a message that a consumer has received.
-type Delivery struct{ Body, ID string }
+type Delivery struct {
+	Body string
+	ID   string
+}
 
 // Checker records sends, receives and deletes to detect lost and duplicated messages. The zero value is
 // ready to use, and it is safe for concurrent use.
@@ -47,8 +50,9 @@ type entry struct {
 	deleteBegun bool
 	// firstSeen is when the checker first heard of the message, and overtaken is when the next message of its group
 	// was delivered too early, or zero.
-	firstSeen, overtaken time.Time
-	isDeadLetter         bool
+	firstSeen    time.Time
+	overtaken    time.Time
+	isDeadLetter bool
 }
 
 func (l *Checker) entry(m Message) *entry {
@@ -161,7 +165,8 @@ func (l *Checker) DeadLettered(d Delivery) time.Time {
 type Summary struct {
 	// Sent counts the acknowledged sends, and Missing counts those whose message ID has not been received
 	// yet.
-	Sent, Missing int
+	Sent    int
+	Missing int
 	// LongestPause is the longest time without a delivery.
 	LongestPause time.Duration
 	Violations   []string

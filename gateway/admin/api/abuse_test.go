@@ -68,10 +68,12 @@ func TestWaitingRequestsEndWithTheirPermission(t *testing.T) {
 	bearer := []string{"Authorization", "Bearer t"}
 	cookie := []string{"Cookie", "queues_session_9325=t", "Sec-Fetch-Site", "same-origin"}
 	for _, c := range []struct {
-		path, parameter, cursor string
-		header                  []string
-		then                    string
-		want                    int
+		path      string
+		parameter string
+		cursor    string
+		header    []string
+		then      string
+		want      int
 	}{
 		{tail, "after", "next", bearer, "removed", 401},
 		{tail, "after", "next", cookie, "removed", 401},
@@ -128,7 +130,10 @@ func TestExportEndsWithItsToken(t *testing.T) {
 
 func TestLargeBodyEndsWithItsToken(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct{ path, then string }{
+	for name, c := range map[string]struct {
+		path string
+		then string
+	}{
 		"ExportRemoved":   {path: "messages.jsonl", then: "removed"},
 		"ExportDenied":    {path: "messages.jsonl", then: "may+sqs:*"},
 		"DownloadRemoved": {path: "messages/1/body", then: "removed"},

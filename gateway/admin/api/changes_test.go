@@ -15,8 +15,9 @@ import (
 // follower long-polls /api/changes like an open console page.
 type follower struct {
 	*env
-	query, rev string
-	answers    chan response
+	query   string
+	rev     string
+	answers chan response
 }
 
 func (e *env) openPage(query string) *follower {
@@ -122,7 +123,11 @@ func TestRevisionOfAPlainGetIsCurrent(t *testing.T) {
 	e.create("dlq")
 	e.create("q", redrive("dlq", 1))
 
-	for _, page := range []struct{ path, query, field string }{
+	for _, page := range []struct {
+		path  string
+		query string
+		field string
+	}{
 		{path: "queues", query: "view=queues", field: "queues"},
 		{path: "queues/q", query: "view=queue&queue=q", field: "queue"},
 		{path: "dead-letters", query: "view=dead_letters", field: "deadLetters"},
@@ -159,7 +164,8 @@ func TestWaitingEndsAtShutdown(t *testing.T) {
 // meteredStore counts the calls of Stats and the queues that they return.
 type meteredStore struct {
 	engine.Store
-	calls, queues atomic.Int64
+	calls  atomic.Int64
+	queues atomic.Int64
 }
 
 func (s *meteredStore) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsResult, error) {

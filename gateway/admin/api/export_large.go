@@ -14,7 +14,9 @@ type exportFormat struct {
 	line func(*bytes.Buffer, *apitypes.ExportedMessage)
 	// To stream a large body, the line is written without a body, its suffix end is removed, and the body
 	// is written between before and after.
-	end, before, after string
+	end    string
+	before string
+	after  string
 	// escape replaces only ASCII bytes, so it works on chunks that split a UTF-8 character.
 	escape *strings.Replacer
 }

@@ -44,7 +44,10 @@ var goldenCalls = []string{
 }
 
 // goldenRules remove what is random or opaque, and shorten the quiet part of a history.
-var goldenRules = []struct{ pattern, with string }{
+var goldenRules = []struct {
+	pattern string
+	with    string
+}{
 	{`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`, "UUID"},
 	{`"rev": "[^"]+"`, `"rev": "REV"`},
 	{`"[A-Z2-7]{10}-0"`, `"CURSOR"`},

@@ -68,7 +68,10 @@ func TestExportHasLargeBodies(t *testing.T) {
 	e, _ := withLarge(t)
 	var got []string
 	for line := range strings.Lines(e.get("/api/queues/q/messages.jsonl").Body.String()) {
-		var m struct{ Body, ContentType string }
+		var m struct {
+			Body        string
+			ContentType string
+		}
 		e.must(json.Unmarshal([]byte(line), &m))
 		got = append(got, m.ContentType+":"+m.Body)
 	}

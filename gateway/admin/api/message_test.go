@@ -38,11 +38,12 @@ func TestEveryReasonWhyAMessageIsNotDelivered(t *testing.T) {
 	fails := func(n int) func(*env, string) { return func(e *env, q string) { e.timeOut(q, n) } }
 	// Each asks about the last of the messages sent.
 	for name, tc := range map[string]struct {
-		queue      string
-		settings   func(*engine.Settings)
-		sent       int
-		then       func(*env, string)
-		code, text string
+		queue    string
+		settings func(*engine.Settings)
+		sent     int
+		then     func(*env, string)
+		code     string
+		text     string
 	}{
 		"Paused":         {"q", func(s *engine.Settings) { s.Paused = true }, 1, takes(1), "paused", "paused"},
 		"Delayed":        {"q", func(s *engine.Settings) { s.Delay = time.Minute }, 1, takes(1), "delayed", "03:01:00"},
@@ -178,9 +179,11 @@ func TestEditsNeedEachPermission(t *testing.T) {
 	e.create("q", redrive("dead", 5))
 	both := []string{"queue:Edit@q", "sqs:SendMessage@dead"}
 	for _, tc := range []struct {
-		method, path, body string
-		needs              []string
-		status             int
+		method string
+		path   string
+		body   string
+		needs  []string
+		status int
 	}{
 		{"DELETE", "", "", both[:1], 204},
 		{"POST", "/release", "", both[:1], 409},

@@ -13,8 +13,9 @@ import (
 // sortKey is the key by which rows are sorted, in ascending order. A cursor is the key of a page's last row,
 // so it stays valid if that row is deleted.
 type sortKey struct {
-	first, second int64
-	name          string
+	first  int64
+	second int64
+	name   string
 }
 
 const cursorFormat = "%d~%d~%s"

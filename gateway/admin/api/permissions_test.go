@@ -23,7 +23,10 @@ const moving = "queue:Operate sqs:GetQueueAttributes@moved sqs:SetQueueAttribute
 // matrix has a request for each operation and the least that it needs. In the request
 // ID is a visible message of q, HELD one in flight, HANDLE its receipt handle, TASK a running task, and
 // SUB a subscription of the topic t.
-var matrix = map[string]struct{ request, needs string }{
+var matrix = map[string]struct {
+	request string
+	needs   string
+}{
 	"getOpenAPI":         {"GET /openapi.yaml", ""},
 	"createSession":      {"POST /session", ""},
 	"deleteSession":      {"DELETE /session", ""},

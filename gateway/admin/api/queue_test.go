@@ -80,7 +80,11 @@ func TestInvalidUpdateChangesNothing(t *testing.T) {
 		tooMany += fmt.Sprintf(`,"%d":""`, i)
 	}
 
-	for _, wrong := range []struct{ part, code, text string }{
+	for _, wrong := range []struct {
+		part string
+		code string
+		text string
+	}{
 		{`"settings":{"retentionSeconds":59}`, "invalid_request", "retentionSeconds"},
 		{`"settings":{"contentBasedDedup":true}`, "unsupported_for_queue_type", "FIFO"},
 		{`"settings":{"redrive":{"deadLetterQueue":"q"}}`, "invalid_request", "maxReceiveCount"},

@@ -30,7 +30,8 @@ type request struct {
 	who   engine.Principal
 	// operator is true if the caller has queue:Operate or equivalent access. readOnly is
 	// true if the server has tokens and the caller sent none.
-	operator, readOnly bool
+	operator bool
+	readOnly bool
 	// status is the HTTP status on success.
 	status    int
 	streaming bool

@@ -167,9 +167,10 @@ type (
 		Body       *struct{} `yaml:"requestBody"`
 	}
 	parameter struct {
-		Ref      string `yaml:"$ref"`
-		Name, In string
-		Schema   struct{ Type string }
+		Ref    string `yaml:"$ref"`
+		Name   string
+		In     string
+		Schema struct{ Type string }
 	}
 )
 

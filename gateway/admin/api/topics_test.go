@@ -147,9 +147,11 @@ func TestInvalidTopicRequests(t *testing.T) {
 	e.topic("t", `"queue":"q","raw":true`)
 
 	for _, c := range []struct {
-		method, path, body string
-		status             int
-		code               string
+		method string
+		path   string
+		body   string
+		status int
+		code   string
 	}{
 		{"GET", "/topics/q", "", 404, "topic_not_found"},
 		{"GET", "/queues/t", "", 404, "queue_not_found"},

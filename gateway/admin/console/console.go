@@ -63,8 +63,10 @@ func New() http.Handler {
 type handler map[string]func() file
 
 type file struct {
-	contentType, digest string
-	raw, gzipped        []byte
+	contentType string
+	digest      string
+	raw         []byte
+	gzipped     []byte
 }
 
 func newFile(name string, content []byte) file {

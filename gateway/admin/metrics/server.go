@@ -106,8 +106,10 @@ func (o *Options) requests(s sink) {
 
 // Commits measures a store's commits. It is made before the store, which needs it.
 type Commits struct {
-	done, failed prometheus.Counter
-	sync, size   prometheus.Histogram
+	done   prometheus.Counter
+	failed prometheus.Counter
+	sync   prometheus.Histogram
+	size   prometheus.Histogram
 }
 
 // NewCommits returns empty commit metrics.

@@ -26,8 +26,9 @@ type clockRun struct {
 	// pause is the wall time for which all queues must be unchanged before a step.
 	pause time.Duration
 	// watchesPolls is false if the caller has set handlerTime.
-	watchesPolls   bool
-	limit, timeout time.Duration
+	watchesPolls bool
+	limit        time.Duration
+	timeout      time.Duration
 
 	// moved is the sum of the steps.
 	moved time.Duration

@@ -70,9 +70,10 @@ func TestFaultsDistinguishPublishFromSendMessage(t *testing.T) {
 	e.sns("CreateTopic&Name=news").want(200)
 	e.sns("Subscribe&Protocol=sqs&Endpoint=" + queueIn + "news" + onTopic + attribute("RawMessageDelivery", "true")).want(200)
 	for _, test := range []struct {
-		rule          string
-		publish, send int
-		counts        string
+		rule    string
+		publish int
+		send    int
+		counts  string
 	}{
 		{`"unavailable","action":"PublishBatch"`, 503, 200, "visible=1"},
 		{`"unavailable","topic":"arn:aws:sns:us-east-1:000000000000:news"`, 503, 200, "visible=1"},

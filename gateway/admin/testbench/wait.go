@@ -123,8 +123,9 @@ func (b *Bench) waitForCounts(r *request) (any, error) {
 
 // condition holds the message counts that a caller is waiting for, and the counts at the last check.
 type condition struct {
-	want, got map[string]int64
-	cursor    recent.Cursor
+	want   map[string]int64
+	got    map[string]int64
+	cursor recent.Cursor
 }
 
 func newCondition(want map[string]int64) *condition {

@@ -17,8 +17,9 @@ const shownMisses = 3
 
 // pattern matches messages by body substrings, attributes and group ID.
 type pattern struct {
-	texts, attributes []string
-	group             string
+	texts      []string
+	attributes []string
+	group      string
 }
 
 func (p pattern) matches(m *message) bool {
@@ -54,10 +55,11 @@ type search struct {
 	pattern
 	count int
 
-	cursor        recent.Cursor
-	sequence      uint64
-	found, misses []*message
-	bytes         int
+	cursor   recent.Cursor
+	sequence uint64
+	found    []*message
+	misses   []*message
+	bytes    int
 }
 
 func (b *Bench) waitForMessages(r *request) (any, error) {

@@ -99,9 +99,14 @@ func TestHistory(t *testing.T) {
 		"event=sent": "{1 2 1 true [{sent a}]}",
 	} {
 		var got struct {
-			Sent, Received, Deleted int
-			Complete                bool
-			Events                  []struct{ Event, Body string }
+			Sent     int
+			Received int
+			Deleted  int
+			Complete bool
+			Events   []struct {
+				Event string
+				Body  string
+			}
 		}
 		e.call("GET /test/queues/q/history?"+query, "").into(&got)
 		if fmt.Sprint(got) != want {

@@ -29,9 +29,11 @@ func TestUndocumentedBehaviorViolatesTheContract(t *testing.T) {
 		more = `{"a":1,"b":1}`
 	)
 	for name, test := range map[string]struct {
-		path, request, answer string
-		status                int
-		passes                bool
+		path    string
+		request string
+		answer  string
+		status  int
+		passes  bool
 	}{
 		"Right":          {"/a", good, good, 200, true},
 		"RightlyRefused": {"/a", more, "", 400, true},

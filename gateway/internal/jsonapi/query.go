@@ -11,7 +11,8 @@ import (
 // Params names the query parameters of an operation.
 type Params struct {
 	// Single parameters may appear once, and Repeated parameters any number of times.
-	Single, Repeated []string
+	Single   []string
+	Repeated []string
 }
 
 // Query holds the query parameters of a request.

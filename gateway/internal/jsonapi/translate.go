@@ -15,8 +15,9 @@ import (
 
 // translations maps the engine's error codes to API errors. If text is empty, the engine's text is used.
 var translations = map[engine.Code]struct {
-	status     int
-	code, text string
+	status int
+	code   string
+	text   string
 }{
 	engine.Internal:             {status: 500, code: "internal", text: "An internal error occurred. Search the server's log for this request ID to find the cause."},
 	engine.QueueNotFound:        {status: 404, code: "queue_not_found", text: "The queue was deleted."},

@@ -41,7 +41,9 @@ type Provider struct {
 
 // grant holds the data associated with an authorization code.
 type grant struct {
-	challenge, redirectURI, token string
+	challenge   string
+	redirectURI string
+	token       string
 }
 
 // Start starts a provider for the length of a test. serve is httptest.NewServer or httptest.NewTLSServer.

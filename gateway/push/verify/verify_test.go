@@ -17,9 +17,11 @@ func TestPush(t *testing.T) {
 		other  = "v1,qDkw5/crs1MNcfrxOeIQ9hJzGY7HTBED65HHplPCoFk="
 	)
 	for name, c := range map[string]struct {
-		secret, body, signature string
-		age                     int64
-		wantError               string
+		secret    string
+		body      string
+		signature string
+		age       int64
+		wantError string
 	}{
 		"Good":        {secret, body, good, 300, ""},
 		"Rotated":     {secret, body, other + " " + good, 0, ""},

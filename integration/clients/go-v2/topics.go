@@ -37,7 +37,13 @@ var bookValues = map[string]types.MessageAttributeValue{
 }
 
 // envelope is the part of SNS's envelope that the steps compare.
-type envelope struct{ Type, MessageID, SequenceNumber, Subject, Message string }
+type envelope struct {
+	Type           string
+	MessageID      string
+	SequenceNumber string
+	Subject        string
+	Message        string
+}
 
 func createTopic(name string, attributes map[string]string) string {
 	return *must(snsClient.CreateTopic(ctx, &sns.CreateTopicInput{Name: &name, Attributes: attributes})).TopicArn

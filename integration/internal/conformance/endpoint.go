@@ -37,8 +37,10 @@ var (
 
 // endpoint is a server under test.
 type endpoint struct {
-	sqsURL, snsURL    string
-	partition, region string
+	sqsURL    string
+	snsURL    string
+	partition string
+	region    string
 	// transport is cloned for each client.
 	transport *http.Transport
 

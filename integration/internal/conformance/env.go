@@ -33,7 +33,8 @@ type Env struct {
 	// Protocol is the protocol of the service under test.
 	Protocol Protocol
 	// Account and Region are the caller's.
-	Account, Region string
+	Account string
+	Region  string
 	// URL is the endpoint of the service under test, without a trailing slash.
 	URL string
 	// Prefix is unique to the case, and must start the name of each resource of a portable case.

@@ -6,7 +6,8 @@ import "slices"
 type Evidence struct {
 	kind evidenceKind
 	// sources are public URLs, and awsTests are the arguments of AWSTest.
-	sources, awsTests []string
+	sources  []string
+	awsTests []string
 }
 
 // evidenceKind is ordered from the weakest to the strongest.

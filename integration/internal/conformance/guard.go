@@ -24,7 +24,8 @@ import (
 // configuration, but change only resources that have the case's prefix, and grant access only to the case's topics.
 // It reads the HTTP request, so it covers the SDK and raw requests alike, and it refuses what it cannot parse.
 type guard struct {
-	prefix, account string
+	prefix  string
+	account string
 
 	mu sync.Mutex
 	// created has the URLs, ARNs and task handles that the server returned, by action.
@@ -141,12 +142,15 @@ func (g *guard) checkAttribute(name, value string) error {
 // checkPolicy accepts only statements about SNS acting for one of the case's topics, as in [TopicPolicy].
 func (g *guard) checkPolicy(text string) error {
 	var policy struct {
-		Version, ID string
-		Statement   []struct {
-			Sid, Effect      string
-			Action, Resource any
-			Principal        struct{ Service string }
-			Condition        struct{ ArnEquals map[string]string }
+		Version   string
+		ID        string
+		Statement []struct {
+			Sid       string
+			Effect    string
+			Action    any
+			Resource  any
+			Principal struct{ Service string }
+			Condition struct{ ArnEquals map[string]string }
 		}
 	}
 	decoder := json.NewDecoder(strings.NewReader(text))
@@ -165,8 +169,9 @@ func (g *guard) checkPolicy(text string) error {
 
 // call is what the guard needs to know about a request in either protocol.
 type call struct {
-	action                 string
-	parameters, attributes map[string]string
+	action     string
+	parameters map[string]string
+	attributes map[string]string
 }
 
 // parseCall reads a request, and leaves its body readable.

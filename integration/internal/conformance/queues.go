@@ -16,7 +16,11 @@ import (
 type Attributes = map[string]string
 
 // Queue identifies a queue.
-type Queue struct{ Name, URL, ARN string }
+type Queue struct {
+	Name string
+	URL  string
+	ARN  string
+}
 
 // IsFIFO reports whether q is a FIFO queue.
 func (q Queue) IsFIFO() bool { return strings.HasSuffix(q.Name, ".fifo") }
@@ -111,7 +115,11 @@ func (e *Env) WantQueueAttributes(t *testing.T, queue Queue, want Attributes) {
 }
 
 // Counts are the numbers of messages in a queue.
-type Counts struct{ Visible, InFlight, Delayed int }
+type Counts struct {
+	Visible  int
+	InFlight int
+	Delayed  int
+}
 
 // WantCounts checks a queue's counts. On AWS they can lag by a minute, so the state must last that long.
 func (e *Env) WantCounts(t *testing.T, queue Queue, want Counts) {

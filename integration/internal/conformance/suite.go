@@ -28,14 +28,15 @@ const AnyAction = "AnyAction"
 //
 // Without options, a case runs in real time on a shared server with production's rules, and must not sleep.
 type Suite struct {
-	t               *testing.T
-	service, action string
-	protocols       []Protocol
-	simulatedTime   bool
-	onBinary        bool
-	config          *server.Config
-	bugKind         BugKind
-	requiredBy      string
+	t             *testing.T
+	service       string
+	action        string
+	protocols     []Protocol
+	simulatedTime bool
+	onBinary      bool
+	config        *server.Config
+	bugKind       BugKind
+	requiredBy    string
 }
 
 // SQS returns a suite whose cases the report counts under an SQS action. It makes t parallel.
@@ -119,10 +120,11 @@ func (s Suite) Run(name string, body func(*testing.T, *Env)) {
 }
 
 type testCase struct {
-	name              string
-	evidence          Evidence
-	counted, portable bool
-	body              func(*testing.T, *Env)
+	name     string
+	evidence Evidence
+	counted  bool
+	portable bool
+	body     func(*testing.T, *Env)
 }
 
 func (s Suite) run(c testCase) {

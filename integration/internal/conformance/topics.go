@@ -11,7 +11,10 @@ import (
 )
 
 // Topic identifies a topic.
-type Topic struct{ Name, ARN string }
+type Topic struct {
+	Name string
+	ARN  string
+}
 
 // CreateTopic creates a standard topic with a new name.
 func (e *Env) CreateTopic(t *testing.T, attributes Attributes) Topic {

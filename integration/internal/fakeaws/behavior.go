@@ -9,9 +9,11 @@ import (
 // Rates are probabilities from 0 to 1.
 type Behavior struct {
 	// MinLatency and MaxLatency bound the time that is added to each round trip.
-	MinLatency, MaxLatency time.Duration
+	MinLatency time.Duration
+	MaxLatency time.Duration
 	// MinBatch and MaxBatch bound a random limit on the messages of each receive, however long the backlog is.
-	MinBatch, MaxBatch int
+	MinBatch int
+	MaxBatch int
 	// EmptyShortPollRate is how often a receive without WaitTimeSeconds returns nothing despite a backlog.
 	EmptyShortPollRate float64
 	// HidingRate is how often a receive starts a period of up to 700 ms in which all new polls return nothing.
@@ -20,7 +22,8 @@ type Behavior struct {
 	DuplicateRate float64
 	// CountsLag is how long a queue's approximate counts keep a value that was read. AttributesLag is the same for
 	// the other attributes of queues, topics and subscriptions, even if they are set meanwhile.
-	CountsLag, AttributesLag time.Duration
+	CountsLag     time.Duration
+	AttributesLag time.Duration
 	// FanOutDelay is the minimum time from a publish until a receive returns its message. The fake delays the
 	// receive's response, so the message is in flight meanwhile.
 	FanOutDelay time.Duration
@@ -31,7 +34,8 @@ type Behavior struct {
 	// ThrottleRate is how often a call is throttled, without effect.
 	ThrottleRate float64
 	// InternalErrorRate and DisconnectRate are how often a call takes effect, and then returns 500 or no response.
-	InternalErrorRate, DisconnectRate float64
+	InternalErrorRate float64
+	DisconnectRate    float64
 	// FailedEntryRate is how often one entry of an SQS or SNS batch fails, without effect.
 	FailedEntryRate float64
 }

@@ -8,8 +8,9 @@ import (
 
 // Fault is a way for a call to fail.
 type Fault struct {
-	status           int
-	sqsCode, snsCode string
+	status  int
+	sqsCode string
+	snsCode string
 }
 
 // The faults that an [Interceptor] can return. Each has the error code of the service that was called.
@@ -37,8 +38,9 @@ func (f *Fault) responseTo(c *call) response {
 // Call is a request of the server under test.
 type Call struct {
 	// Service is "sqs", "sns" or "sts". Action is the API's name, such as "DeleteMessageBatch".
-	Service, Action string
-	Header          http.Header
+	Service string
+	Action  string
+	Header  http.Header
 	// Body is JSON for SQS, and a form for the other services.
 	Body []byte
 	// IsDone is false before the call takes effect. Afterwards it is true, and Response has the response's body.

@@ -12,11 +12,15 @@ import (
 // Receive is one delivery of a message to the server under test.
 type Receive struct {
 	// Began and Ended are the start and the end of the poll.
-	Began, Ended time.Time
+	Began time.Time
+	Ended time.Time
 	// HasFailed is true if the response was lost, or a later call with the receipt handle has failed.
 	HasFailed bool
 
-	queue, body, handle, count string
+	queue  string
+	body   string
+	handle string
+	count  string
 }
 
 // Receives returns the deliveries that have counted toward the maxReceiveCount of a message, oldest first.
@@ -36,8 +40,9 @@ func (a *AWS) recordReceives(c *call, began time.Time, result response) {
 	var out struct {
 		Failed   []struct{}
 		Messages []struct {
-			Body, ReceiptHandle string
-			Attributes          struct{ ApproximateReceiveCount string }
+			Body          string
+			ReceiptHandle string
+			Attributes    struct{ ApproximateReceiveCount string }
 		}
 	}
 	_ = json.Unmarshal(c.Body, &in)      // a malformed call receives nothing

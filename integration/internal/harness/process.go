@@ -48,9 +48,10 @@ type Process struct {
 	// output is the end of the pipe from which the log is read; nil with LogFile.
 	output *os.File
 	// serving holds a token after the server has said where it listens.
-	serving      chan struct{}
-	exited, done chan struct{}
-	err          error
+	serving chan struct{}
+	exited  chan struct{}
+	done    chan struct{}
+	err     error
 
 	mu        sync.Mutex
 	log       strings.Builder

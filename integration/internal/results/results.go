@@ -42,8 +42,9 @@ func (t *Transcript) String() string {
 
 // Run is one run of a tool.
 type Run struct {
-	command, commit string
-	started         time.Time
+	command string
+	commit  string
+	started time.Time
 }
 
 // Start notes the time and the commit of a run of "make target".

@@ -13,7 +13,11 @@ import (
 // TestModel checks a small instance of the protocol's model with Spin. The planted faults show that the check can fail.
 func TestModel(t *testing.T) {
 	const holds, fails = "errors: 0", "assertion violated"
-	type variant struct{ name, defines, want string }
+	type variant struct {
+		name    string
+		defines string
+		want    string
+	}
 	variants := []variant{
 		{"Protocol", "-DBUG=0", holds},
 		{"WholeMigrationIsReachable", "-DBUG=0 -DWITNESS", fails},

@@ -73,10 +73,11 @@ func oversizedPolicies(s *server) {
 
 // publisher repeats one publish and counts the results. A call may be throttled or time out.
 type publisher struct {
-	server               *server
-	form                 string
-	timeout              time.Duration
-	published, throttled atomic.Int64
+	server    *server
+	form      string
+	timeout   time.Duration
+	published atomic.Int64
+	throttled atomic.Int64
 }
 
 func (p *publisher) publish() {

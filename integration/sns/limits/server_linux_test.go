@@ -41,8 +41,9 @@ var errThrottled = errors.New("the request was throttled")
 // server is a "queues serve" process with its own data directory.
 type server struct {
 	*harness.Process
-	b            *testing.B
-	binary, data string
+	b      *testing.B
+	binary string
+	data   string
 }
 
 func (s *server) check(err error) {

@@ -30,7 +30,10 @@ const (
 )
 
 // Violation is a broken rule.
-type Violation struct{ Rule, Text string }
+type Violation struct {
+	Rule string
+	Text string
+}
 
 func (v Violation) String() string { return v.Rule + ": " + v.Text }
 

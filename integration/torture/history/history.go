@@ -49,10 +49,11 @@ const (
 
 // Event is one thing a client did. Times are since the start of the history.
 type Event struct {
-	Op         Op
-	Queue      string
-	Start, End time.Duration
-	Outcome    Outcome
+	Op      Op
+	Queue   string
+	Start   time.Duration
+	End     time.Duration
+	Outcome Outcome
 
 	// Key names the message; it is in its body and is used for no other.
 	Key string `json:",omitempty"`
@@ -105,14 +106,20 @@ type Queue struct {
 
 // Stored is one message found in the store.
 type Stored struct {
-	Key, ID, Group string
-	Altered        bool
+	Key     string
+	ID      string
+	Group   string
+	Altered bool
 	// Sequence is the sequence number in the message's SNS envelope, if any.
 	Sequence string
 }
 
 // Counts are a queue's message counts as reported by the server.
-type Counts struct{ Visible, Hidden, Delayed int }
+type Counts struct {
+	Visible int
+	Hidden  int
+	Delayed int
+}
 
 // State is a snapshot of an idle store.
 type State struct {
@@ -128,11 +135,14 @@ type State struct {
 
 // Task is one move task, as seen at its end.
 type Task struct {
-	Source, Status string
+	Source string
+	Status string
 	// Acknowledged is true when its start succeeded.
 	Acknowledged bool
 	// Moved is the count that the task reports. Least and Most bound the expected count.
-	Moved, Least, Most int
+	Moved int
+	Least int
+	Most  int
 }
 
 // History records client operations and store snapshots. Its methods are safe for concurrent use.
@@ -207,7 +217,10 @@ func (h *History) AddState(s State) {
 
 // Outage is a time in which a node may not have known that another node had recreated a queue. A node on an old primary
 // does not find the new queue. A node that has just regained its connection first tries the deleted queue.
-type Outage struct{ Start, End time.Duration }
+type Outage struct {
+	Start time.Duration
+	End   time.Duration
+}
 
 // AddOutage adds an outage that has ended.
 func (h *History) AddOutage(o Outage) {

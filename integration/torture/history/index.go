@@ -12,18 +12,23 @@ const margin = 50 * time.Millisecond
 
 // message is all that happened to one message.
 type message struct {
-	key, queue, group string
+	key   string
+	queue string
+	group string
 	// order is the message's place in its group.
 	order int
 	// start and end are of its first and its last send.
-	start, end time.Duration
-	outcome    Outcome
-	sequence   string
-	ids        []string
+	start    time.Duration
+	end      time.Duration
+	outcome  Outcome
+	sequence string
+	ids      []string
 	// topicSequences are all numbers that clients have seen of a copy's message.
 	topicSequences []string
 
-	deliveries, deletes, changes []*Event
+	deliveries []*Event
+	deletes    []*Event
+	changes    []*Event
 }
 
 // index is a history by message and queue.

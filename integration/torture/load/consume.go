@@ -10,16 +10,20 @@ import (
 
 // delivery is a message that a client has received.
 type delivery struct {
-	queue, key, handle string
-	number             int
+	queue  string
+	key    string
+	handle string
+	number int
 }
 
 // consumerProfile configures a consumer: the visibility timeouts to choose from, and the percentages of messages
 // that it releases, keeps for later, extends or abandons. It deletes the rest immediately.
 type consumerProfile struct {
-	hidden                []time.Duration
-	release, keep, extend int
-	forget                int
+	hidden  []time.Duration
+	release int
+	keep    int
+	extend  int
+	forget  int
 }
 
 // long is a visibility timeout that outlasts a run.

@@ -34,7 +34,12 @@ type encryptedState struct {
 	// ids has the ID of each huge queue by its URL.
 	ids map[string]string
 	// These count what became of huge bodies.
-	overSQS, streamed, cutOff, abandoned, whole, fetched atomic.Int64
+	overSQS   atomic.Int64
+	streamed  atomic.Int64
+	cutOff    atomic.Int64
+	abandoned atomic.Int64
+	whole     atomic.Int64
+	fetched   atomic.Int64
 }
 
 // NewEncrypted is [New] for a server that encrypts. Each message has an attribute, and more

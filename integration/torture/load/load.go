@@ -31,7 +31,8 @@ type Load struct {
 	Round int
 	// Interval is the maximum delay between a client's calls. Backoff is the maximum additional delay after a
 	// failed call.
-	Interval, Backoff time.Duration
+	Interval time.Duration
+	Backoff  time.Duration
 	// Cluster adapts the load to nodes that fail while it keeps running. Clients retry deletes, because
 	// FIFO groups would otherwise stay blocked. Only [Load.ReadSettings] records reads of settings,
 	// because a node may return stale values. The partition counts of standard queues grow over time.

@@ -11,7 +11,10 @@ import (
 )
 
 // outgoing is one message to be sent.
-type outgoing struct{ key, group string }
+type outgoing struct {
+	key   string
+	group string
+}
 
 // next makes the next message of a client.
 func (w *worker) next(queue, group string) outgoing {

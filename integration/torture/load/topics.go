@@ -166,7 +166,10 @@ func (w *worker) publish(topic string, messages []outgoing) bool {
 func Identify(queue, body string) (m history.Stored) {
 	s, isCopy := subscribers[queue]
 	if s.envelope {
-		var envelope struct{ Message, SequenceNumber string }
+		var envelope struct {
+			Message        string
+			SequenceNumber string
+		}
 		if json.Unmarshal([]byte(body), &envelope) != nil || envelope.SequenceNumber == "" {
 			return history.Stored{Key: strings.Clone(body[:min(len(body), 100)]), Altered: true}
 		}

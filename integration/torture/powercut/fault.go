@@ -37,7 +37,8 @@ type Fault struct {
 	// Kill ends the process, as SIGKILL does, before the call is made.
 	Kill bool
 	// Skip is how many calls pass first, Times how many then fail.
-	Skip, Times uint32
+	Skip  uint32
+	Times uint32
 }
 
 // Always is a value for Fault.Times that makes every matching call fail.
@@ -48,12 +49,21 @@ const slots = 8
 
 // slot and control must match the memory layout in preload/record.c.
 type slot struct {
-	armed, kind, class, errno, skip, times, how, seen, fired uint32
+	armed uint32
+	kind  uint32
+	class uint32
+	errno uint32
+	skip  uint32
+	times uint32
+	how   uint32
+	seen  uint32
+	fired uint32
 }
 
 type control struct {
-	limit, refused uint64
-	slots          [slots]slot
+	limit   uint64
+	refused uint64
+	slots   [slots]slot
 }
 
 // Faults controls the faults injected into a recorded process. It can change

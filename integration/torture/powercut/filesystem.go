@@ -41,8 +41,9 @@ type change struct {
 	// later sync makes it durable.
 	lost bool
 	// name, target and file are of the directory.
-	name, target string
-	file         *file
+	name   string
+	target string
+	file   *file
 }
 
 // mark identifies the changes that a sync in progress covers.

@@ -56,8 +56,9 @@ func TestImages(t *testing.T) {
 	create := join(Record{Kind: Open, File: folder}, Record{Kind: Create, File: data, Path: "f"})
 	named := join(create, synced(folder, 1, 0))
 	for name, tc := range map[string]struct {
-		records   []Record
-		none, all map[string]string
+		records []Record
+		none    map[string]string
+		all     map[string]string
 	}{
 		"NameNotSynced":             {join(create, write(0, "ab"), synced(data, 2, 0)), map[string]string{}, map[string]string{"f": "ab"}},
 		"NameSynced":                {join(named, write(0, "ab")), map[string]string{"f": ""}, map[string]string{"f": "ab"}},

@@ -14,9 +14,10 @@ import (
 type Stream struct {
 	Body io.Reader
 	// Length is negative for a body that is sent in chunks.
-	Length       int64
-	Group, Dedup string
-	Attributes   map[string]string
+	Length     int64
+	Group      string
+	Dedup      string
+	Attributes map[string]string
 }
 
 // SendBytes sends a stream to the queue with this ID. It returns the response in the form of SQS.
@@ -37,7 +38,10 @@ func (c *Client) SendBytes(ctx context.Context, id string, s Stream) Response {
 	req.ContentLength = s.Length
 	req.Header = http.Header{"Queues-Attributes": {string(attributes)}}
 
-	var sent struct{ MessageID, Sequence string }
+	var sent struct {
+		MessageID string
+		Sequence  string
+	}
 	a := c.native(req, func(text []byte) error { return json.Unmarshal(text, &sent) })
 	a.MessageId = sent.MessageID
 	a.SequenceNumber = sent.Sequence

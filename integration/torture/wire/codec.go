@@ -8,17 +8,24 @@ import (
 
 // Message is a received message.
 type Message struct {
-	MessageId, ReceiptHandle, Body string //nolint:revive // the wire's spelling
+	MessageId     string //nolint:revive // the wire's spelling
+	ReceiptHandle string //nolint:revive // the wire's spelling
+	Body          string //nolint:revive // the wire's spelling
 }
 
 // Entry is the result of one batch entry, whether it succeeded or failed.
 type Entry struct {
-	Id, MessageId, SequenceNumber, Code, Message string //nolint:revive // the wire's spelling
+	Id             string //nolint:revive // the wire's spelling
+	MessageId      string //nolint:revive // the wire's spelling
+	SequenceNumber string //nolint:revive // the wire's spelling
+	Code           string //nolint:revive // the wire's spelling
+	Message        string //nolint:revive // the wire's spelling
 }
 
 // Task is one move task.
 type Task struct {
-	TaskHandle, Status               string
+	TaskHandle                       string
+	Status                           string
 	ApproximateNumberOfMessagesMoved int
 	FailureReason                    string
 	StartedTimestamp                 int64
@@ -26,29 +33,38 @@ type Task struct {
 
 // Result has the fields of the successful responses of all actions.
 type Result struct {
-	MessageId, SequenceNumber string //nolint:revive // the wire's spelling
-	TaskHandle                string
-	Messages                  []Message
-	Successful                []Entry
-	Failed                    []Entry
-	Attributes                map[string]string
-	Results                   []Task
-	Tags                      map[string]string
+	MessageId      string //nolint:revive // the wire's spelling
+	SequenceNumber string //nolint:revive // the wire's spelling
+	TaskHandle     string
+	Messages       []Message
+	Successful     []Entry
+	Failed         []Entry
+	Attributes     map[string]string
+	Results        []Task
+	Tags           map[string]string
 }
 
 // xmlResult is a result as Query has it.
 type xmlResult struct {
-	MessageId, SequenceNumber, TaskHandle string                         //nolint:revive // the wire's spelling
-	Messages                              []Message                      `xml:"Message"`
-	Sent                                  []Entry                        `xml:"SendMessageBatchResultEntry"`
-	Deleted                               []Entry                        `xml:"DeleteMessageBatchResultEntry"`
-	Changed                               []Entry                        `xml:"ChangeMessageVisibilityBatchResultEntry"`
-	Failed                                []Entry                        `xml:"BatchResultErrorEntry"`
-	Published                             []Entry                        `xml:"Successful>member"`
-	Unpublished                           []Entry                        `xml:"Failed>member"`
-	Results                               []Task                         `xml:"ListMessageMoveTasksResultEntry"`
-	Attributes                            []struct{ Name, Value string } `xml:"Attribute"`
-	Tags                                  []struct{ Key, Value string }  `xml:"Tag"`
+	MessageId      string    //nolint:revive // the wire's spelling
+	SequenceNumber string    //nolint:revive // the wire's spelling
+	TaskHandle     string    //nolint:revive // the wire's spelling
+	Messages       []Message `xml:"Message"`
+	Sent           []Entry   `xml:"SendMessageBatchResultEntry"`
+	Deleted        []Entry   `xml:"DeleteMessageBatchResultEntry"`
+	Changed        []Entry   `xml:"ChangeMessageVisibilityBatchResultEntry"`
+	Failed         []Entry   `xml:"BatchResultErrorEntry"`
+	Published      []Entry   `xml:"Successful>member"`
+	Unpublished    []Entry   `xml:"Failed>member"`
+	Results        []Task    `xml:"ListMessageMoveTasksResultEntry"`
+	Attributes     []struct {
+		Name  string
+		Value string
+	} `xml:"Attribute"`
+	Tags []struct {
+		Key   string
+		Value string
+	} `xml:"Tag"`
 }
 
 // decode parses a success or error response in the JSON or Query protocol.
@@ -69,7 +85,10 @@ func (a *Response) decode(text []byte, query bool) error {
 	}
 
 	var x struct {
-		Error    struct{ Code, Message string }
+		Error struct {
+			Code    string
+			Message string
+		}
 		Metadata struct{}  `xml:"ResponseMetadata"`
 		Result   xmlResult `xml:",any"`
 	}

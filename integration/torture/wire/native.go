@@ -23,7 +23,10 @@ var nativeNames = map[string]string{
 	"ReceiptHandle": "receiptHandle",
 }
 
-type nativeError struct{ Code, Message string }
+type nativeError struct {
+	Code    string
+	Message string
+}
 
 // Native posts in to a path of the Queues API, and decodes a successful response into out.
 func (c *Client) Native(ctx context.Context, path string, in Args, out any) Response {

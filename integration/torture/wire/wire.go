@@ -81,7 +81,8 @@ type Response struct {
 	// Status is zero when there was no response.
 	Status int
 	// Code and Message describe an error response. Without a response, Message is the transport error.
-	Code, Message string
+	Code    string
+	Message string
 	Result
 }
 
@@ -98,8 +99,9 @@ func (c *Client) Call(ctx context.Context, action string, in Args) Response {
 // Prepared is a call encoded in advance in both protocols, so that flooding a
 // server is cheap for the client.
 type Prepared struct {
-	action      string
-	json, query []byte
+	action string
+	json   []byte
+	query  []byte
 }
 
 // Prepare encodes a call.

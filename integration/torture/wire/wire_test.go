@@ -15,10 +15,11 @@ import (
 func TestOutcome(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		status    int
-		json, xml string
-		outcome   history.Outcome
-		code      string
+		status  int
+		json    string
+		xml     string
+		outcome history.Outcome
+		code    string
 	}{
 		"Done":           {200, `{"MessageId":"x"}`, `<SendMessageResponse><SendMessageResult><MessageId>x</MessageId></SendMessageResult><ResponseMetadata><RequestId>r</RequestId></ResponseMetadata></SendMessageResponse>`, history.Done, ""},
 		"Refused":        {400, `{"__type":"X","message":"no"}`, `<ErrorResponse><Error><Code>Bad</Code><Message>no</Message></Error></ErrorResponse>`, history.Refused, "Bad"},

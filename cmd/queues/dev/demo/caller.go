@@ -33,15 +33,18 @@ type Args = map[string]any
 // Caller is a simulated client. It sends Name as its access key ID, so the server must not require
 // authentication.
 type Caller struct {
-	Endpoint, Name string
+	Endpoint string
+	Name     string
 	// Region is us-east-1 if empty.
 	Region string
 }
 
 // Message is a received message.
 type Message struct {
-	MessageID, Body, ReceiptHandle string
-	Attributes                     struct {
+	MessageID     string
+	Body          string
+	ReceiptHandle string
+	Attributes    struct {
 		Receives int `json:"ApproximateReceiveCount,string"`
 	}
 }

@@ -28,7 +28,8 @@ const liveStep = 5 * time.Second
 // Shop is the simulation. Create it with [New].
 type Shop struct {
 	// Endpoint and Console are the URLs of the SQS API and of the admin port. Play sets them.
-	Endpoint, Console string
+	Endpoint string
+	Console  string
 
 	home  engine.Namespace
 	clock *clock.Clock

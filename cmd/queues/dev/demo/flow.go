@@ -11,7 +11,10 @@ import (
 // flow simulates one queue's producer and consumer. The minute argument of its functions is the result of
 // [Shop.minute].
 type flow struct {
-	queue, sender, receiver, deadLetters string
+	queue       string
+	sender      string
+	receiver    string
+	deadLetters string
 	// rate is in messages per minute, and delay is the queue's DelaySeconds.
 	rate  float64
 	delay int

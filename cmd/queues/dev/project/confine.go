@@ -41,7 +41,8 @@ type Access struct {
 	lookupEnv func(string) (string, bool)
 	scope     Scope
 	// source is the path that the user gave, and directory is the project.
-	source, directory string
+	source    string
+	directory string
 
 	mu       sync.Mutex
 	withheld []string

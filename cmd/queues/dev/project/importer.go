@@ -33,7 +33,8 @@ const (
 // Options configures an import.
 type Options struct {
 	// Account and Region are the server's. ARNs are built from them.
-	Account, Region string
+	Account string
+	Region  string
 	// Parameters override the defaults of a template. For a Serverless service they are its
 	// options and parameters.
 	Parameters map[string]string

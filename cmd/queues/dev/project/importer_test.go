@@ -76,7 +76,14 @@ func TestGolden(t *testing.T) {
 
 func TestServerlessFindsTheSourceOfAHandler(t *testing.T) {
 	const module = "import { a } from './a'\nexport const run = a"
-	for _, tc := range []struct{ settings, runtime, handler, file, source, want string }{
+	for _, tc := range []struct {
+		settings string
+		runtime  string
+		handler  string
+		file     string
+		source   string
+		want     string
+	}{
 		{"", "go1.x", "bin/worker", "worker/main.go", "package main", "directory: worker"},
 		{"", "go1.x", "./functions/worker", "functions/worker/main.go", "package main", "directory: functions/worker"},
 		{"", "provided.al2", "worker", "cmd/worker/main.go", "package main", "directory: cmd/worker"},
@@ -171,7 +178,11 @@ func TestUnsetVariablesOfDotEnvAreReported(t *testing.T) {
 
 func TestBrokenAndEndlessSources(t *testing.T) {
 	const limit = "the input is too complex"
-	for _, c := range []struct{ name, source, want string }{
+	for _, c := range []struct {
+		name   string
+		source string
+		want   string
+	}{
 		{"cut.conf", "queues {\n a {", "cut.conf:2: not valid HOCON"},
 		{"quote.conf", "a = 1\nb = \"x\nc = 2\nd = 3", "quote.conf:2: not valid HOCON"},
 		{"list.conf", "a = [=", "expected a value"},

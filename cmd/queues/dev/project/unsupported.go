@@ -32,8 +32,9 @@ To run a script by hand instead, see "queues help from-emulator".`
 // unsupportedFormats lists common formats that only their own tools can evaluate. A file matches by its name or
 // its content.
 var unsupportedFormats = []struct {
-	name, content *regexp.Regexp
-	advice        string
+	name    *regexp.Regexp
+	content *regexp.Regexp
+	advice  string
 }{
 	{
 		name:    regexp.MustCompile(`\.(tf|tofu|tfvars|tfstate)(\.json)?$|^terragrunt\.hcl$`),

@@ -13,7 +13,8 @@ import (
 
 // Ports holds a server's listening sockets. A listener is nil if its socket was not inherited.
 type Ports struct {
-	API, Admin net.Listener
+	API   net.Listener
+	Admin net.Listener
 	// Functions are the ports of the Lambda Runtime API.
 	Functions []net.Listener
 	// Inherited is true if any socket was inherited. The supervisor keeps it open after the server exits.

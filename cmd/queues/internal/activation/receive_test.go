@@ -36,8 +36,9 @@ func TestAssign(t *testing.T) {
 	for _, test := range []struct {
 		names string
 		// api and admin are which of the sockets are these ports; -1 for none.
-		api, admin int
-		err        string
+		api   int
+		admin int
+		err   string
 	}{
 		{names: "", api: 0, admin: -1},
 		{names: "queues.socket:queues.socket", api: 0, admin: 1},

@@ -24,7 +24,11 @@ func TestHandlerIsFoundByItsFile(t *testing.T) {
 	for name := range strings.FieldsSeq("both.js both.ts both.py src/app.mjs orders.worker.cts shop/orders.py jobs/__init__.py") {
 		write(t, folder, name, "")
 	}
-	for _, c := range []struct{ handler, runtime, want string }{
+	for _, c := range []struct {
+		handler string
+		runtime string
+		want    string
+	}{
 		{"both.handler", "", "{both.js handler}"},
 		{"both.handler", "esbuild", "{both.ts handler}"},
 		{"both.handler", "python", "{both.py handler}"},

@@ -25,7 +25,11 @@ func TestWatchReportsOnlyChangedSources(t *testing.T) {
 	defer cancel()
 
 	// Next names the first change, so the files before the last must not count.
-	for _, step := range []struct{ before, last, text string }{
+	for _, step := range []struct {
+		before string
+		last   string
+		text   string
+	}{
 		{ignored, "src/app.ts", "new"},
 		{"src/app.ts", "bin/bootstrap", "new"}, // a build writes the same again
 		{"", "new/deep/lib.py", "new"},

@@ -114,9 +114,10 @@ func (t *Ticket) Await(ctx context.Context, name string, mustFinish bool) error 
 // send or a delete would otherwise wait behind megabytes. Concurrent calls have
 // no defined order, so callers cannot observe this.
 type Inbox[R Request] struct {
-	mu           sync.Mutex
-	small, large sizeClass[R]
-	closed       error
+	mu     sync.Mutex
+	small  sizeClass[R]
+	large  sizeClass[R]
+	closed error
 	// wake holds one token when the worker should check for work.
 	wake chan struct{}
 }

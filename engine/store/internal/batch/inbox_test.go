@@ -32,9 +32,10 @@ func TestFullInboxRejectsRequests(t *testing.T) {
 	t.Parallel()
 	const large = 1 << 20
 	for name, tc := range map[string]struct {
-		waiting, each int
-		next          int
-		want          engine.Code
+		waiting int
+		each    int
+		next    int
+		want    engine.Code
 	}{
 		"LargeFits":            {47, large, large, 0},
 		"LargeTooMany":         {48, large, large, engine.Overloaded},

@@ -28,7 +28,9 @@ type MessageRow struct {
 	// Aged is true if the row is in the index of [rules.AgedList].
 	Aged bool
 	// FIFOGroup is in the message row. FairGroup and ListKey are in the delivery row.
-	FIFOGroup, FairGroup, ListKey rules.Key
+	FIFOGroup rules.Key
+	FairGroup rules.Key
+	ListKey   rules.Key
 }
 
 // Message checks a message and adds it to its queue's totals. Messages must be passed in order of epoch
@@ -214,7 +216,8 @@ func (g *groupTally) violation(q *queue, stored rules.Group) string {
 type body struct {
 	// messages counts the messages that refer to the body, and wanted is the number of chunks that they
 	// expect.
-	messages, wanted int64
+	messages int64
+	wanted   int64
 	// upload is nil if the body has no upload row.
 	upload *rules.Upload
 	chunks int64

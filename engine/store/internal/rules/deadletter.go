@@ -9,12 +9,14 @@ import "queues/engine"
 // later. They must not block other messages, because lowering the maximum can create a million dead
 // letters at once.
 type deadLetters struct {
-	from, to *Queue
+	from *Queue
+	to   *Queue
 	// limit is the maximum number of messages that may leave the queue in this transaction.
 	limit    int
 	messages []*Message
 	// A receive skips up to maxSkips messages one at a time, and then as many whole lists.
-	skipped, maxSkips int
+	skipped  int
+	maxSkips int
 	// diskFull is true if a dead letter has stayed because the disk is full.
 	diskFull bool
 }

@@ -193,7 +193,10 @@ func stuck(store *fakeStore, kind engine.Kind, rows ...row) *queue {
 }
 
 func TestReceiveSkipsABoundedNumberOfDeadLetters(t *testing.T) {
-	for _, c := range []struct{ skipped, bound int }{{0, rules.MaxSkipped}, {rules.MaxSkippedInAll - 30, 30}, {rules.MaxSkippedInAll, rules.MinStep}} {
+	for _, c := range []struct {
+		skipped int
+		bound   int
+	}{{0, rules.MaxSkipped}, {rules.MaxSkippedInAll - 30, 30}, {rules.MaxSkippedInAll, rules.MinStep}} {
 		for dead, found := range map[int]bool{c.bound: true, c.bound + 1: false} {
 			t.Run(fmt.Sprintf("%d skipped, %d dead letters", c.skipped, dead), func(t *testing.T) {
 				store := newFakeStore(t)
@@ -269,8 +272,9 @@ func TestFirstReadyGroupIsNotBlockedByParkedDeadLetters(t *testing.T) {
 
 func TestSearchForNewMessagesIsBounded(t *testing.T) {
 	for _, c := range []struct {
-		left, behind int
-		want         string
+		left   int
+		behind int
+		want   string
 	}{{0, 1, ""}, {1, 1, "51"}, {1, 1000, ""}, {rules.MaxSearched, rules.MaxLook - 1, "51"}, {rules.MaxSearched, rules.MaxLook, ""}} {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
 			store := newFakeStore(t)

@@ -14,7 +14,8 @@ const GenerationSpan = engine.DedupWindow
 type DedupEntry struct {
 	Key Key
 	// The entry is valid from At up to, but not including, Until.
-	At, Until Time
+	At    Time
+	Until Time
 	// Value is nil if the entry does not exist.
 	Value []byte
 }

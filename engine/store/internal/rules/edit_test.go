@@ -19,11 +19,12 @@ func TestInvalidEditsAreRejected(t *testing.T) {
 	rows := []row{{group: "a", inFlight: ms}, {group: "a"}, {group: "b", delayed: time.Hour}, {group: "b"}}
 
 	for name, c := range map[string]struct {
-		op             engine.EditOp
-		id             uint64
-		target         byte
-		evenInFlight   bool
-		standard, fifo engine.Code
+		op           engine.EditOp
+		id           uint64
+		target       byte
+		evenInFlight bool
+		standard     engine.Code
+		fifo         engine.Code
 	}{
 		"a message that is gone":      {engine.EditRemove, 5, none, false, engine.MessageGone, engine.MessageGone},
 		"a release":                   {engine.EditRelease, 1, none, false, noError, noError},
@@ -141,9 +142,10 @@ func TestNewContentMayKeepOrDropTheLargeBodyButNotBringAnother(t *testing.T) {
 	shorter.Bytes--
 
 	for name, c := range map[string]struct {
-		old, next *engine.LargeBody
-		want      engine.Code
-		orphaned  bool
+		old      *engine.LargeBody
+		next     *engine.LargeBody
+		want     engine.Code
+		orphaned bool
 	}{
 		"none":        {nil, nil, noError, false},
 		"kept":        {largeBody(1), largeBody(1), noError, false},

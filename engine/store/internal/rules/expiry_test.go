@@ -49,7 +49,11 @@ func TestExpiredMessageFreesItsGroup(t *testing.T) {
 }
 
 func TestQueuesShareTheTransactionStepBudget(t *testing.T) {
-	for _, c := range []struct{ step, settled, want int }{
+	for _, c := range []struct {
+		step    int
+		settled int
+		want    int
+	}{
 		{50, 0, 50}, {50, 50, 50}, {50, 70, 30}, {50, 100, rules.MinStep}, {5, 100, 5}, {0, 2*rules.MaxLook - 40, 40},
 	} {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
@@ -176,8 +180,9 @@ func TestDuringAMassExpiryExpiredDeadLettersAreLeftOut(t *testing.T) {
 func TestDuringAMassExpiryTheSearchIsBounded(t *testing.T) {
 	const firstPage = 16
 	for _, c := range []struct {
-		left, hidden int
-		found        bool
+		left   int
+		hidden int
+		found  bool
 	}{
 		{0, firstPage - 1, true},
 		{0, firstPage, false},

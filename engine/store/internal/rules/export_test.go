@@ -21,8 +21,11 @@ const (
 
 // Work is what a transaction counts against its bounds.
 type Work struct {
-	Settled, Searched, Skipped int
-	ExpiredBytes, MovedBytes   int64
+	Settled      int
+	Searched     int
+	Skipped      int
+	ExpiredBytes int64
+	MovedBytes   int64
 }
 
 // Work returns what the transaction has done.

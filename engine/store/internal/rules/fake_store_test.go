@@ -38,21 +38,25 @@ type fakeStore struct {
 	uploads map[engine.BodyID]rules.Upload
 
 	// These apply to the next transactions. Each begins as if it had done the work before.
-	limits                           rules.Limits
-	room                             rules.FreeSpace
-	before                           rules.Work
-	distrusted, replicated, guessing bool
+	limits     rules.Limits
+	room       rules.FreeSpace
+	before     rules.Work
+	distrusted bool
+	replicated bool
+	guessing   bool
 	// keep is the weight that a queue may keep in memory after a commit, or zero if there is none.
 	keep       int
 	noPrefetch bool
 	// readError fails every read, and namedError every lookup of a queue.
-	readError, namedError error
+	readError  error
+	namedError error
 	// damaged turns the consistency check off.
 	damaged bool
 
 	// These describe the last transaction.
-	work        rules.Work
-	trips, rows int
+	work  rules.Work
+	trips int
+	rows  int
 
 	tx          *rules.Tx
 	open        []*rules.Queue

@@ -21,11 +21,13 @@ type row struct {
 	// justReceived dates the last receive now instead of at its arrival.
 	justReceived bool
 	// inFlight and delayed say for how long it is hidden from now on; negative for overdue.
-	inFlight, delayed time.Duration
-	key               engine.KeyID
-	parked            bool
+	inFlight time.Duration
+	delayed  time.Duration
+	key      engine.KeyID
+	parked   bool
 	// age is the time since its arrival, and sentAge that since its send if that is longer.
-	age, sentAge time.Duration
+	age     time.Duration
+	sentAge time.Duration
 	// source makes it a dead letter that had two receives there.
 	source *queue
 	// size is its [rules.Message].Size; zero for a small one.

@@ -21,7 +21,10 @@ type LateRound struct {
 
 // LateRounds has a separate round for each class of groups, because a round of the quiet groups passes over
 // the messages of noisy groups.
-type LateRounds struct{ Quiet, Noisy LateRound }
+type LateRounds struct {
+	Quiet LateRound
+	Noisy LateRound
+}
 
 // lateScan visits the [Late] messages of one class of groups.
 type lateScan struct {

@@ -10,7 +10,8 @@ type merge struct {
 	q *Queue
 	// unread holds the cursors that have yet to find their next message. sorted holds the other cursors,
 	// ordered by the ID of their next message.
-	unread, sorted []cursor
+	unread []cursor
+	sorted []cursor
 	// If withReadyGroups is set, each quiet group joins the merge when its first message is next. joined counts
 	// the ready groups examined so far, and noisy collects the groups that were left out.
 	withReadyGroups bool

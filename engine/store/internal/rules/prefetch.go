@@ -10,10 +10,12 @@ const maxReadAhead = 256
 
 // expected describes the rows that a transaction's calls will need from one queue.
 type expected struct {
-	ids               []ID
-	groups, dedupKeys []Key
+	ids       []ID
+	groups    []Key
+	dedupKeys []Key
 	// messages is the total number of messages requested, and maxPerReceive is the largest single request.
-	messages, maxPerReceive int
+	messages      int
+	maxPerReceive int
 	// receives lists how many messages each receive requests. It is set only for FIFO queues.
 	receives   []int
 	unreadable dataKeys

@@ -205,7 +205,8 @@ func (q *Queue) endHiding(m *Message) {
 type BodyChange struct {
 	// Taken means that a send has consumed the upload. Orphaned means that no message refers to the body
 	// any more.
-	Taken, Orphaned bool
+	Taken    bool
+	Orphaned bool
 }
 
 // setOrphaned records whether a large body is left without a message and must be deleted. A move passes

@@ -63,9 +63,10 @@ func TestReceiveMakesMoreMessagesVisibleThanOtherCalls(t *testing.T) {
 
 func TestReceiveDescribesRemainingMessages(t *testing.T) {
 	type rest struct {
-		ids           string
-		more, limited bool
-		nextDue       time.Duration
+		ids     string
+		more    bool
+		limited bool
+		nextDue time.Duration
 	}
 	type params = engine.ReceiveParams
 	zero := new(time.Duration(0))

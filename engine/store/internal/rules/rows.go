@@ -80,7 +80,8 @@ type Message struct {
 	ID ID
 	// Arrived is when the message entered this queue. The retention period counts from Sent, which is
 	// earlier for a standard queue's dead letter.
-	Arrived, Sent Time
+	Arrived Time
+	Sent    Time
 	// Size is the combined size of Meta and the uncompressed Body in bytes.
 	Size int64
 	// SavedBytes is how many bytes shorter Body is because it is compressed, or zero; see [codec.CompressBody].
@@ -99,8 +100,10 @@ type Message struct {
 	Delivery
 
 	// stored is what the database has, unless the message is new.
-	stored               Delivery
-	isNew, gone, changed bool
+	stored  Delivery
+	isNew   bool
+	gone    bool
+	changed bool
 	// originChanged is true if Origin differs from the stored value.
 	originChanged bool
 }
@@ -199,8 +202,10 @@ type Delivery struct {
 	Stamp int64
 	// Receives counts the receives in this queue. PreviousReceived is the time of the receive before the
 	// last, which a release restores. FirstReceived is wall time, because consumers see it.
-	Receives                                      int64
-	FirstReceived, LastReceived, PreviousReceived Time
+	Receives         int64
+	FirstReceived    Time
+	LastReceived     Time
+	PreviousReceived Time
 	// Touched is true if its visibility has changed since the last receive.
 	Touched bool
 	// Parked is true while receives cannot read a visible message: see [Parking].
@@ -322,8 +327,9 @@ func (g *Group) Empty() bool { return g.Members.Size == 0 && g.Hidden == 0 }
 // message was deleted.
 type Upload struct {
 	// Queue is the queue that the body may be sent to. It is zero once the upload has ended.
-	Queue         Number
-	Chunks, Bytes int64
+	Queue  Number
+	Chunks int64
+	Bytes  int64
 	// Until is when it times out. From then on its chunks are garbage.
 	Until Time
 }

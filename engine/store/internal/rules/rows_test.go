@@ -80,7 +80,10 @@ func TestGroupIsEmptyWithoutMembersAndHiddenMessages(t *testing.T) {
 
 func TestExtentHasTheLowestKeyAsItsFloor(t *testing.T) {
 	extent := rules.Extent{Floor: 1}
-	for i, c := range []struct{ key, floor int64 }{{5, 5}, {7, 5}, {4, 4}} {
+	for i, c := range []struct {
+		key   int64
+		floor int64
+	}{{5, 5}, {7, 5}, {4, 4}} {
 		extent.Include(c.key)
 		wantEqual(t, fmt.Sprintf("the extent after Include(%d)", c.key), extent, rules.Extent{Floor: c.floor, Size: int64(i + 1)})
 	}

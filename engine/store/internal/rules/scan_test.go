@@ -54,8 +54,9 @@ func TestQuietGroupsPrecedeNoisyGroupsWithLateMessagesLast(t *testing.T) {
 
 func TestGroupIsNoisyWithThirtyInFlightAndOverATenthOfAll(t *testing.T) {
 	for _, c := range []struct {
-		own, others int
-		noisy       bool
+		own    int
+		others int
+		noisy  bool
 	}{{29, 0, false}, {29, 1, false}, {30, 0, true}, {30, 269, true}, {30, 270, false}} {
 		for _, r := range []row{{}, {receives: late}, {key: 7, parked: true}} {
 			busy := r
@@ -178,8 +179,9 @@ func TestReceiveThatGivesUpItsSearchKeepsTheOrderAndItsProgress(t *testing.T) {
 
 func TestFirstReadDoesNotCountTowardSearchBudget(t *testing.T) {
 	for _, c := range []struct {
-		left, hidden int
-		want         string
+		left   int
+		hidden int
+		want   string
 	}{{0, 7, "1 9"}, {0, 100, "1"}, {1, 20, "1 22"}, {1, 100, "1"}, {100, 100, "1 102"}} {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
 			store := newFakeStore(t)

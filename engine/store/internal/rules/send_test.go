@@ -103,8 +103,9 @@ func TestDeduplicationIDLastsToTheLastMillisecondOfItsWindow(t *testing.T) {
 func TestDedupEntryHasRowInEverySecondGeneration(t *testing.T) {
 	span := rules.Time(rules.GenerationSpan.Milliseconds())
 	for _, c := range []struct {
-		at, until rules.Time
-		want      []int64
+		at    rules.Time
+		until rules.Time
+		want  []int64
 	}{
 		{span, span + 1, []int64{1}}, {span - 1, 2 * span, []int64{0}}, {span - 1, 2*span + 1, []int64{0, 2}}, {span, 6 * span, []int64{1, 3, 5}},
 	} {

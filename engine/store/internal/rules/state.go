@@ -13,12 +13,14 @@ var ErrState = errors.New("the stored state of a queue cannot be read")
 // State is the stored summary of a queue or partition: its counters, list extents and pending work.
 type State struct {
 	// Version increases with each commit, and Token is a new random number for each commit.
-	Version, Token int64
-	Epoch          Epoch
+	Version int64
+	Token   int64
+	Epoch   Epoch
 	// Revision is the catalog revision of the queue's settings.
 	Revision int64
 	// Committed and Purged are the times of the last commit and the last purge.
-	Committed, Purged Time
+	Committed Time
+	Purged    Time
 	// LastID and LastPosition are the last message ID and ready-group position that were assigned.
 	LastID       ID
 	LastPosition int64

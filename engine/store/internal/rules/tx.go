@@ -25,8 +25,11 @@ type Tx struct {
 	FreeSpace FreeSpace
 
 	// These fields count the work done so far, to enforce the limits.
-	settled, searched, skipped int
-	expiredBytes, movedBytes   int64
+	settled      int
+	searched     int
+	skipped      int
+	expiredBytes int64
+	movedBytes   int64
 }
 
 // FreeSpace says which operations the disk has enough free space for.

@@ -26,11 +26,14 @@ type workingSet struct {
 // already loaded.
 type group struct {
 	Group
-	members                  list
-	queried, loaded, changed bool
+	members list
+	queried bool
+	loaded  bool
+	changed bool
 	// misplaced is true while the group's position may need updating. moved is true if this transaction
 	// has changed the position.
-	misplaced, moved bool
+	misplaced bool
+	moved     bool
 }
 
 func (g *group) entry() entry { return entry{SortKey: SortKey{Key: g.Position}, group: g} }

@@ -56,7 +56,10 @@ func Incompressible(size int) string {
 }
 
 // template is the data file of an empty store, and the secret in it.
-type template struct{ data, secret []byte }
+type template struct {
+	data   []byte
+	secret []byte
+}
 
 // emptyStore builds the template once. It only runs the migrations, because opening a full store could
 // commit the current time.

@@ -19,9 +19,11 @@ const ConnectTimeout = 10 * time.Second
 
 // Client calls the admin port of a server.
 type Client struct {
-	address, base, token string
-	transport            *http.Transport
-	isLocal              bool
+	address   string
+	base      string
+	token     string
+	transport *http.Transport
+	isLocal   bool
 	// namespace is the API's parameter "in": REGION, REGION,ACCOUNT or empty.
 	namespace string
 }

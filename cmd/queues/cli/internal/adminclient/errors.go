@@ -16,8 +16,9 @@ import (
 
 // Error is an error response of the server. Code is empty for a failed health check.
 type Error struct {
-	Code, Text string
-	Status     int
+	Code   string
+	Text   string
+	Status int
 	// index is the entry that caused a batch to be rejected, or nil.
 	index *int
 	// isForeign is true if the response did not come from an admin port.

@@ -14,7 +14,8 @@ const (
 // Column describes one column of a table.
 type Column struct {
 	// Above and Title are the two lines of its heading.
-	Above, Title string
+	Above string
+	Title string
 	// Right aligns the cells to the right.
 	Right bool
 	// FreeText lets the last column be cut at the edge of the terminal.

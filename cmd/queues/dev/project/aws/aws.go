@@ -33,7 +33,9 @@ const (
 
 // Options selects the resources to export. Profile and Region default to the SDK's configuration.
 type Options struct {
-	Profile, Region, Prefix string
+	Profile string
+	Region  string
+	Prefix  string
 }
 
 // Export returns the queues and topics whose names have the prefix, and the dead-letter queues of those

@@ -26,10 +26,11 @@ type artifact struct {
 	// Environment has the form aws://ACCOUNT/REGION.
 	Environment string
 	Properties  struct {
-		TemplateFile, StackName string            // of a stack
-		Parameters              map[string]string // of a stack
-		DirectoryName           string            // of a stage
-		File                    string            // of an asset manifest
+		TemplateFile  string            // of a stack
+		StackName     string            // of a stack
+		Parameters    map[string]string // of a stack
+		DirectoryName string            // of a stage
+		File          string            // of an asset manifest
 	}
 }
 

@@ -29,8 +29,9 @@ const maxSummaryTypes = 8
 type deployment struct {
 	*draft.Draft
 	// sourcePath is the file that the caller named. Code directories are relative to its directory.
-	sourcePath            string
-	isAssembly, isService bool
+	sourcePath string
+	isAssembly bool
+	isService  bool
 	// given holds the user's values for parameters, exports and SSM parameters.
 	given map[string]string
 	// used holds the keys of given that a stack declares or has looked up.

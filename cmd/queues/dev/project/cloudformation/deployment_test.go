@@ -179,7 +179,8 @@ func TestReferencesBetweenStacks(t *testing.T) {
 	for name, c := range map[string]struct {
 		files      files
 		parameters map[string]string
-		want, note string
+		want       string
+		note       string
 	}{
 		"export": {files: files{"a.yaml": resources(inbox, feed("!ImportValue news-arn")), "b.yaml": exporter}, want: "Inbox, News > Inbox"},
 		"stack output": {

@@ -43,7 +43,10 @@ func isInvalid(err error) bool {
 
 // missingError means that an expression as a whole stands for a value from outside the project,
 // which the user can pass under name.
-type missingError struct{ name, reason string }
+type missingError struct {
+	name   string
+	reason string
+}
 
 func (e missingError) Error() string {
 	return fmt.Sprintf("%s: use --parameter %s=VALUE", e.reason, e.name)

@@ -84,7 +84,8 @@ func (t *template) findFunction(text string) *function {
 
 // source holds the settings of an event source mapping.
 type source struct {
-	FunctionName, Enabled          string
+	FunctionName                   string
+	Enabled                        string
 	BatchSize                      int `json:",string"`
 	MaximumBatchingWindowInSeconds int `json:",string"`
 	FunctionResponseTypes          []string

@@ -83,7 +83,10 @@ func (t *template) declareQueue(id *yaml.Node, name string) *draft.Queue {
 }
 
 func (t *template) addTags(to map[string]string, n *yaml.Node) error {
-	var tags []struct{ Key, Value string }
+	var tags []struct {
+		Key   string
+		Value string
+	}
 	if err := t.decode(n, &tags); err != nil {
 		return err
 	}

@@ -237,8 +237,9 @@ func (g generator) addConnector(id string, source, connector *yaml.Node) error {
 
 // connectorEnd is the source or a destination of a connector. arn and url are values for [build].
 type connectorEnd struct {
-	kind     string
-	arn, url any
+	kind string
+	arn  any
+	url  any
 }
 
 func (g generator) connectorEnd(n *yaml.Node) (connectorEnd, error) {

@@ -55,7 +55,10 @@ func (d *deployment) parseSAMConfig(at draft.Place, data []byte) samConfig {
 
 	type command struct{ Parameters map[string]any }
 	var file struct {
-		Default struct{ Global, Deploy command }
+		Default struct {
+			Global command
+			Deploy command
+		}
 	}
 	unmarshal := yaml.Unmarshal
 	if filepath.Ext(at.File) == ".toml" {

@@ -21,8 +21,9 @@ const (
 
 // sharedName identifies an export or an SSM parameter. Both are local to an account and region.
 type sharedName struct {
-	namespace  engine.Namespace
-	kind, name string
+	namespace engine.Namespace
+	kind      string
+	name      string
 }
 
 // givenValue returns the value that the user has passed for a name.
@@ -89,7 +90,12 @@ func (t *template) share(namespace engine.Namespace, kind string, name, value *y
 
 // stackOutput evaluates Fn::GetStackOutput.
 func (t *template) stackOutput(n *yaml.Node) (any, error) {
-	var want struct{ StackName, OutputName, Region, RoleArn string }
+	var want struct {
+		StackName  string
+		OutputName string
+		Region     string
+		RoleArn    string
+	}
 	if err := t.decode(n, &want); err != nil {
 		return nil, err
 	}

@@ -73,7 +73,10 @@ type template struct {
 
 // entry is a resource. id is its logical ID, except that a generated subscription, policy or
 // mapping has the name of the event or connector that the user wrote.
-type entry struct{ id, resource *yaml.Node }
+type entry struct {
+	id       *yaml.Node
+	resource *yaml.Node
+}
 
 func (t *template) at(n *yaml.Node) draft.Place { return draft.Place{File: t.path, Line: n.Line} }
 

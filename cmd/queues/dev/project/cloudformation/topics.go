@@ -16,9 +16,10 @@ var errUnsupported = errors.New("not supported by this server")
 
 // subscription is an item of a topic's Subscription property, or an AWS::SNS::Subscription.
 type subscription struct {
-	topic              *draft.Topic
-	protocol, endpoint string
-	attributes         map[string]string
+	topic      *draft.Topic
+	protocol   string
+	endpoint   string
+	attributes map[string]string
 }
 
 // topic adds an AWS::SNS::Topic to the draft, without its subscriptions.
@@ -75,7 +76,10 @@ func (t *template) inlineSubscriptions(id, list *yaml.Node) {
 	}
 
 	for _, part := range parts {
-		var all []struct{ Protocol, Endpoint string }
+		var all []struct {
+			Protocol string
+			Endpoint string
+		}
 		if err := t.decode(part, &all); err != nil {
 			t.skipOn(err, build(part, "a subscription of "+name))
 			continue

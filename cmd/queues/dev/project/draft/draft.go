@@ -48,7 +48,8 @@ func (p Place) Beside(path string) string {
 // Draft accumulates the resources, warnings and errors of one import.
 type Draft struct {
 	// Account and Region are the server's.
-	Account, Region string
+	Account string
+	Region  string
 	// Home is the namespace that the source names for its queues and topics, if any.
 	Home      engine.Namespace
 	LookupEnv func(string) (string, bool)
@@ -61,11 +62,13 @@ type Draft struct {
 	// Skipped counts the resources and events of services other than SQS and SNS.
 	Skipped int
 
-	queues        map[engine.QueueName]*Queue
-	topics        map[string]*Topic // by ARN
-	functions     map[engine.Namespace]map[string]queuefile.Function
-	notes, errors configfile.Problems
-	spent, depth  int
+	queues    map[engine.QueueName]*Queue
+	topics    map[string]*Topic // by ARN
+	functions map[engine.Namespace]map[string]queuefile.Function
+	notes     configfile.Problems
+	errors    configfile.Problems
+	spent     int
+	depth     int
 }
 
 // resource is what queues and topics have in common.
@@ -94,9 +97,11 @@ func (r *resource) Set(at Place, name, value string) {
 // Queue is an imported queue with SQS attributes.
 type Queue struct {
 	resource
-	Namespace      engine.Namespace
-	Name, ARN, URL string
-	Functions      map[string]queuefile.Function
+	Namespace engine.Namespace
+	Name      string
+	ARN       string
+	URL       string
+	Functions map[string]queuefile.Function
 }
 
 // Note adds a warning about a part of the source that was skipped or changed.

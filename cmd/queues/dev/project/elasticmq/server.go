@@ -20,16 +20,21 @@ var regionForm = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,31}$`)
 // Server holds the settings that are not about queues. Zero means not set.
 type Server struct {
 	// Protocol, Host, Port and ContextPath form queue URLs. The host "*" means the host of each request.
-	Protocol, Host, ContextPath string
-	Port                        int
-	BindHost                    string
-	BindPort, StatsPort         int
-	Account, Region             string
+	Protocol    string
+	Host        string
+	ContextPath string
+	Port        int
+	BindHost    string
+	BindPort    int
+	StatsPort   int
+	Account     string
+	Region      string
 	// StorageDirectory is the directory of the stored messages, or else of the stored queues.
 	StorageDirectory string
 	// Notes and Storage are warnings about the address and storage settings. A caller that ignores those
 	// settings should show them.
-	Notes, Storage []configfile.Problem
+	Notes   []configfile.Problem
+	Storage []configfile.Problem
 }
 
 func (r *reader) server() *Server {
@@ -40,7 +45,10 @@ func (r *reader) server() *Server {
 	}
 	ports := map[string]*int{"node-address.port": &s.Port, "rest-sqs.bind-port": &s.BindPort, "rest-stats.bind-port": &s.StatsPort}
 
-	for _, section := range []struct{ name, flag string }{
+	for _, section := range []struct {
+		name string
+		flag string
+	}{
 		{"node-address", "--public-url"}, {"rest-sqs", "--listen"}, {"rest-stats", "--admin"}, {"aws", ""},
 	} {
 		if n := r.root.fields[section.name]; n != nil && section.flag != "" {
@@ -73,7 +81,10 @@ func (r *reader) server() *Server {
 var storageFile = regexp.MustCompile(`^(?:jdbc:(?:h2|sqlite):(?:file:)?)?([^:;?]+)($|[;?])`)
 
 func (r *reader) storageDirectory() string {
-	for _, setting := range []struct{ section, key string }{{"messages-storage", "uri"}, {"queues-storage", "path"}} {
+	for _, setting := range []struct {
+		section string
+		key     string
+	}{{"messages-storage", "uri"}, {"queues-storage", "path"}} {
 		section := r.resolve(r.root.fields[setting.section])
 		if r.isDisabled(section) {
 			continue

@@ -125,7 +125,8 @@ func withPlan(ctx context.Context, c *pgx.Conn, from fs.FS, name string, fn func
 
 // status describes a schema, which need not exist.
 type status struct {
-	exists, mayCreate bool
+	exists    bool
+	mayCreate bool
 	// version is the format number, or zero if the schema holds no store.
 	version int
 }

@@ -49,8 +49,9 @@ func (f *File) Copy(cacheSize string, mayContinue func() error) (*os.File, error
 
 // copyProgress follows a running copy.
 type copyProgress struct {
-	sync, mayContinue func() error
-	unsyncedBytes     int64
+	sync          func() error
+	mayContinue   func() error
+	unsyncedBytes int64
 	// err is why the copy was stopped.
 	err error
 }

@@ -34,7 +34,8 @@ type File struct {
 	// written, or will be.
 	synced bool
 	// opened and openedWAL identify the files that were opened, so that their replacement can be detected.
-	opened, openedWAL fs.FileInfo
+	opened    fs.FileInfo
+	openedWAL fs.FileInfo
 	// data is our own descriptor of the data file. Closing it drops all of the
 	// process's locks on the file, so it closes after the last connection. A failed
 	// store never closes it.

@@ -23,10 +23,11 @@ const (
 // walHeader is the beginning of a WAL.
 type walHeader struct {
 	// valid is false if its magic number or its checksum is wrong.
-	valid     bool
-	order     binary.ByteOrder
-	pageSize  int64
-	salt, sum uint64
+	valid    bool
+	order    binary.ByteOrder
+	pageSize int64
+	salt     uint64
+	sum      uint64
 }
 
 func readWALHeader(r io.Reader) (walHeader, error) {
