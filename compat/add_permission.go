@@ -37,7 +37,13 @@ func (s *Service) addPermission(ctx context.Context, c Caller, in *sqs.AddPermis
 		return Result{}, err
 	}
 
-	granted := Permission{Label: *in.Label, Accounts: in.AWSAccountIDs, Service: "SQS", Actions: in.Actions, Resource: QueueARN(q.Name)}
+	granted := Permission{
+		Label:    *in.Label,
+		Accounts: in.AWSAccountIDs,
+		Service:  "SQS",
+		Actions:  in.Actions,
+		Resource: QueueARN(q.Name),
+	}
 	return Result{}, changePolicy(ctx, q, func(p *PolicyDocument) *protocol.Error {
 		if p.Has(granted.Label) {
 			return invalid(granted.Label, "Label", "Already exists.")

@@ -116,9 +116,21 @@ func integerCases() map[string]attributeCase {
 		cases[name+"Maximum"] = attributeCase{name: name, value: most, want: most}
 		cases[name+"LeadingZeros"] = attributeCase{name: name, value: "000" + most, want: most}
 		for what, value := range map[string]string{
-			"TooSmall": strconv.Itoa(limits[0] - 1), "TooLarge": strconv.Itoa(limits[1] + 1), "Empty": "", "Blank": " ", "BlankFirst": " " + most,
-			"Letters": "abc", "Decimals": most + ".0", "Sign": "+" + most, "Exponent": "1e3", "Hex": "0x10", "Null": "null",
-			"Overflow": "9223372036854775807", "Wrap": "18446744073709551616", "Arabic": "٣", "Absurd": strings.Repeat("9", 100_000),
+			"TooSmall":   strconv.Itoa(limits[0] - 1),
+			"TooLarge":   strconv.Itoa(limits[1] + 1),
+			"Empty":      "",
+			"Blank":      " ",
+			"BlankFirst": " " + most,
+			"Letters":    "abc",
+			"Decimals":   most + ".0",
+			"Sign":       "+" + most,
+			"Exponent":   "1e3",
+			"Hex":        "0x10",
+			"Null":       "null",
+			"Overflow":   "9223372036854775807",
+			"Wrap":       "18446744073709551616",
+			"Arabic":     "٣",
+			"Absurd":     strings.Repeat("9", 100_000),
 		} {
 			cases[name+what] = attributeCase{name: name, value: value, code: badAttrValue, text: text}
 		}
@@ -187,14 +199,29 @@ func TestAttributeNameValidation(t *testing.T) {
 	t.Parallel()
 	cases := map[string]attributeCase{}
 	for name, value := range map[string]string{
-		"Bogus": "1", "": "1", "All": "1", "delayseconds": "1", "QueueArn": ownARN, "CreatedTimestamp": "1", "LastModifiedTimestamp": "1",
-		"ApproximateNumberOfMessages": "1", "ApproximateNumberOfMessagesDelayed": "1", "ApproximateNumberOfMessagesNotVisible": "1",
-		"FifoQueue": "false", "ContentBasedDeduplication": "false", "SenderId": "1",
+		"Bogus":                                 "1",
+		"":                                      "1",
+		"All":                                   "1",
+		"delayseconds":                          "1",
+		"QueueArn":                              ownARN,
+		"CreatedTimestamp":                      "1",
+		"LastModifiedTimestamp":                 "1",
+		"ApproximateNumberOfMessages":           "1",
+		"ApproximateNumberOfMessagesDelayed":    "1",
+		"ApproximateNumberOfMessagesNotVisible": "1",
+		"FifoQueue":                             "false",
+		"ContentBasedDeduplication":             "false",
+		"SenderId":                              "1",
 	} {
 		cases["Reject"+name] = attributeCase{name: name, value: value, code: badAttrName, text: "Unknown Attribute " + name + "."}
 	}
 	for name, value := range map[string]string{"DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue"} {
-		cases["Reject"+name] = attributeCase{name: name, value: value, code: badAttrName, text: "You can specify the " + name + " only when FifoQueue is set to true."}
+		cases["Reject"+name] = attributeCase{
+			name:  name,
+			value: value,
+			code:  badAttrName,
+			text:  "You can specify the " + name + " only when FifoQueue is set to true.",
+		}
 	}
 	runAttributeCases(t, cases)
 }
@@ -300,10 +327,25 @@ func TestEncryptionAttributes(t *testing.T) {
 		"SseYes":      {name: sse, value: "yes", code: badAttrValue, text: "Invalid value for the parameter SqsManagedSseEnabled."},
 		"SseEmpty":    {name: sse, value: "", code: badAttrValue, text: "Invalid value for the parameter SqsManagedSseEnabled."},
 		"SseCapitals": {name: sse, value: "TRUE", want: "true"},
-		"PeriodShort": {name: period, value: "59", code: badAttrValue, text: "Invalid value for the parameter KmsDataKeyReusePeriodSeconds."},
-		"PeriodLong":  {name: period, value: "86401", code: badAttrValue, text: "Invalid value for the parameter KmsDataKeyReusePeriodSeconds."},
-		"KeyTooLong":  {name: key, value: strings.Repeat("k", 2049), code: badAttrValue, text: "Invalid value for the parameter KmsMasterKeyId."},
-		"KeyControl":  {name: key, value: "k\x01", code: badAttrValue, text: "Invalid value for the parameter KmsMasterKeyId."},
+		"PeriodShort": {
+			name:  period,
+			value: "59",
+			code:  badAttrValue,
+			text:  "Invalid value for the parameter KmsDataKeyReusePeriodSeconds.",
+		},
+		"PeriodLong": {
+			name:  period,
+			value: "86401",
+			code:  badAttrValue,
+			text:  "Invalid value for the parameter KmsDataKeyReusePeriodSeconds.",
+		},
+		"KeyTooLong": {
+			name:  key,
+			value: strings.Repeat("k", 2049),
+			code:  badAttrValue,
+			text:  "Invalid value for the parameter KmsMasterKeyId.",
+		},
+		"KeyControl": {name: key, value: "k\x01", code: badAttrValue, text: "Invalid value for the parameter KmsMasterKeyId."},
 	})
 
 	const text = "You can use one type of server-side encryption (SSE) at one time. You can either enable KMS SSE or SQS SSE."

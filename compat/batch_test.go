@@ -20,19 +20,28 @@ type batchForm struct {
 
 var batchForms = []batchForm{
 	{sqs.SendMessageBatch, "SendMessageBatchRequestEntry", func(url *string, ids []*string) any {
-		return &sqs.SendMessageBatchInput{QueueURL: url, Entries: entries(ids, func(id *string) sqs.SendMessageBatchRequestEntry {
-			return sqs.SendMessageBatchRequestEntry{ID: id, MessageBody: new("b")}
-		})}
+		return &sqs.SendMessageBatchInput{
+			QueueURL: url,
+			Entries: entries(ids, func(id *string) sqs.SendMessageBatchRequestEntry {
+				return sqs.SendMessageBatchRequestEntry{ID: id, MessageBody: new("b")}
+			}),
+		}
 	}},
 	{sqs.DeleteMessageBatch, "DeleteMessageBatchRequestEntry", func(url *string, ids []*string) any {
-		return &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: entries(ids, func(id *string) sqs.DeleteMessageBatchRequestEntry {
-			return sqs.DeleteMessageBatchRequestEntry{ID: id, ReceiptHandle: new("garbage")}
-		})}
+		return &sqs.DeleteMessageBatchInput{
+			QueueURL: url,
+			Entries: entries(ids, func(id *string) sqs.DeleteMessageBatchRequestEntry {
+				return sqs.DeleteMessageBatchRequestEntry{ID: id, ReceiptHandle: new("garbage")}
+			}),
+		}
 	}},
 	{sqs.ChangeMessageVisibilityBatch, "ChangeMessageVisibilityBatchRequestEntry", func(url *string, ids []*string) any {
-		return &sqs.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: entries(ids, func(id *string) sqs.ChangeMessageVisibilityBatchRequestEntry {
-			return sqs.ChangeMessageVisibilityBatchRequestEntry{ID: id, ReceiptHandle: new("garbage"), VisibilityTimeout: new(int32(0))}
-		})}
+		return &sqs.ChangeMessageVisibilityBatchInput{
+			QueueURL: url,
+			Entries: entries(ids, func(id *string) sqs.ChangeMessageVisibilityBatchRequestEntry {
+				return sqs.ChangeMessageVisibilityBatchRequestEntry{ID: id, ReceiptHandle: new("garbage"), VisibilityTimeout: new(int32(0))}
+			}),
+		}
 	}},
 }
 

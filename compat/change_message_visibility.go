@@ -71,7 +71,12 @@ func changeVisibility(ctx context.Context, q engine.Grant, list []visibilityChan
 	outcomes := make([]*protocol.Error, len(results))
 	for i, err := range results {
 		if err != nil {
-			outcomes[i] = translate(err, errorContext{Queue: q.Name.Name, Handle: list[i].Handle, IsStandardChange: q.Kind == engine.Standard, Timeout: list[i].Seconds})
+			outcomes[i] = translate(err, errorContext{
+				Queue:            q.Name.Name,
+				Handle:           list[i].Handle,
+				IsStandardChange: q.Kind == engine.Standard,
+				Timeout:          list[i].Seconds,
+			})
 		}
 	}
 	return outcomes, nil

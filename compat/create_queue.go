@@ -28,7 +28,15 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 		return Result{}, err
 	}
 
-	reader := &attributeReader{ctx: ctx, service: s, queue: name, kind: kind, creating: true, existing: existing, enforcePolicies: s.engine.HasAuthorizer()}
+	reader := &attributeReader{
+		ctx:             ctx,
+		service:         s,
+		queue:           name,
+		kind:            kind,
+		creating:        true,
+		existing:        existing,
+		enforcePolicies: s.engine.HasAuthorizer(),
+	}
 	alreadyExtended := existing != nil && extendsDelay(existing.Tags)
 	reader.extendsDelay = extendsDelay(in.Tags) || alreadyExtended
 	if c.Lenient {

@@ -30,7 +30,10 @@ type env struct {
 
 // defaultCaller is the default caller.
 var defaultCaller = compat.Caller{
-	Account: "000000000000", Region: "us-east-1", Principal: "AIDATESTUSER", BaseURL: "http://localhost:9324",
+	Account:   "000000000000",
+	Region:    "us-east-1",
+	Principal: "AIDATESTUSER",
+	BaseURL:   "http://localhost:9324",
 }
 
 func newEnv(t *testing.T, o engine.Options) *env {

@@ -16,7 +16,13 @@ import (
 // Every engine code has a wire form, and internal errors do not leak their text.
 func TestTranslate(t *testing.T) {
 	t.Parallel()
-	a := errorContext{Queue: "q", Handle: "h", Timeout: 7, AttemptID: "try", Redrive: `{"deadLetterTargetArn":"d","maxReceiveCount":"3"}`}
+	a := errorContext{
+		Queue:     "q",
+		Handle:    "h",
+		Timeout:   7,
+		AttemptID: "try",
+		Redrive:   `{"deadLetterTargetArn":"d","maxReceiveCount":"3"}`,
+	}
 	tests := map[engine.Code]struct {
 		kind *protocol.Kind
 		text string

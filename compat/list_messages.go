@@ -104,8 +104,13 @@ func peekAll(ctx context.Context, c Caller, q engine.Grant) ([]engine.Peeked, *p
 // message returns the wire form of a listed message, including LocalStack's extra attributes.
 func (l Listing) message(q *engine.Queue, m *engine.Peeked) sqs.Message {
 	out := wireMessage(q, &engine.Delivery{
-		Message: m.Message, Handle: listedHandle, Sequence: m.Sequence,
-		Sent: m.SentTimestamp, FirstReceived: m.FirstReceived, Receives: m.Receives, Source: m.Source,
+		Message:       m.Message,
+		Handle:        listedHandle,
+		Sequence:      m.Sequence,
+		Sent:          m.SentTimestamp,
+		FirstReceived: m.FirstReceived,
+		Receives:      m.Receives,
+		Source:        m.Source,
 	}, selection{all: true}, selection{all: true})
 
 	if m.FirstReceived.IsZero() {

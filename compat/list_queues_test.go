@@ -43,8 +43,21 @@ func TestListQueues(t *testing.T) {
 	e.caller = defaultCaller
 
 	for prefix, want := range map[string]string{
-		"": "Pre_c a b pre_a pre_b prefix", "pre": "pre_a pre_b prefix", "pre_": "pre_a pre_b", "Pre": "Pre_c", "prefix": "prefix", "prefixx": "",
-		"pre_.fifo": "", "b.fi": "", "%": "", "*": "", "\x00": "", ".": "", "é": "", strings.Repeat("a", 81): "", strings.Repeat("a", 1<<20): "",
+		"":                         "Pre_c a b pre_a pre_b prefix",
+		"pre":                      "pre_a pre_b prefix",
+		"pre_":                     "pre_a pre_b",
+		"Pre":                      "Pre_c",
+		"prefix":                   "prefix",
+		"prefixx":                  "",
+		"pre_.fifo":                "",
+		"b.fi":                     "",
+		"%":                        "",
+		"*":                        "",
+		"\x00":                     "",
+		".":                        "",
+		"é":                        "",
+		strings.Repeat("a", 81):    "",
+		strings.Repeat("a", 1<<20): "",
 	} {
 		got := e.list(&sqs.ListQueuesInput{QueueNamePrefix: &prefix})
 		if names(got.QueueURLs) != want || got.NextToken != nil || (want == "") != (got.QueueURLs == nil) {

@@ -89,10 +89,26 @@ func invalidAttributeSends() map[string]invalidSend {
 	}
 
 	for name, value := range map[string]string{
-		"Letters": "abc", "Blank": " 1", "Comma": "1,5", "TwoPoints": "1.2.3", "Point": ".", "Sign": "-", "OnlyExponent": "e5", "NoExponent": "1e",
-		"Hex": "0x10", "Infinity": "Infinity", "NaN": "NaN", "Underscore": "1_000", "Arabic": "٣", "Plus": "1e+", "Absurd": "1e999999999999",
-		"TooLarge": "1e127", "JustTooLarge": "1.1e126", "TooSmall": "-1e129",
-		"LongRun": strings.Repeat("9", 100_000), "ManyZeros": "1" + strings.Repeat("0", 127),
+		"Letters":      "abc",
+		"Blank":        " 1",
+		"Comma":        "1,5",
+		"TwoPoints":    "1.2.3",
+		"Point":        ".",
+		"Sign":         "-",
+		"OnlyExponent": "e5",
+		"NoExponent":   "1e",
+		"Hex":          "0x10",
+		"Infinity":     "Infinity",
+		"NaN":          "NaN",
+		"Underscore":   "1_000",
+		"Arabic":       "٣",
+		"Plus":         "1e+",
+		"Absurd":       "1e999999999999",
+		"TooLarge":     "1e127",
+		"JustTooLarge": "1.1e126",
+		"TooSmall":     "-1e129",
+		"LongRun":      strings.Repeat("9", 100_000),
+		"ManyZeros":    "1" + strings.Repeat("0", 127),
 	} {
 		add("Number"+name, attrs{"n": number(value)}, notANum)
 	}
@@ -133,8 +149,16 @@ func TestMessageAttributesRoundTrip(t *testing.T) {
 		"EmptyList":   {"n": {DataType: new("String"), StringValue: new("x"), StringListValues: []string{}}},
 		"Text":        {"n": text("\t\r\n <&> Zażółć 😀")},
 		"Numbers": {
-			"a": number("12345678901234567890123456789012345678"), "b": number("230.000000000000000001"), "c": number("1e3"), "d": number("007"), "e": number("-0"),
-			"f": number("+.5E-7"), "g": number("1" + strings.Repeat("0", 126)), "h": number("-1e128"), "i": number("0." + strings.Repeat("0", 200) + "1"), "j": number("5."),
+			"a": number("12345678901234567890123456789012345678"),
+			"b": number("230.000000000000000001"),
+			"c": number("1e3"),
+			"d": number("007"),
+			"e": number("-0"),
+			"f": number("+.5E-7"),
+			"g": number("1" + strings.Repeat("0", 126)),
+			"h": number("-1e128"),
+			"i": number("0." + strings.Repeat("0", 200) + "1"),
+			"j": number("5."),
 		},
 		"Zeros": {"n": number(strings.Repeat("0", 1000)), "m": number("0e9999"), "o": number("000123000.000")},
 	}
@@ -174,7 +198,9 @@ func TestLenientCallerMaySendEmptyTypeLabel(t *testing.T) {
 	url := e.create("q")
 
 	e.run(sqs.SendMessage, &sqs.SendMessageInput{
-		QueueURL: url, MessageBody: new("b"), MessageAttributes: attrs{"n": {DataType: new("String."), StringValue: new("x")}},
+		QueueURL:          url,
+		MessageBody:       new("b"),
+		MessageAttributes: attrs{"n": {DataType: new("String."), StringValue: new("x")}},
 	})
 
 	e.wantCounts(url, counts{Visible: 1})

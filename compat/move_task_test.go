@@ -137,8 +137,12 @@ func TestMoveTaskReturnsMessagesToTheirSourceQueues(t *testing.T) {
 
 	started := storetest.Epoch.Add(time.Hour).UnixMilli()
 	want := []sqs.ListMessageMoveTasksResultEntry{{
-		TaskHandle: handle, Status: new("RUNNING"), SourceARN: &source, StartedTimestamp: &started,
-		ApproximateNumberOfMessagesMoved: new(int64(0)), ApproximateNumberOfMessagesToMove: new(int64(4)),
+		TaskHandle:                        handle,
+		Status:                            new("RUNNING"),
+		SourceARN:                         &source,
+		StartedTimestamp:                  &started,
+		ApproximateNumberOfMessagesMoved:  new(int64(0)),
+		ApproximateNumberOfMessagesToMove: new(int64(4)),
 	}}
 	if diff := cmp.Diff(want, e.tasks(source, 10)); diff != "" {
 		t.Errorf("the task running (-want +got):\n%s", diff)
@@ -195,8 +199,13 @@ func TestMoveTaskCancelled(t *testing.T) {
 
 	e.move()
 	want := []sqs.ListMessageMoveTasksResultEntry{{
-		Status: new("CANCELLED"), SourceARN: &source, DestinationARN: &to, MaxNumberOfMessagesPerSecond: new(int32(1)),
-		ApproximateNumberOfMessagesMoved: running.ApproximateNumberOfMessagesMoved, ApproximateNumberOfMessagesToMove: new(int64(6)), StartedTimestamp: running.StartedTimestamp,
+		Status:                            new("CANCELLED"),
+		SourceARN:                         &source,
+		DestinationARN:                    &to,
+		MaxNumberOfMessagesPerSecond:      new(int32(1)),
+		ApproximateNumberOfMessagesMoved:  running.ApproximateNumberOfMessagesMoved,
+		ApproximateNumberOfMessagesToMove: new(int64(6)),
+		StartedTimestamp:                  running.StartedTimestamp,
 	}}
 	if diff := cmp.Diff(want, e.tasks(source, 10)); diff != "" {
 		t.Errorf("the task cancelled (-want +got):\n%s", diff)
@@ -236,8 +245,13 @@ func TestMoveTaskFails(t *testing.T) {
 
 			task := e.tasks(source, 1)[0]
 			want := sqs.ListMessageMoveTasksResultEntry{
-				Status: new("FAILED"), FailureReason: &test.reason, SourceARN: &source, DestinationARN: test.target,
-				ApproximateNumberOfMessagesMoved: &test.moved, ApproximateNumberOfMessagesToMove: new(int64(2)), StartedTimestamp: task.StartedTimestamp,
+				Status:                            new("FAILED"),
+				FailureReason:                     &test.reason,
+				SourceARN:                         &source,
+				DestinationARN:                    test.target,
+				ApproximateNumberOfMessagesMoved:  &test.moved,
+				ApproximateNumberOfMessagesToMove: new(int64(2)),
+				StartedTimestamp:                  task.StartedTimestamp,
 			}
 			if diff := cmp.Diff(want, task); diff != "" {
 				t.Errorf("the task (-want +got):\n%s", diff)

@@ -141,7 +141,12 @@ func TestAddPermissionErrors(t *testing.T) {
 	for _, label := range []*string{nil, new("")} {
 		e.wantError(sqs.RemovePermission, &sqs.RemovePermissionInput{QueueURL: url, Label: label}, missingMember, fmt.Sprintf(missing, "Label"))
 	}
-	e.run(sqs.AddPermission, &in{QueueURL: url, Label: new(long[1:]), AWSAccountIDs: many[:50], Actions: strings.Fields("ChangeMessageVisibility DeleteMessage GetQueueAttributes GetQueueUrl ListDeadLetterSourceQueues PurgeQueue ReceiveMessage")})
+	e.run(sqs.AddPermission, &in{
+		QueueURL:      url,
+		Label:         new(long[1:]),
+		AWSAccountIDs: many[:50],
+		Actions:       strings.Fields("ChangeMessageVisibility DeleteMessage GetQueueAttributes GetQueueUrl ListDeadLetterSourceQueues PurgeQueue ReceiveMessage"),
+	})
 }
 
 // A policy that somebody set is extended and left as it is otherwise.

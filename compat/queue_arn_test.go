@@ -39,9 +39,17 @@ func TestQueueARN(t *testing.T) {
 func TestForeignARN(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
-		"Empty": "", "Name": "q", "FiveParts": "arn:aws:sqs:us-east-1:q", "SevenParts": "arn:aws:sqs:us-east-1:123456789012:q:x", "NoPrefix": "x:aws:sqs:us-east-1:123456789012:q",
-		"EmptyPart": "arn:aws:sqs::123456789012:q", "OtherService": "arn:aws:sns:us-east-1:123456789012:q", "OtherPartition": "arn:aws-cn:sqs:us-east-1:123456789012:q",
-		"ShortAccount": "arn:aws:sqs:us-east-1:12345678901:q", "LettersInAccount": "arn:aws:sqs:us-east-1:12345678901a:q", "BadName": "arn:aws:sqs:us-east-1:123456789012:a b",
+		"Empty":            "",
+		"Name":             "q",
+		"FiveParts":        "arn:aws:sqs:us-east-1:q",
+		"SevenParts":       "arn:aws:sqs:us-east-1:123456789012:q:x",
+		"NoPrefix":         "x:aws:sqs:us-east-1:123456789012:q",
+		"EmptyPart":        "arn:aws:sqs::123456789012:q",
+		"OtherService":     "arn:aws:sns:us-east-1:123456789012:q",
+		"OtherPartition":   "arn:aws-cn:sqs:us-east-1:123456789012:q",
+		"ShortAccount":     "arn:aws:sqs:us-east-1:12345678901:q",
+		"LettersInAccount": "arn:aws:sqs:us-east-1:12345678901a:q",
+		"BadName":          "arn:aws:sqs:us-east-1:123456789012:a b",
 	} {
 		a, ok := parseFullARN(text)
 		q, named := queueFromARN(a)

@@ -53,7 +53,13 @@ func WithAttributes(q *engine.Queue, given map[string]string, enforcePolicies bo
 		return nil, badAttribute(attrRedrivePolicy)
 	}
 
-	reader := attributeReader{queue: q.Name, kind: q.Kind, existing: q, enforcePolicies: enforcePolicies, extendsDelay: extendsDelay(q.Tags)}
+	reader := attributeReader{
+		queue:           q.Name,
+		kind:            q.Kind,
+		existing:        q,
+		enforcePolicies: enforcePolicies,
+		extendsDelay:    extendsDelay(q.Tags),
+	}
 	e, err := reader.read(given)
 	if err != nil {
 		return nil, err

@@ -98,7 +98,14 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 // run stores nothing and does not authorize a new dead-letter queue.
 func (s *Service) UpdateOpened(ctx context.Context, grant engine.Grant, update Update) (before, after *engine.Queue, err error) {
 	name := grant.Name
-	reader := &attributeReader{ctx: ctx, service: s, queue: name, kind: grant.Kind, existing: grant.Queue, enforcePolicies: s.engine.HasAuthorizer()}
+	reader := &attributeReader{
+		ctx:             ctx,
+		service:         s,
+		queue:           name,
+		kind:            grant.Kind,
+		existing:        grant.Queue,
+		enforcePolicies: s.engine.HasAuthorizer(),
+	}
 	reader.extendsDelay = extendsDelay(update.Tags) || extendsDelay(grant.Tags)
 	edit, invalidErr := reader.read(update.Attributes)
 	if invalidErr == nil {

@@ -146,15 +146,21 @@ func TestDeleteMessageBatch(t *testing.T) {
 	}
 
 	// Two entries with the same ID delete nothing at all.
-	e.wantError(sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{
-		entry("x", held[0].ReceiptHandle), entry("x", held[1].ReceiptHandle),
-	}}, "AWS.SimpleQueueService.BatchEntryIdsNotDistinct", "Id x repeated.")
+	e.wantError(sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{
+		QueueURL: url,
+		Entries: []sqs.DeleteMessageBatchRequestEntry{
+			entry("x", held[0].ReceiptHandle), entry("x", held[1].ReceiptHandle),
+		},
+	}, "AWS.SimpleQueueService.BatchEntryIdsNotDistinct", "Id x repeated.")
 	e.wantCounts(url, counts{InFlight: 3})
 
 	long := strings.Repeat("A", 1025)
-	out := do[*sqs.DeleteMessageBatchOutput](e, sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{
-		entry("a", new("garbage")), entry("b", held[0].ReceiptHandle), entry("c", nil), entry("d", held[2].ReceiptHandle), entry("e", new(" ")), entry("f", &long), entry("g", held[0].ReceiptHandle),
-	}})
+	out := do[*sqs.DeleteMessageBatchOutput](e, sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{
+		QueueURL: url,
+		Entries: []sqs.DeleteMessageBatchRequestEntry{
+			entry("a", new("garbage")), entry("b", held[0].ReceiptHandle), entry("c", nil), entry("d", held[2].ReceiptHandle), entry("e", new(" ")), entry("f", &long), entry("g", held[0].ReceiptHandle),
+		},
+	})
 	want := &sqs.DeleteMessageBatchOutput{Successful: []sqs.DeleteMessageBatchResultEntry{{ID: new("b")}, {ID: new("d")}, {ID: new("g")}}, Failed: out.Failed}
 	if diff := cmp.Diff(want, out); diff != "" {
 		t.Errorf("DeleteMessageBatch (-want +got):\n%s", diff)
@@ -257,9 +263,12 @@ func TestChangeMessageVisibilityTotal(t *testing.T) {
 	for _, n := range []int32{43200, 43199} {
 		e.wantError(sqs.ChangeMessageVisibility, &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: &n}, badValue, total(int(n)))
 	}
-	out := do[*sqs.ChangeMessageVisibilityBatchOutput](e, sqs.ChangeMessageVisibilityBatch, &sqs.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
-		{ID: new("a"), ReceiptHandle: h, VisibilityTimeout: new(int32(43200))},
-	}})
+	out := do[*sqs.ChangeMessageVisibilityBatchOutput](e, sqs.ChangeMessageVisibilityBatch, &sqs.ChangeMessageVisibilityBatchInput{
+		QueueURL: url,
+		Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
+			{ID: new("a"), ReceiptHandle: h, VisibilityTimeout: new(int32(43200))},
+		},
+	})
 	if diff := cmp.Diff([]outcome{{"a", badValue, total(43200)}}, outcomes(out.Failed)); diff != "" {
 		t.Errorf("failed entries (-want +got):\n%s", diff)
 	}
@@ -287,11 +296,14 @@ func TestChangeMessageVisibilityBatch(t *testing.T) {
 	}
 
 	zero := new(int32(0))
-	out := do[*sqs.ChangeMessageVisibilityBatchOutput](e, sqs.ChangeMessageVisibilityBatch, &sqs.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
-		entry("a", new("garbage"), zero), entry("b", held[0].ReceiptHandle, zero), entry("c", nil, zero), entry("d", held[1].ReceiptHandle, nil),
-		entry("e", held[1].ReceiptHandle, new(int32(43201))), entry("f", held[2].ReceiptHandle, zero), entry("g", held[1].ReceiptHandle, new(int32(60))),
-		entry("h", held[1].ReceiptHandle, new(int32(-1))),
-	}})
+	out := do[*sqs.ChangeMessageVisibilityBatchOutput](e, sqs.ChangeMessageVisibilityBatch, &sqs.ChangeMessageVisibilityBatchInput{
+		QueueURL: url,
+		Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
+			entry("a", new("garbage"), zero), entry("b", held[0].ReceiptHandle, zero), entry("c", nil, zero), entry("d", held[1].ReceiptHandle, nil),
+			entry("e", held[1].ReceiptHandle, new(int32(43201))), entry("f", held[2].ReceiptHandle, zero), entry("g", held[1].ReceiptHandle, new(int32(60))),
+			entry("h", held[1].ReceiptHandle, new(int32(-1))),
+		},
+	})
 
 	const timeout = "Value %d for parameter VisibilityTimeout is invalid. Reason: VisibilityTimeout must be an integer between 0 and 43200."
 	failed := []outcome{

@@ -59,10 +59,13 @@ func receiveResult(c *Caller, q engine.Grant, in *sqs.ReceiveMessageInput, messa
 		out.Messages[i] = wireMessage(q.Queue, &messages[i], system, user)
 	}
 
-	result := Result{Output: out, Undo: func(ctx context.Context) {
-		// If the release fails, the messages return when their timeout expires.
-		_ = q.Release(ctx, messages)
-	}}
+	result := Result{
+		Output: out,
+		Undo: func(ctx context.Context) {
+			// If the release fails, the messages return when their timeout expires.
+			_ = q.Release(ctx, messages)
+		},
+	}
 	if c.Lenient {
 		result.DelayMargin = remainingDelayMargin(messages)
 	}

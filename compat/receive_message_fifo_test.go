@@ -49,7 +49,12 @@ func TestReceiveRequestAttemptID(t *testing.T) {
 		e.sendFIFO(url, body, "g", body)
 	}
 
-	in := &sqs.ReceiveMessageInput{QueueURL: url, MaxNumberOfMessages: new(int32(2)), ReceiveRequestAttemptID: new("try-1"), AttributeNames: []string{"ApproximateReceiveCount"}}
+	in := &sqs.ReceiveMessageInput{
+		QueueURL:                url,
+		MaxNumberOfMessages:     new(int32(2)),
+		ReceiveRequestAttemptID: new("try-1"),
+		AttributeNames:          []string{"ApproximateReceiveCount"},
+	}
 	first := e.receiveAs(in)
 	e.clock.Advance(20 * time.Second)
 	if diff := cmp.Diff(first, e.receiveAs(in)); diff != "" {
@@ -192,7 +197,8 @@ func TestFIFOZeroTimeout(t *testing.T) {
 
 	e.wantError(sqs.DeleteMessage, &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: h}, badValue, handleExpired(h))
 	out := do[*sqs.DeleteMessageBatchOutput](e, sqs.DeleteMessageBatch, &sqs.DeleteMessageBatchInput{
-		QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{{ID: new("a"), ReceiptHandle: h}},
+		QueueURL: url,
+		Entries:  []sqs.DeleteMessageBatchRequestEntry{{ID: new("a"), ReceiptHandle: h}},
 	})
 	if diff := cmp.Diff([]outcome{{"a", badValue, handleExpired(h)}}, outcomes(out.Failed)); diff != "" {
 		t.Errorf("failed entries (-want +got):\n%s", diff)

@@ -146,7 +146,12 @@ func TestReceiveMessageSystemAttributes(t *testing.T) {
 	url := e.create("q", "VisibilityTimeout", "0")
 	plain := e.create("plain", "VisibilityTimeout", "0")
 
-	in := &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b"), MessageGroupID: new("tenant"), MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)}}
+	in := &sqs.SendMessageInput{
+		QueueURL:                url,
+		MessageBody:             new("b"),
+		MessageGroupID:          new("tenant"),
+		MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)},
+	}
 	e.run(sqs.SendMessage, in)
 	e.send(plain, "b")
 	sent := strconv.FormatInt(storetest.Epoch.UnixMilli(), 10)

@@ -28,7 +28,10 @@ func TestRedriveMoves(t *testing.T) {
 			dlq := e.create("dlq", "DelaySeconds", "900")
 			url := e.create("q", "VisibilityTimeout", "0", "RedrivePolicy", redrive(arnOf("dlq"), strconv.Itoa(times)))
 			sent := do[*sqs.SendMessageOutput](e, sqs.SendMessage, &sqs.SendMessageInput{
-				QueueURL: url, MessageBody: new("b"), MessageAttributes: attrs{"color": text("blue")}, MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)},
+				QueueURL:                url,
+				MessageBody:             new("b"),
+				MessageAttributes:       attrs{"color": text("blue")},
+				MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)},
 			})
 
 			e.clock.Advance(time.Second)

@@ -13,8 +13,13 @@ import (
 // batchEntry returns an entry of a batch with the contents of a single send.
 func batchEntry(id string, in sqs.SendMessageInput) sqs.SendMessageBatchRequestEntry {
 	return sqs.SendMessageBatchRequestEntry{
-		ID: &id, MessageBody: in.MessageBody, DelaySeconds: in.DelaySeconds, MessageAttributes: in.MessageAttributes,
-		MessageSystemAttributes: in.MessageSystemAttributes, MessageDeduplicationID: in.MessageDeduplicationID, MessageGroupID: in.MessageGroupID,
+		ID:                      &id,
+		MessageBody:             in.MessageBody,
+		DelaySeconds:            in.DelaySeconds,
+		MessageAttributes:       in.MessageAttributes,
+		MessageSystemAttributes: in.MessageSystemAttributes,
+		MessageDeduplicationID:  in.MessageDeduplicationID,
+		MessageGroupID:          in.MessageGroupID,
 	}
 }
 
@@ -22,13 +27,18 @@ func TestSendMessageBatch(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
 	url := e.create("q")
-	in := &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
-		batchEntry("one", sqs.SendMessageInput{MessageBody: new("hello")}),
-		batchEntry("two", sqs.SendMessageInput{
-			MessageBody: new("a1"), MessageAttributes: attrs{"timestamp": number("1493147359900")},
-			MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)}, MessageGroupID: new("g"),
-		}),
-	}}
+	in := &sqs.SendMessageBatchInput{
+		QueueURL: url,
+		Entries: []sqs.SendMessageBatchRequestEntry{
+			batchEntry("one", sqs.SendMessageInput{MessageBody: new("hello")}),
+			batchEntry("two", sqs.SendMessageInput{
+				MessageBody:             new("a1"),
+				MessageAttributes:       attrs{"timestamp": number("1493147359900")},
+				MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)},
+				MessageGroupID:          new("g"),
+			}),
+		},
+	}
 
 	out := do[*sqs.SendMessageBatchOutput](e, sqs.SendMessageBatch, in)
 	got := e.receive(url)
@@ -39,8 +49,11 @@ func TestSendMessageBatch(t *testing.T) {
 	want := &sqs.SendMessageBatchOutput{Successful: []sqs.SendMessageBatchResultEntry{
 		{ID: new("one"), MessageID: got[0].MessageID, MD5OfMessageBody: new("5d41402abc4b2a76b9719d911017c592")},
 		{
-			ID: new("two"), MessageID: got[1].MessageID, MD5OfMessageBody: new("8a8bb7cd343aa2ad99b7d762030857a2"),
-			MD5OfMessageAttributes: new("235c5c510d26fb653d073faed50ae77c"), MD5OfMessageSystemAttributes: new("5ae4d5d7636402d80f4eb6d213245a88"),
+			ID:                           new("two"),
+			MessageID:                    got[1].MessageID,
+			MD5OfMessageBody:             new("8a8bb7cd343aa2ad99b7d762030857a2"),
+			MD5OfMessageAttributes:       new("235c5c510d26fb653d073faed50ae77c"),
+			MD5OfMessageSystemAttributes: new("5ae4d5d7636402d80f4eb6d213245a88"),
 		},
 	}}
 	if diff := cmp.Diff(want, out); diff != "" {
@@ -57,9 +70,12 @@ func TestSendMessageBatchErrors(t *testing.T) {
 			t.Parallel()
 			e := newEnv(t, engine.Options{})
 			url := e.create("q")
-			in := &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
-				batchEntry("a", good), batchEntry("b", test.in), batchEntry("c", good),
-			}}
+			in := &sqs.SendMessageBatchInput{
+				QueueURL: url,
+				Entries: []sqs.SendMessageBatchRequestEntry{
+					batchEntry("a", good), batchEntry("b", test.in), batchEntry("c", good),
+				},
+			}
 			out := do[*sqs.SendMessageBatchOutput](e, sqs.SendMessageBatch, in)
 
 			wanted := test.text
@@ -126,7 +142,8 @@ func TestSendMessageBatchSize(t *testing.T) {
 			in := &sqs.SendMessageBatchInput{QueueURL: url}
 			for i, size := range test.sizes {
 				in.Entries = append(in.Entries, batchEntry(string(rune('a'+i)), sqs.SendMessageInput{
-					MessageBody: new(strings.Repeat("x", size)), MessageAttributes: test.attributes,
+					MessageBody:       new(strings.Repeat("x", size)),
+					MessageAttributes: test.attributes,
 				}))
 			}
 

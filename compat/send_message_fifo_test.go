@@ -116,9 +116,12 @@ func TestFIFOSendErrors(t *testing.T) {
 			if test.batchText == "" {
 				test.batchText = test.text
 			}
-			e.wantError(sqs.SendMessageBatch, &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
-				batchEntry("a", fifoSend("good", "g", "1")), batchEntry("b", test.in), batchEntry("c", fifoSend("good", "g", "2")),
-			}}, test.batchCode, test.batchText)
+			e.wantError(sqs.SendMessageBatch, &sqs.SendMessageBatchInput{
+				QueueURL: url,
+				Entries: []sqs.SendMessageBatchRequestEntry{
+					batchEntry("a", fifoSend("good", "g", "1")), batchEntry("b", test.in), batchEntry("c", fifoSend("good", "g", "2")),
+				},
+			}, test.batchCode, test.batchText)
 			e.wantCounts(url, counts{})
 
 			// The IDs of rejected messages are not remembered.
@@ -225,9 +228,12 @@ func TestFIFOSendMessageBatch(t *testing.T) {
 	e := newEnv(t, engine.Options{})
 	url := e.createFIFO("q")
 
-	out := do[*sqs.SendMessageBatchOutput](e, sqs.SendMessageBatch, &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
-		batchEntry("a", fifoSend("1", "g", "d1")), batchEntry("b", fifoSend("2", "g", "d2")), batchEntry("c", fifoSend("3", "g", "d1")), batchEntry("d", fifoSend("4", "g", "d4")),
-	}})
+	out := do[*sqs.SendMessageBatchOutput](e, sqs.SendMessageBatch, &sqs.SendMessageBatchInput{
+		QueueURL: url,
+		Entries: []sqs.SendMessageBatchRequestEntry{
+			batchEntry("a", fifoSend("1", "g", "d1")), batchEntry("b", fifoSend("2", "g", "d2")), batchEntry("c", fifoSend("3", "g", "d1")), batchEntry("d", fifoSend("4", "g", "d4")),
+		},
+	})
 	if len(out.Failed) != 0 || len(out.Successful) != 4 {
 		t.Fatalf("the response is %+v, want four successes", out)
 	}

@@ -115,7 +115,11 @@ func invalidSends() map[string]invalidSend {
 		}
 	}
 	delay := func(n int32) invalidSend {
-		return invalidSend{in: sqs.SendMessageInput{MessageBody: body, DelaySeconds: &n}, code: badValue, text: fmt.Sprintf("Value %d for parameter DelaySeconds is invalid. Reason: DelaySeconds must be >= 0 and <= 900.", n)}
+		return invalidSend{
+			in:   sqs.SendMessageInput{MessageBody: body, DelaySeconds: &n},
+			code: badValue,
+			text: fmt.Sprintf("Value %d for parameter DelaySeconds is invalid. Reason: DelaySeconds must be >= 0 and <= 900.", n),
+		}
 	}
 	contents := func(b, codePoint string) invalidSend {
 		return invalidSend{in: sqs.SendMessageInput{MessageBody: &b}, code: badContents, text: fmt.Sprintf(textContents, codePoint)}
@@ -124,16 +128,34 @@ func invalidSends() map[string]invalidSend {
 		return invalidSend{in: sqs.SendMessageInput{MessageBody: body, MessageSystemAttributes: a}, code: badValue, text: text}
 	}
 
-	missing := invalidSend{code: missingMember, text: "The request must contain the parameter MessageBody.", batchText: "No Value Found for SendMessageBatchRequestEntry.2.MessageBody."}
+	missing := invalidSend{
+		code:      missingMember,
+		text:      "The request must contain the parameter MessageBody.",
+		batchText: "No Value Found for SendMessageBatchRequestEntry.2.MessageBody.",
+	}
 	emptyBody := missing
 	emptyBody.in.MessageBody = new("")
 	faults := map[string]invalidSend{
-		"NoBody": missing, "EmptyBody": emptyBody,
-		"NUL": contents("a\x00", "#x0"), "Backspace": contents("\b", "#x8"), "DC3": contents("\x13", "#x13"), "Noncharacter": contents("\uffff", "#xFFFF"), "FFFE": contents("\ufffe", "#xFFFE"),
-		"NotUTF8": contents("a\xff", "#xFFFD"), "Surrogate": contents("\xed\xa0\x80", "#xFFFD"), "AllFour": contents("\x00\b\x13\uffff", "#x0"),
-		"EmptyGroup": group(""), "BlankInGroup": group("a b"), "LongGroup": group(strings.Repeat("g", 129)), "UmlautGroup": group("ä"), "ControlGroup": group("a\x7f"),
-		"Dedup": dedup("d"), "EmptyDedup": dedup(""),
-		"DelayNegative": delay(-1), "DelayTooLong": delay(901), "DelayHuge": delay(2147483647),
+		"NoBody":               missing,
+		"EmptyBody":            emptyBody,
+		"NUL":                  contents("a\x00", "#x0"),
+		"Backspace":            contents("\b", "#x8"),
+		"DC3":                  contents("\x13", "#x13"),
+		"Noncharacter":         contents("\uffff", "#xFFFF"),
+		"FFFE":                 contents("\ufffe", "#xFFFE"),
+		"NotUTF8":              contents("a\xff", "#xFFFD"),
+		"Surrogate":            contents("\xed\xa0\x80", "#xFFFD"),
+		"AllFour":              contents("\x00\b\x13\uffff", "#x0"),
+		"EmptyGroup":           group(""),
+		"BlankInGroup":         group("a b"),
+		"LongGroup":            group(strings.Repeat("g", 129)),
+		"UmlautGroup":          group("ä"),
+		"ControlGroup":         group("a\x7f"),
+		"Dedup":                dedup("d"),
+		"EmptyDedup":           dedup(""),
+		"DelayNegative":        delay(-1),
+		"DelayTooLong":         delay(901),
+		"DelayHuge":            delay(2147483647),
 		"OtherSystemAttribute": system(attrs{"SenderId": text("x")}, "Message system attribute name 'SenderId' is invalid."),
 		"TraceEmpty":           system(attrs{"AWSTraceHeader": text("")}, "Message system attribute 'AWSTraceHeader' must contain a non-empty value of type 'String'."),
 		"TraceNothing":         system(attrs{"AWSTraceHeader": {}}, "The message system attribute 'AWSTraceHeader' must contain a non-empty message attribute value."),
@@ -184,7 +206,8 @@ func TestSendMessageSizeComesFirst(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, engine.Options{})
 	e.wantError(sqs.SendMessage, &sqs.SendMessageInput{
-		QueueURL: e.create("q", "MaximumMessageSize", "1024"), MessageBody: new(strings.Repeat("a", 1025)),
+		QueueURL:                e.create("q", "MaximumMessageSize", "1024"),
+		MessageBody:             new(strings.Repeat("a", 1025)),
 		MessageSystemAttributes: attrs{"AWSTraceHeader": text("")},
 	}, badValue, "One or more parameters are invalid. Reason: Message must be shorter than 1024 bytes.")
 }
@@ -226,7 +249,10 @@ func TestSendMessageSize(t *testing.T) {
 			url := e.create("q", given...)
 
 			in := &sqs.SendMessageInput{
-				QueueURL: url, MessageBody: &test.body, MessageAttributes: test.attrs, MessageGroupID: new("group"),
+				QueueURL:                url,
+				MessageBody:             &test.body,
+				MessageAttributes:       test.attrs,
+				MessageGroupID:          new("group"),
 				MessageSystemAttributes: attrs{"AWSTraceHeader": text(traceHeader)},
 			}
 			if !test.ok {

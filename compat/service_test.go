@@ -151,7 +151,8 @@ func TestCanceledContext(t *testing.T) {
 	cancel()
 
 	_, err := e.service.Do(ctx, e.caller, protocol.Call{
-		Operation: sqs.SendMessage, Input: &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b")},
+		Operation: sqs.SendMessage,
+		Input:     &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b")},
 	})
 	if err == nil || err.Kind != protocol.ServiceUnavailable || !errors.Is(err, context.Canceled) {
 		t.Errorf("SendMessage = %+v, want ServiceUnavailable caused by context.Canceled", err)

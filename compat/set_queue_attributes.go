@@ -20,7 +20,14 @@ func (s *Service) setQueueAttributes(ctx context.Context, c Caller, in *sqs.SetQ
 		return Result{}, missing("Attribute.Name")
 	}
 
-	reader := &attributeReader{ctx: ctx, service: s, queue: q.Name, kind: q.Kind, enforcePolicies: s.engine.HasAuthorizer(), extendsDelay: extendsDelay(q.Tags)}
+	reader := &attributeReader{
+		ctx:             ctx,
+		service:         s,
+		queue:           q.Name,
+		kind:            q.Kind,
+		enforcePolicies: s.engine.HasAuthorizer(),
+		extendsDelay:    extendsDelay(q.Tags),
+	}
 	if c.Lenient {
 		in.Attributes = reader.repair(in.Attributes, q.Tags)
 	}

@@ -125,13 +125,19 @@ func TestStoreFaults(t *testing.T) {
 
 	calls := map[protocol.Operation]any{
 		sqs.AddPermission: &sqs.AddPermissionInput{
-			QueueURL: url, Label: new("l"), AWSAccountIDs: []string{"111111111111"}, Actions: []string{"SendMessage"},
+			QueueURL:      url,
+			Label:         new("l"),
+			AWSAccountIDs: []string{"111111111111"},
+			Actions:       []string{"SendMessage"},
 		},
 		sqs.CancelMessageMoveTask:   &sqs.CancelMessageMoveTaskInput{TaskHandle: new(handleOf("7f0c5a2e-0d5b-4b58-9d5e-4f7b8a0b3c11", ownARN))},
 		sqs.ChangeMessageVisibility: &sqs.ChangeMessageVisibilityInput{QueueURL: url, ReceiptHandle: h, VisibilityTimeout: new(int32(0))},
-		sqs.ChangeMessageVisibilityBatch: &sqs.ChangeMessageVisibilityBatchInput{QueueURL: url, Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
-			{ID: new("a"), ReceiptHandle: h, VisibilityTimeout: new(int32(0))},
-		}},
+		sqs.ChangeMessageVisibilityBatch: &sqs.ChangeMessageVisibilityBatchInput{
+			QueueURL: url,
+			Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
+				{ID: new("a"), ReceiptHandle: h, VisibilityTimeout: new(int32(0))},
+			},
+		},
 		sqs.CreateQueue:                &sqs.CreateQueueInput{QueueName: new("new")},
 		sqs.DeleteMessage:              &sqs.DeleteMessageInput{QueueURL: url, ReceiptHandle: h},
 		sqs.DeleteMessageBatch:         &sqs.DeleteMessageBatchInput{QueueURL: url, Entries: []sqs.DeleteMessageBatchRequestEntry{{ID: new("a"), ReceiptHandle: h}}},
@@ -144,9 +150,12 @@ func TestStoreFaults(t *testing.T) {
 		sqs.ReceiveMessage:             &sqs.ReceiveMessageInput{QueueURL: url},
 		sqs.RemovePermission:           &sqs.RemovePermissionInput{QueueURL: url, Label: new("l")},
 		sqs.SendMessage:                &sqs.SendMessageInput{QueueURL: url, MessageBody: new("b")},
-		sqs.SendMessageBatch: &sqs.SendMessageBatchInput{QueueURL: url, Entries: []sqs.SendMessageBatchRequestEntry{
-			{ID: new("a"), MessageBody: new("b")},
-		}},
+		sqs.SendMessageBatch: &sqs.SendMessageBatchInput{
+			QueueURL: url,
+			Entries: []sqs.SendMessageBatchRequestEntry{
+				{ID: new("a"), MessageBody: new("b")},
+			},
+		},
 		sqs.SetQueueAttributes:   &sqs.SetQueueAttributesInput{QueueURL: url, Attributes: pairs("DelaySeconds", "1")},
 		sqs.StartMessageMoveTask: &sqs.StartMessageMoveTaskInput{SourceARN: new(ownARN)},
 		sqs.TagQueue:             &sqs.TagQueueInput{QueueURL: url, Tags: pairs("a", "1")},

@@ -109,14 +109,26 @@ const (
 // SQSActions maps each action that exists in SQS to the name of its SQS operation. It must not be
 // modified.
 var SQSActions = map[Action]string{
-	ActionCreate: "CreateQueue", ActionDelete: "DeleteQueue", ActionPurge: "PurgeQueue",
-	ActionFind: "GetQueueUrl", ActionList: "ListQueues", ActionListSources: "ListDeadLetterSourceQueues",
-	ActionInspect: "GetQueueAttributes", ActionConfigure: "SetQueueAttributes",
-	ActionListTags: "ListQueueTags", ActionTag: "TagQueue", ActionUntag: "UntagQueue",
-	ActionAllow: "AddPermission", ActionDisallow: "RemovePermission",
-	ActionSend: "SendMessage", ActionReceive: "ReceiveMessage",
-	ActionAcknowledge: "DeleteMessage", ActionChangeVisibility: "ChangeMessageVisibility",
-	ActionStartMove: "StartMessageMoveTask", ActionCancelMove: "CancelMessageMoveTask", ActionListMoves: "ListMessageMoveTasks",
+	ActionCreate:           "CreateQueue",
+	ActionDelete:           "DeleteQueue",
+	ActionPurge:            "PurgeQueue",
+	ActionFind:             "GetQueueUrl",
+	ActionList:             "ListQueues",
+	ActionListSources:      "ListDeadLetterSourceQueues",
+	ActionInspect:          "GetQueueAttributes",
+	ActionConfigure:        "SetQueueAttributes",
+	ActionListTags:         "ListQueueTags",
+	ActionTag:              "TagQueue",
+	ActionUntag:            "UntagQueue",
+	ActionAllow:            "AddPermission",
+	ActionDisallow:         "RemovePermission",
+	ActionSend:             "SendMessage",
+	ActionReceive:          "ReceiveMessage",
+	ActionAcknowledge:      "DeleteMessage",
+	ActionChangeVisibility: "ChangeMessageVisibility",
+	ActionStartMove:        "StartMessageMoveTask",
+	ActionCancelMove:       "CancelMessageMoveTask",
+	ActionListMoves:        "ListMessageMoveTasks",
 }
 
 // Authorizer decides whether a principal may perform an action. It must be safe for concurrent use.

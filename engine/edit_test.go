@@ -57,7 +57,12 @@ func TestEditChecksGrantsAndContent(t *testing.T) {
 		to := b.openFor(engine.ActionSend)
 		next := b.tail("", 0).Next
 		move := func(body, group string) []engine.Edit {
-			return []engine.Edit{{Sequence: 1, Op: engine.EditMove, Target: to.ID, Content: &engine.NewMessage{Message: engine.Message{Body: body, Group: group}}}}
+			return []engine.Edit{{
+				Sequence: 1,
+				Op:       engine.EditMove,
+				Target:   to.ID,
+				Content:  &engine.NewMessage{Message: engine.Message{Body: body, Group: group}},
+			}}
 		}
 
 		for name, tc := range map[string]struct {

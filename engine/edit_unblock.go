@@ -156,11 +156,14 @@ func (g Grant) recordRemovals(ctx context.Context, leaving []Peeked) {
 		return
 	}
 
-	_, err := g.engine.store.UpdateQueue(ctx, UpdateQueueParams{Queue: g.ID, Change: func(q *Queue) error {
-		all := slices.Concat(q.Removals, removals)
-		q.Removals = all[max(0, len(all)-maxRemovals):]
-		return nil
-	}})
+	_, err := g.engine.store.UpdateQueue(ctx, UpdateQueueParams{
+		Queue: g.ID,
+		Change: func(q *Queue) error {
+			all := slices.Concat(q.Removals, removals)
+			q.Removals = all[max(0, len(all)-maxRemovals):]
+			return nil
+		},
+	})
 	if err != nil {
 		g.engine.options.Log.Warn("cannot record the removal of a failing message from its FIFO group", slog.String("queue", g.Name.Name), slog.Any("error", err))
 	}

@@ -61,10 +61,13 @@ func inWrappedBubble(t *testing.T, o engine.Options, wrap func(engine.Store) eng
 	synctest.Test(t, func(t *testing.T) {
 		o.Clock = engine.NewSystemClock()
 		b := &bubble{t: t}
-		b.Engine = enginetest.New(t, enginetest.Options{Engine: o, Wrap: func(model engine.Store) engine.Store {
-			b.store = &hookedStore{Store: wrap(model)}
-			return b.store
-		}}).Engine
+		b.Engine = enginetest.New(t, enginetest.Options{
+			Engine: o,
+			Wrap: func(model engine.Store) engine.Store {
+				b.store = &hookedStore{Store: wrap(model)}
+				return b.store
+			},
+		}).Engine
 		b.Start()
 		b.queue = b.create("q")
 		f(t, b)
@@ -95,8 +98,9 @@ func (b *bubble) createAs(name string, kind engine.Kind, s engine.Settings) engi
 	s.Retention = 4 * 24 * time.Hour
 	s.VisibilityTimeout = 30 * time.Second
 	res, err := b.CreateQueue(b.t.Context(), who, engine.CreateQueueParams{
-		Name: engine.QueueName{Namespace: engine.Namespace{Account: who.Account, Region: "us-east-1"}, Name: name},
-		Kind: kind, Settings: s,
+		Name:     engine.QueueName{Namespace: engine.Namespace{Account: who.Account, Region: "us-east-1"}, Name: name},
+		Kind:     kind,
+		Settings: s,
 	})
 	if err != nil {
 		b.t.Fatal(err)

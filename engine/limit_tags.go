@@ -37,8 +37,20 @@ var (
 	secondsIn = map[string]int64{"": 1, "s": 1, "m": 60, "h": 3600, "d": 86400}
 	bytesIn   = map[string]int64{"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}
 
-	maxDelayTag    = limitTag{key: TagMaxDelay, min: 900, max: 14 * 86400, units: secondsIn, want: "a time from 15m to 14d, such as 86400 or 24h"}
-	maxSizeTag     = limitTag{key: TagMaxSize, min: 1 << 10, max: MaxBodyBytes, units: bytesIn, want: "a size from 1KiB to 2GiB, such as 16777216 or 16MiB"}
+	maxDelayTag = limitTag{
+		key:   TagMaxDelay,
+		min:   900,
+		max:   14 * 86400,
+		units: secondsIn,
+		want:  "a time from 15m to 14d, such as 86400 or 24h",
+	}
+	maxSizeTag = limitTag{
+		key:   TagMaxSize,
+		min:   1 << 10,
+		max:   MaxBodyBytes,
+		units: bytesIn,
+		want:  "a size from 1KiB to 2GiB, such as 16777216 or 16MiB",
+	}
 	dedupWindowTag = limitTag{
 		key:   TagDedupWindow,
 		min:   1,
@@ -135,7 +147,13 @@ const TagPartitions = "queues:partitions"
 // MaxPartitions is the maximum number of partitions per queue.
 const MaxPartitions = 64
 
-var partitionsTag = limitTag{key: TagPartitions, min: 1, max: MaxPartitions, units: map[string]int64{"": 1}, want: "a number from 1 to 64"}
+var partitionsTag = limitTag{
+	key:   TagPartitions,
+	min:   1,
+	max:   MaxPartitions,
+	units: map[string]int64{"": 1},
+	want:  "a number from 1 to 64",
+}
 
 // Partitions returns the queue's number of partitions, which never decreases. See [Store].
 func (q *Queue) Partitions() int { return 1 + q.AddedPartitions }

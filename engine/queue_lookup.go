@@ -90,8 +90,11 @@ func (e *Engine) OpenHandle(ctx context.Context, who Principal, action Action, h
 		if q, err := e.Lookup(ctx, key); err == nil && who.observer() != nil {
 			who.observer().Opened(action, q.Name, nil)
 		}
-		return Grant{}, &Error{Code: AccessDenied, Text: "this receipt handle needs a credential to " + string(action) +
-			": its consumer lacked that permission, or received by the SQS API"}
+		return Grant{}, &Error{
+			Code: AccessDenied,
+			Text: "this receipt handle needs a credential to " + string(action) +
+				": its consumer lacked that permission, or received by the SQS API",
+		}
 	}
 
 	q, err := e.Lookup(ctx, key)

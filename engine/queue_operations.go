@@ -170,27 +170,32 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 	var oldTexts map[string]string
 	checkUpstream := g.engine.updateCheck(ctx, g.Queue)
 	for {
-		updated, err := g.engine.updateQueue(ctx, UpdateQueueParams{Queue: g.ID, Touch: touch, Requires: required, Change: func(q *Queue) error {
-			var before QueueName
-			if q.Redrive != nil {
-				before = q.Redrive.Target
-			}
-			oldTexts = settingTexts(q)
-			old := &Queue{Settings: q.Clone(), Tags: maps.Clone(q.Tags)}
+		updated, err := g.engine.updateQueue(ctx, UpdateQueueParams{
+			Queue:    g.ID,
+			Touch:    touch,
+			Requires: required,
+			Change: func(q *Queue) error {
+				var before QueueName
+				if q.Redrive != nil {
+					before = q.Redrive.Target
+				}
+				oldTexts = settingTexts(q)
+				old := &Queue{Settings: q.Clone(), Tags: maps.Clone(q.Tags)}
 
-			if err := change(q); err != nil {
-				return err
-			}
-			if err := q.CheckLimits(old.Tags); err != nil {
-				return err
-			}
+				if err := change(q); err != nil {
+					return err
+				}
+				if err := q.CheckLimits(old.Tags); err != nil {
+					return err
+				}
 
-			if q.Redrive != nil && q.Redrive.Target != before && q.Redrive.Target != checked {
-				target = q.Redrive.Target
-				return errTargetUnchecked
-			}
-			return checkUpstream(old, q)
-		}})
+				if q.Redrive != nil && q.Redrive.Target != before && q.Redrive.Target != checked {
+					target = q.Redrive.Target
+					return errTargetUnchecked
+				}
+				return checkUpstream(old, q)
+			},
+		})
 		g.engine.wakeups.notifyAfter(err, QueueChanges)
 		if err == nil {
 			g.engine.sweeper.kick() // a shorter retention may have expired many messages

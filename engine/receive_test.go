@@ -42,11 +42,15 @@ func TestPollIsWoken(t *testing.T) {
 		"AlreadyThere": {before: func(b *bubble) { b.send(0, "m") }, took: 0, bodies: []string{"m"}},
 		"DelayEnds":    {before: func(b *bubble) { b.send(7*time.Second, "m") }, took: 7 * time.Second, bodies: []string{"m"}},
 		"DelaySetWhileWaitingEnds": {
-			then: func(b *bubble) { b.send(7*time.Second, "m") }, took: 10 * time.Second, bodies: []string{"m"},
+			then:   func(b *bubble) { b.send(7*time.Second, "m") },
+			took:   10 * time.Second,
+			bodies: []string{"m"},
 		},
 		"EarlierDelayOvertakes": {
 			before: func(b *bubble) { b.send(15*time.Second, "late") },
-			then:   func(b *bubble) { b.send(2*time.Second, "soon") }, took: 5 * time.Second, bodies: []string{"soon"},
+			then:   func(b *bubble) { b.send(2*time.Second, "soon") },
+			took:   5 * time.Second,
+			bodies: []string{"soon"},
 		},
 		"DelayEndsWithTheWait": {before: func(b *bubble) { b.send(20*time.Second, "m") }, took: 20 * time.Second, bodies: []string{"m"}},
 		"TimeoutEnds": {
@@ -55,7 +59,8 @@ func TestPollIsWoken(t *testing.T) {
 				b.receiveOne()
 				time.Sleep(18 * time.Second)
 			},
-			took: 12 * time.Second, bodies: []string{"m"},
+			took:   12 * time.Second,
+			bodies: []string{"m"},
 		},
 		"NothingHappens": {took: 20 * time.Second},
 	}
@@ -330,12 +335,16 @@ func TestReceiveSaysWhenItWaits(t *testing.T) {
 				b.send(tt.delay, "m")
 				begun := time.Now()
 				var got []time.Duration
-				_, err := b.openFor(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 1, Wait: tt.wait, Receiver: listener(func(waits bool) {
-					if waits != (len(got)%2 == 0) {
-						t.Errorf("Waiting(%t) after the calls at %v, want true and false in turn", waits, got)
-					}
-					got = append(got, time.Since(begun))
-				})})
+				_, err := b.openFor(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{
+					Max:  1,
+					Wait: tt.wait,
+					Receiver: listener(func(waits bool) {
+						if waits != (len(got)%2 == 0) {
+							t.Errorf("Waiting(%t) after the calls at %v, want true and false in turn", waits, got)
+						}
+						got = append(got, time.Since(begun))
+					}),
+				})
 				if err != nil {
 					t.Errorf("Receive = %v, want no error", err)
 				}

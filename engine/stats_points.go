@@ -57,7 +57,12 @@ type Peak struct {
 
 // Max returns the field-by-field maximum of p and o.
 func (p Peak) Max(o Peak) Peak {
-	return Peak{Visible: max(p.Visible, o.Visible), InFlight: max(p.InFlight, o.InFlight), Delayed: max(p.Delayed, o.Delayed), Age: max(p.Age, o.Age)}
+	return Peak{
+		Visible:  max(p.Visible, o.Visible),
+		InFlight: max(p.InFlight, o.InFlight),
+		Delayed:  max(p.Delayed, o.Delayed),
+		Age:      max(p.Age, o.Age),
+	}
 }
 
 // At converts the counts to a [Peak], with the age that the oldest message has at time t.

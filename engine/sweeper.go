@@ -33,8 +33,14 @@ type sweeper struct {
 func newSweeper(step func(context.Context) (SweepResult, error), clock Clock, log *slog.Logger, commits *Wakeups, kicked chan struct{}) *sweeper {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &sweeper{
-		step: step, clock: stepped(clock), log: log, commits: commits,
-		kicked: kicked, ctx: ctx, cancel: cancel, done: make(chan struct{}),
+		step:    step,
+		clock:   stepped(clock),
+		log:     log,
+		commits: commits,
+		kicked:  kicked,
+		ctx:     ctx,
+		cancel:  cancel,
+		done:    make(chan struct{}),
 	}
 }
 

@@ -245,10 +245,20 @@ func (ts *tails) notify(q *Queue, messages []NewMessage, sent []Sent) {
 // tailSnapshot returns the tail's snapshot of a new message. It copies the content, so that the tail does not
 // keep the request's buffer alive.
 func tailSnapshot(q *Queue, n *NewMessage, s Sent, now, wall time.Time) Peeked {
-	m := Peeked{Sequence: s.Sequence, BodyBytes: n.BodySize(), Bytes: n.Size(), State: StateVisible, Sent: now, SentTimestamp: wall, Arrived: now}
+	m := Peeked{
+		Sequence:      s.Sequence,
+		BodyBytes:     n.BodySize(),
+		Bytes:         n.Size(),
+		State:         StateVisible,
+		Sent:          now,
+		SentTimestamp: wall,
+		Arrived:       now,
+	}
 	m.Message = Message{
-		ID: s.ID, Body: strings.Clone(n.Body[:min(len(n.Body), MaxTailBody)]),
-		Sender: strings.Clone(n.Sender), Group: strings.Clone(n.Group),
+		ID:     s.ID,
+		Body:   strings.Clone(n.Body[:min(len(n.Body), MaxTailBody)]),
+		Sender: strings.Clone(n.Sender),
+		Group:  strings.Clone(n.Group),
 	}
 	for _, a := range n.Attributes {
 		m.Attributes = append(m.Attributes, Attribute{Name: strings.Clone(a.Name), Type: strings.Clone(a.Type), Value: slices.Clone(a.Value)})

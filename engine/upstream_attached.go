@@ -129,7 +129,13 @@ func (e *Engine) ImportQueue(ctx context.Context, before, wanted *Queue) (*Queue
 	}
 
 	if before == nil {
-		p := CreateQueueParams{Name: wanted.Name, Kind: wanted.Kind, DedupPerGroup: wanted.DedupPerGroup, Settings: wanted.Settings, Tags: wanted.Tags}
+		p := CreateQueueParams{
+			Name:          wanted.Name,
+			Kind:          wanted.Kind,
+			DedupPerGroup: wanted.DedupPerGroup,
+			Settings:      wanted.Settings,
+			Tags:          wanted.Tags,
+		}
 		p.Settings.HasUpstream = true
 		made, err := e.Hidden().Create(ctx, p)
 		if err == nil && made.Created {
@@ -143,21 +149,25 @@ func (e *Engine) ImportQueue(ctx context.Context, before, wanted *Queue) (*Queue
 	}
 
 	var oldTexts map[string]string
-	updated, err := e.Hidden().Update(ctx, UpdateQueueParams{Queue: before.ID, Touch: true, Change: func(q *Queue) error {
-		oldTexts = settingTexts(q)
-		if !maps.Equal(configurationOf(before), configurationOf(q)) {
-			return nil
-		}
+	updated, err := e.Hidden().Update(ctx, UpdateQueueParams{
+		Queue: before.ID,
+		Touch: true,
+		Change: func(q *Queue) error {
+			oldTexts = settingTexts(q)
+			if !maps.Equal(configurationOf(before), configurationOf(q)) {
+				return nil
+			}
 
-		settings := wanted.Clone()
-		settings.Paused = q.Paused
-		settings.HasUpstream = q.HasUpstream
-		settings.Removals = q.Removals
-		settings.Dismissed = q.Dismissed
-		q.Settings = settings
-		q.Tags = wanted.Tags
-		return nil
-	}})
+			settings := wanted.Clone()
+			settings.Paused = q.Paused
+			settings.HasUpstream = q.HasUpstream
+			settings.Removals = q.Removals
+			settings.Dismissed = q.Dismissed
+			q.Settings = settings
+			q.Tags = wanted.Tags
+			return nil
+		},
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -46,7 +46,11 @@ func (g Grant) ChangeVisibility(ctx context.Context, params ChangeHandlesParams)
 		changes[k] = Change{Ref: ref, Timeout: params.Changes[indexes[k]].Timeout}
 	}
 	outcomes, err := g.engine.store.ChangeVisibility(ctx, ChangeVisibilityParams{
-		Queue: g.ID, Changes: changes, Stale: params.Stale, RejectExpired: params.RejectExpired, MaxTotal: params.MaxTotal,
+		Queue:         g.ID,
+		Changes:       changes,
+		Stale:         params.Stale,
+		RejectExpired: params.RejectExpired,
+		MaxTotal:      params.MaxTotal,
 	})
 	if err == nil && g.observer != nil {
 		g.observer.Changed(changes, outcomes)

@@ -68,8 +68,13 @@ type Waiter struct {
 // NewWakeups returns an empty Wakeups that uses clock for its timers.
 func NewWakeups(clock Clock) *Wakeups {
 	w := &Wakeups{
-		clock: stepped(clock), waitLists: map[QueueID]*waitList{}, watches: map[QueueID][]*Watch{}, firstWaiter: make(chan struct{}, 1),
-		drained: make(chan struct{}), activity: make(chan struct{}, 1), sooner: make(chan struct{}, 1),
+		clock:       stepped(clock),
+		waitLists:   map[QueueID]*waitList{},
+		watches:     map[QueueID][]*Watch{},
+		firstWaiter: make(chan struct{}, 1),
+		drained:     make(chan struct{}),
+		activity:    make(chan struct{}, 1),
+		sooner:      make(chan struct{}, 1),
 	}
 	for i := range w.workSignals {
 		w.workSignals[i] = make(chan struct{}, 1)

@@ -55,7 +55,9 @@ func TestAPIsShareAPortAndSurvivePanics(t *testing.T) {
 		a := paths{"a"}
 		b := paths{"b"}
 		s := gateway.New(gateway.Options{
-			Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})), Account: "000000000000", Region: "us-east-1",
+			Log:     slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})),
+			Account: "000000000000",
+			Region:  "us-east-1",
 			API: gateway.APISelector(func(x *gateway.Exchange) gateway.API {
 				if x.Request.URL.RawQuery == "b" {
 					return b

@@ -117,7 +117,13 @@ func (x *Exchange) Reidentify() bool {
 
 // Identify sets the request's caller to the verified owner of a token or session.
 func (x *Exchange) Identify(id *Identity) {
-	x.Caller = Caller{Account: id.Account, Region: x.server.options.Region, Principal: id.ID, Signed: true, proof: &proof{identity: id}}
+	x.Caller = Caller{
+		Account:   id.Account,
+		Region:    x.server.options.Region,
+		Principal: id.ID,
+		Signed:    true,
+		proof:     &proof{identity: id},
+	}
 }
 
 // readSignature applies the signature checks that do not need the body. The caller

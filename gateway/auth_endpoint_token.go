@@ -127,8 +127,10 @@ func (s *Server) readEndpointToken(x *Exchange, token string) *Rejection {
 		x.readSmallRefusedBody()
 		id, _, _ := strings.Cut(token, "_")
 		return &Rejection{
-			Reason: UnknownKey, Status: http.StatusForbidden, Detail: "endpoint token " + id + ": " + reason,
-			Text: "The endpoint token from " + from.String() + " is not accepted: " + reason + ".",
+			Reason: UnknownKey,
+			Status: http.StatusForbidden,
+			Detail: "endpoint token " + id + ": " + reason,
+			Text:   "The endpoint token from " + from.String() + " is not accepted: " + reason + ".",
 		}
 	}
 

@@ -6,8 +6,12 @@ import (
 )
 
 // crossSiteSession rejects a session cookie that was sent by a page of another origin.
-var crossSiteSession = &Rejection{Reason: CrossSite, Status: http.StatusForbidden, Text: "Only this server's own pages may use the session cookie. " +
-	`Programs send "Authorization: Bearer TOKEN".`}
+var crossSiteSession = &Rejection{
+	Reason: CrossSite,
+	Status: http.StatusForbidden,
+	Text: "Only this server's own pages may use the session cookie. " +
+		`Programs send "Authorization: Bearer TOKEN".`,
+}
 
 // SessionCookie returns a session cookie with the given value. The caller sets Path and MaxAge. The
 // cookie's name includes the port, because browsers share cookies among all ports of a host.
@@ -16,7 +20,13 @@ func (x *Exchange) SessionCookie(value string) *http.Cookie {
 	if _, port, ok := splitHost(x.peer.host); ok && port != "" {
 		name += "_" + port
 	}
-	return &http.Cookie{Name: name, Value: value, HttpOnly: true, SameSite: http.SameSiteStrictMode, Secure: x.peer.scheme == "https"}
+	return &http.Cookie{
+		Name:     name,
+		Value:    value,
+		HttpOnly: true,
+		SameSite: http.SameSiteStrictMode,
+		Secure:   x.peer.scheme == "https",
+	}
 }
 
 // SetCookie adds a cookie to the response.

@@ -14,12 +14,16 @@ import (
 const knownSecret = "a secret that nobody finds by chance"
 
 // oneKey is for a server that knows one access key.
-var oneKey = &sigv4.Verifier{Services: []string{"sqs"}, IsRegion: gateway.IsRegion, Key: func(id string) *sigv4.Key {
-	if id != "AKIAKNOWN" {
-		return nil
-	}
-	return sigv4.NewKey(knownSecret, &gateway.Identity{})
-}}
+var oneKey = &sigv4.Verifier{
+	Services: []string{"sqs"},
+	IsRegion: gateway.IsRegion,
+	Key: func(id string) *sigv4.Key {
+		if id != "AKIAKNOWN" {
+			return nil
+		}
+		return sigv4.NewKey(knownSecret, &gateway.Identity{})
+	},
+}
 
 // Some people put the secret where the ID of their access key belongs. The log does not
 // repeat it.

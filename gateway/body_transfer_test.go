@@ -55,7 +55,11 @@ func withTransfers(t *testing.T, test func(t *testing.T, s *gateway.Server, begi
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l := newPipeListener(t)
-		s := gateway.New(gateway.Options{API: transfers{}, Log: slog.New(slog.DiscardHandler), Limits: gateway.Limits{MaxBody: mebibyte, MaxRequestMemory: 8 * mebibyte}})
+		s := gateway.New(gateway.Options{
+			API:    transfers{},
+			Log:    slog.New(slog.DiscardHandler),
+			Limits: gateway.Limits{MaxBody: mebibyte, MaxRequestMemory: 8 * mebibyte},
+		})
 		go s.Serve(l)
 		defer s.Close()
 

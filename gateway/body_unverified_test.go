@@ -71,11 +71,14 @@ func withKeyedServer(t *testing.T, limits gateway.Limits, test func(t *testing.T
 	synctest.Test(t, func(t *testing.T) {
 		l := newPipeListener(t)
 		s, served := l.serve(gatewaytest.Options{Service: sleeper(5 * time.Second), Signatures: oneKey, Limits: limits})
-		test(t, keyedServer{Server: s, dial: func() net.Conn {
-			c := l.dial()
-			t.Cleanup(func() { c.Close() })
-			return c
-		}})
+		test(t, keyedServer{
+			Server: s,
+			dial: func() net.Conn {
+				c := l.dial()
+				t.Cleanup(func() { c.Close() })
+				return c
+			},
+		})
 		s.Close()
 		<-served
 	})

@@ -89,7 +89,14 @@ const maxHeaderLines = 256
 var errManyLines = errors.New("the request has too many header lines")
 
 func newConn(c net.Conn, l *limitedListener) *countedConn {
-	conn := &countedConn{Conn: c, conns: l.conns, writeTimeout: l.writeTimeout, opened: time.Now(), onFirstRead: l.onFirstRead, inHeaders: true}
+	conn := &countedConn{
+		Conn:         c,
+		conns:        l.conns,
+		writeTimeout: l.writeTimeout,
+		opened:       time.Now(),
+		onFirstRead:  l.onFirstRead,
+		inHeaders:    true,
+	}
 	if addr := c.RemoteAddr(); addr != nil {
 		conn.remote = hostOf(addr.String())
 	}

@@ -278,7 +278,11 @@ func TestLog(t *testing.T) {
 				t.Errorf("duration_ms = %v, want a number", got["duration_ms"])
 			}
 			wantFields(t, "the request", got, map[string]any{
-				"msg": "request", "remote": "127.0.0.1", "account": "000000000000", "region": "us-east-1", "principal": "000000000000",
+				"msg":       "request",
+				"remote":    "127.0.0.1",
+				"account":   "000000000000",
+				"region":    "us-east-1",
+				"principal": "000000000000",
 			})
 
 			for _, key := range []string{"time", "msg", "duration_ms", "worked_ms", "request_id", "remote", "account", "region", "principal"} {

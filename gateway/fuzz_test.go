@@ -89,9 +89,17 @@ func FuzzSignature(f *testing.F) {
 
 	var api identityRecorder
 	key := sigv4.NewKey("a secret that nobody finds by chance", &Identity{Account: "000000000000", ID: "AIDA", ARN: "arn"})
-	s := New(Options{Log: slog.New(slog.DiscardHandler), Account: "000000000000", Region: "us-east-1", API: &api, Signatures: &sigv4.Verifier{
-		Services: []string{"sqs"}, IsRegion: IsRegion, Key: func(string) *sigv4.Key { return key },
-	}})
+	s := New(Options{
+		Log:     slog.New(slog.DiscardHandler),
+		Account: "000000000000",
+		Region:  "us-east-1",
+		API:     &api,
+		Signatures: &sigv4.Verifier{
+			Services: []string{"sqs"},
+			IsRegion: IsRegion,
+			Key:      func(string) *sigv4.Key { return key },
+		},
+	})
 
 	f.Fuzz(func(t *testing.T, target, authorization, date, body string) {
 		u, err := url.ParseRequestURI(target)

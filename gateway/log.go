@@ -159,8 +159,15 @@ type event struct {
 
 func (x *Exchange) logEvent() event {
 	e := event{
-		action: x.Entry.Action, code: x.Entry.Code, slow: x.worked >= slowCall, gone: x.clientGone, injected: x.injected.String(),
-		region: x.Caller.Region, account: x.Caller.Account, principal: x.Caller.Name(), remote: x.server.clientAddress(x.Request),
+		action:    x.Entry.Action,
+		code:      x.Entry.Code,
+		slow:      x.worked >= slowCall,
+		gone:      x.clientGone,
+		injected:  x.injected.String(),
+		region:    x.Caller.Region,
+		account:   x.Caller.Account,
+		principal: x.Caller.Name(),
+		remote:    x.server.clientAddress(x.Request),
 	}
 	if x.Entry.Queue != nil {
 		e.queue = requestlog.SafeQueue(x.Entry.Queue.String())

@@ -77,8 +77,10 @@ func (x *Exchange) AuditRead() *Rejection {
 	if err != nil {
 		x.Entry.ReadsBodies = true // so that the rejection is recorded
 		return &Rejection{
-			Reason: Unavailable, Status: http.StatusServiceUnavailable, Detail: "the audit log cannot be written: " + err.Error(),
-			Text: "The server cannot write its audit log. Until it can, it shows no message bodies and makes no backups.",
+			Reason: Unavailable,
+			Status: http.StatusServiceUnavailable,
+			Detail: "the audit log cannot be written: " + err.Error(),
+			Text:   "The server cannot write its audit log. Until it can, it shows no message bodies and makes no backups.",
 		}
 	}
 

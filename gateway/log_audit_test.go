@@ -23,7 +23,8 @@ func withAudit(t *testing.T, test func(t *testing.T, log *gatewaytest.Log, purge
 	synctest.Test(t, func(t *testing.T) {
 		var log gatewaytest.Log
 		s := gateway.New(gateway.Options{
-			API: awsapi.NewSQS(awsapi.Options{Service: gatewaytest.Service(gatewaytest.Echo)}), Log: slog.New(slog.DiscardHandler),
+			API:   awsapi.NewSQS(awsapi.Options{Service: gatewaytest.Service(gatewaytest.Echo)}),
+			Log:   slog.New(slog.DiscardHandler),
 			Audit: audit.New(audit.Output{Changes: &log, Traffic: &log}, false),
 			Tokens: func(token string) (*gateway.Identity, error) {
 				if token != "good" {
@@ -55,8 +56,15 @@ func TestAuditLineSaysWhoDidWhat(t *testing.T) {
 		}
 
 		for name, want := range map[string]string{
-			"time": "2000-01-01T00:00:00Z", "event": "request", "principal": "arn:role/oncall", "subject": "ada@example.com", "key_id": "SESSION1",
-			"remote": "10.0.0.1", "action": "PurgeQueue", "queue": "jobs", "result": "ok",
+			"time":      "2000-01-01T00:00:00Z",
+			"event":     "request",
+			"principal": "arn:role/oncall",
+			"subject":   "ada@example.com",
+			"key_id":    "SESSION1",
+			"remote":    "10.0.0.1",
+			"action":    "PurgeQueue",
+			"queue":     "jobs",
+			"result":    "ok",
 		} {
 			if got[0][name] != want {
 				t.Errorf("the audit field %s = %v, want %s", name, got[0][name], want)

@@ -173,10 +173,14 @@ func (s *summary) take() (lines []summaryLine) {
 	successes := s.successes.take()
 	for _, action := range slices.Sorted(maps.Keys(successes)) {
 		took := successes[action]
-		lines = append(lines, summaryLine{level: slog.LevelInfo, text: "requests", attrs: []slog.Attr{
-			slog.String("action", action), slog.Uint64("count", took.N()), seconds,
-			milliseconds("p50_ms", took.Quantile(0.5)), milliseconds("p99_ms", took.Quantile(0.99)), milliseconds("max_ms", took.Max()),
-		}})
+		lines = append(lines, summaryLine{
+			level: slog.LevelInfo,
+			text:  "requests",
+			attrs: []slog.Attr{
+				slog.String("action", action), slog.Uint64("count", took.N()), seconds,
+				milliseconds("p50_ms", took.Quantile(0.5)), milliseconds("p99_ms", took.Quantile(0.99)), milliseconds("max_ms", took.Max()),
+			},
+		})
 	}
 
 	for e, r := range s.repeats {
@@ -189,8 +193,12 @@ func (s *summary) take() (lines []summaryLine) {
 		if r.attrs == nil {
 			continue // its first line is being written
 		}
-		lines = append(lines, summaryLine{level: r.level, text: "request", attrs: append(r.attrs[:len(r.attrs):len(r.attrs)],
-			slog.Int("repeated", r.count), seconds, slog.String("request_id", r.last))})
+		lines = append(lines, summaryLine{
+			level: r.level,
+			text:  "request",
+			attrs: append(r.attrs[:len(r.attrs):len(r.attrs)],
+				slog.Int("repeated", r.count), seconds, slog.String("request_id", r.last)),
+		})
 		r.count = 0
 	}
 

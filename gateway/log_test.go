@@ -38,7 +38,8 @@ func withLog(t *testing.T, level slog.Level, service gatewaytest.Service, test f
 	synctest.Test(t, func(t *testing.T) {
 		s := &loggingServer{t: t, l: newPipeListener(t)}
 		s.Server = gatewaytest.New(gatewaytest.Options{
-			Service: service, HealthURL: func(string) string { return "http://h:2/health/ready" },
+			Service:   service,
+			HealthURL: func(string) string { return "http://h:2/health/ready" },
 			Log:       slog.New(slog.NewJSONHandler(&s.log, &slog.HandlerOptions{Level: level})),
 			ChangeLog: slog.New(slog.NewJSONHandler(&s.audit, nil)),
 		})
@@ -219,7 +220,11 @@ func TestChangesAreAlwaysLogged(t *testing.T) {
 			}
 			for _, l := range got {
 				wantFields(t, test.action, l, map[string]any{
-					"action": test.action, "queue": test.queue, "region": "eu-west-1", "account": "000000000000", "status": 200.0,
+					"action":  test.action,
+					"queue":   test.queue,
+					"region":  "eu-west-1",
+					"account": "000000000000",
+					"status":  200.0,
 				})
 				if !strings.HasPrefix(fmt.Sprint(l["principal"]), "AIDA") || l["remote"] == "" || l["request_id"] == "" {
 					t.Errorf("%s logged %v, want a user's principal, a remote and a request_id", test.action, l)

@@ -19,9 +19,15 @@ func FuzzPeer(f *testing.F) {
 	f.Add("", "javascript", "a\r\nb", "10.0.0.1")
 
 	f.Fuzz(func(t *testing.T, host, proto, forwarded, hops string) {
-		r := &http.Request{RemoteAddr: "10.0.0.1:1", Host: host, Header: http.Header{
-			"X-Forwarded-Proto": {proto}, "X-Forwarded-Host": {forwarded}, "X-Forwarded-For": {hops},
-		}}
+		r := &http.Request{
+			RemoteAddr: "10.0.0.1:1",
+			Host:       host,
+			Header: http.Header{
+				"X-Forwarded-Proto": {proto},
+				"X-Forwarded-Host":  {forwarded},
+				"X-Forwarded-For":   {hops},
+			},
+		}
 		if _, err := netip.ParseAddr(s.clientAddress(r)); err != nil {
 			t.Errorf("clientAddress() = %q (%v), want an IP address", s.clientAddress(r), err)
 		}
@@ -49,9 +55,15 @@ func FuzzOrigin(f *testing.F) {
 	f.Add("http://evil.example", "none", "evil.example", "")
 
 	f.Fuzz(func(t *testing.T, origin, site, host, asked string) {
-		r := &http.Request{Method: http.MethodOptions, Host: host, Header: http.Header{
-			"Origin": {origin}, "Access-Control-Request-Method": {"POST"}, "Access-Control-Request-Headers": {asked},
-		}}
+		r := &http.Request{
+			Method: http.MethodOptions,
+			Host:   host,
+			Header: http.Header{
+				"Origin":                         {origin},
+				"Access-Control-Request-Method":  {"POST"},
+				"Access-Control-Request-Headers": {asked},
+			},
+		}
 		if site != "" {
 			r.Header.Set("Sec-Fetch-Site", site)
 		}

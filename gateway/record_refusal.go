@@ -98,10 +98,14 @@ func (x *Exchange) examinePlaintext(endpointToken string) {
 func (x *Exchange) examineRevokedKey() {
 	s := x.server
 	var advice string
-	revoked := sigv4.Verifier{Services: s.options.Signatures.Services, IsRegion: s.options.Signatures.IsRegion, Key: func(id string) (key *sigv4.Key) {
-		key, advice = s.options.Refusals.Key(id)
-		return key
-	}}
+	revoked := sigv4.Verifier{
+		Services: s.options.Signatures.Services,
+		IsRegion: s.options.Signatures.IsRegion,
+		Key: func(id string) (key *sigv4.Key) {
+			key, advice = s.options.Refusals.Key(id)
+			return key
+		},
+	}
 	if x.examineSignature(&revoked, x.start) {
 		x.refusal.advice = advice
 	}

@@ -71,38 +71,78 @@ type Rejection struct {
 var (
 	internal        = &Rejection{Reason: Internal, Status: http.StatusInternalServerError, Text: "An internal error occurred."}
 	stopping        = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down."}
-	transferAborted = &Rejection{Reason: Stopping, Status: http.StatusServiceUnavailable, Text: "The server is shutting down, and cannot wait for the rest of the body."}
-	noMemory        = &Rejection{Reason: NoMemory, Status: http.StatusServiceUnavailable, Text: "The server has reached its memory limit for requests and responses. Try again."}
-	busy            = &Rejection{Reason: Busy, Status: http.StatusTooManyRequests, Text: "The server has too much work waiting. Wait a short while and then retry the operation."}
-	slowBody        = &Rejection{Reason: SlowBody, Status: http.StatusServiceUnavailable, Text: "The body of the request did not arrive in time."}
-	brokenBody      = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "The body of the request could not be read."}
-	emptyBody       = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "A message needs a body of at least one byte."}
-	badHost         = &Rejection{Reason: BadHost, Status: http.StatusBadRequest, Text: "The Host of the request must be a name or address with an optional port."}
-	crossSite       = &Rejection{Reason: CrossSite, Status: http.StatusForbidden, Text: "The request comes from a web page of another site, " +
-		"which may not use this server. The server's --allow-origin option lists the origins that may."}
-	noToken     = &Rejection{Reason: UnknownKey, Status: http.StatusUnauthorized, Text: `Send a token as "Authorization: Bearer TOKEN". "queues key create NAME --token" makes one.`}
-	tlsRequired = &Rejection{Reason: TLSRequired, Status: http.StatusForbidden, Text: "The server accepts requests over TLS only: use https:// in the endpoint."}
+	transferAborted = &Rejection{
+		Reason: Stopping,
+		Status: http.StatusServiceUnavailable,
+		Text:   "The server is shutting down, and cannot wait for the rest of the body.",
+	}
+	noMemory = &Rejection{
+		Reason: NoMemory,
+		Status: http.StatusServiceUnavailable,
+		Text:   "The server has reached its memory limit for requests and responses. Try again.",
+	}
+	busy = &Rejection{
+		Reason: Busy,
+		Status: http.StatusTooManyRequests,
+		Text:   "The server has too much work waiting. Wait a short while and then retry the operation.",
+	}
+	slowBody = &Rejection{
+		Reason: SlowBody,
+		Status: http.StatusServiceUnavailable,
+		Text:   "The body of the request did not arrive in time.",
+	}
+	brokenBody = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "The body of the request could not be read."}
+	emptyBody  = &Rejection{Reason: BrokenBody, Status: http.StatusBadRequest, Text: "A message needs a body of at least one byte."}
+	badHost    = &Rejection{
+		Reason: BadHost,
+		Status: http.StatusBadRequest,
+		Text:   "The Host of the request must be a name or address with an optional port.",
+	}
+	crossSite = &Rejection{
+		Reason: CrossSite,
+		Status: http.StatusForbidden,
+		Text: "The request comes from a web page of another site, " +
+			"which may not use this server. The server's --allow-origin option lists the origins that may.",
+	}
+	noToken = &Rejection{
+		Reason: UnknownKey,
+		Status: http.StatusUnauthorized,
+		Text:   `Send a token as "Authorization: Bearer TOKEN". "queues key create NAME --token" makes one.`,
+	}
+	tlsRequired = &Rejection{
+		Reason: TLSRequired,
+		Status: http.StatusForbidden,
+		Text:   "The server accepts requests over TLS only: use https:// in the endpoint.",
+	}
 )
 
 // These rejections are for GET requests that may come from an unidentified web page.
 var (
 	unidentifiedPage = &Rejection{
-		Reason: CrossSite, Status: http.StatusForbidden, Precaution: true,
+		Reason:     CrossSite,
+		Status:     http.StatusForbidden,
+		Precaution: true,
 		Text: "The request comes from a browser that does not say which web page sent it. " +
 			"Use localhost in the address, or call from a page that the server's --allow-origin option lists.",
 	}
 	addressBarChange = &Rejection{
-		Reason: CrossSite, Status: http.StatusForbidden, Precaution: true,
+		Reason:     CrossSite,
+		Status:     http.StatusForbidden,
+		Precaution: true,
 		Text: "From a browser's address bar, only Get and List actions work, because another site could redirect there. " +
 			"Use curl or an SDK.",
 	}
 	publicHost = &Rejection{
-		Reason: CrossSite, Status: http.StatusForbidden, Precaution: true,
+		Reason:     CrossSite,
+		Status:     http.StatusForbidden,
+		Precaution: true,
 		Text: "The Host is a public name, which a web page could point at this server. " +
 			"Use POST or the server's address, or give the server that name with --public-url.",
 	}
 	reboundHost = &Rejection{
-		Reason: CrossSite, Status: http.StatusForbidden, Precaution: true,
+		Reason:     CrossSite,
+		Status:     http.StatusForbidden,
+		Precaution: true,
 		Text: "The Host is a public name or a name in .local, which a web page could point at this server. " +
 			"Use localhost, give the server that name with --public-url, or list the page's origin in --allow-origin.",
 	}
@@ -110,12 +150,20 @@ var (
 
 // tooLarge returns the 413 rejection for a request body of more than limit bytes.
 func tooLarge(limit int64) *Rejection {
-	return &Rejection{Reason: TooLarge, Status: http.StatusRequestEntityTooLarge, Text: fmt.Sprintf("The request must be shorter than %d bytes.", limit+1)}
+	return &Rejection{
+		Reason: TooLarge,
+		Status: http.StatusRequestEntityTooLarge,
+		Text:   fmt.Sprintf("The request must be shorter than %d bytes.", limit+1),
+	}
 }
 
 // longURL returns the 414 rejection for a URL of more than limit bytes.
 func longURL(limit int) *Rejection {
-	return &Rejection{Reason: LongURL, Status: http.StatusRequestURITooLong, Text: fmt.Sprintf("The URL must be shorter than %d bytes; send the parameters by POST.", limit+1)}
+	return &Rejection{
+		Reason: LongURL,
+		Status: http.StatusRequestURITooLong,
+		Text:   fmt.Sprintf("The URL must be shorter than %d bytes; send the parameters by POST.", limit+1),
+	}
 }
 
 // rateLimitExceeded rejects a request over the rate limit of its key, or of its role if key is an ARN.
@@ -124,6 +172,11 @@ func rateLimitExceeded(key string, limit int, wait time.Duration) *Rejection {
 	if strings.HasPrefix(key, "arn:") {
 		kind = "role"
 	}
-	return &Rejection{Reason: Busy, Status: http.StatusTooManyRequests, RetryAfter: wait, Text: fmt.Sprintf(
-		"The %s %s is over its limit of %d requests per second. Wait a short while and then retry the operation.", kind, key, limit)}
+	return &Rejection{
+		Reason:     Busy,
+		Status:     http.StatusTooManyRequests,
+		RetryAfter: wait,
+		Text: fmt.Sprintf(
+			"The %s %s is over its limit of %d requests per second. Wait a short while and then retry the operation.", kind, key, limit),
+	}
 }

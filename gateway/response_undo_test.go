@@ -32,8 +32,11 @@ type receiver struct {
 
 func newReceiver() *receiver {
 	return &receiver{
-		waiting: make(chan struct{}, 100), claim: make(chan struct{}),
-		gone: make(chan struct{}, 10), undone: make(chan error, 10), body: "hello",
+		waiting: make(chan struct{}, 100),
+		claim:   make(chan struct{}),
+		gone:    make(chan struct{}, 10),
+		undone:  make(chan error, 10),
+		body:    "hello",
 	}
 }
 

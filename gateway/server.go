@@ -183,8 +183,11 @@ func New(o Options) *Server {
 // closes l. It must be called once.
 func (s *Server) Serve(l net.Listener) error {
 	limited := &limitedListener{
-		Listener: l, conns: s.conns, writeTimeout: s.limits.WriteTimeout,
-		handshakeTimeout: s.limits.HeaderTimeout, onFirstRead: s.onFirstRead,
+		Listener:         l,
+		conns:            s.conns,
+		writeTimeout:     s.limits.WriteTimeout,
+		handshakeTimeout: s.limits.HeaderTimeout,
+		onFirstRead:      s.onFirstRead,
 	}
 	limited.open, limited.cancel = context.WithCancel(context.Background())
 	if s.options.Certificate != nil {

@@ -23,11 +23,14 @@ func TestShutdown(t *testing.T) {
 	s := newReceiver()
 	draining := make(chan struct{})
 	drained := make(chan struct{})
-	srv := gatewaytest.Start(t, gatewaytest.Options{Service: s, Drain: func() {
-		close(draining)
-		<-drained
-		close(s.claim)
-	}})
+	srv := gatewaytest.Start(t, gatewaytest.Options{
+		Service: s,
+		Drain: func() {
+			close(draining)
+			<-drained
+			close(s.claim)
+		},
+	})
 	open := srv.Dial(t)
 	waiting := srv.Dial(t)
 	io.WriteString(waiting, receive)

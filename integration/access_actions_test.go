@@ -9,14 +9,29 @@ import (
 
 // permissionsOf are the permissions that each action requires on its queue.
 var permissionsOf = map[string]string{
-	"AddPermission": "AddPermission", "CancelMessageMoveTask": "CancelMessageMoveTask ReceiveMessage DeleteMessage GetQueueAttributes",
-	"ChangeMessageVisibility": "ChangeMessageVisibility", "ChangeMessageVisibilityBatch": "ChangeMessageVisibility",
-	"CreateQueue": "CreateQueue", "DeleteMessage": "DeleteMessage", "DeleteMessageBatch": "DeleteMessage", "DeleteQueue": "DeleteQueue",
-	"GetQueueAttributes": "GetQueueAttributes", "GetQueueUrl": "GetQueueUrl", "ListDeadLetterSourceQueues": "ListDeadLetterSourceQueues",
-	"ListMessageMoveTasks": "ListMessageMoveTasks", "ListQueueTags": "ListQueueTags", "ListQueues": "ListQueues", "PurgeQueue": "PurgeQueue",
-	"ReceiveMessage": "ReceiveMessage", "RemovePermission": "RemovePermission", "SendMessage": "SendMessage", "SendMessageBatch": "SendMessage",
-	"SetQueueAttributes": "SetQueueAttributes", "StartMessageMoveTask": "StartMessageMoveTask ReceiveMessage DeleteMessage GetQueueAttributes SendMessage",
-	"TagQueue": "TagQueue", "UntagQueue": "UntagQueue",
+	"AddPermission":                "AddPermission",
+	"CancelMessageMoveTask":        "CancelMessageMoveTask ReceiveMessage DeleteMessage GetQueueAttributes",
+	"ChangeMessageVisibility":      "ChangeMessageVisibility",
+	"ChangeMessageVisibilityBatch": "ChangeMessageVisibility",
+	"CreateQueue":                  "CreateQueue",
+	"DeleteMessage":                "DeleteMessage",
+	"DeleteMessageBatch":           "DeleteMessage",
+	"DeleteQueue":                  "DeleteQueue",
+	"GetQueueAttributes":           "GetQueueAttributes",
+	"GetQueueUrl":                  "GetQueueUrl",
+	"ListDeadLetterSourceQueues":   "ListDeadLetterSourceQueues",
+	"ListMessageMoveTasks":         "ListMessageMoveTasks",
+	"ListQueueTags":                "ListQueueTags",
+	"ListQueues":                   "ListQueues",
+	"PurgeQueue":                   "PurgeQueue",
+	"ReceiveMessage":               "ReceiveMessage",
+	"RemovePermission":             "RemovePermission",
+	"SendMessage":                  "SendMessage",
+	"SendMessageBatch":             "SendMessage",
+	"SetQueueAttributes":           "SetQueueAttributes",
+	"StartMessageMoveTask":         "StartMessageMoveTask ReceiveMessage DeleteMessage GetQueueAttributes SendMessage",
+	"TagQueue":                     "TagQueue",
+	"UntagQueue":                   "UntagQueue",
 }
 
 // Each action is allowed with exactly its permissions, and denied with all

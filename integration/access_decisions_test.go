@@ -38,8 +38,12 @@ type decision struct {
 
 // denials are the ends of AWS's texts, by the evaluator's reasons.
 var denials = map[string]string{
-	"NoIdentityAllows": "no identity-based policy allows", "NoQueueAllows": "no resource-based policy allows", "OwnerOnly": "no resource-based policy allows",
-	"IdentityDenies": "explicit deny in an identity-based policy", "QueueDenies": "explicit deny in a resource-based policy", "NotSigned": "is denied",
+	"NoIdentityAllows": "no identity-based policy allows",
+	"NoQueueAllows":    "no resource-based policy allows",
+	"OwnerOnly":        "no resource-based policy allows",
+	"IdentityDenies":   "explicit deny in an identity-based policy",
+	"QueueDenies":      "explicit deny in a resource-based policy",
+	"NotSigned":        "is denied",
 }
 
 // keyHolder matches the principals that a keys file can have.

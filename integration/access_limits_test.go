@@ -50,7 +50,11 @@ func TestQueueRateLimitThrottles(t *testing.T) {
 func TestLogHintsAtPolicyRegionMismatch(t *testing.T) {
 	t.Parallel()
 	srv := startAuthServer(t)
-	abroad := principal{account: homeAccount, name: "abroad", policy: `{"Statement":{"Effect":"Allow","Action":"sqs:*","Resource":"arn:aws:sqs:eu-west-1:*:jobs"}}`}
+	abroad := principal{
+		account: homeAccount,
+		name:    "abroad",
+		policy:  `{"Statement":{"Effect":"Allow","Action":"sqs:*","Resource":"arn:aws:sqs:eu-west-1:*:jobs"}}`,
+	}
 	srv.replaceKeys(t, []principal{abroad})
 	for queue, want := range map[string]bool{"jobs": true, "other": false} {
 		srv.log.Take()

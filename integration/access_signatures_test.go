@@ -33,8 +33,11 @@ func TestInvalidSignaturesAreRejected(t *testing.T) {
 		notMatching = "The request signature we calculated does not match the signature you provided."
 	)
 	codes := map[string]string{
-		incomplete: "IncompleteSignature", invalid: "SignatureDoesNotMatch", unknown: "InvalidClientTokenId",
-		"AccessDeniedException": "AccessDenied", "InvalidSecurity": "InvalidSecurity",
+		incomplete:              "IncompleteSignature",
+		invalid:                 "SignatureDoesNotMatch",
+		unknown:                 "InvalidClientTokenId",
+		"AccessDeniedException": "AccessDenied",
+		"InvalidSecurity":       "InvalidSecurity",
 	}
 
 	forEachAuthServer(t, func(t *testing.T, srv *authServer, w wire) {
@@ -50,36 +53,131 @@ func TestInvalidSignaturesAreRejected(t *testing.T) {
 			status int
 			text   string
 		}{
-			"TwoForms":       {tamper: func(r *http.Request) { r.URL.RawQuery = "X-Amz-Algorithm=AWS4-HMAC-SHA256" }, shape: invalid, status: 403, text: "Found both 'X-Amz-Algorithm'"},
-			"Unsigned":       {tamper: func(r *http.Request) { r.Header.Del("Authorization") }, shape: "AccessDeniedException", status: 403, text: "Access to the resource " + url + " is denied."},
-			"OtherScheme":    {tamper: func(r *http.Request) { r.Header.Set("Authorization", "Bearer x") }, shape: "AccessDeniedException", status: 403, text: "Access to the resource"},
-			"SpaceInTheKey":  {tamper: replaceInAuthorization("Credential=AKIA", "Credential=AKIA BLANK"), shape: incomplete, status: 400, text: "not a valid key=value pair (missing equal-sign) in Authorization header"},
-			"NoParts":        {tamper: func(r *http.Request) { r.Header.Set("Authorization", "AWS4-HMAC-SHA256") }, shape: incomplete, status: 400, text: "Authorization header requires 'Credential' parameter. Authorization header requires 'Signature' parameter."},
-			"NoDate":         {tamper: func(r *http.Request) { r.Header.Del("X-Amz-Date") }, shape: incomplete, status: 400, text: "requires existence of either a 'X-Amz-Date' or a 'Date' header."},
-			"DateOfHTTP":     {tamper: func(r *http.Request) { r.Header.Set("X-Amz-Date", "Mon, 02 Jan 2006 15:04:05 GMT") }, shape: incomplete, status: 400, text: "Date must be in ISO-8601 'basic format'."},
-			"Old":            {at: now.Add(-time.Hour), shape: invalid, status: 403, text: "Signature expired: "},
-			"Early":          {at: now.Add(time.Hour), shape: invalid, status: 403, text: "Signature not yet current: "},
-			"HostUnsigned":   {tamper: replaceInAuthorization(";host", ""), shape: invalid, status: 403, text: "'Host' or ':authority' must be a 'SignedHeader' in the AWS Authorization."},
-			"OtherAlgorithm": {tamper: replaceInAuthorization("AWS4-HMAC-SHA256", "AWS4-HMAC-SHA1"), shape: incomplete, status: 400, text: "Unsupported AWS 'algorithm': 'AWS4-HMAC-SHA1'."},
-			"ShortScope":     {tamper: replaceInAuthorization("/sqs/", "/"), shape: incomplete, status: 400, text: "Credential must have exactly 5 slash-delimited elements"},
-			"ScopeOfNothing": {tamper: replaceInAuthorization(today+"/us-east-1/sqs/aws4_request", "20150101//s3/aws3"), shape: invalid, status: 403, text: "Credential should be scoped to a valid region, not ''. " +
-				"Credential should be scoped to correct service: 'sqs'. Credential should be scoped with a valid terminator: 'aws4_request', not 'aws3'. Date in Credential scope does not match"},
-			"UnknownKey": {who: principal{account: homeAccount, name: "stranger", policy: ""}, shape: unknown, status: 403, text: "The security token included in the request is invalid."},
-			"OtherBody": {tamper: func(r *http.Request) {
-				r.Body = io.NopCloser(strings.NewReader(strings.Repeat("x", int(r.ContentLength))))
-			}, shape: invalid, status: 403, text: notMatching},
-			"OtherHeader":   {tamper: func(r *http.Request) { r.Header.Set("Content-Type", r.Header.Get("Content-Type")+"; charset=utf-8") }, shape: invalid, status: 403, text: notMatching},
-			"OtherSecret":   {tamper: replaceInAuthorization(ann.keyID(), root.keyID()), shape: invalid, status: 403, text: notMatching},
-			"OtherPath":     {tamper: func(r *http.Request) { r.URL.Path = "/" + homeAccount + "/jobs" }, shape: invalid, status: 403, text: notMatching},
-			"DotsInThePath": {tamper: func(r *http.Request) { r.URL.Path = "/x/.." }, shape: invalid, status: 403, text: "segments of dots"},
-			"SessionToken":  {tamper: func(r *http.Request) { r.Header.Set("X-Amz-Security-Token", "token") }, shape: unknown, status: 403, text: "The security token included in the request is invalid."},
-			"Version2":      {tamper: func(r *http.Request) { r.Header.Set("Authorization", "AWS key:c2ln") }, shape: "InvalidSecurity", status: 403, text: "Signature Version 4"},
-			"AnotherService": {tamper: func(r *http.Request) {
-				body, _ := io.ReadAll(r.Body)
-				r.Body = io.NopCloser(strings.NewReader(string(body)))
-				r.Header.Del("Authorization")
-				signAs(t, r, ann, body, now, "s3")
-			}, shape: invalid, status: 403, text: "Credential should be scoped to correct service: 'sqs'. "},
+			"TwoForms": {
+				tamper: func(r *http.Request) { r.URL.RawQuery = "X-Amz-Algorithm=AWS4-HMAC-SHA256" },
+				shape:  invalid,
+				status: 403,
+				text:   "Found both 'X-Amz-Algorithm'",
+			},
+			"Unsigned": {
+				tamper: func(r *http.Request) { r.Header.Del("Authorization") },
+				shape:  "AccessDeniedException",
+				status: 403,
+				text:   "Access to the resource " + url + " is denied.",
+			},
+			"OtherScheme": {
+				tamper: func(r *http.Request) { r.Header.Set("Authorization", "Bearer x") },
+				shape:  "AccessDeniedException",
+				status: 403,
+				text:   "Access to the resource",
+			},
+			"SpaceInTheKey": {
+				tamper: replaceInAuthorization("Credential=AKIA", "Credential=AKIA BLANK"),
+				shape:  incomplete,
+				status: 400,
+				text:   "not a valid key=value pair (missing equal-sign) in Authorization header",
+			},
+			"NoParts": {
+				tamper: func(r *http.Request) { r.Header.Set("Authorization", "AWS4-HMAC-SHA256") },
+				shape:  incomplete,
+				status: 400,
+				text:   "Authorization header requires 'Credential' parameter. Authorization header requires 'Signature' parameter.",
+			},
+			"NoDate": {
+				tamper: func(r *http.Request) { r.Header.Del("X-Amz-Date") },
+				shape:  incomplete,
+				status: 400,
+				text:   "requires existence of either a 'X-Amz-Date' or a 'Date' header.",
+			},
+			"DateOfHTTP": {
+				tamper: func(r *http.Request) { r.Header.Set("X-Amz-Date", "Mon, 02 Jan 2006 15:04:05 GMT") },
+				shape:  incomplete,
+				status: 400,
+				text:   "Date must be in ISO-8601 'basic format'.",
+			},
+			"Old":   {at: now.Add(-time.Hour), shape: invalid, status: 403, text: "Signature expired: "},
+			"Early": {at: now.Add(time.Hour), shape: invalid, status: 403, text: "Signature not yet current: "},
+			"HostUnsigned": {
+				tamper: replaceInAuthorization(";host", ""),
+				shape:  invalid,
+				status: 403,
+				text:   "'Host' or ':authority' must be a 'SignedHeader' in the AWS Authorization.",
+			},
+			"OtherAlgorithm": {
+				tamper: replaceInAuthorization("AWS4-HMAC-SHA256", "AWS4-HMAC-SHA1"),
+				shape:  incomplete,
+				status: 400,
+				text:   "Unsupported AWS 'algorithm': 'AWS4-HMAC-SHA1'.",
+			},
+			"ShortScope": {
+				tamper: replaceInAuthorization("/sqs/", "/"),
+				shape:  incomplete,
+				status: 400,
+				text:   "Credential must have exactly 5 slash-delimited elements",
+			},
+			"ScopeOfNothing": {
+				tamper: replaceInAuthorization(today+"/us-east-1/sqs/aws4_request", "20150101//s3/aws3"),
+				shape:  invalid,
+				status: 403,
+				text: "Credential should be scoped to a valid region, not ''. " +
+					"Credential should be scoped to correct service: 'sqs'. Credential should be scoped with a valid terminator: 'aws4_request', not 'aws3'. Date in Credential scope does not match",
+			},
+			"UnknownKey": {
+				who:    principal{account: homeAccount, name: "stranger", policy: ""},
+				shape:  unknown,
+				status: 403,
+				text:   "The security token included in the request is invalid.",
+			},
+			"OtherBody": {
+				tamper: func(r *http.Request) {
+					r.Body = io.NopCloser(strings.NewReader(strings.Repeat("x", int(r.ContentLength))))
+				},
+				shape:  invalid,
+				status: 403,
+				text:   notMatching,
+			},
+			"OtherHeader": {
+				tamper: func(r *http.Request) { r.Header.Set("Content-Type", r.Header.Get("Content-Type")+"; charset=utf-8") },
+				shape:  invalid,
+				status: 403,
+				text:   notMatching,
+			},
+			"OtherSecret": {tamper: replaceInAuthorization(ann.keyID(), root.keyID()), shape: invalid, status: 403, text: notMatching},
+			"OtherPath": {
+				tamper: func(r *http.Request) { r.URL.Path = "/" + homeAccount + "/jobs" },
+				shape:  invalid,
+				status: 403,
+				text:   notMatching,
+			},
+			"DotsInThePath": {
+				tamper: func(r *http.Request) { r.URL.Path = "/x/.." },
+				shape:  invalid,
+				status: 403,
+				text:   "segments of dots",
+			},
+			"SessionToken": {
+				tamper: func(r *http.Request) { r.Header.Set("X-Amz-Security-Token", "token") },
+				shape:  unknown,
+				status: 403,
+				text:   "The security token included in the request is invalid.",
+			},
+			"Version2": {
+				tamper: func(r *http.Request) { r.Header.Set("Authorization", "AWS key:c2ln") },
+				shape:  "InvalidSecurity",
+				status: 403,
+				text:   "Signature Version 4",
+			},
+			"AnotherService": {
+				tamper: func(r *http.Request) {
+					body, _ := io.ReadAll(r.Body)
+					r.Body = io.NopCloser(strings.NewReader(string(body)))
+					r.Header.Del("Authorization")
+					signAs(t, r, ann, body, now, "s3")
+				},
+				shape:  invalid,
+				status: 403,
+				text:   "Credential should be scoped to correct service: 'sqs'. ",
+			},
 		} {
 			if test.who.name == "" {
 				test.who = ann

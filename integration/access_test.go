@@ -143,8 +143,12 @@ func TestPermissionsOfCreationsAndMoves(t *testing.T) {
 	t.Parallel()
 	srv := startAuthServer(t)
 	maker := principal{account: homeAccount, name: "maker", policy: allowPolicy("sqs:CreateQueue")}
-	mover := principal{account: homeAccount, name: "mover", policy: `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"sqs:*","Resource":"*"},` +
-		`{"Effect":"Deny","Action":"sqs:SendMessage","Resource":"arn:aws:sqs:*:*:source"}]}`}
+	mover := principal{
+		account: homeAccount,
+		name:    "mover",
+		policy: `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"sqs:*","Resource":"*"},` +
+			`{"Effect":"Deny","Action":"sqs:SendMessage","Resource":"arn:aws:sqs:*:*:source"}]}`,
+	}
 	srv.replaceKeys(t, append(allPrincipals, maker, mover))
 	home := srv.as(t, wireJSON, ann)
 	dead := home.createNamed(t, "dead", nil)

@@ -49,7 +49,12 @@ func withEncryption(t *testing.T, body func(t *testing.T, r *keyedRig)) {
 	for _, w := range wires {
 		t.Run(w.name, func(t *testing.T) {
 			t.Parallel()
-			r := &keyedRig{env: &env{wire: w}, t: t, config: server.Config{Data: t.TempDir(), EncryptionKeys: encryptionKeys(t)}, stop: func() {}}
+			r := &keyedRig{
+				env:    &env{wire: w},
+				t:      t,
+				config: server.Config{Data: t.TempDir(), EncryptionKeys: encryptionKeys(t)},
+				stop:   func() {},
+			}
 			r.restartAfter(nil)
 			body(t, r)
 		})
@@ -74,7 +79,8 @@ func (r *keyedRig) wantKMS(url string, shape error, code string, receives bool) 
 	t.Helper()
 	_, single := r.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: &url, MessageBody: new("refused")})
 	_, batch := r.sqs.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
-		QueueUrl: &url, Entries: []types.SendMessageBatchRequestEntry{{Id: new("a"), MessageBody: new("refused")}},
+		QueueUrl: &url,
+		Entries:  []types.SendMessageBatchRequestEntry{{Id: new("a"), MessageBody: new("refused")}},
 	})
 	failures := []error{single, batch}
 	if receives {
@@ -121,7 +127,11 @@ func TestKMSErrors(t *testing.T) {
 func TestPushWaitsForItsKey(t *testing.T) {
 	t.Parallel()
 	l := testserver.NewPipeListener()
-	r := &pushRig{t: t, requests: make(chan *pushRequest, 10), config: server.Config{Data: t.TempDir(), PushDial: l.Dial, EncryptionKeys: encryptionKeys(t)}}
+	r := &pushRig{
+		t:        t,
+		requests: make(chan *pushRequest, 10),
+		config:   server.Config{Data: t.TempDir(), PushDial: l.Dial, EncryptionKeys: encryptionKeys(t)},
+	}
 	endpoint := &http.Server{Handler: r}
 	go endpoint.Serve(l)
 	t.Cleanup(func() { endpoint.Close() })

@@ -97,9 +97,12 @@ func TestExtendedSizeBoundsMessagesAndBatches(t *testing.T) {
 
 		setTag(t, e, url, engine.TagMaxSize, "1025KiB").wantOK(t)
 		batch := func(size int) *reply {
-			return e.call(t, "SendMessageBatch", args{"QueueUrl": url, "Entries": list{
-				args{"Id": "a", "MessageBody": strings.Repeat("a", 1<<20)}, args{"Id": "b", "MessageBody": strings.Repeat("b", size)},
-			}})
+			return e.call(t, "SendMessageBatch", args{
+				"QueueUrl": url,
+				"Entries": list{
+					args{"Id": "a", "MessageBody": strings.Repeat("a", 1<<20)}, args{"Id": "b", "MessageBody": strings.Repeat("b", size)},
+				},
+			})
 		}
 		batch(1025).wantCode(t, "AWS.SimpleQueueService.BatchRequestTooLong").wantText(t, "longer than 1049600 bytes")
 		batch(1024).wantOK(t)

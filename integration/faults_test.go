@@ -47,10 +47,21 @@ func startFaulty(t *testing.T, w wire) faulty {
 	t.Cleanup(func() { log.Close() })
 	api := testserver.NewPipeListener()
 	admin := testserver.NewPipeListener()
-	stop := runInProcess(t, server.Config{Dev: true, TestBench: true, Data: sqlitetest.Dir(t), Listener: api, AdminListener: admin, Output: log, LogFormat: "json"})
+	stop := runInProcess(t, server.Config{
+		Dev:           true,
+		TestBench:     true,
+		Data:          sqlitetest.Dir(t),
+		Listener:      api,
+		AdminListener: admin,
+		Output:        log,
+		LogFormat:     "json",
+	})
 	e := newEnv(t, &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: api.Dial, bubble: true}, w)
 	return faulty{
-		env: e, admin: admin, standard: e.createNamed(t, "q", nil), fifo: e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),
+		env:      e,
+		admin:    admin,
+		standard: e.createNamed(t, "q", nil),
+		fifo:     e.createNamed(t, "q.fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true"}),
 		stop: func() string {
 			stop()
 			text, _ := os.ReadFile(log.Name())
@@ -187,9 +198,12 @@ func TestFaultPartialBatch(t *testing.T) {
 				t.Fatalf("SendMessageBatch = %+v, %v; want 2 successes and InternalError for entry c", out, err)
 			}
 			held := e.receive(t, q, hideFor(5))
-			if out, err := e.sqs.ChangeMessageVisibilityBatch(t.Context(), &sqs.ChangeMessageVisibilityBatchInput{QueueUrl: &q, Entries: []types.ChangeMessageVisibilityBatchRequestEntry{
-				{Id: new("a"), ReceiptHandle: held[0].ReceiptHandle, VisibilityTimeout: 4}, {Id: new("b"), ReceiptHandle: held[1].ReceiptHandle, VisibilityTimeout: 99},
-			}}); err != nil || !only(out.Failed, "b") {
+			if out, err := e.sqs.ChangeMessageVisibilityBatch(t.Context(), &sqs.ChangeMessageVisibilityBatchInput{
+				QueueUrl: &q,
+				Entries: []types.ChangeMessageVisibilityBatchRequestEntry{
+					{Id: new("a"), ReceiptHandle: held[0].ReceiptHandle, VisibilityTimeout: 4}, {Id: new("b"), ReceiptHandle: held[1].ReceiptHandle, VisibilityTimeout: 99},
+				},
+			}); err != nil || !only(out.Failed, "b") {
 				t.Fatalf("ChangeMessageVisibilityBatch = %+v, %v; want only entry b to fail, with InternalError", out, err)
 			}
 			if out, err := e.tryDelete(t, q, held); err != nil || !only(out.Failed, "1") {

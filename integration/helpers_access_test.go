@@ -165,7 +165,13 @@ func (srv *authServer) as(t *testing.T, w wire, h principal) *env {
 	if h.name != "" {
 		keys = credentials.NewStaticCredentialsProvider(h.keyID(), h.secret(), "")
 	}
-	e.sqs = sqs.New(sqs.Options{Region: "us-east-1", BaseEndpoint: aws.String(srv.url), HTTPClient: e.http, Retryer: aws.NopRetryer{}, Credentials: keys},
+	e.sqs = sqs.New(sqs.Options{
+		Region:       "us-east-1",
+		BaseEndpoint: aws.String(srv.url),
+		HTTPClient:   e.http,
+		Retryer:      aws.NopRetryer{},
+		Credentials:  keys,
+	},
 		func(o *sqs.Options) {
 			if w.query {
 				o.Protocol = awsquery.New(schemas.AmazonSQS)

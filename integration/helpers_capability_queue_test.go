@@ -210,7 +210,12 @@ type capMessage struct {
 }
 
 func (q capQueue) message(m capResponse) capMessage {
-	return capMessage{capResponse: m, q: q, id: m.text(q.c.either("messageId", "MessageId")), handle: m.text(q.c.either("receiptHandle", "ReceiptHandle"))}
+	return capMessage{
+		capResponse: m,
+		q:           q,
+		id:          m.text(q.c.either("messageId", "MessageId")),
+		handle:      m.text(q.c.either("receiptHandle", "ReceiptHandle")),
+	}
 }
 
 func (m capMessage) ack() capResponse {

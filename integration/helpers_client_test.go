@@ -66,18 +66,25 @@ func (s *testServer) client(t *testing.T, w wire, account, region string) *env {
 		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	return &env{testServer: s, wire: w, account: account, region: region, http: client, sqs: sqs.New(sqs.Options{
-		Region:       region,
-		BaseEndpoint: aws.String(s.url),
-		HTTPClient:   client,
-		// A retry could hide an error or duplicate a send.
-		Retryer:     aws.NopRetryer{},
-		Credentials: credentials.NewStaticCredentialsProvider(account, "secret", ""),
-	}, func(o *sqs.Options) {
-		if w.query {
-			o.Protocol = awsquery.New(schemas.AmazonSQS)
-		}
-	})}
+	return &env{
+		testServer: s,
+		wire:       w,
+		account:    account,
+		region:     region,
+		http:       client,
+		sqs: sqs.New(sqs.Options{
+			Region:       region,
+			BaseEndpoint: aws.String(s.url),
+			HTTPClient:   client,
+			// A retry could hide an error or duplicate a send.
+			Retryer:     aws.NopRetryer{},
+			Credentials: credentials.NewStaticCredentialsProvider(account, "secret", ""),
+		}, func(o *sqs.Options) {
+			if w.query {
+				o.Protocol = awsquery.New(schemas.AmazonSQS)
+			}
+		}),
+	}
 }
 
 // withProtocol returns a client for the same account that uses the protocol w.

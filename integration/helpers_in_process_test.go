@@ -36,6 +36,10 @@ func startInProcessWith(t *testing.T, c server.Config) (s *testServer, stop func
 	c.Admin = "off"
 	stop = runInProcess(t, c)
 	return &testServer{
-		url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: l.Dial, data: c.Data, bubble: true,
+		url:    "http://" + apiAddr.String(),
+		host:   apiAddr.String(),
+		dial:   l.Dial,
+		data:   c.Data,
+		bubble: true,
 	}, stop
 }

@@ -39,7 +39,12 @@ func withPush(t *testing.T, queueType string, settings args, body func(t *testin
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l := testserver.NewPipeListener()
-		r := &pushRig{t: t, fifo: queueType == "fifo", requests: make(chan *pushRequest, 100), config: server.Config{Data: sqlitetest.Dir(t), PushDial: l.Dial}}
+		r := &pushRig{
+			t:        t,
+			fifo:     queueType == "fifo",
+			requests: make(chan *pushRequest, 100),
+			config:   server.Config{Data: sqlitetest.Dir(t), PushDial: l.Dial},
+		}
 		r.config.Cooldowns = new(false)
 		endpoint := &http.Server{Handler: r}
 		go endpoint.Serve(l)

@@ -233,7 +233,8 @@ type pollResult struct {
 func (e *env) poll(t *testing.T, url string, opts ...func(*sqs.ReceiveMessageInput)) <-chan pollResult {
 	t.Helper()
 	in := &sqs.ReceiveMessageInput{
-		QueueUrl: &url, MaxNumberOfMessages: 10,
+		QueueUrl:                    &url,
+		MaxNumberOfMessages:         10,
 		MessageSystemAttributeNames: []types.MessageSystemAttributeName{types.MessageSystemAttributeNameAll},
 	}
 	for _, o := range opts {

@@ -31,24 +31,33 @@ type serverMode struct {
 }
 
 // inBubble runs a new server and its test in one synctest bubble.
-var inBubble = serverMode{name: "Bubble", run: func(t *testing.T, body func(t *testing.T, s *testServer)) {
-	synctest.Test(t, func(t *testing.T) { body(t, startInProcess(t)) })
-}}
+var inBubble = serverMode{
+	name: "Bubble",
+	run: func(t *testing.T, body func(t *testing.T, s *testServer)) {
+		synctest.Test(t, func(t *testing.T) { body(t, startInProcess(t)) })
+	},
+}
 
 // inShared runs the test in real time against a server in this process, which all such
 // tests share. It has the rules of production.
-var inShared = serverMode{name: "Shared", run: func(t *testing.T, body func(t *testing.T, s *testServer)) {
-	body(t, &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: testserver.Shared(t).Dial})
-}}
+var inShared = serverMode{
+	name: "Shared",
+	run: func(t *testing.T, body func(t *testing.T, s *testServer)) {
+		body(t, &testServer{url: "http://" + apiAddr.String(), host: apiAddr.String(), dial: testserver.Shared(t).Dial})
+	},
+}
 
 // mayShareServer reports whether a test that needs no clock may run inShared, in place
 // of a bubble or the binary.
 func mayShareServer() bool { return testing.Short() && testserver.StoreURL() == "" }
 
 // asBinary runs the test against the real binary, which all tests share.
-var asBinary = serverMode{name: "Binary", run: func(t *testing.T, body func(t *testing.T, s *testServer)) {
-	body(t, sharedBinary(t))
-}}
+var asBinary = serverMode{
+	name: "Binary",
+	run: func(t *testing.T, body func(t *testing.T, s *testServer)) {
+		body(t, sharedBinary(t))
+	},
+}
 
 // serverModes returns the modes in which tests run by default.
 func serverModes() []serverMode {

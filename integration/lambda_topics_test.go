@@ -65,7 +65,11 @@ type topicEvent struct {
 func (w *rawWorker) wantEvent(wantMessage string) topicEvent {
 	w.t.Helper()
 	h, body := w.wantResponse(http.StatusOK)
-	e := topicEvent{invocation: invocation{id: h.Get("Lambda-Runtime-Aws-Request-Id")}, text: string(body), deadline: h.Get("Lambda-Runtime-Deadline-Ms")}
+	e := topicEvent{
+		invocation: invocation{id: h.Get("Lambda-Runtime-Aws-Request-Id")},
+		text:       string(body),
+		deadline:   h.Get("Lambda-Runtime-Deadline-Ms"),
+	}
 	var event struct{ Records [1]struct{ Sns any } }
 	event.Records[0].Sns = &e.sns
 	if err := json.Unmarshal(body, &event); err != nil || e.sns.Message != wantMessage {

@@ -191,8 +191,11 @@ var serverCapabilities = []capability{
 		q := c.queue()
 		q.purge().ok()
 		for status, r := range map[int]capResponse{
-			400: q.set("delaySeconds", "soon"), 404: c.api("GET "+capQueues+"/que_000000000000", ""), 409: c.create("name: %s", q.name),
-			413: q.sendWithAttributes("a", distinctWords(11)...), 429: q.purge(),
+			400: q.set("delaySeconds", "soon"),
+			404: c.api("GET "+capQueues+"/que_000000000000", ""),
+			409: c.create("name: %s", q.name),
+			413: q.sendWithAttributes("a", distinctWords(11)...),
+			429: q.purge(),
 		} {
 			r.wantMatch("error.message", `\w \w`).wantMatch("error.requestId", "^"+r.header.Get("Queues-Request-Id")+"$")
 			c.want(r.status == status && (r.header.Get("Retry-After") != "") == (status == 429), "got %s with %v, want %d", r.outcome, r.header, status)

@@ -24,7 +24,11 @@ func TestMessagesRoundTripBetweenAPIs(t *testing.T) {
 		}
 
 		sent, err := e.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{
-			QueueUrl: &q.SQS.URL, MessageBody: new(body), MessageAttributes: attributes, MessageGroupId: new("g"), MessageDeduplicationId: new("first"),
+			QueueUrl:                &q.SQS.URL,
+			MessageBody:             new(body),
+			MessageAttributes:       attributes,
+			MessageGroupId:          new("g"),
+			MessageDeduplicationId:  new("first"),
 			MessageSystemAttributes: map[string]types.MessageSystemAttributeValue{"AWSTraceHeader": {DataType: new("String"), StringValue: new(trace)}},
 		})
 		if err != nil {
@@ -49,10 +53,17 @@ func TestMessagesRoundTripBetweenAPIs(t *testing.T) {
 		}
 
 		c.call(t, "POST", q.path+"/messages", map[string][]map[string]any{"messages": {{
-			"body": m.Body, "attributes": m.Attributes, "attributeTypes": m.AttributeTypes, "groupId": m.GroupID, "dedupId": "second", "traceHeader": m.TraceHeader,
+			"body":           m.Body,
+			"attributes":     m.Attributes,
+			"attributeTypes": m.AttributeTypes,
+			"groupId":        m.GroupID,
+			"dedupId":        "second",
+			"traceHeader":    m.TraceHeader,
 		}}}).want(t, 200, nil)
 		got, err := e.sqs.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{
-			QueueUrl: &q.SQS.URL, MessageAttributeNames: []string{"All"}, MessageSystemAttributeNames: []types.MessageSystemAttributeName{"All"},
+			QueueUrl:                    &q.SQS.URL,
+			MessageAttributeNames:       []string{"All"},
+			MessageSystemAttributeNames: []types.MessageSystemAttributeName{"All"},
 		})
 		if err != nil || len(got.Messages) != 1 {
 			t.Fatalf("ReceiveMessage = %+v, %v; want 1 message", got, err)

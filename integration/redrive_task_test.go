@@ -83,7 +83,8 @@ func redriveWithKills(t *testing.T, rate int) (outlived int) {
 	in := "?in=" + e.region + "," + e.account
 	dlq := e.createNamed(t, "dlq", nil)
 	payments := e.createNamed(t, "payments", attrs{
-		"VisibilityTimeout": "0", "RedrivePolicy": `{"deadLetterTargetArn":"` + e.attributes(t, dlq, "QueueArn")["QueueArn"] + `","maxReceiveCount":1}`,
+		"VisibilityTimeout": "0",
+		"RedrivePolicy":     `{"deadLetterTargetArn":"` + e.attributes(t, dlq, "QueueArn")["QueueArn"] + `","maxReceiveCount":1}`,
 	})
 
 	var all, wantRedriven, wantLeft []string

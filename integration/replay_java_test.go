@@ -32,36 +32,47 @@ const (
 )
 
 var javaReplays = []replayCase{
-	{client: "ExtendedClient", name: "PointersToLargeMessages", head: javaV2Head, run: func(t *testing.T, c *replayClient) {
-		c.createNamed(t, c.queue, nil)
-		const pointer = `["software.amazon.payloadoffloading.PayloadS3Pointer",{"s3BucketName":"bucket","s3Key":"f5a3c1d2-95b4-4f0e-8d35-6a1f0a0e7f2b"}]`
-		for _, size := range []string{"ExtendedPayloadSize", "SQSLargePayloadSize"} {
-			attributes := map[string]messageAttribute{size: text("Number", "2097152"), "own": text("String", "v")}
-			quoted := strings.ReplaceAll(pointer, `"`, `\"`)
-			decode[sendResponse](t, c.rootJSON(t, "SendMessage", `{"QueueUrl":"$URL$","MessageBody":"`+quoted+`","MessageAttributes":{"own":{"StringValue":"v","DataType":"String"},"`+size+`":{"StringValue":"2097152","DataType":"Number"}}}`)).wantDigests(t, pointer, attributes)
-			m := c.rootJSON(t, "ReceiveMessage", `{"QueueUrl":"$URL$","MaxNumberOfMessages":10,"MessageAttributeNames":["own","SQSLargePayloadSize","ExtendedPayloadSize"]}`).only(t)
-			if m.Body != pointer || m.MessageAttributes[size] != (receivedValue{DataType: "Number", StringValue: "2097152", BinaryValue: ""}) {
-				t.Errorf("ReceiveMessage = %+v, want the body %s and the Number %s 2097152", m, pointer, size)
+	{
+		client: "ExtendedClient",
+		name:   "PointersToLargeMessages",
+		head:   javaV2Head,
+		run: func(t *testing.T, c *replayClient) {
+			c.createNamed(t, c.queue, nil)
+			const pointer = `["software.amazon.payloadoffloading.PayloadS3Pointer",{"s3BucketName":"bucket","s3Key":"f5a3c1d2-95b4-4f0e-8d35-6a1f0a0e7f2b"}]`
+			for _, size := range []string{"ExtendedPayloadSize", "SQSLargePayloadSize"} {
+				attributes := map[string]messageAttribute{size: text("Number", "2097152"), "own": text("String", "v")}
+				quoted := strings.ReplaceAll(pointer, `"`, `\"`)
+				decode[sendResponse](t, c.rootJSON(t, "SendMessage", `{"QueueUrl":"$URL$","MessageBody":"`+quoted+`","MessageAttributes":{"own":{"StringValue":"v","DataType":"String"},"`+size+`":{"StringValue":"2097152","DataType":"Number"}}}`)).wantDigests(t, pointer, attributes)
+				m := c.rootJSON(t, "ReceiveMessage", `{"QueueUrl":"$URL$","MaxNumberOfMessages":10,"MessageAttributeNames":["own","SQSLargePayloadSize","ExtendedPayloadSize"]}`).only(t)
+				if m.Body != pointer || m.MessageAttributes[size] != (receivedValue{DataType: "Number", StringValue: "2097152", BinaryValue: ""}) {
+					t.Errorf("ReceiveMessage = %+v, want the body %s and the Number %s 2097152", m, pointer, size)
+				}
+				// The client puts markers around the handle, and takes them off again.
+				if strings.Contains(m.ReceiptHandle, "-..s3") {
+					t.Errorf("the receipt handle is %q, want it without the extended client's marker -..s3", m.ReceiptHandle)
+				}
+				c.rootJSON(t, "DeleteMessage", `{"QueueUrl":"$URL$","ReceiptHandle":"$H$"}`, "H", m.ReceiptHandle).wantVoid(t, "DeleteMessage")
 			}
-			// The client puts markers around the handle, and takes them off again.
-			if strings.Contains(m.ReceiptHandle, "-..s3") {
-				t.Errorf("the receipt handle is %q, want it without the extended client's marker -..s3", m.ReceiptHandle)
+		},
+	},
+	{
+		client: "Camel",
+		name:   "RecreatesDeletedQueue",
+		bubble: true,
+		head:   javaV2Head,
+		run: func(t *testing.T, c *replayClient) {
+			const poll = `{"QueueUrl":"$URL$","AttributeNames":[],"MessageAttributeNames":[],"MaxNumberOfMessages":10,"WaitTimeSeconds":1}`
+			for range 2 {
+				c.rootJSON(t, "GetQueueUrl", `{"QueueName":"$QUEUE$"}`).wantNoQueue(t)
+				c.rootJSON(t, "ReceiveMessage", poll).wantNoQueue(t)
+				decode[urlResponse](t, c.rootJSON(t, "CreateQueue", `{"QueueName":"$QUEUE$","Attributes":{"VisibilityTimeout":"20"}}`))
+				decode[sendResponse](t, c.rootJSON(t, "SendMessage", `{"QueueUrl":"$URL$","MessageBody":"b","MessageAttributes":{},"DelaySeconds":0}`)).wantDigests(t, "b", nil)
+				m := c.rootJSON(t, "ReceiveMessage", poll).only(t)
+				c.rootJSON(t, "DeleteMessage", `{"QueueUrl":"$URL$","ReceiptHandle":"$H$"}`, "H", m.ReceiptHandle).wantVoid(t, "DeleteMessage")
+				// Somebody deletes the queue under it.
+				c.deleteQueue(t, c.url)
+				time.Sleep(61 * time.Second)
 			}
-			c.rootJSON(t, "DeleteMessage", `{"QueueUrl":"$URL$","ReceiptHandle":"$H$"}`, "H", m.ReceiptHandle).wantVoid(t, "DeleteMessage")
-		}
-	}},
-	{client: "Camel", name: "RecreatesDeletedQueue", bubble: true, head: javaV2Head, run: func(t *testing.T, c *replayClient) {
-		const poll = `{"QueueUrl":"$URL$","AttributeNames":[],"MessageAttributeNames":[],"MaxNumberOfMessages":10,"WaitTimeSeconds":1}`
-		for range 2 {
-			c.rootJSON(t, "GetQueueUrl", `{"QueueName":"$QUEUE$"}`).wantNoQueue(t)
-			c.rootJSON(t, "ReceiveMessage", poll).wantNoQueue(t)
-			decode[urlResponse](t, c.rootJSON(t, "CreateQueue", `{"QueueName":"$QUEUE$","Attributes":{"VisibilityTimeout":"20"}}`))
-			decode[sendResponse](t, c.rootJSON(t, "SendMessage", `{"QueueUrl":"$URL$","MessageBody":"b","MessageAttributes":{},"DelaySeconds":0}`)).wantDigests(t, "b", nil)
-			m := c.rootJSON(t, "ReceiveMessage", poll).only(t)
-			c.rootJSON(t, "DeleteMessage", `{"QueueUrl":"$URL$","ReceiptHandle":"$H$"}`, "H", m.ReceiptHandle).wantVoid(t, "DeleteMessage")
-			// Somebody deletes the queue under it.
-			c.deleteQueue(t, c.url)
-			time.Sleep(61 * time.Second)
-		}
-	}},
+		},
+	},
 }

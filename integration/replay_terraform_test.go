@@ -123,74 +123,99 @@ var plans = []struct {
 	bubble bool
 	run    func(t *testing.T, c *replayClient)
 }{
-	{name: "StandardQueue", run: func(t *testing.T, c *replayClient) {
-		defaults := attrs{"DelaySeconds": "0", "MaximumMessageSize": "262144", "MessageRetentionPeriod": "345600", "ReceiveMessageWaitTimeSeconds": "0", "VisibilityTimeout": "30"}
-		id := c.apply(t, c.queue, defaults, attrs{"Environment": "dev", "Name": "q"})
-		c.update(t, id, attrs{"DelaySeconds": "90", "MaximumMessageSize": "2048", "MessageRetentionPeriod": "86400", "ReceiveMessageWaitTimeSeconds": "10", "VisibilityTimeout": "60"}, attrs{"Environment": "dev", "Name": "q"})
-		// Tags change by taking old keys away and writing new ones.
-		c.rootJSON(t, "UntagQueue", `{"QueueUrl":"$U$","TagKeys":["Name"]}`, "U", id).wantVoid(t, "UntagQueue")
-		c.rootJSON(t, "TagQueue", `{"QueueUrl":"$U$","Tags":{"Environment":"prod"}}`, "U", id).wantVoid(t, "TagQueue")
-		c.wantNoDrift(t, id, nil, attrs{"Environment": "prod"})
-	}},
-	{name: "FIFOQueue", run: func(t *testing.T, c *replayClient) {
-		id := c.apply(t, c.queue+".fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true", "DeduplicationScope": "messageGroup", "FifoThroughputLimit": "perMessageGroupId"}, nil)
-		c.update(t, id, attrs{"ContentBasedDeduplication": "false", "DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue"}, nil)
-	}},
-	{name: "QueuePolicy", run: func(t *testing.T, c *replayClient) {
-		arn := "arn:aws:sqs:us-east-1:" + c.account + ":" + c.queue
-		id := c.apply(t, c.queue, attrs{"Policy": policyFor(arn)}, nil)
-		c.update(t, id, attrs{"Policy": ""}, nil)
-		// The resource for policies reads this one attribute.
-		c.update(t, id, attrs{"Policy": policyFor(arn)}, nil)
-		got := decode[attributesResponse](t, c.rootJSON(t, "GetQueueAttributes", `{"AttributeNames":["Policy"],"QueueUrl":"$U$"}`, "U", id)).Attributes
-		if len(got) != 1 || !sameValue(got["Policy"], policyFor(arn)) {
-			t.Errorf("GetQueueAttributes = %v, want only the Policy %s", got, policyFor(arn))
-		}
-	}},
-	{name: "DeadLetterQueue", run: func(t *testing.T, c *replayClient) {
-		arn := "arn:aws:sqs:us-east-1:" + c.account + ":"
-		dlq := c.apply(t, c.queue+"-dlq", attrs{}, nil)
-		id := c.apply(t, c.queue, attrs{"RedrivePolicy": `{"deadLetterTargetArn":"` + arn + c.queue + `-dlq","maxReceiveCount":4}`}, nil)
-		c.update(t, dlq, attrs{"RedriveAllowPolicy": `{"redrivePermission":"byQueue","sourceQueueArns":["` + arn + c.queue + `"]}`}, nil)
-		c.update(t, id, attrs{"RedrivePolicy": `{"deadLetterTargetArn":"` + arn + c.queue + `-dlq","maxReceiveCount":5}`}, nil)
-		c.update(t, id, attrs{"RedrivePolicy": ""}, nil)
-		c.update(t, dlq, attrs{"RedriveAllowPolicy": ""}, nil)
-	}},
-	{name: "Encryption", run: func(t *testing.T, c *replayClient) {
-		id := c.apply(t, c.queue, attrs{"KmsMasterKeyId": "alias/aws/sqs", "KmsDataKeyReusePeriodSeconds": "600"}, nil)
-		c.wantNoDrift(t, id, attrs{"SqsManagedSseEnabled": "false"}, nil)
-		c.rootJSON(t, "SetQueueAttributes", `{"Attributes":{"KmsMasterKeyId":"","KmsDataKeyReusePeriodSeconds":"300"},"QueueUrl":"$U$"}`, "U", id).wantVoid(t, "SetQueueAttributes")
-		c.wantNoDrift(t, id, attrs{"KmsMasterKeyId": "", "KmsDataKeyReusePeriodSeconds": "", "SqsManagedSseEnabled": "false"}, nil)
-		c.update(t, id, attrs{"SqsManagedSseEnabled": "true"}, nil)
-	}},
-	{name: "DataSource", run: func(t *testing.T, c *replayClient) {
-		c.rootJSON(t, "GetQueueUrl", `{"QueueName":"$QUEUE$"}`).wantNoQueue(t)
-		id := c.apply(t, c.queue, attrs{}, attrs{"k": "v"})
-		if got := decode[urlResponse](t, c.rootJSON(t, "GetQueueUrl", `{"QueueName":"$QUEUE$"}`)); got.QueueUrl != id {
-			t.Errorf("CreateQueue returned %s and GetQueueUrl %s, want the same URL", id, got.QueueUrl)
-		}
-		got := decode[attributesResponse](t, c.rootJSON(t, "GetQueueAttributes", `{"AttributeNames":["QueueArn"],"QueueUrl":"$U$"}`, "U", id)).Attributes
-		if len(got) != 1 || got["QueueArn"] != "arn:aws:sqs:us-east-1:"+c.account+":"+c.queue {
-			t.Errorf("GetQueueAttributes = %v, want only the QueueArn of %s", got, c.queue)
-		}
-		list := decode[struct{ QueueUrls []string }](t, c.rootJSON(t, "ListQueues", `{"QueueNamePrefix":"$QUEUE$"}`)).QueueUrls
-		if !slices.Equal(list, []string{id}) {
-			t.Errorf("ListQueues = %q, want only %s", list, id)
-		}
-	}},
-	{name: "DestroyAndCreateAgain", bubble: true, run: func(t *testing.T, c *replayClient) {
-		id := c.apply(t, c.queue, attrs{"DelaySeconds": "5"}, nil)
-		c.rootJSON(t, "DeleteQueue", `{"QueueUrl":"$U$"}`, "U", id).wantVoid(t, "DeleteQueue")
-		for range 15 {
-			c.rootJSON(t, "GetQueueAttributes", `{"AttributeNames":["All"],"QueueUrl":"$U$"}`, "U", id).wantNoQueue(t)
-			time.Sleep(3 * time.Second)
-		}
-		c.rootJSON(t, "CreateQueue", `{"QueueName":"$QUEUE$"}`).wantFault(t, 400, "com.amazonaws.sqs#QueueDeletedRecently", "AWS.SimpleQueueService.QueueDeletedRecently;Sender")
-		time.Sleep(20 * time.Second)
-		c.apply(t, c.queue, attrs{"DelaySeconds": "0"}, nil)
-	}},
-	{name: "ExistingQueue", run: func(t *testing.T, c *replayClient) {
-		c.apply(t, c.queue, attrs{"DelaySeconds": "5"}, nil)
-		c.rootJSON(t, "CreateQueue", `{"Attributes":{"DelaySeconds":"6"},"QueueName":"$QUEUE$"}`).wantFault(t, 400, "com.amazonaws.sqs#QueueNameExists", "QueueAlreadyExists;Sender")
-	}},
+	{
+		name: "StandardQueue",
+		run: func(t *testing.T, c *replayClient) {
+			defaults := attrs{"DelaySeconds": "0", "MaximumMessageSize": "262144", "MessageRetentionPeriod": "345600", "ReceiveMessageWaitTimeSeconds": "0", "VisibilityTimeout": "30"}
+			id := c.apply(t, c.queue, defaults, attrs{"Environment": "dev", "Name": "q"})
+			c.update(t, id, attrs{"DelaySeconds": "90", "MaximumMessageSize": "2048", "MessageRetentionPeriod": "86400", "ReceiveMessageWaitTimeSeconds": "10", "VisibilityTimeout": "60"}, attrs{"Environment": "dev", "Name": "q"})
+			// Tags change by taking old keys away and writing new ones.
+			c.rootJSON(t, "UntagQueue", `{"QueueUrl":"$U$","TagKeys":["Name"]}`, "U", id).wantVoid(t, "UntagQueue")
+			c.rootJSON(t, "TagQueue", `{"QueueUrl":"$U$","Tags":{"Environment":"prod"}}`, "U", id).wantVoid(t, "TagQueue")
+			c.wantNoDrift(t, id, nil, attrs{"Environment": "prod"})
+		},
+	},
+	{
+		name: "FIFOQueue",
+		run: func(t *testing.T, c *replayClient) {
+			id := c.apply(t, c.queue+".fifo", attrs{"FifoQueue": "true", "ContentBasedDeduplication": "true", "DeduplicationScope": "messageGroup", "FifoThroughputLimit": "perMessageGroupId"}, nil)
+			c.update(t, id, attrs{"ContentBasedDeduplication": "false", "DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue"}, nil)
+		},
+	},
+	{
+		name: "QueuePolicy",
+		run: func(t *testing.T, c *replayClient) {
+			arn := "arn:aws:sqs:us-east-1:" + c.account + ":" + c.queue
+			id := c.apply(t, c.queue, attrs{"Policy": policyFor(arn)}, nil)
+			c.update(t, id, attrs{"Policy": ""}, nil)
+			// The resource for policies reads this one attribute.
+			c.update(t, id, attrs{"Policy": policyFor(arn)}, nil)
+			got := decode[attributesResponse](t, c.rootJSON(t, "GetQueueAttributes", `{"AttributeNames":["Policy"],"QueueUrl":"$U$"}`, "U", id)).Attributes
+			if len(got) != 1 || !sameValue(got["Policy"], policyFor(arn)) {
+				t.Errorf("GetQueueAttributes = %v, want only the Policy %s", got, policyFor(arn))
+			}
+		},
+	},
+	{
+		name: "DeadLetterQueue",
+		run: func(t *testing.T, c *replayClient) {
+			arn := "arn:aws:sqs:us-east-1:" + c.account + ":"
+			dlq := c.apply(t, c.queue+"-dlq", attrs{}, nil)
+			id := c.apply(t, c.queue, attrs{"RedrivePolicy": `{"deadLetterTargetArn":"` + arn + c.queue + `-dlq","maxReceiveCount":4}`}, nil)
+			c.update(t, dlq, attrs{"RedriveAllowPolicy": `{"redrivePermission":"byQueue","sourceQueueArns":["` + arn + c.queue + `"]}`}, nil)
+			c.update(t, id, attrs{"RedrivePolicy": `{"deadLetterTargetArn":"` + arn + c.queue + `-dlq","maxReceiveCount":5}`}, nil)
+			c.update(t, id, attrs{"RedrivePolicy": ""}, nil)
+			c.update(t, dlq, attrs{"RedriveAllowPolicy": ""}, nil)
+		},
+	},
+	{
+		name: "Encryption",
+		run: func(t *testing.T, c *replayClient) {
+			id := c.apply(t, c.queue, attrs{"KmsMasterKeyId": "alias/aws/sqs", "KmsDataKeyReusePeriodSeconds": "600"}, nil)
+			c.wantNoDrift(t, id, attrs{"SqsManagedSseEnabled": "false"}, nil)
+			c.rootJSON(t, "SetQueueAttributes", `{"Attributes":{"KmsMasterKeyId":"","KmsDataKeyReusePeriodSeconds":"300"},"QueueUrl":"$U$"}`, "U", id).wantVoid(t, "SetQueueAttributes")
+			c.wantNoDrift(t, id, attrs{"KmsMasterKeyId": "", "KmsDataKeyReusePeriodSeconds": "", "SqsManagedSseEnabled": "false"}, nil)
+			c.update(t, id, attrs{"SqsManagedSseEnabled": "true"}, nil)
+		},
+	},
+	{
+		name: "DataSource",
+		run: func(t *testing.T, c *replayClient) {
+			c.rootJSON(t, "GetQueueUrl", `{"QueueName":"$QUEUE$"}`).wantNoQueue(t)
+			id := c.apply(t, c.queue, attrs{}, attrs{"k": "v"})
+			if got := decode[urlResponse](t, c.rootJSON(t, "GetQueueUrl", `{"QueueName":"$QUEUE$"}`)); got.QueueUrl != id {
+				t.Errorf("CreateQueue returned %s and GetQueueUrl %s, want the same URL", id, got.QueueUrl)
+			}
+			got := decode[attributesResponse](t, c.rootJSON(t, "GetQueueAttributes", `{"AttributeNames":["QueueArn"],"QueueUrl":"$U$"}`, "U", id)).Attributes
+			if len(got) != 1 || got["QueueArn"] != "arn:aws:sqs:us-east-1:"+c.account+":"+c.queue {
+				t.Errorf("GetQueueAttributes = %v, want only the QueueArn of %s", got, c.queue)
+			}
+			list := decode[struct{ QueueUrls []string }](t, c.rootJSON(t, "ListQueues", `{"QueueNamePrefix":"$QUEUE$"}`)).QueueUrls
+			if !slices.Equal(list, []string{id}) {
+				t.Errorf("ListQueues = %q, want only %s", list, id)
+			}
+		},
+	},
+	{
+		name:   "DestroyAndCreateAgain",
+		bubble: true,
+		run: func(t *testing.T, c *replayClient) {
+			id := c.apply(t, c.queue, attrs{"DelaySeconds": "5"}, nil)
+			c.rootJSON(t, "DeleteQueue", `{"QueueUrl":"$U$"}`, "U", id).wantVoid(t, "DeleteQueue")
+			for range 15 {
+				c.rootJSON(t, "GetQueueAttributes", `{"AttributeNames":["All"],"QueueUrl":"$U$"}`, "U", id).wantNoQueue(t)
+				time.Sleep(3 * time.Second)
+			}
+			c.rootJSON(t, "CreateQueue", `{"QueueName":"$QUEUE$"}`).wantFault(t, 400, "com.amazonaws.sqs#QueueDeletedRecently", "AWS.SimpleQueueService.QueueDeletedRecently;Sender")
+			time.Sleep(20 * time.Second)
+			c.apply(t, c.queue, attrs{"DelaySeconds": "0"}, nil)
+		},
+	},
+	{
+		name: "ExistingQueue",
+		run: func(t *testing.T, c *replayClient) {
+			c.apply(t, c.queue, attrs{"DelaySeconds": "5"}, nil)
+			c.rootJSON(t, "CreateQueue", `{"Attributes":{"DelaySeconds":"6"},"QueueName":"$QUEUE$"}`).wantFault(t, 400, "com.amazonaws.sqs#QueueNameExists", "QueueAlreadyExists;Sender")
+		},
+	},
 }

@@ -40,8 +40,13 @@ const day = 24 * time.Hour
 
 // jumps are the changes of the wall clock to test.
 var jumps = map[string]time.Duration{
-	"BackMinutes": -5 * time.Minute, "BackHours": -3 * time.Hour, "BackDays": -10 * day,
-	"AheadSeconds": 10 * time.Second, "AheadMinutes": 6 * time.Minute, "AheadHours": 3 * time.Hour, "AheadDays": 3 * day,
+	"BackMinutes":  -5 * time.Minute,
+	"BackHours":    -3 * time.Hour,
+	"BackDays":     -10 * day,
+	"AheadSeconds": 10 * time.Second,
+	"AheadMinutes": 6 * time.Minute,
+	"AheadHours":   3 * time.Hour,
+	"AheadDays":    3 * day,
 }
 
 // After a clock jump, each message is delivered once, not much late, and not early if the clock was set

@@ -118,13 +118,21 @@ func TestRestartKeepsAttributesAndTags(t *testing.T) {
 		k.createNamed(t, "dlq", nil)
 		k.createNamed(t, "dlq.fifo", attrs{"FifoQueue": "true"})
 		common := attrs{
-			"VisibilityTimeout": "69", "ReceiveMessageWaitTimeSeconds": "1", "MessageRetentionPeriod": "604800", "MaximumMessageSize": "2048",
-			"KmsMasterKeyId": "k", "KmsDataKeyReusePeriodSeconds": "86400", "RedriveAllowPolicy": `{"redrivePermission":"denyAll"}`,
-			"Policy": `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"sqs:*","Resource":"*"}]}`,
+			"VisibilityTimeout":             "69",
+			"ReceiveMessageWaitTimeSeconds": "1",
+			"MessageRetentionPeriod":        "604800",
+			"MaximumMessageSize":            "2048",
+			"KmsMasterKeyId":                "k",
+			"KmsDataKeyReusePeriodSeconds":  "86400",
+			"RedriveAllowPolicy":            `{"redrivePermission":"denyAll"}`,
+			"Policy":                        `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"sqs:*","Resource":"*"}]}`,
 		}
 		fifo := attrs{
-			"FifoQueue": "true", "ContentBasedDeduplication": "true", "DeduplicationScope": "messageGroup", "FifoThroughputLimit": "perMessageGroupId",
-			"RedrivePolicy": redriveTo(k.arn(t, "dlq.fifo"), 5),
+			"FifoQueue":                 "true",
+			"ContentBasedDeduplication": "true",
+			"DeduplicationScope":        "messageGroup",
+			"FifoThroughputLimit":       "perMessageGroupId",
+			"RedrivePolicy":             redriveTo(k.arn(t, "dlq.fifo"), 5),
 		}
 		standard := attrs{"RedrivePolicy": redriveTo(k.arn(t, "dlq"), 5)}
 		for name, value := range common {

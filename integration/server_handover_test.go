@@ -93,7 +93,11 @@ func TestRestartsWithSocketActivationFailNoCall(t *testing.T) {
 	r := start(binary)
 	url := r.URL()
 	newClient := func() *sqs.Client {
-		return sqs.New(sqs.Options{BaseEndpoint: &url, Region: "us-east-1", Credentials: credentials.NewStaticCredentialsProvider("test", "test", "")})
+		return sqs.New(sqs.Options{
+			BaseEndpoint: &url,
+			Region:       "us-east-1",
+			Credentials:  credentials.NewStaticCredentialsProvider("test", "test", ""),
+		})
 	}
 	queue, err := newClient().CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("jobs")})
 	if err != nil {

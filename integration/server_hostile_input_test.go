@@ -9,8 +9,13 @@ import (
 
 // expectedHeaders are the headers that responses may have, apart from CORS headers.
 var expectedHeaders = map[string]bool{
-	"Connection": true, "Content-Length": true, "Content-Type": true, "Date": true, "Allow": true,
-	http.CanonicalHeaderKey("x-amzn-RequestId"): true, http.CanonicalHeaderKey("x-amzn-query-error"): true,
+	"Connection":     true,
+	"Content-Length": true,
+	"Content-Type":   true,
+	"Date":           true,
+	"Allow":          true,
+	http.CanonicalHeaderKey("x-amzn-RequestId"):   true,
+	http.CanonicalHeaderKey("x-amzn-query-error"): true,
 }
 
 // wantOwnHeaders checks that nobody put a header into a response.

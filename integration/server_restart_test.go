@@ -93,15 +93,22 @@ func TestRestartChangesNothing(t *testing.T) {
 	e := newEnv(t, p.testServer(), wireJSON)
 	target := e.attributes(t, e.createNamed(t, "target", nil), "QueueArn")["QueueArn"]
 	given := attrs{
-		"VisibilityTimeout": "6969", "DelaySeconds": "1", "ReceiveMessageWaitTimeSeconds": "1", "MessageRetentionPeriod": "604800",
-		"MaximumMessageSize": "2048", "RedrivePolicy": `{"deadLetterTargetArn":"` + target + `","maxReceiveCount":5}`,
-		"Policy": `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"sqs:*","Resource":"*"}]}`, "KmsMasterKeyId": "k",
+		"VisibilityTimeout":             "6969",
+		"DelaySeconds":                  "1",
+		"ReceiveMessageWaitTimeSeconds": "1",
+		"MessageRetentionPeriod":        "604800",
+		"MaximumMessageSize":            "2048",
+		"RedrivePolicy":                 `{"deadLetterTargetArn":"` + target + `","maxReceiveCount":5}`,
+		"Policy":                        `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"sqs:*","Resource":"*"}]}`,
+		"KmsMasterKeyId":                "k",
 	}
 	url := e.createNamed(t, "all", given)
 	e.call(t, "TagQueue", args{"QueueUrl": url, "Tags": attrs{"k": "v", "empty": ""}}).wantOK(t)
 
 	e.call(t, "SendMessage", args{
-		"QueueUrl": url, "MessageBody": "received twice", "DelaySeconds": 0,
+		"QueueUrl":          url,
+		"MessageBody":       "received twice",
+		"DelaySeconds":      0,
 		"MessageAttributes": map[string]args{"a": {"DataType": "Binary.x", "BinaryValue": "AAECAw=="}},
 	}).wantOK(t)
 	first := e.receiveOne(t, url)

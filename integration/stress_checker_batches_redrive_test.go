@@ -293,21 +293,29 @@ func TestStressCheckerValidatesDeadLetters(t *testing.T) {
 	}
 
 	// A task must not move a message that was dead-lettered after the task started.
-	all["TaskMovesLaterDeadLetter"] = scripted{legal: false, queue: q, build: func(s *script) {
-		moved(s)
-		s.then(peeks(1), named("a", 2, "j"))
-		s.then(peeks(1), delivers())
-		s.then(receives(1), named("a", 3, "k"))
-	}}
-	all["GroupReorderedByATask"] = scripted{legal: false, queue: line, build: func(s *script) {
-		s.then(sendsTo("a1", "a"), stored("1"))
-		s.then(sendsTo("a2", "a"), stored("2"))
-		s.then(peeks(2), delivers(delivery{body: "a1", handle: 1, id: ""}, delivery{body: "a2", handle: 2, id: ""}))
-		s.then(peeks(2), delivers())
-		s.then(at(deadLine, starting), good)
-		s.then(at(deadLine, listing), taskStatus("COMPLETED", 2, 2))
-		s.then(receives(2), delivers(delivery{body: "a2", handle: 3, id: ""}, delivery{body: "a1", handle: 4, id: ""}))
-	}}
+	all["TaskMovesLaterDeadLetter"] = scripted{
+		legal: false,
+		queue: q,
+		build: func(s *script) {
+			moved(s)
+			s.then(peeks(1), named("a", 2, "j"))
+			s.then(peeks(1), delivers())
+			s.then(receives(1), named("a", 3, "k"))
+		},
+	}
+	all["GroupReorderedByATask"] = scripted{
+		legal: false,
+		queue: line,
+		build: func(s *script) {
+			s.then(sendsTo("a1", "a"), stored("1"))
+			s.then(sendsTo("a2", "a"), stored("2"))
+			s.then(peeks(2), delivers(delivery{body: "a1", handle: 1, id: ""}, delivery{body: "a2", handle: 2, id: ""}))
+			s.then(peeks(2), delivers())
+			s.then(at(deadLine, starting), good)
+			s.then(at(deadLine, listing), taskStatus("COMPLETED", 2, 2))
+			s.then(receives(2), delivers(delivery{body: "a2", handle: 3, id: ""}, delivery{body: "a1", handle: 4, id: ""}))
+		},
+	}
 
 	runScripts(t, all)
 }

@@ -55,7 +55,12 @@ type handleUse struct {
 }
 
 func newLifecycleHistory() *lifecycleHistory {
-	return &lifecycleHistory{removals: map[string][]span{}, deletions: map[string][]span{}, sends: map[string][]recordedSend{}, issued: map[string]span{}}
+	return &lifecycleHistory{
+		removals:  map[string][]span{},
+		deletions: map[string][]span{},
+		sends:     map[string][]recordedSend{},
+		issued:    map[string]span{},
+	}
 }
 
 // tick advances the logical clock and returns its value.

@@ -53,7 +53,12 @@ type baseQueue struct {
 }
 
 func (q *baseQueue) copy() baseQueue {
-	n := baseQueue{messages: slices.Clone(q.messages), handles: maps.Clone(q.handles), maxReceiveCount: q.maxReceiveCount, deadLetters: nil}
+	n := baseQueue{
+		messages:        slices.Clone(q.messages),
+		handles:         maps.Clone(q.handles),
+		maxReceiveCount: q.maxReceiveCount,
+		deadLetters:     nil,
+	}
 	if n.handles == nil {
 		n.handles = map[int]string{}
 	}

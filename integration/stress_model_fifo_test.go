@@ -33,7 +33,14 @@ type attemptEntry struct {
 }
 
 func (q *fifoModel) clone() queueModel {
-	n := &fifoModel{baseQueue: q.baseQueue.copy(), readyGroups: slices.Clone(q.readyGroups), sent: maps.Clone(q.sent), tries: maps.Clone(q.tries), number: q.number, unordered: 0}
+	n := &fifoModel{
+		baseQueue:   q.baseQueue.copy(),
+		readyGroups: slices.Clone(q.readyGroups),
+		sent:        maps.Clone(q.sent),
+		tries:       maps.Clone(q.tries),
+		number:      q.number,
+		unordered:   0,
+	}
 	if n.sent == nil {
 		n.sent = map[string]entryResult{}
 		n.tries = map[string][]attemptEntry{}

@@ -101,7 +101,11 @@ func (r *recorder) perform(t *testing.T, e *env, client int, s step, handles ...
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.history = append(r.history, porcupine.Operation{
-		ClientId: client, Input: s, Call: int64(call), Output: a, Return: int64(end),
+		ClientId: client,
+		Input:    s,
+		Call:     int64(call),
+		Output:   a,
+		Return:   int64(end),
 	})
 	return a
 }
@@ -109,9 +113,16 @@ func (r *recorder) perform(t *testing.T, e *env, client int, s step, handles ...
 // action is the action of a step.
 func (s step) action() string {
 	action := map[string]string{
-		"send": "SendMessage", "receive": "ReceiveMessage", "delete": "DeleteMessage", "change": "ChangeMessageVisibility",
-		"count": "GetQueueAttributes", "purge": "PurgeQueue", "remove": "DeleteQueue", "create": "CreateQueue",
-		"move": "StartMessageMoveTask", "tasks": "ListMessageMoveTasks",
+		"send":    "SendMessage",
+		"receive": "ReceiveMessage",
+		"delete":  "DeleteMessage",
+		"change":  "ChangeMessageVisibility",
+		"count":   "GetQueueAttributes",
+		"purge":   "PurgeQueue",
+		"remove":  "DeleteQueue",
+		"create":  "CreateQueue",
+		"move":    "StartMessageMoveTask",
+		"tasks":   "ListMessageMoveTasks",
 	}[s.do]
 	if len(s.entries)+len(s.handles) > 1 {
 		action += "Batch"

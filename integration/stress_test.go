@@ -62,8 +62,13 @@ func TestStressAllActions(t *testing.T) { //nolint:paralleltest // it looks for 
 	url, stop := startStressServer(t, data, &log)
 	s := &testServer{url: url, host: strings.TrimPrefix(url, "http://")}
 	w := &stressTest{
-		t: t, base: newEnv(t, s, wireJSON), sent: map[string]bool{}, removed: map[string]bool{},
-		handles: map[string][]message{}, tasks: map[string][]string{}, responses: map[string]int{},
+		t:         t,
+		base:      newEnv(t, s, wireJSON),
+		sent:      map[string]bool{},
+		removed:   map[string]bool{},
+		handles:   map[string][]message{},
+		tasks:     map[string][]string{},
+		responses: map[string]int{},
 		lifecycle: newLifecycleHistory(),
 	}
 	w.createQueues()
@@ -136,7 +141,12 @@ func (s *stressTest) runClients(random *rand.Rand) {
 
 	var work sync.WaitGroup
 	for i := range stressWorkers {
-		c := &stressWorker{stressTest: s, e: s.base.withProtocol(s.t, wires[i%2]), random: rand.New(rand.NewPCG(random.Uint64(), 0)), name: fmt.Sprint(i)}
+		c := &stressWorker{
+			stressTest: s,
+			e:          s.base.withProtocol(s.t, wires[i%2]),
+			random:     rand.New(rand.NewPCG(random.Uint64(), 0)),
+			name:       fmt.Sprint(i),
+		}
 		s.worker = append(s.worker, c)
 		work.Go(func() {
 			for n := 0; time.Now().Before(end) || time.Now().Before(late) && !s.allActionsSucceeded(); n++ {

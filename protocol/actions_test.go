@@ -25,28 +25,41 @@ func actionCases() map[protocol.Operation]actionCase {
 	}
 	system := map[string]sqs.MessageAttributeValue{"AWSTraceHeader": {DataType: new("String"), StringValue: new("Root=1-5759e988")}}
 	failed := []sqs.BatchResultErrorEntry{
-		{ID: new("b"), SenderFault: new(true), Code: new("ReceiptHandleIsInvalid"), Message: new("The input receipt handle is invalid.")},
+		{
+			ID:          new("b"),
+			SenderFault: new(true),
+			Code:        new("ReceiptHandleIsInvalid"),
+			Message:     new("The input receipt handle is invalid."),
+		},
 		{ID: new("c"), SenderFault: new(false), Code: new("InternalFailure")},
 	}
 	return map[protocol.Operation]actionCase{
 		sqs.AddPermission: {input: &sqs.AddPermissionInput{
-			QueueURL: queue, Label: new("share"), AWSAccountIDs: []string{"111122223333", "444455556666"},
-			Actions: []string{"SendMessage", "ReceiveMessage"},
+			QueueURL:      queue,
+			Label:         new("share"),
+			AWSAccountIDs: []string{"111122223333", "444455556666"},
+			Actions:       []string{"SendMessage", "ReceiveMessage"},
 		}},
 		sqs.CancelMessageMoveTask: {
 			input:  &sqs.CancelMessageMoveTaskInput{TaskHandle: new("dGFzaw==")},
 			output: &sqs.CancelMessageMoveTaskOutput{ApproximateNumberOfMessagesMoved: new(int64(5_000_000_000))},
 		},
 		sqs.ChangeMessageVisibility: {input: &sqs.ChangeMessageVisibilityInput{
-			QueueURL: queue, ReceiptHandle: new("AQEB+/w=="), VisibilityTimeout: new(int32(0)),
+			QueueURL:          queue,
+			ReceiptHandle:     new("AQEB+/w=="),
+			VisibilityTimeout: new(int32(0)),
 		}},
 		sqs.ChangeMessageVisibilityBatch: {
-			input: &sqs.ChangeMessageVisibilityBatchInput{QueueURL: queue, Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
-				{ID: new("a"), ReceiptHandle: new("h1"), VisibilityTimeout: new(int32(30))},
-				{ID: new("b"), ReceiptHandle: new("h2")},
-			}},
+			input: &sqs.ChangeMessageVisibilityBatchInput{
+				QueueURL: queue,
+				Entries: []sqs.ChangeMessageVisibilityBatchRequestEntry{
+					{ID: new("a"), ReceiptHandle: new("h1"), VisibilityTimeout: new(int32(30))},
+					{ID: new("b"), ReceiptHandle: new("h2")},
+				},
+			},
 			output: &sqs.ChangeMessageVisibilityBatchOutput{
-				Successful: []sqs.ChangeMessageVisibilityBatchResultEntry{{ID: new("a")}}, Failed: failed,
+				Successful: []sqs.ChangeMessageVisibilityBatchResultEntry{{ID: new("a")}},
+				Failed:     failed,
 			},
 		},
 		sqs.CreateQueue: {
@@ -59,16 +72,21 @@ func actionCases() map[protocol.Operation]actionCase {
 		},
 		sqs.DeleteMessage: {input: &sqs.DeleteMessageInput{QueueURL: queue, ReceiptHandle: new("AQEB+/w==")}},
 		sqs.DeleteMessageBatch: {
-			input: &sqs.DeleteMessageBatchInput{QueueURL: queue, Entries: []sqs.DeleteMessageBatchRequestEntry{
-				{ID: new("a"), ReceiptHandle: new("h1")}, {ID: new("b"), ReceiptHandle: new("h2")},
-			}},
+			input: &sqs.DeleteMessageBatchInput{
+				QueueURL: queue,
+				Entries: []sqs.DeleteMessageBatchRequestEntry{
+					{ID: new("a"), ReceiptHandle: new("h1")}, {ID: new("b"), ReceiptHandle: new("h2")},
+				},
+			},
 			output: &sqs.DeleteMessageBatchOutput{Successful: []sqs.DeleteMessageBatchResultEntry{{ID: new("a")}}, Failed: failed},
 		},
 		sqs.DeleteQueue: {input: &sqs.DeleteQueueInput{QueueURL: queue}},
 		sqs.GetQueueAttributes: {
 			input: &sqs.GetQueueAttributesInput{QueueURL: queue, AttributeNames: []string{"VisibilityTimeout", "QueueArn"}},
 			output: &sqs.GetQueueAttributesOutput{Attributes: map[string]string{
-				"VisibilityTimeout": "30", "QueueArn": arn + "orders", "Policy": `{"Version":"2012-10-17"}`,
+				"VisibilityTimeout": "30",
+				"QueueArn":          arn + "orders",
+				"Policy":            `{"Version":"2012-10-17"}`,
 			}},
 		},
 		sqs.GetQueueURL: {
@@ -82,12 +100,20 @@ func actionCases() map[protocol.Operation]actionCase {
 		sqs.ListMessageMoveTasks: {
 			input: &sqs.ListMessageMoveTasksInput{SourceARN: new(arn + "dead"), MaxResults: new(int32(5))},
 			output: &sqs.ListMessageMoveTasksOutput{Results: []sqs.ListMessageMoveTasksResultEntry{{
-				TaskHandle: new("dGFzaw=="), Status: new("RUNNING"), SourceARN: new(arn + "dead"), DestinationARN: new(arn + "orders"),
-				MaxNumberOfMessagesPerSecond: new(int32(50)), ApproximateNumberOfMessagesMoved: new(int64(0)),
-				ApproximateNumberOfMessagesToMove: new(int64(12)), StartedTimestamp: new(int64(1764460800000)),
+				TaskHandle:                        new("dGFzaw=="),
+				Status:                            new("RUNNING"),
+				SourceARN:                         new(arn + "dead"),
+				DestinationARN:                    new(arn + "orders"),
+				MaxNumberOfMessagesPerSecond:      new(int32(50)),
+				ApproximateNumberOfMessagesMoved:  new(int64(0)),
+				ApproximateNumberOfMessagesToMove: new(int64(12)),
+				StartedTimestamp:                  new(int64(1764460800000)),
 			}, {
-				Status: new("FAILED"), SourceARN: new(arn + "dead"), ApproximateNumberOfMessagesMoved: new(int64(7)),
-				FailureReason: new("AccessDenied"), StartedTimestamp: new(int64(1764460700000)),
+				Status:                           new("FAILED"),
+				SourceARN:                        new(arn + "dead"),
+				ApproximateNumberOfMessagesMoved: new(int64(7)),
+				FailureReason:                    new("AccessDenied"),
+				StartedTimestamp:                 new(int64(1764460700000)),
 			}}},
 		},
 		sqs.ListQueueTags: {
@@ -101,54 +127,89 @@ func actionCases() map[protocol.Operation]actionCase {
 		sqs.PurgeQueue: {input: &sqs.PurgeQueueInput{QueueURL: queue}},
 		sqs.ReceiveMessage: {
 			input: &sqs.ReceiveMessageInput{
-				QueueURL: queue, AttributeNames: []string{"SenderId"}, MessageSystemAttributeNames: []string{"All"},
-				MessageAttributeNames: []string{"color", "col.*"}, MaxNumberOfMessages: new(int32(10)),
-				VisibilityTimeout: new(int32(0)), WaitTimeSeconds: new(int32(20)), ReceiveRequestAttemptID: new("try-1"),
+				QueueURL:                    queue,
+				AttributeNames:              []string{"SenderId"},
+				MessageSystemAttributeNames: []string{"All"},
+				MessageAttributeNames:       []string{"color", "col.*"},
+				MaxNumberOfMessages:         new(int32(10)),
+				VisibilityTimeout:           new(int32(0)),
+				WaitTimeSeconds:             new(int32(20)),
+				ReceiveRequestAttemptID:     new("try-1"),
 			},
 			output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{
 				{
-					MessageID: new("0f8fad5b-d9cb-469f-a165-70867728950e"), ReceiptHandle: new("AQEB+/w=="), Body: new(trickyBody),
-					MD5OfBody: new(hexMD5(trickyBody)), Attributes: map[string]string{"SentTimestamp": "1764460800000", "ApproximateReceiveCount": "1"},
-					MD5OfMessageAttributes: new(sqs.MD5OfAttributes(attributes)), MessageAttributes: attributes,
+					MessageID:              new("0f8fad5b-d9cb-469f-a165-70867728950e"),
+					ReceiptHandle:          new("AQEB+/w=="),
+					Body:                   new(trickyBody),
+					MD5OfBody:              new(hexMD5(trickyBody)),
+					Attributes:             map[string]string{"SentTimestamp": "1764460800000", "ApproximateReceiveCount": "1"},
+					MD5OfMessageAttributes: new(sqs.MD5OfAttributes(attributes)),
+					MessageAttributes:      attributes,
 				},
-				{MessageID: new("7c9e6679-7425-40de-944b-e07fc1f90ae7"), ReceiptHandle: new("AQEB"), Body: new("two"), MD5OfBody: new(hexMD5("two"))},
+				{
+					MessageID:     new("7c9e6679-7425-40de-944b-e07fc1f90ae7"),
+					ReceiptHandle: new("AQEB"),
+					Body:          new("two"),
+					MD5OfBody:     new(hexMD5("two")),
+				},
 			}},
 		},
 		sqs.RemovePermission: {input: &sqs.RemovePermissionInput{QueueURL: queue, Label: new("share")}},
 		sqs.SendMessage: {
 			input: &sqs.SendMessageInput{
-				QueueURL: queue, MessageBody: new(trickyBody), DelaySeconds: new(int32(900)), MessageAttributes: attributes,
-				MessageSystemAttributes: system, MessageDeduplicationID: new("d1"), MessageGroupID: new("g1"),
+				QueueURL:                queue,
+				MessageBody:             new(trickyBody),
+				DelaySeconds:            new(int32(900)),
+				MessageAttributes:       attributes,
+				MessageSystemAttributes: system,
+				MessageDeduplicationID:  new("d1"),
+				MessageGroupID:          new("g1"),
 			},
 			output: &sqs.SendMessageOutput{
-				MD5OfMessageBody: new(hexMD5(trickyBody)), MD5OfMessageAttributes: new(sqs.MD5OfAttributes(attributes)),
-				MD5OfMessageSystemAttributes: new(sqs.MD5OfAttributes(system)), MessageID: new("0f8fad5b-d9cb-469f-a165-70867728950e"),
-				SequenceNumber: new("18849496460467696128"),
+				MD5OfMessageBody:             new(hexMD5(trickyBody)),
+				MD5OfMessageAttributes:       new(sqs.MD5OfAttributes(attributes)),
+				MD5OfMessageSystemAttributes: new(sqs.MD5OfAttributes(system)),
+				MessageID:                    new("0f8fad5b-d9cb-469f-a165-70867728950e"),
+				SequenceNumber:               new("18849496460467696128"),
 			},
 		},
 		sqs.SendMessageBatch: {
-			input: &sqs.SendMessageBatchInput{QueueURL: queue, Entries: []sqs.SendMessageBatchRequestEntry{
-				{
-					ID: new("a"), MessageBody: new(trickyBody), DelaySeconds: new(int32(0)), MessageAttributes: attributes,
-					MessageSystemAttributes: system, MessageDeduplicationID: new("d1"), MessageGroupID: new("g1"),
+			input: &sqs.SendMessageBatchInput{
+				QueueURL: queue,
+				Entries: []sqs.SendMessageBatchRequestEntry{
+					{
+						ID:                      new("a"),
+						MessageBody:             new(trickyBody),
+						DelaySeconds:            new(int32(0)),
+						MessageAttributes:       attributes,
+						MessageSystemAttributes: system,
+						MessageDeduplicationID:  new("d1"),
+						MessageGroupID:          new("g1"),
+					},
+					{ID: new("b"), MessageBody: new("two")},
 				},
-				{ID: new("b"), MessageBody: new("two")},
-			}},
+			},
 			output: &sqs.SendMessageBatchOutput{
 				Successful: []sqs.SendMessageBatchResultEntry{{
-					ID: new("a"), MessageID: new("0f8fad5b-d9cb-469f-a165-70867728950e"), MD5OfMessageBody: new(hexMD5(trickyBody)),
-					MD5OfMessageAttributes: new(sqs.MD5OfAttributes(attributes)), MD5OfMessageSystemAttributes: new(sqs.MD5OfAttributes(system)),
-					SequenceNumber: new("18849496460467696128"),
+					ID:                           new("a"),
+					MessageID:                    new("0f8fad5b-d9cb-469f-a165-70867728950e"),
+					MD5OfMessageBody:             new(hexMD5(trickyBody)),
+					MD5OfMessageAttributes:       new(sqs.MD5OfAttributes(attributes)),
+					MD5OfMessageSystemAttributes: new(sqs.MD5OfAttributes(system)),
+					SequenceNumber:               new("18849496460467696128"),
 				}},
 				Failed: failed,
 			},
 		},
 		sqs.SetQueueAttributes: {input: &sqs.SetQueueAttributesInput{
-			QueueURL: queue, Attributes: map[string]string{"VisibilityTimeout": "60", "Policy": ""},
+			QueueURL:   queue,
+			Attributes: map[string]string{"VisibilityTimeout": "60", "Policy": ""},
 		}},
 		sqs.StartMessageMoveTask: {
 			input: &sqs.StartMessageMoveTaskInput{
-				SourceARN: new(arn + "dead"), DestinationARN: new(arn + "orders"), MaxNumberOfMessagesPerSecond: new(int32(50)),
+				SourceARN:                    new(arn + "dead"),
+				DestinationARN:               new(arn + "orders"),
+				MaxNumberOfMessagesPerSecond: new(int32(50)),
 			},
 			output: &sqs.StartMessageMoveTaskOutput{TaskHandle: new("dGFzaw==")},
 		},

@@ -119,8 +119,11 @@ func BenchmarkEncode(b *testing.B) {
 	for i := range 10 {
 		name := fmt.Sprint("m", i)
 		received.Messages = append(received.Messages, sqs.Message{
-			MessageID: &id, ReceiptHandle: &handle, MD5OfBody: &digest, Body: &benchmarkBody,
-			Attributes: map[string]string{"SentTimestamp": "1764460800000", "ApproximateReceiveCount": "1"},
+			MessageID:     &id,
+			ReceiptHandle: &handle,
+			MD5OfBody:     &digest,
+			Body:          &benchmarkBody,
+			Attributes:    map[string]string{"SentTimestamp": "1764460800000", "ApproximateReceiveCount": "1"},
 		})
 		sent.Successful = append(sent.Successful, sqs.SendMessageBatchResultEntry{ID: &name, MessageID: &id, MD5OfMessageBody: &digest})
 		deleted.Successful = append(deleted.Successful, sqs.DeleteMessageBatchResultEntry{ID: &name})

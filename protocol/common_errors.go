@@ -8,69 +8,108 @@ const commonNamespace = "com.amazon.coral.service"
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/CommonErrors.html
 var (
 	InvalidParameterValue = &Kind{
-		Shape: "InvalidParameterValueException", Namespace: commonNamespace,
-		QueryCode: "InvalidParameterValue", Status: 400, Fault: Sender,
-		Message: "A parameter value is invalid.",
+		Shape:     "InvalidParameterValueException",
+		Namespace: commonNamespace,
+		QueryCode: "InvalidParameterValue",
+		Status:    400,
+		Fault:     Sender,
+		Message:   "A parameter value is invalid.",
 	}
 	MissingParameter = &Kind{
-		Shape: "MissingRequiredParameterException", Namespace: commonNamespace,
-		QueryCode: "MissingParameter", Status: 400, Fault: Sender,
-		Message: "A required parameter is missing.",
+		Shape:     "MissingRequiredParameterException",
+		Namespace: commonNamespace,
+		QueryCode: "MissingParameter",
+		Status:    400,
+		Fault:     Sender,
+		Message:   "A required parameter is missing.",
 	}
 	Serialization = &Kind{
-		Shape: "SerializationException", Namespace: commonNamespace,
-		QueryCode: "MalformedInput", Status: 400, Fault: Sender,
-		Message: "The request could not be read.",
+		Shape:     "SerializationException",
+		Namespace: commonNamespace,
+		QueryCode: "MalformedInput",
+		Status:    400,
+		Fault:     Sender,
+		Message:   "The request could not be read.",
 	}
 	UnknownOperation = &Kind{
-		Shape: "UnknownOperationException", Namespace: commonNamespace,
-		QueryCode: "InvalidAction", Status: 400, Fault: Sender,
-		Message: "The action is not valid for this endpoint.",
+		Shape:     "UnknownOperationException",
+		Namespace: commonNamespace,
+		QueryCode: "InvalidAction",
+		Status:    400,
+		Fault:     Sender,
+		Message:   "The action is not valid for this endpoint.",
 	}
 	AccessDenied = &Kind{
-		Shape: "AccessDeniedException", Namespace: commonNamespace,
-		QueryCode: "AccessDenied", Status: 403, Fault: Sender,
-		Message: "Access to the resource is denied.",
+		Shape:     "AccessDeniedException",
+		Namespace: commonNamespace,
+		QueryCode: "AccessDenied",
+		Status:    403,
+		Fault:     Sender,
+		Message:   "Access to the resource is denied.",
 	}
 	UnrecognizedClient = &Kind{
-		Shape: "UnrecognizedClientException", Namespace: commonNamespace,
-		QueryCode: "InvalidClientTokenId", Status: 403, Fault: Sender,
-		Message: "The security token included in the request is invalid.",
+		Shape:     "UnrecognizedClientException",
+		Namespace: commonNamespace,
+		QueryCode: "InvalidClientTokenId",
+		Status:    403,
+		Fault:     Sender,
+		Message:   "The security token included in the request is invalid.",
 	}
 	InvalidSignature = &Kind{
-		Shape: "InvalidSignatureException", Namespace: commonNamespace,
-		QueryCode: "SignatureDoesNotMatch", Status: 403, Fault: Sender,
-		Message: "The request signature does not match the one calculated for it.",
+		Shape:     "InvalidSignatureException",
+		Namespace: commonNamespace,
+		QueryCode: "SignatureDoesNotMatch",
+		Status:    403,
+		Fault:     Sender,
+		Message:   "The request signature does not match the one calculated for it.",
 	}
 	IncompleteSignature = &Kind{
-		Shape: "IncompleteSignatureException", Namespace: commonNamespace,
-		QueryCode: "IncompleteSignature", Status: 400, Fault: Sender,
-		Message: "The request signature is not complete.",
+		Shape:     "IncompleteSignatureException",
+		Namespace: commonNamespace,
+		QueryCode: "IncompleteSignature",
+		Status:    400,
+		Fault:     Sender,
+		Message:   "The request signature is not complete.",
 	}
 	ExpiredToken = &Kind{
-		Shape: "ExpiredTokenException", Namespace: commonNamespace,
-		QueryCode: "ExpiredToken", Status: 403, Fault: Sender,
-		Message: "The security token included in the request is expired.",
+		Shape:     "ExpiredTokenException",
+		Namespace: commonNamespace,
+		QueryCode: "ExpiredToken",
+		Status:    403,
+		Fault:     Sender,
+		Message:   "The security token included in the request is expired.",
 	}
 	MissingAuthenticationToken = &Kind{
-		Shape: "MissingAuthenticationTokenException", Namespace: commonNamespace,
-		QueryCode: "MissingAuthenticationToken", Status: 403, Fault: Sender,
-		Message: "The request must contain a signature.",
+		Shape:     "MissingAuthenticationTokenException",
+		Namespace: commonNamespace,
+		QueryCode: "MissingAuthenticationToken",
+		Status:    403,
+		Fault:     Sender,
+		Message:   "The request must contain a signature.",
 	}
 	Throttling = &Kind{
-		Shape: "ThrottlingException", Namespace: commonNamespace,
-		QueryCode: "ThrottlingException", Status: 400, Fault: Sender,
-		Message: "Rate exceeded.",
+		Shape:     "ThrottlingException",
+		Namespace: commonNamespace,
+		QueryCode: "ThrottlingException",
+		Status:    400,
+		Fault:     Sender,
+		Message:   "Rate exceeded.",
 	}
 	InternalFailure = &Kind{
-		Shape: "InternalFailure", Namespace: commonNamespace,
-		QueryCode: "InternalFailure", Status: 500, Fault: Receiver,
-		Message: "The request failed because of an internal error.",
+		Shape:     "InternalFailure",
+		Namespace: commonNamespace,
+		QueryCode: "InternalFailure",
+		Status:    500,
+		Fault:     Receiver,
+		Message:   "The request failed because of an internal error.",
 	}
 	ServiceUnavailable = &Kind{
-		Shape: "ServiceUnavailable", Namespace: commonNamespace,
-		QueryCode: "ServiceUnavailable", Status: 503, Fault: Receiver,
-		Message: "The service cannot take the request now; it can be tried again.",
+		Shape:     "ServiceUnavailable",
+		Namespace: commonNamespace,
+		QueryCode: "ServiceUnavailable",
+		Status:    503,
+		Fault:     Receiver,
+		Message:   "The service cannot take the request now; it can be tried again.",
 	}
 )
 

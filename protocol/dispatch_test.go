@@ -93,13 +93,19 @@ func TestDispatchErrors(t *testing.T) {
 			&protocol.Request{Method: "GET", Path: "/1/q", RawQuery: "Action=ListQueues"},
 			protocol.UnknownOperation.New("The action ListQueues is not valid for this endpoint."), sqs.ListQueues,
 		},
-		"ListOnRoot":         {&protocol.Request{Method: "GET", Path: "/", RawQuery: "Action=ListQueues"}, nil, sqs.ListQueues},
-		"ListOnEmptyPath":    {&protocol.Request{Method: "GET", RawQuery: "Action=ListQueues"}, nil, sqs.ListQueues},
-		"ListOnSlashes":      {&protocol.Request{Method: "GET", Path: "//", RawQuery: "Action=ListQueues"}, nil, sqs.ListQueues},
-		"GetUrlOnQueuePath":  {&protocol.Request{Method: "GET", Path: "/1/q", RawQuery: "Action=GetQueueUrl&QueueName=x"}, nil, sqs.GetQueueURL},
-		"JSONListOnPath":     {&protocol.Request{Method: "POST", Path: "/1/q", ContentType: "application/x-amz-json-1.0", Target: "AmazonSQS.ListQueues"}, nil, sqs.ListQueues},
-		"QueryErrorKnowsOp":  {formRequest("Action=SendMessage&DelaySeconds=x"), protocol.InvalidParameterValue.New("Value x for parameter DelaySeconds is invalid. Reason: Must be an integer of 32 bits."), sqs.SendMessage},
-		"PerlTargetWithForm": {&protocol.Request{Method: "POST", Path: "/1/q", ContentType: "application/x-www-form-urlencoded", Target: "AmazonSQSv20121105.SendMessage", Body: []byte("Action=SendMessage&MessageBody=x")}, nil, sqs.SendMessage},
+		"ListOnRoot":        {&protocol.Request{Method: "GET", Path: "/", RawQuery: "Action=ListQueues"}, nil, sqs.ListQueues},
+		"ListOnEmptyPath":   {&protocol.Request{Method: "GET", RawQuery: "Action=ListQueues"}, nil, sqs.ListQueues},
+		"ListOnSlashes":     {&protocol.Request{Method: "GET", Path: "//", RawQuery: "Action=ListQueues"}, nil, sqs.ListQueues},
+		"GetUrlOnQueuePath": {&protocol.Request{Method: "GET", Path: "/1/q", RawQuery: "Action=GetQueueUrl&QueueName=x"}, nil, sqs.GetQueueURL},
+		"JSONListOnPath":    {&protocol.Request{Method: "POST", Path: "/1/q", ContentType: "application/x-amz-json-1.0", Target: "AmazonSQS.ListQueues"}, nil, sqs.ListQueues},
+		"QueryErrorKnowsOp": {formRequest("Action=SendMessage&DelaySeconds=x"), protocol.InvalidParameterValue.New("Value x for parameter DelaySeconds is invalid. Reason: Must be an integer of 32 bits."), sqs.SendMessage},
+		"PerlTargetWithForm": {&protocol.Request{
+			Method:      "POST",
+			Path:        "/1/q",
+			ContentType: "application/x-www-form-urlencoded",
+			Target:      "AmazonSQSv20121105.SendMessage",
+			Body:        []byte("Action=SendMessage&MessageBody=x"),
+		}, nil, sqs.SendMessage},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -122,7 +122,8 @@ func TestOutputOfAnotherOperation(t *testing.T) {
 func wantTextRoundTrip(t *testing.T, text string) {
 	t.Helper()
 	output := &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{
-		Body: &text, MessageAttributes: map[string]sqs.MessageAttributeValue{"a": {StringValue: &text}},
+		Body:              &text,
+		MessageAttributes: map[string]sqs.MessageAttributeValue{"a": {StringValue: &text}},
 	}}}
 	want := text
 	if !protocol.ValidText(text) {

@@ -62,9 +62,12 @@ func paramsOf(nodes []xmlNode, s *shape, prefix string, params []param) []param 
 			case kindList:
 				inner = inner.elem
 			case kindMap:
-				inner = &shape{kind: kindStruct, fields: []field{
-					{query: f.key, shape: &shape{kind: kindString}}, {query: f.value, shape: inner.elem},
-				}}
+				inner = &shape{
+					kind: kindStruct,
+					fields: []field{
+						{query: f.key, shape: &shape{kind: kindString}}, {query: f.value, shape: inner.elem},
+					},
+				}
 			}
 			break
 		}

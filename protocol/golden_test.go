@@ -126,8 +126,11 @@ func requestOf(codec protocol.Codec, op protocol.Operation, text string) *protoc
 
 func jsonRequest(action, body string) *protocol.Request {
 	return &protocol.Request{
-		Method: "POST", Path: "/", ContentType: "application/x-amz-json-1.0",
-		Target: "AmazonSQS." + action, Body: []byte(body),
+		Method:      "POST",
+		Path:        "/",
+		ContentType: "application/x-amz-json-1.0",
+		Target:      "AmazonSQS." + action,
+		Body:        []byte(body),
 	}
 }
 

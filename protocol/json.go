@@ -11,8 +11,12 @@ const jsonType = "application/x-amz-json-1.0"
 // MissingTarget is the error of a JSON request without an X-Amz-Target header. Its message is only for the
 // log, because AWS sends none.
 var MissingTarget = &Kind{
-	Shape: "UnknownOperationException", Namespace: commonNamespace, QueryCode: "InvalidAction",
-	Status: 400, Fault: Sender, Message: "The request names no action: it has no X-Amz-Target header.",
+	Shape:     "UnknownOperationException",
+	Namespace: commonNamespace,
+	QueryCode: "InvalidAction",
+	Status:    400,
+	Fault:     Sender,
+	Message:   "The request names no action: it has no X-Amz-Target header.",
 }
 
 // decodeJSONRequest reads a request of the JSON protocol.

@@ -66,7 +66,12 @@ func TestJSONDecode(t *testing.T) {
 		"EscapesAcrossScratch":  {"UntagQueue", `{"TagKeys":["a\n","longer\tthan before","\r"]}`, &sqs.UntagQueueInput{TagKeys: []string{"a\n", "longer\tthan before", "\r"}}},
 		"LongTextsWithEscapes": {
 			"SendMessage", `{"MessageBody":"` + strings.Repeat("m", 1000) + `\n","MessageGroupId":"g\t","MessageDeduplicationId":"` + strings.Repeat("d", 200) + `\r","QueueUrl":"\/q"}`,
-			&sqs.SendMessageInput{MessageBody: new(strings.Repeat("m", 1000) + "\n"), MessageGroupID: new("g\t"), MessageDeduplicationID: new(strings.Repeat("d", 200) + "\r"), QueueURL: new("/q")},
+			&sqs.SendMessageInput{
+				MessageBody:            new(strings.Repeat("m", 1000) + "\n"),
+				MessageGroupID:         new("g\t"),
+				MessageDeduplicationID: new(strings.Repeat("d", 200) + "\r"),
+				QueueURL:               new("/q"),
+			},
 		},
 		"EscapedKeyPlainValue":   {"TagQueue", `{"Tags":{"\u006b":"\u0076","\u006b2":"v2"}}`, &sqs.TagQueueInput{Tags: map[string]string{"k": "v", "k2": "v2"}}},
 		"SlashEscapesOfPHP":      {"DeleteQueue", `{"QueueUrl":"http:\/\/x\/1\/q"}`, &sqs.DeleteQueueInput{QueueURL: new("http://x/1/q")}},

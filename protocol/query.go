@@ -9,8 +9,12 @@ import (
 // browser's visit to a queue URL. It is not part of a catalogue: AWS responds with one
 // bare XML element instead of an error document.
 var MissingAction = &Kind{
-	Shape: "UnknownOperationException", Namespace: commonNamespace, QueryCode: "InvalidAction",
-	Status: 404, Fault: Sender, Message: "The request names no action.",
+	Shape:     "UnknownOperationException",
+	Namespace: commonNamespace,
+	QueryCode: "InvalidAction",
+	Status:    404,
+	Fault:     Sender,
+	Message:   "The request names no action.",
 }
 
 // missingActionResponse returns the UnknownOperationException XML response for a request that names no

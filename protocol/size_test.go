@@ -12,14 +12,24 @@ import (
 func TestBufferSize(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
-		"Plain": "m", "Quotes": `"`, "Backslashes": `\`, "Ampersands": "&", "Tags": "<a>", "Lines": "a\r\n\t", "Unicode": "日本",
+		"Plain":       "m",
+		"Quotes":      `"`,
+		"Backslashes": `\`,
+		"Ampersands":  "&",
+		"Tags":        "<a>",
+		"Lines":       "a\r\n\t",
+		"Unicode":     "日本",
 	} {
 		text := strings.Repeat(text, 200<<10/len(text))
 		output := &sqs.ReceiveMessageOutput{Messages: []sqs.Message{
 			{Body: &text},
-			{Body: &text, MessageAttributes: map[string]sqs.MessageAttributeValue{
-				"text": {StringValue: &text}, "binary": {BinaryValue: []byte(text)},
-			}},
+			{
+				Body: &text,
+				MessageAttributes: map[string]sqs.MessageAttributeValue{
+					"text":   {StringValue: &text},
+					"binary": {BinaryValue: []byte(text)},
+				},
+			},
 		}}
 
 		for form, codec := range map[string]protocol.Codec{"JSON": jsonCodec, "Query": queryCodec, "QueryJSON": queryJSONCodec} {
@@ -33,7 +43,10 @@ func TestBufferSize(t *testing.T) {
 
 	small := "m"
 	for name, output := range map[string]any{
-		"Small": &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &small}}}, "None": (*sqs.ReceiveMessageOutput)(nil), "Nothing": nil, "Other": &sqs.ListQueuesOutput{},
+		"Small":   &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &small}}},
+		"None":    (*sqs.ReceiveMessageOutput)(nil),
+		"Nothing": nil,
+		"Other":   &sqs.ListQueuesOutput{},
 	} {
 		if got := jsonCodec.BufferSize(output); got != 0 {
 			t.Errorf("%s: BufferSize() = %d, want 0", name, got)

@@ -20,7 +20,9 @@ func FuzzWriters(f *testing.F) {
 	f.Fuzz(func(t *testing.T, id, body, name, value string, binary []byte, message string) {
 		received := &sqs.ReceiveMessageOutput{Messages: []sqs.Message{
 			{
-				MessageID: &id, Body: &body, ReceiptHandle: &value,
+				MessageID:         &id,
+				Body:              &body,
+				ReceiptHandle:     &value,
 				Attributes:        map[string]string{name: value},
 				MessageAttributes: map[string]sqs.MessageAttributeValue{name: {DataType: &id, StringValue: &value}, name + "2": {BinaryValue: binary}},
 			},

@@ -52,11 +52,15 @@ type platform struct {
 // The Linux binaries are statically linked, so they run on both glibc and musl systems.
 var platforms = map[string]platform{
 	"linux/amd64": {
-		npmOS: "linux", npmCPU: "x64", program: "queues",
+		npmOS:     "linux",
+		npmCPU:    "x64",
+		program:   "queues",
 		wheelTags: []string{"manylinux2014_x86_64", "manylinux_2_17_x86_64", "musllinux_1_1_x86_64"},
 	},
 	"linux/arm64": {
-		npmOS: "linux", npmCPU: "arm64", program: "queues",
+		npmOS:     "linux",
+		npmCPU:    "arm64",
+		program:   "queues",
 		wheelTags: []string{"manylinux2014_aarch64", "manylinux_2_17_aarch64", "musllinux_1_1_aarch64"},
 	},
 	"darwin/amd64":  {npmOS: "darwin", npmCPU: "x64", program: "queues", wheelTags: []string{"macosx_13_0_x86_64"}},

@@ -158,9 +158,18 @@ func (c *accessCheck) onTopic(t *topic.Topic) policy.Request {
 // onResource returns a request for a queue or topic, without a caller and an action. document is the resource's
 // policy, or empty.
 func (c *accessCheck) onResource(service policy.ServiceID, name string, tags map[string]string, document string) policy.Request {
-	r := policy.Request{Time: c.now, Accounts: c.accounts, Resource: policy.Resource{
-		Service: service, Partition: arn.Partition(c.space.Region), Region: c.space.Region, Account: c.space.Account, Name: name, Tags: tags,
-	}}
+	r := policy.Request{
+		Time:     c.now,
+		Accounts: c.accounts,
+		Resource: policy.Resource{
+			Service:   service,
+			Partition: arn.Partition(c.space.Region),
+			Region:    c.space.Region,
+			Account:   c.space.Account,
+			Name:      name,
+			Tags:      tags,
+		},
+	}
 	if document != "" {
 		r.Queue, _ = policy.CompileQueue(document) // a stored policy applies even if it has errors
 	}

@@ -29,7 +29,12 @@ func (w *world) addPrincipal(statements string, facts map[string]string) client 
 // addPerson gives the keys file a user "app" who has only a bearer token.
 func (w *world) addPerson(role, statements string) *auth.Identity {
 	id := w.user(statements).Identity.(*auth.Identity)
-	w.principals = []*keyring.Principal{{Who: id.Who, Policies: id.Policies, Roles: keyring.Roles{Names: []string{role}}, Tokens: []*keyring.Token{{}}}}
+	w.principals = []*keyring.Principal{{
+		Who:      id.Who,
+		Policies: id.Policies,
+		Roles:    keyring.Roles{Names: []string{role}},
+		Tokens:   []*keyring.Token{{}},
+	}}
 	return id
 }
 

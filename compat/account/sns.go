@@ -50,10 +50,17 @@ func (a SNS) route(ctx context.Context, c topics.Caller, call protocol.Call) (co
 	}
 
 	c.Lenient = false // AWS must get what the caller asked for, not a repaired call
-	r := &topicRequest{name: name, request: request{
-		Service: s, api: sns.Service, caller: c.Caller, call: call, resource: topicResource(name.Name),
-		runLocally: func(ctx context.Context) (compat.Result, *protocol.Error) { return s.options.SNS.Do(ctx, c, call) },
-	}}
+	r := &topicRequest{
+		name: name,
+		request: request{
+			Service:    s,
+			api:        sns.Service,
+			caller:     c.Caller,
+			call:       call,
+			resource:   topicResource(name.Name),
+			runLocally: func(ctx context.Context) (compat.Result, *protocol.Error) { return s.options.SNS.Do(ctx, c, call) },
+		},
+	}
 
 	result, err := serve(r, ctx)
 	if err != nil {
@@ -195,7 +202,12 @@ func (r *topicRequest) redactEndpoints(ctx context.Context, output any) {
 		for _, a := range out.Attributes {
 			values[deref(a.Key)] = a.Value
 		}
-		listed = []sns.Subscription{{TopicARN: values["TopicArn"], Protocol: values["Protocol"], Owner: values["Owner"], Endpoint: values["Endpoint"]}}
+		listed = []sns.Subscription{{
+			TopicARN: values["TopicArn"],
+			Protocol: values["Protocol"],
+			Owner:    values["Owner"],
+			Endpoint: values["Endpoint"],
+		}}
 	}
 
 	for _, s := range listed {

@@ -48,7 +48,13 @@ func (s remoteSubscription) convert() (*topic.Subscription, []upstream.AWSOnly) 
 	}
 
 	return &topic.Subscription{
-		ID: s.id, Protocol: s.Protocol, Endpoint: s.Endpoint, Owner: s.Owner, State: topic.Confirmed, Authenticated: true, Attributes: attributes,
+		ID:            s.id,
+		Protocol:      s.Protocol,
+		Endpoint:      s.Endpoint,
+		Owner:         s.Owner,
+		State:         topic.Confirmed,
+		Authenticated: true,
+		Attributes:    attributes,
 	}, nil
 }
 
@@ -92,7 +98,11 @@ func (r *topicRequest) subscribe(ctx context.Context) (compat.Result, error) {
 
 	in := r.call.Input.(*sns.SubscribeInput)
 	wanted := remoteSubscription{Subscription: topics.Subscription{
-		Topic: r.name, Protocol: topic.Protocol(deref(in.Protocol)), Endpoint: deref(in.Endpoint), Owner: r.name.Account, Attributes: in.Attributes,
+		Topic:      r.name,
+		Protocol:   topic.Protocol(deref(in.Protocol)),
+		Endpoint:   deref(in.Endpoint),
+		Owner:      r.name.Account,
+		Attributes: in.Attributes,
 	}}
 	if err := r.syncUnlessSubscribed(ctx, wanted); err != nil {
 		return compat.Result{}, err

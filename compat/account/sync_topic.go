@@ -272,9 +272,15 @@ func (c *connection) readSubscription(ctx context.Context, name topic.Name, list
 		return nil
 	}
 
-	remote := remoteSubscription{id: topics.SubscriptionID(deref(listed.SubscriptionARN)), Subscription: topics.Subscription{
-		Topic: name, Protocol: topic.Protocol(deref(listed.Protocol)), Endpoint: deref(listed.Endpoint), Owner: name.Account,
-	}}
+	remote := remoteSubscription{
+		id: topics.SubscriptionID(deref(listed.SubscriptionARN)),
+		Subscription: topics.Subscription{
+			Topic:    name,
+			Protocol: topic.Protocol(deref(listed.Protocol)),
+			Endpoint: deref(listed.Endpoint),
+			Owner:    name.Account,
+		},
+	}
 	if remote.isImportable() {
 		in := &sns.GetSubscriptionAttributesInput{SubscriptionARN: listed.SubscriptionARN}
 		shown, err := read[sns.GetSubscriptionAttributesOutput](ctx, c, sns.Service, sns.GetSubscriptionAttributes, in)

@@ -120,9 +120,17 @@ func (w *world) start() *node {
 
 	var err error
 	n.Service, err = account.New(w.Context(), account.Options{
-		Engine: n.engine, Topics: n.topics, SNS: topics.New(n.topics, topics.Options{HasAuthorizer: true}), Upstreams: n.upstreams,
-		Connect: w.aws.Connect, IsOperator: isOperator, Log: parts.Log, Home: home, Forbidden: w.forbidden,
-		Principals: func() []*keyring.Principal { return w.principals }, Accounts: func() policy.Accounts { return nil },
+		Engine:     n.engine,
+		Topics:     n.topics,
+		SNS:        topics.New(n.topics, topics.Options{HasAuthorizer: true}),
+		Upstreams:  n.upstreams,
+		Connect:    w.aws.Connect,
+		IsOperator: isOperator,
+		Log:        parts.Log,
+		Home:       home,
+		Forbidden:  w.forbidden,
+		Principals: func() []*keyring.Principal { return w.principals },
+		Accounts:   func() policy.Accounts { return nil },
 	})
 	w.must(err)
 
@@ -142,19 +150,22 @@ func (w *world) user(statements string) compat.Caller {
 }
 
 func (n *node) client(t *testing.T, c compat.Caller) client {
-	return client{t: t, do: func(ctx context.Context, service *protocol.Service, call protocol.Call) (any, error) {
-		var result compat.Result
-		var err *protocol.Error
-		if service == sns.Service {
-			result, err = n.SNS().Do(ctx, topics.Caller{Caller: c, Unsigned: c.Identity == nil}, call)
-		} else {
-			result, err = n.SQS().Do(ctx, c, call)
-		}
-		if err != nil {
-			return nil, err
-		}
-		return result.Output, nil
-	}}
+	return client{
+		t: t,
+		do: func(ctx context.Context, service *protocol.Service, call protocol.Call) (any, error) {
+			var result compat.Result
+			var err *protocol.Error
+			if service == sns.Service {
+				result, err = n.SNS().Do(ctx, topics.Caller{Caller: c, Unsigned: c.Identity == nil}, call)
+			} else {
+				result, err = n.SQS().Do(ctx, c, call)
+			}
+			if err != nil {
+				return nil, err
+			}
+			return result.Output, nil
+		},
+	}
 }
 
 func (w *world) must(err error) {

@@ -32,24 +32,31 @@ func TestRecordKeepsBodyAndAttributes(t *testing.T) {
 	}
 
 	body := "größe\t日本\n🙂" + strings.Repeat("x", 4096)
-	d := delivery(1, engine.Message{Body: body, Attributes: []engine.Attribute{
-		{Name: "city", Type: "String.name", Value: []byte("Zürich")},
-		{Name: "balance", Type: "Number", Value: []byte("-7.25")},
-		{Name: "price", Type: "Number", Value: []byte("019.90")},
-		{Name: "bytes", Type: "Binary", Value: []byte{0, 0xff}},
-	}})
+	d := delivery(1, engine.Message{
+		Body: body,
+		Attributes: []engine.Attribute{
+			{Name: "city", Type: "String.name", Value: []byte("Zürich")},
+			{Name: "balance", Type: "Number", Value: []byte("-7.25")},
+			{Name: "price", Type: "Number", Value: []byte("019.90")},
+			{Name: "bytes", Type: "Binary", Value: []byte{0, 0xff}},
+		},
+	})
 
 	var event struct{ Records []record }
 	if err := json.Unmarshal(Append(nil, &engine.Queue{Name: named("q")}, []engine.Delivery{d}), &event); err != nil {
 		t.Fatalf("decoding the event: %v", err)
 	}
 
-	want := []record{{Body: body, MD5OfBody: fmt.Sprintf("%x", md5.Sum([]byte(body))), MessageAttributes: map[string]attribute{
-		"city":    {DataType: "String.name", StringValue: "Zürich"},
-		"balance": {DataType: "Number", StringValue: "-7.25"},
-		"price":   {DataType: "Number", StringValue: "019.90"}, // a known difference: AWS delivers 19.9
-		"bytes":   {DataType: "Binary", BinaryValue: "AP8="},
-	}}}
+	want := []record{{
+		Body:      body,
+		MD5OfBody: fmt.Sprintf("%x", md5.Sum([]byte(body))),
+		MessageAttributes: map[string]attribute{
+			"city":    {DataType: "String.name", StringValue: "Zürich"},
+			"balance": {DataType: "Number", StringValue: "-7.25"},
+			"price":   {DataType: "Number", StringValue: "019.90"}, // a known difference: AWS delivers 19.9
+			"bytes":   {DataType: "Binary", BinaryValue: "AP8="},
+		},
+	}}
 	if diff := cmp.Diff(want, event.Records); diff != "" {
 		t.Errorf("the records of Append (-want +got):\n%s", diff)
 	}

@@ -23,7 +23,12 @@ func delivery(id byte, m engine.Message) engine.Delivery {
 	m.ID = engine.MessageID{id}
 	m.Sender = "000000000000"
 	return engine.Delivery{
-		Message: m, Handle: "handle", Sequence: 2, Receives: 1, Sent: time.UnixMilli(1797493188137), FirstReceived: time.UnixMilli(1797493188475),
+		Message:       m,
+		Handle:        "handle",
+		Sequence:      2,
+		Receives:      1,
+		Sent:          time.UnixMilli(1797493188137),
+		FirstReceived: time.UnixMilli(1797493188475),
 	}
 }
 
@@ -31,9 +36,13 @@ func delivery(id byte, m engine.Message) engine.Delivery {
 // lambda__sqs/sqs_esm_record_envelope_matches_the_sent_message and
 // lambda__sqs/sqs_fifo_esm_record_carries_group_dedup_and_sequence_number.
 func TestEventMatchesGoldenFile(t *testing.T) {
-	standard := delivery(1, engine.Message{Body: "info", Trace: "Root=1-5bef4de7-ad49b0e87f6ef6c87fc2e700", Attributes: []engine.Attribute{
-		{Name: "n", Type: "Number", Value: []byte("6")}, {Name: "b", Type: "Binary.png", Value: []byte("1100")},
-	}})
+	standard := delivery(1, engine.Message{
+		Body:  "info",
+		Trace: "Root=1-5bef4de7-ad49b0e87f6ef6c87fc2e700",
+		Attributes: []engine.Attribute{
+			{Name: "n", Type: "Number", Value: []byte("6")}, {Name: "b", Type: "Binary.png", Value: []byte("1100")},
+		},
+	})
 	fifo := delivery(1, engine.Message{Body: "<a&b>", Group: "a", Dedup: "pay-17"})
 	fifo.Source = named("source.fifo")
 

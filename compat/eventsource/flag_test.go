@@ -28,9 +28,16 @@ func TestSet(t *testing.T) {
 	got, err := configured("q", "batch-size=100", "batch-timeout=5", "filter=one", "filter=two", "timeout=2m", "max-concurrency=1",
 		"filtered=leave", "item-failures=off", "keep-order=off")
 	want := Function{
-		Name: "a", Queue: engine.QueueName{Name: "q"}, Listen: ":1", BatchSize: 100, BatchTimeout: 5 * time.Second,
-		Filters: []string{"one", "two"}, RequestTimeout: 2 * time.Minute, MaxConcurrency: 1, Filtered: consumer.FilteredLeave,
-		Response: ResponseOptions{ItemFailures: ItemFailuresOff, IgnoreOrder: true},
+		Name:           "a",
+		Queue:          engine.QueueName{Name: "q"},
+		Listen:         ":1",
+		BatchSize:      100,
+		BatchTimeout:   5 * time.Second,
+		Filters:        []string{"one", "two"},
+		RequestTimeout: 2 * time.Minute,
+		MaxConcurrency: 1,
+		Filtered:       consumer.FilteredLeave,
+		Response:       ResponseOptions{ItemFailures: ItemFailuresOff, IgnoreOrder: true},
 	}
 	diff := cmp.Diff(want, got)
 	if err != nil || diff != "" {

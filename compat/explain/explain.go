@@ -137,12 +137,19 @@ func ResourceType(service policy.ServiceID) string {
 // statement.
 func Decide(r *policy.Request) Decision {
 	d, evaluations := policy.Explain(r)
-	decision := Decision{Allowed: d.Allowed, Action: d.Action.String(), Reason: d.Reason.StringFor(r.Resource.Service), Statements: []Statement{}}
+	decision := Decision{
+		Allowed:    d.Allowed,
+		Action:     d.Action.String(),
+		Reason:     d.Reason.StringFor(r.Resource.Service),
+		Statements: []Statement{},
+	}
 
 	for _, e := range evaluations {
 		s := Statement{
-			Policy: "of the " + ResourceType(r.Resource.Service), Name: strings.TrimPrefix(e.Statement.String(), "statement "),
-			Effect: "allow", Judgement: e.Verdict.String(),
+			Policy:    "of the " + ResourceType(r.Resource.Service),
+			Name:      strings.TrimPrefix(e.Statement.String(), "statement "),
+			Effect:    "allow",
+			Judgement: e.Verdict.String(),
 		}
 		if e.Policy >= 0 {
 			s.Policy = fmt.Sprintf("%d of the principal", e.Policy+1)

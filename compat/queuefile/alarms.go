@@ -91,24 +91,30 @@ func alarmsShape() *shape {
 	}
 
 	const forHelp = "How long the condition must last. For a metric that is a sum, the period to sum over, in whole minutes (default: 5 minutes)."
-	one := &shape{kind: mapping, fields: fields{
-		"queues":  matching(alarm.QueuesPattern, "the name of a queue, in which * stands for any characters", `The queues to watch, such as "payments*".`),
-		"metric":  oneOf("The metric to watch.", alarm.Metrics...),
-		"notices": oneOf("Fire on every problem that the server detects, instead of on a metric.", alarm.AllNotices),
-		"above":   threshold("Fire when the metric exceeds this value. ApproximateAgeOfOldestMessage also accepts a duration such as 10m."),
-		"below":   threshold("Fire when the metric is below this value."),
-		"for":     {kind: integer, span: compat.Range{Max: int64(alarm.MaxFor.Seconds())}, seconds: true, help: forHelp},
-		"notify":  {kind: list, help: "Names of the channels to notify.", each: alarmName("")},
-	}}
+	one := &shape{
+		kind: mapping,
+		fields: fields{
+			"queues":  matching(alarm.QueuesPattern, "the name of a queue, in which * stands for any characters", `The queues to watch, such as "payments*".`),
+			"metric":  oneOf("The metric to watch.", alarm.Metrics...),
+			"notices": oneOf("Fire on every problem that the server detects, instead of on a metric.", alarm.AllNotices),
+			"above":   threshold("Fire when the metric exceeds this value. ApproximateAgeOfOldestMessage also accepts a duration such as 10m."),
+			"below":   threshold("Fire when the metric is below this value."),
+			"for":     {kind: integer, span: compat.Range{Max: int64(alarm.MaxFor.Seconds())}, seconds: true, help: forHelp},
+			"notify":  {kind: list, help: "Names of the channels to notify.", each: alarmName("")},
+		},
+	}
 	return &shape{kind: mapping, help: "Alarms by name.", keys: alarmName(""), each: one}
 }
 
 func channelsShape() *shape {
-	one := &shape{kind: mapping, fields: fields{
-		"url":           secretShape("Webhook URL, such as a Slack incoming webhook."),
-		"signingSecret": secretShape("Secret that signs the requests: whsec_ followed by 24 to 64 bytes in base64. Default: a random secret."),
-		"topic":         plain(text, "Topic to publish to instead of a URL. Notifications have CloudWatch's format."),
-	}}
+	one := &shape{
+		kind: mapping,
+		fields: fields{
+			"url":           secretShape("Webhook URL, such as a Slack incoming webhook."),
+			"signingSecret": secretShape("Secret that signs the requests: whsec_ followed by 24 to 64 bytes in base64. Default: a random secret."),
+			"topic":         plain(text, "Topic to publish to instead of a URL. Notifications have CloudWatch's format."),
+		},
+	}
 	return &shape{kind: mapping, help: "Destinations for alarm notifications, by name.", keys: alarmName(""), each: one}
 }
 

@@ -31,14 +31,27 @@ func (s *shape) describeKeys() (keys []Key) {
 
 	for _, name := range slices.Sorted(maps.Keys(s.fields)) {
 		field := s.fields[name]
-		keys = append(keys, Key{Name: name, Type: field.describeType(), Help: field.help, Required: slices.Contains(s.required, name), Keys: field.describeKeys()})
+		keys = append(keys, Key{
+			Name:     name,
+			Type:     field.describeType(),
+			Help:     field.help,
+			Required: slices.Contains(s.required, name),
+			Keys:     field.describeKeys(),
+		})
 	}
 	return keys
 }
 
 var typeNames = map[kind]string{
-	text: "string", integer: "integer", number: "number", boolean: "boolean", list: "list",
-	mapping: "object", document: "JSON document", secret: "secret", anything: "any",
+	text:     "string",
+	integer:  "integer",
+	number:   "number",
+	boolean:  "boolean",
+	list:     "list",
+	mapping:  "object",
+	document: "JSON document",
+	secret:   "secret",
+	anything: "any",
 }
 
 func (s *shape) describeType() string {

@@ -15,8 +15,14 @@ func Schema() ([]byte, error) {
 
 func (s *shape) schema() map[string]any {
 	types := map[kind][]string{
-		text: {"string", "number", "boolean"}, secret: {"string", "number", "boolean", "object"}, document: {"object", "string"},
-		integer: {"integer"}, number: {"number"}, boolean: {"boolean"}, list: {"array"}, mapping: {"object"},
+		text:     {"string", "number", "boolean"},
+		secret:   {"string", "number", "boolean", "object"},
+		document: {"object", "string"},
+		integer:  {"integer"},
+		number:   {"number"},
+		boolean:  {"boolean"},
+		list:     {"array"},
+		mapping:  {"object"},
 		anything: {"string", "number", "boolean", "object", "array", "null"},
 	}[s.kind]
 	if s.seconds {

@@ -84,9 +84,15 @@ func functionARN(of topic.Name, function string) string {
 // The owner is the dead-letter queue's account, because SNS requires that. Without a dead-letter queue,
 // the owner is the subscribed queue's account, which avoids a confirmation, or else the topic's account.
 func (s *Subscriber) Subscription(to topic.Name) topics.Subscription {
-	out := topics.Subscription{Topic: to, Owner: to.Account, Attributes: map[string]string{
-		topic.FilterPolicy: string(s.Filter), topic.FilterPolicyScope: s.FilterScope, topic.DeliveryPolicy: string(s.DeliveryPolicy),
-	}}
+	out := topics.Subscription{
+		Topic: to,
+		Owner: to.Account,
+		Attributes: map[string]string{
+			topic.FilterPolicy:      string(s.Filter),
+			topic.FilterPolicyScope: s.FilterScope,
+			topic.DeliveryPolicy:    string(s.DeliveryPolicy),
+		},
+	}
 	maps.DeleteFunc(out.Attributes, func(_, value string) bool { return value == "" })
 	if s.Raw {
 		out.Attributes[topic.RawMessageDelivery] = "true"

@@ -61,7 +61,12 @@ func translate(err error) *protocol.Error {
 	}
 	if d, ok := errors.AsType[*auth.DeniedError](err); ok {
 		action := strings.Replace(d.Permission.String(), "sns:", "SNS:", 1)
-		return &protocol.Error{Kind: sns.AuthorizationError, Message: compat.DenialText(d, action), Cause: d, Hint: func() string { return d.Hint }}
+		return &protocol.Error{
+			Kind:    sns.AuthorizationError,
+			Message: compat.DenialText(d, action),
+			Cause:   d,
+			Hint:    func() string { return d.Hint },
+		}
 	}
 
 	e := wireErrorOf(err)

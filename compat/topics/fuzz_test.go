@@ -45,7 +45,10 @@ func newService(t *testing.T, o Options) *Service {
 		t.Fatal(err)
 	}
 	return New(topic.New(node.Engine, topic.Options{
-		Consumers: consumer.New(node.Engine, consumer.Options{Log: node.Log}), Pusher: noEndpoints{}, Log: node.Log, Unsigned: true,
+		Consumers:  consumer.New(node.Engine, consumer.Options{Log: node.Log}),
+		Pusher:     noEndpoints{},
+		Log:        node.Log,
+		Unsigned:   true,
 		IsOperator: func(context.Context, engine.Principal) bool { return true },
 	}), o)
 }

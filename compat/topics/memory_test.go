@@ -17,9 +17,15 @@ func TestOversizedParametersAreRejectedWithoutParsing(t *testing.T) {
 	checkedCall(t, s, "CreateTopic&Name=t")
 	huge := `{"Statement":[` + strings.Repeat("0,", 1<<19) + `0]}`
 	subscribeWith := func(attribute string) protocol.Call {
-		return protocol.Call{Operation: sns.Subscribe, Input: &sns.SubscribeInput{
-			TopicARN: new(fuzzTopic), Protocol: new("sqs"), Endpoint: new(fuzzQueue), Attributes: map[string]string{attribute: huge},
-		}}
+		return protocol.Call{
+			Operation: sns.Subscribe,
+			Input: &sns.SubscribeInput{
+				TopicARN:   new(fuzzTopic),
+				Protocol:   new("sqs"),
+				Endpoint:   new(fuzzQueue),
+				Attributes: map[string]string{attribute: huge},
+			},
+		}
 	}
 
 	for name, call := range map[string]protocol.Call{

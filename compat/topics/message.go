@@ -21,8 +21,12 @@ const maxSubject = 100
 // the same order as on AWS.
 func newMessage(c Caller, t *topic.Topic, in *sns.PublishBatchRequestEntry, attributes []engine.Attribute, attributesErr error) (m topic.Message, err error) {
 	m = topic.Message{
-		Body: deref(in.Message), Subject: deref(in.Subject), Attributes: attributes,
-		Group: deref(in.MessageGroupID), Dedup: deref(in.MessageDeduplicationID), Trace: c.Trace(),
+		Body:       deref(in.Message),
+		Subject:    deref(in.Subject),
+		Attributes: attributes,
+		Group:      deref(in.MessageGroupID),
+		Dedup:      deref(in.MessageDeduplicationID),
+		Trace:      c.Trace(),
 	}
 
 	switch {

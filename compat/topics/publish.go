@@ -48,8 +48,11 @@ func ReadMessage(c Caller, t *topic.Topic, in *sns.PublishInput) (topic.Message,
 		return topic.Message{}, sns.Invalid("Message too long")
 	}
 	entry := sns.PublishBatchRequestEntry{
-		Message: in.Message, Subject: in.Subject, MessageStructure: in.MessageStructure,
-		MessageDeduplicationID: in.MessageDeduplicationID, MessageGroupID: in.MessageGroupID,
+		Message:                in.Message,
+		Subject:                in.Subject,
+		MessageStructure:       in.MessageStructure,
+		MessageDeduplicationID: in.MessageDeduplicationID,
+		MessageGroupID:         in.MessageGroupID,
 	}
 	attributes, attributesErr := readAttributes(c, in.MessageAttributes, "messageAttributes")
 	return newMessage(c, t, &entry, attributes, attributesErr)

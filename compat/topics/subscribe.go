@@ -58,7 +58,9 @@ func (s *Service) subscribe(ctx context.Context, c Caller, in *sns.SubscribeInpu
 	}
 
 	sub, err := t.Subscribe(ctx, topic.SubscribeParams{
-		Attributes: a.attributes, Principal: c.ARN, BaseURL: c.BaseURL,
+		Attributes:    a.attributes,
+		Principal:     c.ARN,
+		BaseURL:       c.BaseURL,
 		CheckExisting: func(existing *topic.Subscription) error { return a.checkSame(existing, in.Attributes) },
 	})
 	if err != nil {

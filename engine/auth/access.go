@@ -178,8 +178,13 @@ func (z *Authorizer) AuthorizeReadMetrics(ctx context.Context, who *Identity, re
 // authorizeServerAction authorizes an action that applies to the whole server instead of a queue or topic.
 func (z *Authorizer) authorizeServerAction(ctx context.Context, who *Identity, action policy.Actions, request engine.RequestInfo) error {
 	r := policy.Request{
-		Principal: who.Who, Identity: who.Policies, Actions: action, Resource: policy.Resource{Partition: arn.Partition("")},
-		Time: request.Time(), Values: request, Accounts: z.accounts(),
+		Principal: who.Who,
+		Identity:  who.Policies,
+		Actions:   action,
+		Resource:  policy.Resource{Partition: arn.Partition("")},
+		Time:      request.Time(),
+		Values:    request,
+		Accounts:  z.accounts(),
 	}
 	if who.NeverOperates {
 		r.Identity = nil

@@ -22,7 +22,13 @@ var jobs = engine.QueueName{Namespace: engine.Namespace{Account: owner, Region: 
 // user is a user of an account with policies.
 func user(t *testing.T, account string, documents ...string) *auth.Identity {
 	t.Helper()
-	id := &auth.Identity{Who: policy.Principal{Kind: policy.User, Account: account, ARN: "arn:aws:iam::" + account + ":user/ann", Name: "ann", ID: "AIDAANN"}}
+	id := &auth.Identity{Who: policy.Principal{
+		Kind:    policy.User,
+		Account: account,
+		ARN:     "arn:aws:iam::" + account + ":user/ann",
+		Name:    "ann",
+		ID:      "AIDAANN",
+	}}
 	for _, document := range documents {
 		p, err := policy.CompileIdentity(document)
 		if err != nil {
@@ -39,7 +45,11 @@ func statement(effect, rest string) string {
 }
 
 func queueWith(policy string) *engine.Queue {
-	return &engine.Queue{Name: jobs, Settings: engine.Settings{Extra: map[string]string{"Policy": policy}}, Tags: map[string]string{"team": "a"}}
+	return &engine.Queue{
+		Name:     jobs,
+		Settings: engine.Settings{Extra: map[string]string{"Policy": policy}},
+		Tags:     map[string]string{"team": "a"},
+	}
 }
 
 // accessFor returns an authorization request for the queue "jobs".
@@ -68,14 +78,26 @@ func TestEveryActionRequiresPermissions(t *testing.T) {
 	t.Parallel()
 	z := auth.New(slog.New(slog.DiscardHandler))
 	for action, permissions := range map[engine.Action]string{
-		engine.ActionCreate: "CreateQueue", engine.ActionFind: "GetQueueUrl", engine.ActionInspect: "GetQueueAttributes", engine.ActionConfigure: "SetQueueAttributes",
-		engine.ActionListTags: "ListQueueTags", engine.ActionTag: "TagQueue", engine.ActionUntag: "UntagQueue", engine.ActionAllow: "AddPermission",
-		engine.ActionDisallow: "RemovePermission", engine.ActionPurge: "PurgeQueue", engine.ActionDelete: "DeleteQueue", engine.ActionSend: "SendMessage",
-		engine.ActionReceive: "ReceiveMessage", engine.ActionAcknowledge: "DeleteMessage", engine.ActionChangeVisibility: "ChangeMessageVisibility",
-		engine.ActionListSources: "ListDeadLetterSourceQueues", engine.ActionListMoves: "ListMessageMoveTasks",
-		engine.ActionStartMove:  "StartMessageMoveTask ReceiveMessage DeleteMessage GetQueueAttributes",
-		engine.ActionCancelMove: "CancelMessageMoveTask ReceiveMessage DeleteMessage GetQueueAttributes",
-		engine.ActionList:       "ListQueues",
+		engine.ActionCreate:           "CreateQueue",
+		engine.ActionFind:             "GetQueueUrl",
+		engine.ActionInspect:          "GetQueueAttributes",
+		engine.ActionConfigure:        "SetQueueAttributes",
+		engine.ActionListTags:         "ListQueueTags",
+		engine.ActionTag:              "TagQueue",
+		engine.ActionUntag:            "UntagQueue",
+		engine.ActionAllow:            "AddPermission",
+		engine.ActionDisallow:         "RemovePermission",
+		engine.ActionPurge:            "PurgeQueue",
+		engine.ActionDelete:           "DeleteQueue",
+		engine.ActionSend:             "SendMessage",
+		engine.ActionReceive:          "ReceiveMessage",
+		engine.ActionAcknowledge:      "DeleteMessage",
+		engine.ActionChangeVisibility: "ChangeMessageVisibility",
+		engine.ActionListSources:      "ListDeadLetterSourceQueues",
+		engine.ActionListMoves:        "ListMessageMoveTasks",
+		engine.ActionStartMove:        "StartMessageMoveTask ReceiveMessage DeleteMessage GetQueueAttributes",
+		engine.ActionCancelMove:       "CancelMessageMoveTask ReceiveMessage DeleteMessage GetQueueAttributes",
+		engine.ActionList:             "ListQueues",
 	} {
 		names := strings.Fields(permissions)
 		grants := func(names []string) *auth.Identity {
@@ -131,7 +153,10 @@ func TestDenialDoesNotRevealWhetherAQueueExists(t *testing.T) {
 	all := `"Action":"sqs:*","Resource":"*"`
 	tagged := statement("Allow", all+`,"Condition":{"StringEquals":{"aws:ResourceTag/team":"a"}}`)
 	for name, who := range map[string]*auth.Identity{
-		"Anonymous": nil, "NoPolicy": user(t, stranger), "Allowed": user(t, stranger, statement("Allow", all)), "ByTag": user(t, stranger, tagged),
+		"Anonymous": nil,
+		"NoPolicy":  user(t, stranger),
+		"Allowed":   user(t, stranger, statement("Allow", all)),
+		"ByTag":     user(t, stranger, tagged),
 	} {
 		for _, document := range []string{
 			"", statement("Deny", `"Principal":"*","Action":"sqs:*"`), "no policy at all",

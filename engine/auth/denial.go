@@ -55,10 +55,21 @@ func deny(r *policy.Request, d policy.Decision) error {
 		d = policy.Decide(&unknown)
 	}
 
-	return &engine.Error{Code: engine.AccessDenied, Text: "the access is denied", Err: &DeniedError{
-		Who: r.Principal, Permission: d.Action, Reason: d.Reason, Resource: r.Resource.ARN(), Foreign: foreign, Statement: d.Statement,
-		Service: r.Resource.Service, MissingKey: missing, Hint: regionHint(r, d),
-	}}
+	return &engine.Error{
+		Code: engine.AccessDenied,
+		Text: "the access is denied",
+		Err: &DeniedError{
+			Who:        r.Principal,
+			Permission: d.Action,
+			Reason:     d.Reason,
+			Resource:   r.Resource.ARN(),
+			Foreign:    foreign,
+			Statement:  d.Statement,
+			Service:    r.Resource.Service,
+			MissingKey: missing,
+			Hint:       regionHint(r, d),
+		},
+	}
 }
 
 // regionHint returns a hint if one of the caller's statements would have matched the queue in another

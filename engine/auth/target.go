@@ -29,9 +29,18 @@ func (z *Authorizer) authorizeTarget(a engine.Access) error {
 		return nil
 	}
 
-	return &engine.Error{Code: engine.AccessDenied, Text: "the access is denied", Err: &DeniedError{
-		Who: r.Principal, Permission: d.Action, Reason: d.Reason, Resource: r.Resource.ARN(), Statement: d.Statement, IsTarget: true,
-	}}
+	return &engine.Error{
+		Code: engine.AccessDenied,
+		Text: "the access is denied",
+		Err: &DeniedError{
+			Who:        r.Principal,
+			Permission: d.Action,
+			Reason:     d.Reason,
+			Resource:   r.Resource.ARN(),
+			Statement:  d.Statement,
+			IsTarget:   true,
+		},
+	}
 }
 
 // rolesCover reports whether a queue is within the patterns to which the caller's roles are narrowed, if any.

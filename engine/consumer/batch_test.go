@@ -285,7 +285,10 @@ func TestRecordsAndTestDelivery(t *testing.T) {
 		r.wantEqual("the status that Test returned", rec.Status, 410)
 		r.wantEqual("whether the record is marked as a test", rec.Test, true)
 		r.wantEqual("Status().Totals", s.Totals, consumer.Totals{
-			Batches: map[consumer.ResultKind]int64{consumer.Answered: 25}, Tally: consumer.Tally{Acked: 25}, Duration: 25 * time.Second, LagSeconds: 325,
+			Batches:    map[consumer.ResultKind]int64{consumer.Answered: 25},
+			Tally:      consumer.Tally{Acked: 25},
+			Duration:   25 * time.Second,
+			LagSeconds: 325,
 		})
 		r.wantState(consumer.Active, "")
 	})

@@ -29,7 +29,8 @@ func TestDeadLettersKeepLastError(t *testing.T) {
 			"a1 " + asked + "retry it", "a2 " + asked + "retry it along with an earlier message of its group",
 		}},
 		"Filtered": {engine.Standard, consumer.Settings{
-			Filter: func(_ context.Context, d *engine.Delivery) (bool, error) { return d.Body != "a2", nil }, Filtered: consumer.FilteredDeadLetter,
+			Filter:   func(_ context.Context, d *engine.Delivery) (bool, error) { return d.Body != "a2", nil },
+			Filtered: consumer.FilteredDeadLetter,
 		}, accept, []string{"a2 the consumer's filter rejected it"}},
 		"LongAnswer": {engine.Standard, consumer.Settings{
 			Filter: func(_ context.Context, d *engine.Delivery) (bool, error) { return d.Body == "a1", nil },

@@ -36,10 +36,16 @@ func TestRetryDelays(t *testing.T) {
 		"RetryAfterBeforeSetting":   {retryDelay: new(s), handler: withRetryAfter(2*s, fail), want: delays{2 * s}},
 		"OutcomeBeforeRetryAfter":   {handler: withRetryAfter(m, requested), want: delays{3 * s}},
 		"RetryAfterWithinRetention": {setup: setup{retention: h}, handler: withRetryAfter(h, fail), want: delays{6 * m}},
-		"Kept":                      {setup: setup{maxReceives: 1}, retryDelay: new(s), handler: throttleForLong, want: delays{5 * m, 5 * m, 5 * m}, hasJitter: true},
-		"KeptByAge":                 {setup: setup{maxReceives: 1}, age: 100 * m, handler: throttle, want: delays{10 * m, 11 * m}},
-		"KeptByRetryAfter":          {setup: setup{maxReceives: 1}, handler: withRetryAfter(h, throttle), want: delays{h}},
-		"KeptWithinRetention":       {setup: setup{maxReceives: 1, retention: 10 * m}, handler: withRetryAfter(h, throttle), want: delays{m}},
+		"Kept": {
+			setup:      setup{maxReceives: 1},
+			retryDelay: new(s),
+			handler:    throttleForLong,
+			want:       delays{5 * m, 5 * m, 5 * m},
+			hasJitter:  true,
+		},
+		"KeptByAge":           {setup: setup{maxReceives: 1}, age: 100 * m, handler: throttle, want: delays{10 * m, 11 * m}},
+		"KeptByRetryAfter":    {setup: setup{maxReceives: 1}, handler: withRetryAfter(h, throttle), want: delays{h}},
+		"KeptWithinRetention": {setup: setup{maxReceives: 1, retention: 10 * m}, handler: withRetryAfter(h, throttle), want: delays{m}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run(t, c.setup, func(r *rig) {

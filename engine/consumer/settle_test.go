@@ -12,8 +12,10 @@ import (
 func TestOutcomes(t *testing.T) {
 	run(t, setup{maxReceives: 5}, func(r *rig) {
 		e := r.consume(consumer.Settings{RetryDelay: new(7 * time.Second)}, byBody{
-			"retry": retry, "soon": {Action: consumer.Retry, Delay: new(time.Second)}, "late": {Action: consumer.Retry, Delay: new(24 * time.Hour)},
-			"dead": {Action: consumer.DeadLetter},
+			"retry": retry,
+			"soon":  {Action: consumer.Retry, Delay: new(time.Second)},
+			"late":  {Action: consumer.Retry, Delay: new(24 * time.Hour)},
+			"dead":  {Action: consumer.DeadLetter},
 		}.answer)
 
 		r.send("ack", "retry", "soon", "late", "dead")

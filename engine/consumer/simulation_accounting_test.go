@@ -91,7 +91,12 @@ type world struct {
 const status404 failure = "404"
 
 func newWorld(r *rig, seed uint64) *world {
-	w := &world{rig: r, random: rand.New(rand.NewPCG(seed, 3)), function: consumer.NewWorkers(r.engine.Clock()), mayDrop: seed%2 == 0}
+	w := &world{
+		rig:      r,
+		random:   rand.New(rand.NewPCG(seed, 3)),
+		function: consumer.NewWorkers(r.engine.Clock()),
+		mayDrop:  seed%2 == 0,
+	}
 	must(r.engine.PutRecord(r.t.Context(), engine.Record{Kind: engine.TopicKeyRecord, Key: "signing", Value: signingKey()}))
 	for _, name := range worldQueues {
 		w.createQueue(name)
@@ -272,13 +277,19 @@ func (w *world) configureConsumers() {
 	settings := push.ConsumerSettings()
 	settings.MaxRetries = oneOf(w.random, nil, new(0), new(2))
 	w.Put(consumer.Spec{ID: "q", Queue: named("q"), Settings: settings, Target: w})
-	w.Put(consumer.Spec{ID: "events", Queue: named("events"), Target: w.function, Settings: consumer.Settings{
-		PlainRetries: true, RetryAfterVisibility: true,
-		Filter: func(_ context.Context, d *engine.Delivery) (bool, error) {
-			return !strings.Contains(d.Body, "unwanted"), nil
+	w.Put(consumer.Spec{
+		ID:     "events",
+		Queue:  named("events"),
+		Target: w.function,
+		Settings: consumer.Settings{
+			PlainRetries:         true,
+			RetryAfterVisibility: true,
+			Filter: func(_ context.Context, d *engine.Delivery) (bool, error) {
+				return !strings.Contains(d.Body, "unwanted"), nil
+			},
+			Filtered: consumer.FilteredDelete,
 		},
-		Filtered: consumer.FilteredDelete,
-	}})
+	})
 }
 
 func (w *world) createQueue(name string) {

@@ -95,7 +95,8 @@ func (mon *Monitor) Recent(ctx context.Context, maxAge time.Duration) (*View, er
 func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	minutes := map[engine.QueueID]hour{}
 	res, err := mon.engine.Hidden().Stats(ctx, engine.StatsParams{
-		Since: old.Revision, Minutes: true,
+		Since:       old.Revision,
+		Minutes:     true,
 		TakeMinutes: func(queue engine.QueueID, points []engine.Point) { minutes[queue] = hourOf(points) },
 	})
 	if err != nil {

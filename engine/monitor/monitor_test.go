@@ -65,10 +65,13 @@ func TestUpdatedViewEqualsAFreshOne(t *testing.T) {
 		case n < 1:
 			err = store.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: made.Queue.ID})
 		case n < 3:
-			_, err = store.UpdateQueue(ctx, engine.UpdateQueueParams{Queue: made.Queue.ID, Change: func(q *engine.Queue) error {
-				q.Redrive = &engine.Redrive{Target: name(), MaxReceives: 2}
-				return nil
-			}})
+			_, err = store.UpdateQueue(ctx, engine.UpdateQueueParams{
+				Queue: made.Queue.ID,
+				Change: func(q *engine.Queue) error {
+					q.Redrive = &engine.Redrive{Target: name(), MaxReceives: 2}
+					return nil
+				},
+			})
 		case n < 8:
 			_, err = store.Send(ctx, engine.SendParams{Queue: made.Queue.ID, Messages: make([]engine.NewMessage, 5)})
 		case n < 14:

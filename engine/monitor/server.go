@@ -78,15 +78,21 @@ type FileStatus struct {
 func (s ServerStatus) Files() []FileStatus {
 	return []FileStatus{
 		{
-			Name: "keys", Err: s.KeysFile, code: diagnose.KeysFile,
+			Name: "keys",
+			Err:  s.KeysFile,
+			code: diagnose.KeysFile,
 			text: "The keys file is not applied. Keys and permissions that you removed still work.",
 		},
 		{
-			Name: "encryption_keys", Err: s.EncryptionKeysFile, code: diagnose.EncryptionKeysFile,
+			Name: "encryption_keys",
+			Err:  s.EncryptionKeysFile,
+			code: diagnose.EncryptionKeysFile,
 			text: "The encryption keys file is not applied. Keys that you disabled are still in use.",
 		},
 		{
-			Name: "certificate", Err: s.CertificateFile, code: diagnose.CertificateFile,
+			Name: "certificate",
+			Err:  s.CertificateFile,
+			code: diagnose.CertificateFile,
 			text: "The new TLS certificate is not applied. The previous certificate is still in use.",
 		},
 		{Name: "config", Err: s.ConfigFile, code: diagnose.ConfigFile, text: "The configuration file is not applied."},
@@ -129,7 +135,9 @@ func (s ServerStatus) Notices() []ServerNotice {
 
 	if s.Audit.Err != nil {
 		add(ServerNotice{
-			Code: diagnose.AuditLog, Text: "The audit log cannot be written, so requests for message bodies and backups are rejected.", Public: true,
+			Code:   diagnose.AuditLog,
+			Text:   "The audit log cannot be written, so requests for message bodies and backups are rejected.",
+			Public: true,
 			Detail: fmt.Sprintf("Lines lost so far: %d. The cause: %v.", s.Audit.Lost, s.Audit.Err),
 		})
 	}
@@ -141,7 +149,11 @@ func (s ServerStatus) Notices() []ServerNotice {
 	}
 
 	if s.Backup.Err != nil {
-		add(ServerNotice{Code: diagnose.Backup, Text: "The last scheduled backup failed, and will be retried.", Detail: "The cause: " + firstLine(s.Backup.Err) + "."})
+		add(ServerNotice{
+			Code:   diagnose.Backup,
+			Text:   "The last scheduled backup failed, and will be retried.",
+			Detail: "The cause: " + firstLine(s.Backup.Err) + ".",
+		})
 	} else if s.Backup.Overdue {
 		const text = "The scheduled backup is overdue. If this lasts, check that the backup disk responds, or raise --backup-interval."
 		add(ServerNotice{Code: diagnose.Backup, Text: text})
@@ -189,8 +201,11 @@ func (s ServerStatus) Notices() []ServerNotice {
 		if durability.TurnedOff {
 			cause = "The database's synchronous replication has been turned off"
 		}
-		add(ServerNotice{Code: diagnose.Replication, Text: cause + ", so a failover can lose acknowledged messages. " +
-			`Set synchronous_standby_names, or Patroni's synchronous_mode and synchronous_mode_strict. If this is intended, run "queues status --dismiss replication".`})
+		add(ServerNotice{
+			Code: diagnose.Replication,
+			Text: cause + ", so a failover can lose acknowledged messages. " +
+				`Set synchronous_standby_names, or Patroni's synchronous_mode and synchronous_mode_strict. If this is intended, run "queues status --dismiss replication".`,
+		})
 	}
 	if s.Certificate.NeedsRenewal && !s.Certificate.Expired {
 		add(ServerNotice{Code: diagnose.CertificateExpiring, Text: "The TLS certificate expires on " + expires + ". Renew it; no restart is needed."})
@@ -202,7 +217,8 @@ func (s ServerStatus) Notices() []ServerNotice {
 	}
 	if d := s.DeletedTopics.Drops; d.Count+d.DeadLetters > 0 {
 		add(ServerNotice{
-			Code: diagnose.DeletedTopic, Text: "Topics were deleted before their subscribers had received all messages, and some messages could not be delivered.",
+			Code:   diagnose.DeletedTopic,
+			Text:   "Topics were deleted before their subscribers had received all messages, and some messages could not be delivered.",
 			Detail: fmt.Sprintf("%s The latest topic is %s.%s", d.Sentence(), d.Topic.ARN(), waiting),
 		})
 	}

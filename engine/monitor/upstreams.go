@@ -29,9 +29,15 @@ func (mon *Monitor) upstreamsAt(now time.Time) (all map[engine.QueueID]upstreamS
 
 	for _, s := range mon.Upstreams() {
 		u := diagnose.Upstream{
-			Queue: s.Queue.Name, IsLocal: s.Stage == upstream.Local, Paused: s.Paused,
-			Since: s.Since, LastPulled: s.LastPulled, Lag: s.Lag, WaitsFor: s.WaitsFor, SwitchRequested: s.Asked,
-			ClockAhead: engine.SkewOf(mon.engine.Clock()).Ahead,
+			Queue:           s.Queue.Name,
+			IsLocal:         s.Stage == upstream.Local,
+			Paused:          s.Paused,
+			Since:           s.Since,
+			LastPulled:      s.LastPulled,
+			Lag:             s.Lag,
+			WaitsFor:        s.WaitsFor,
+			SwitchRequested: s.Asked,
+			ClockAhead:      engine.SkewOf(mon.engine.Clock()).Ahead,
 		}
 		if s.Failure != nil {
 			u.Failure = s.Failure.Text

@@ -17,8 +17,10 @@ func (s *Store) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
 		account := AccountParams{Account: e.Name.Account, Limit: p.Limits.Account, Adds: int64(len(p.Data)), Exact: true}
 		return s.withAccountSize(ctx, account, func(size AccountSize) error {
 			return s.submit(ctx, &call{
-				name: "a chunk of a body", purpose: ForChunk, bytes: len(p.Data),
-				run: func(t *Transaction, _ *rules.Queue) error { return t.putChunk(e, &p, size) },
+				name:    "a chunk of a body",
+				purpose: ForChunk,
+				bytes:   len(p.Data),
+				run:     func(t *Transaction, _ *rules.Queue) error { return t.putChunk(e, &p, size) },
 			})
 		})
 	})
@@ -58,7 +60,12 @@ func (t *Transaction) putChunk(entry *Entry, params *engine.PutChunkParams, size
 		}
 	}
 
-	upload = rules.Upload{Queue: entry.Number, Chunks: upload.Chunks + 1, Bytes: upload.Bytes + bytes, Until: now.Add(engine.UploadTimeout)}
+	upload = rules.Upload{
+		Queue:  entry.Number,
+		Chunks: upload.Chunks + 1,
+		Bytes:  upload.Bytes + bytes,
+		Until:  now.Add(engine.UploadTimeout),
+	}
 	rules.Abort(t.driver.PutChunk(params.Body, upload, params.Data))
 	t.scheduleCollection(upload.Until)
 	return nil
@@ -67,11 +74,14 @@ func (t *Transaction) putChunk(entry *Entry, params *engine.PutChunkParams, size
 // DropUpload abandons an upload. Later sweeps delete its chunks.
 func (s *Store) DropUpload(ctx context.Context, body engine.BodyID) error {
 	_, err := withOpenStore(ctx, s, func(*noResult) error {
-		return s.submit(ctx, &call{name: "the end of an upload", run: func(t *Transaction, _ *rules.Queue) error {
-			rules.Abort(t.driver.EndUpload(body, t.rules.Now))
-			t.scheduleCollection(t.rules.Now)
-			return nil
-		}})
+		return s.submit(ctx, &call{
+			name: "the end of an upload",
+			run: func(t *Transaction, _ *rules.Queue) error {
+				rules.Abort(t.driver.EndUpload(body, t.rules.Now))
+				t.scheduleCollection(t.rules.Now)
+				return nil
+			},
+		})
 	})
 	return err
 }

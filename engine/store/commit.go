@@ -224,7 +224,10 @@ func (g *callGroup) finish(t *Transaction) {
 // undoCall returns a call that releases the messages claimed by the receive c.
 func undoCall(c *call) *call {
 	return &call{
-		Ticket: batch.Ticket{Settles: true}, name: "the undoing of " + c.name, purpose: ForMessages, queue: c.queue,
+		Ticket:  batch.Ticket{Settles: true},
+		name:    "the undoing of " + c.name,
+		purpose: ForMessages,
+		queue:   c.queue,
 		run: func(_ *Transaction, q *rules.Queue) error {
 			c.undo(q)
 			return nil
@@ -236,8 +239,12 @@ func undoCall(c *call) *call {
 // transaction. fn may run more than once, and an error from fn rolls the transaction back. The caller must
 // have called [Store.Enter].
 func (s *Store) Transact(ctx context.Context, queues []rules.Number, fn func(*Transaction) error) error {
-	return s.submit(ctx, &call{name: "a transaction", others: queues, run: func(t *Transaction, _ *rules.Queue) error {
-		rules.Abort(fn(t))
-		return nil
-	}})
+	return s.submit(ctx, &call{
+		name:   "a transaction",
+		others: queues,
+		run: func(t *Transaction, _ *rules.Queue) error {
+			rules.Abort(fn(t))
+			return nil
+		},
+	})
 }

@@ -27,7 +27,10 @@ func (s *Store) Edit(ctx context.Context, params engine.EditParams) (engine.Edit
 		first, others := entry.numbersOfEdits(params.Edits)
 		return s.withAccountSize(ctx, account, func(size AccountSize) error {
 			return s.submit(ctx, &call{
-				name: "an edit", queue: first, others: append(others, targets...), bytes: int(account.Adds),
+				name:   "an edit",
+				queue:  first,
+				others: append(others, targets...),
+				bytes:  int(account.Adds),
 				run: func(t *Transaction, q *rules.Queue) (err error) {
 					*result, err = t.edit(q, &params, targets, size)
 					return err

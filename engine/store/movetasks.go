@@ -15,16 +15,21 @@ const maxTasksPerStep = 16
 // task.
 func changeTasks(ctx context.Context, s *Store, source engine.QueueID, change func(*Transaction, *rules.Queue, *rules.MoveTasks) error) (engine.MoveTask, error) {
 	return onQueue(ctx, s, source, func(e *Entry, newest *engine.MoveTask) error {
-		return s.submit(ctx, &call{name: "the change of a move task", queue: e.Number, others: e.otherPartitions(), run: func(t *Transaction, q *rules.Queue) error {
-			tasks := must(t.driver.MoveTasks(q.Number))
-			if err := change(t, q, &tasks); err != nil {
-				return err
-			}
+		return s.submit(ctx, &call{
+			name:   "the change of a move task",
+			queue:  e.Number,
+			others: e.otherPartitions(),
+			run: func(t *Transaction, q *rules.Queue) error {
+				tasks := must(t.driver.MoveTasks(q.Number))
+				if err := change(t, q, &tasks); err != nil {
+					return err
+				}
 
-			rules.Abort(t.driver.PutMoveTasks(q.Number, tasks, q.Now()))
-			*newest = tasks[0].MoveTask
-			return nil
-		}})
+				rules.Abort(t.driver.PutMoveTasks(q.Number, tasks, q.Now()))
+				*newest = tasks[0].MoveTask
+				return nil
+			},
+		})
 	})
 }
 

@@ -65,10 +65,15 @@ func (t *Transaction) newPartitions(e *Entry, from int, lastID rules.ID, now rul
 // any existing message in any partition.
 func (s *Store) alignPartitionIDs(ctx context.Context, queue engine.QueueID) error {
 	_, err := onQueue(ctx, s, queue, func(e *Entry, _ *noResult) error {
-		return s.submit(ctx, &call{name: "a barrier", queue: e.Number, others: e.otherPartitions(), run: func(_ *Transaction, q *rules.Queue) error {
-			rules.AlignIDs(rules.AllPartitions(q))
-			return nil
-		}})
+		return s.submit(ctx, &call{
+			name:   "a barrier",
+			queue:  e.Number,
+			others: e.otherPartitions(),
+			run: func(_ *Transaction, q *rules.Queue) error {
+				rules.AlignIDs(rules.AllPartitions(q))
+				return nil
+			},
+		})
 	})
 	return err
 }
@@ -165,7 +170,10 @@ func submitRefs[T any](ctx context.Context, s *Store, entry *Entry, name string,
 	submit := func(number rules.Number, items []T) ([]error, error) {
 		var outcomes []error
 		err := s.submit(ctx, &call{
-			Ticket: batch.Ticket{Settles: true}, name: name, purpose: ForMessages, queue: number,
+			Ticket:  batch.Ticket{Settles: true},
+			name:    name,
+			purpose: ForMessages,
+			queue:   number,
 			expect: func(q *rules.Queue) {
 				for _, item := range items {
 					q.ExpectRefs(refOf(item))

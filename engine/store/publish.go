@@ -22,8 +22,12 @@ func (s *Store) Publish(ctx context.Context, p engine.PublishParams) ([]engine.P
 		numbers := append(f.targetNumbers(), topic.Number)
 		return f.withAccountSizes(ctx, s, f.targets, func() error {
 			return s.submit(ctx, &call{
-				name: "a publish", purpose: ForMessages, queue: numbers[0], others: numbers[1:], bytes: f.bytes,
-				expect: f.expect,
+				name:    "a publish",
+				purpose: ForMessages,
+				queue:   numbers[0],
+				others:  numbers[1:],
+				bytes:   f.bytes,
+				expect:  f.expect,
 				run: func(t *Transaction, _ *rules.Queue) (err error) {
 					*published, err = f.run(t)
 					return err

@@ -95,10 +95,14 @@ func (s *Store) listQueues(ctx context.Context, p engine.ListQueuesParams, pass 
 // CreateQueue creates a queue. If the name is taken, it returns the existing queue.
 func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (engine.CreateQueueResult, error) {
 	return withOpenStore(ctx, s, func(result *engine.CreateQueueResult) error {
-		return s.submit(ctx, &call{name: "the creation of a queue", purpose: ForCatalog, run: func(t *Transaction, _ *rules.Queue) (err error) {
-			*result, err = t.lockCatalog().createQueue(&p)
-			return err
-		}})
+		return s.submit(ctx, &call{
+			name:    "the creation of a queue",
+			purpose: ForCatalog,
+			run: func(t *Transaction, _ *rules.Queue) (err error) {
+				*result, err = t.lockCatalog().createQueue(&p)
+				return err
+			},
+		})
 	})
 }
 
@@ -128,17 +132,33 @@ func (c catalog) createQueue(params *engine.CreateQueueParams) (none engine.Crea
 	}
 
 	number := must(tx.driver.NextNumber())
-	entry := &Entry{Number: rules.Number(number), Revision: number, Queue: &engine.Queue{
-		ID: engine.QueueID(uuid.New()), Slug: engine.NewSlug(), Name: params.Name,
-		Kind: params.Kind, DedupPerGroup: params.Kind == engine.FIFO && params.DedupPerGroup,
-		Settings: params.Settings.Clone(), Tags: maps.Clone(params.Tags),
-		Created: now.UTC(), CreatedAhead: tx.rules.Skew.Ahead, Modified: tx.rules.Wall(now).UTC(),
-	}}
+	entry := &Entry{
+		Number:   rules.Number(number),
+		Revision: number,
+		Queue: &engine.Queue{
+			ID:            engine.QueueID(uuid.New()),
+			Slug:          engine.NewSlug(),
+			Name:          params.Name,
+			Kind:          params.Kind,
+			DedupPerGroup: params.Kind == engine.FIFO && params.DedupPerGroup,
+			Settings:      params.Settings.Clone(),
+			Tags:          maps.Clone(params.Tags),
+			Created:       now.UTC(),
+			CreatedAhead:  tx.rules.Skew.Ahead,
+			Modified:      tx.rules.Wall(now).UTC(),
+		},
+	}
 
 	state := rules.NewState(rules.Epoch(number), entry.Revision, now)
 	entry.AddedPartitions = tx.partitionsFor(entry.Queue, 1) - 1
 	added := tx.newPartitions(entry, 1, 0, now)
-	c.add(CatalogChange{Op: Created, Entry: entry, State: QueueState{Number: entry.Number, State: &state}, Partitions: added, At: now})
+	c.add(CatalogChange{
+		Op:         Created,
+		Entry:      entry,
+		State:      QueueState{Number: entry.Number, State: &state},
+		Partitions: added,
+		At:         now,
+	})
 	return engine.CreateQueueResult{Queue: entry.Queue, Created: true}, nil
 }
 
@@ -153,7 +173,11 @@ func (s *Store) updateQueue(ctx context.Context, p engine.UpdateQueueParams, par
 	return onQueue(ctx, s, p.Queue, func(e *Entry, updated **engine.Queue) error {
 		return s.submit(ctx, &call{
 			// The caller's Change must not run after the call has returned.
-			name: "the update of a queue", purpose: ForCatalog, queue: e.Number, others: e.otherPartitions(), mustFinish: true,
+			name:       "the update of a queue",
+			purpose:    ForCatalog,
+			queue:      e.Number,
+			others:     e.otherPartitions(),
+			mustFinish: true,
 			run: func(t *Transaction, q *rules.Queue) (err error) {
 				*updated, err = t.lockCatalog().updateQueue(q, &p, partitions)
 				return err
@@ -213,8 +237,10 @@ func withSettingsOf(q, from *engine.Queue) *engine.Queue {
 func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) error {
 	_, err := onQueue(ctx, s, p.Queue, func(e *Entry, _ *noResult) error {
 		return s.submit(ctx, &call{
-			name: "the deletion of a queue", purpose: ForCatalog, others: e.Numbers(),
-			run: func(t *Transaction, _ *rules.Queue) error { return t.lockCatalog().deleteQueue(e, p) },
+			name:    "the deletion of a queue",
+			purpose: ForCatalog,
+			others:  e.Numbers(),
+			run:     func(t *Transaction, _ *rules.Queue) error { return t.lockCatalog().deleteQueue(e, p) },
 		})
 	})
 	return err
@@ -272,9 +298,15 @@ func (s *Store) DeletedWithQueues() int64 { return s.deletedWithQueues.Load() }
 // p.Cooldown ago.
 func (s *Store) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error {
 	_, err := onQueue(ctx, s, p.Queue, func(e *Entry, _ *noResult) error {
-		return s.submit(ctx, &call{name: "a purge", purpose: ForCatalog, queue: e.Number, others: e.otherPartitions(), run: func(t *Transaction, q *rules.Queue) error {
-			return t.purge(rules.AllPartitions(q), p.Cooldown)
-		}})
+		return s.submit(ctx, &call{
+			name:    "a purge",
+			purpose: ForCatalog,
+			queue:   e.Number,
+			others:  e.otherPartitions(),
+			run: func(t *Transaction, q *rules.Queue) error {
+				return t.purge(rules.AllPartitions(q), p.Cooldown)
+			},
+		})
 	})
 	return err
 }

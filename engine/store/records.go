@@ -22,20 +22,23 @@ func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engi
 // the stored version equals r.Version.
 func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
 	return withOpenStore(ctx, s, func(stored *engine.Record) error {
-		return s.submit(ctx, &call{name: "the change of a record", run: func(t *Transaction, _ *rules.Queue) (err error) {
-			// Updates are allowed on a full disk because they can free space, for example by resuming a
-			// consumer.
-			isNew := r.Version == 0 && r.Value != nil
-			if t.diskFullErr != nil && isNew {
-				return t.diskFullErr
-			}
+		return s.submit(ctx, &call{
+			name: "the change of a record",
+			run: func(t *Transaction, _ *rules.Queue) (err error) {
+				// Updates are allowed on a full disk because they can free space, for example by resuming a
+				// consumer.
+				isNew := r.Version == 0 && r.Value != nil
+				if t.diskFullErr != nil && isNew {
+					return t.diskFullErr
+				}
 
-			*stored, err = t.driver.PutRecord(r)
-			if engine.ErrorCode(err) != engine.RecordChanged {
-				rules.Abort(err)
-			}
-			return err
-		}})
+				*stored, err = t.driver.PutRecord(r)
+				if engine.ErrorCode(err) != engine.RecordChanged {
+					rules.Abort(err)
+				}
+				return err
+			},
+		})
 	})
 }
 

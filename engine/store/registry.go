@@ -44,9 +44,13 @@ type Registry struct {
 
 func newRegistry(changes *ChangeLog, cluster Cluster) *Registry {
 	return &Registry{
-		changes: changes, cluster: cluster,
-		numbers: map[rules.Number]*Entry{}, ids: map[engine.QueueID]*Entry{}, slugs: map[string]*Entry{},
-		namespaces: map[engine.Namespace][]*Entry{}, namesakes: map[string][]*Entry{},
+		changes:    changes,
+		cluster:    cluster,
+		numbers:    map[rules.Number]*Entry{},
+		ids:        map[engine.QueueID]*Entry{},
+		slugs:      map[string]*Entry{},
+		namespaces: map[engine.Namespace][]*Entry{},
+		namesakes:  map[string][]*Entry{},
 	}
 }
 

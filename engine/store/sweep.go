@@ -31,11 +31,14 @@ func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
 
 	// Collect garbage even after a failure, so that a corrupt queue cannot cause the disk to fill up.
 	var collected engine.SweepResult
-	err := s.submit(ctx, &call{name: "a sweep", run: func(t *Transaction, _ *rules.Queue) error {
-		idle := !swept.More && t.changes.Calls == 1
-		collected = must(t.driver.CollectGarbage(t.rules.Now, idle))
-		return nil
-	}})
+	err := s.submit(ctx, &call{
+		name: "a sweep",
+		run: func(t *Transaction, _ *rules.Queue) error {
+			idle := !swept.More && t.changes.Calls == 1
+			collected = must(t.driver.CollectGarbage(t.rules.Now, idle))
+			return nil
+		},
+	})
 
 	switch {
 	case err != nil:

@@ -119,10 +119,13 @@ func (s *Service) setBacklogKeys(ctx context.Context, t *Topic) error {
 			return nil
 		}
 
-		_, err := s.hidden.Update(ctx, engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-			q.Extra = key
-			return nil
-		}})
+		_, err := s.hidden.Update(ctx, engine.UpdateQueueParams{
+			Queue: q.ID,
+			Change: func(q *engine.Queue) error {
+				q.Extra = key
+				return nil
+			},
+		})
 		return err
 	})
 }

@@ -80,10 +80,13 @@ func TestOtherNodeHonorsANewPolicyOfAQueue(t *testing.T) {
 		b.publish("refused")
 
 		q := must(a.store.FindQueue(a.ctx(), named("q")))
-		must(a.store.UpdateQueue(a.ctx(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-			withPolicy(policyAllowingSend(`{"Service":"sns.amazonaws.com"}`, ""))(&q.Settings)
-			return nil
-		}}))
+		must(a.store.UpdateQueue(a.ctx(), engine.UpdateQueueParams{
+			Queue: q.ID,
+			Change: func(q *engine.Queue) error {
+				withPolicy(policyAllowingSend(`{"Service":"sns.amazonaws.com"}`, ""))(&q.Settings)
+				return nil
+			},
+		}))
 
 		b.publish("admitted")
 		a.wantBodies("q", "admitted")

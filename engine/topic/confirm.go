@@ -196,7 +196,13 @@ func (s *Service) sendConfirmation(ctx context.Context, t *Topic, sub *Subscript
 		write = signer.UnsubscribeConfirmation
 	}
 	id := engine.MessageID(uuid.New())
-	confirmation := envelope.Confirmation{ID: id, TopicARN: t.ARN, Token: hex.EncodeToString(secret), Time: s.engine.WallTime(s.now()), To: s.confirmationRecipient(sub)}
+	confirmation := envelope.Confirmation{
+		ID:       id,
+		TopicARN: t.ARN,
+		Token:    hex.EncodeToString(secret),
+		Time:     s.engine.WallTime(s.now()),
+		To:       s.confirmationRecipient(sub),
+	}
 	m := engine.NewMessage{Message: engine.Message{Sender: senderID}}
 	if m.Body, err = write(confirmation, t.signatureVersion()); err != nil {
 		return err
@@ -208,7 +214,9 @@ func (s *Service) sendConfirmation(ctx context.Context, t *Topic, sub *Subscript
 		return err
 	case sub.Protocol.IsHTTP():
 		m.Attributes = asAttributes(map[string]string{
-			headerMessageType: messageType, headerMessageID: id.String(), headerContentType: sub.Delivery.ContentType(),
+			headerMessageType: messageType,
+			headerMessageID:   id.String(),
+			headerContentType: sub.Delivery.ContentType(),
 		})
 	case to.Queue != nil && to.Kind == engine.FIFO:
 		m.Group = "Subscription"

@@ -109,7 +109,8 @@ func (s slot) attempt(ctx context.Context, d *delivery, b consumer.Batch) consum
 	if !wanted {
 		s.Cancel()
 		return consumer.Result{
-			Kind: consumer.Answered, Text: "not sent: " + reasonUnsubscribed,
+			Kind:     consumer.Answered,
+			Text:     "not sent: " + reasonUnsubscribed,
 			Outcomes: map[engine.MessageID]consumer.Outcome{d.ID: d.giveUp(ctx, reasonUnsubscribed, "")},
 		}
 	}
@@ -318,7 +319,12 @@ func (d *delivery) giveUp(ctx context.Context, reason, lastError string) consume
 	}
 	d.reload(ctx)
 
-	p := giveUpParams{messages: []engine.Peeked{{Message: d.Message, Sequence: d.Sequence}}, reason: reason, lastError: lastError, inFlight: true}
+	p := giveUpParams{
+		messages:  []engine.Peeked{{Message: d.Message, Sequence: d.Sequence}},
+		reason:    reason,
+		lastError: lastError,
+		inFlight:  true,
+	}
 	if d.service.giveUp(ctx, d.topic, d.sub, p) != nil {
 		return keepAfterStoreError()
 	}

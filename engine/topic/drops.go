@@ -36,7 +36,12 @@ type counters struct {
 }
 
 func (c *counters) load() Counts {
-	return Counts{Delivered: c.delivered.Load(), Filtered: c.filtered.Load(), DeadLettered: c.deadLettered.Load(), Dropped: c.dropped.Load()}
+	return Counts{
+		Delivered:    c.delivered.Load(),
+		Filtered:     c.filtered.Load(),
+		DeadLettered: c.deadLettered.Load(),
+		Dropped:      c.dropped.Load(),
+	}
 }
 
 func (c *counters) add(r Result) {
@@ -161,8 +166,13 @@ type dropTracker struct {
 
 func newDropTracker(e *engine.Engine, log *slog.Logger, countsVersion *atomic.Uint64) *dropTracker {
 	return &dropTracker{
-		engine: e, log: log, countsVersion: countsVersion, lock: make(background.Semaphore, 1), added: make(chan struct{}, 1),
-		buffered: map[string]Drops{}, logged: map[string]time.Time{},
+		engine:        e,
+		log:           log,
+		countsVersion: countsVersion,
+		lock:          make(background.Semaphore, 1),
+		added:         make(chan struct{}, 1),
+		buffered:      map[string]Drops{},
+		logged:        map[string]time.Time{},
 	}
 }
 

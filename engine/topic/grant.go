@@ -265,14 +265,17 @@ func (s *Service) tryUpdate(ctx context.Context, id engine.QueueID, change func(
 		return nil, err
 	}
 
-	stored, err := s.hidden.Update(ctx, engine.UpdateQueueParams{Queue: id, Change: func(q *engine.Queue) error {
-		if q.Extra[engine.ExtraVersion] != old.queue.Extra[engine.ExtraVersion] {
-			return engine.ErrTopicChanged
-		}
-		q.Settings = next.Settings
-		q.Tags = next.Tags
-		return nil
-	}})
+	stored, err := s.hidden.Update(ctx, engine.UpdateQueueParams{
+		Queue: id,
+		Change: func(q *engine.Queue) error {
+			if q.Extra[engine.ExtraVersion] != old.queue.Extra[engine.ExtraVersion] {
+				return engine.ErrTopicChanged
+			}
+			q.Settings = next.Settings
+			q.Tags = next.Tags
+			return nil
+		},
+	})
 	if err != nil {
 		return nil, asTopicError(err)
 	}

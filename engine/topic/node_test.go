@@ -133,7 +133,12 @@ func start(t *testing.T, changes ...func(*setup)) *node {
 	s := setup{
 		engine: engine.Options{Clock: clock, Log: log, Wakeups: n.wakeups},
 		topics: Options{
-			Pusher: n.hook, Functions: n, Log: log, Region: home.Region, BaseURL: "http://server", KeepRecent: true,
+			Pusher:     n.hook,
+			Functions:  n,
+			Log:        log,
+			Region:     home.Region,
+			BaseURL:    "http://server",
+			KeepRecent: true,
 			IsOperator: func(context.Context, engine.Principal) bool { return false },
 		},
 	}

@@ -173,7 +173,11 @@ func (s *Service) tryPublish(ctx context.Context, t *Topic, messages []*outgoing
 
 	budget.used = 0
 	r := router{service: s, topic: t, budget: budget, mayForward: s.engine.IsAttached(t.Name.Namespace)}
-	p := engine.PublishParams{Topic: t.ID, Version: t.queue.Extra[engine.ExtraVersion], Messages: make([]engine.Publication, len(messages))}
+	p := engine.PublishParams{
+		Topic:    t.ID,
+		Version:  t.queue.Extra[engine.ExtraVersion],
+		Messages: make([]engine.Publication, len(messages)),
+	}
 	outcomes := make([][]Outcome, len(messages))
 	for i, m := range messages {
 		copies, matched, err := r.route(ctx, m)

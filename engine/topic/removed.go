@@ -93,7 +93,14 @@ func (s *Service) subscriptionOf(ctx context.Context, e endpoint) (*Topic, *Subs
 
 	t = s.formerTopic(ctx, e.Topic)
 	t.Attributes = map[string]string{DeliveryPolicy: r.TopicDeliveryPolicy}
-	sub = &Subscription{ID: e.id, Protocol: e.Protocol, Endpoint: e.address(), State: r.State, Attributes: r.Attributes, removed: true}
+	sub = &Subscription{
+		ID:         e.id,
+		Protocol:   e.Protocol,
+		Endpoint:   e.address(),
+		State:      r.State,
+		Attributes: r.Attributes,
+		removed:    true,
+	}
 	return t, sub, errors.Join(t.decodeAttributes(), sub.setDerivedFields(t))
 }
 

@@ -187,7 +187,14 @@ func (r *router) content(ctx context.Context, m *outgoing, sub *Subscription) (e
 		c.Dedup = m.dedup()
 	}
 
-	notification := envelope.Notification{ID: m.id, TopicARN: t.ARN, Subject: m.Subject, Message: text.Body, Time: m.timestamp, Attributes: m.Attributes}
+	notification := envelope.Notification{
+		ID:         m.id,
+		TopicARN:   t.ARN,
+		Subject:    m.Subject,
+		Message:    text.Body,
+		Time:       m.timestamp,
+		Attributes: m.Attributes,
+	}
 	to := r.service.options.recipient(sub)
 	switch {
 	case sub.Raw && sub.Protocol == SQS:

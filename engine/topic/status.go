@@ -369,9 +369,12 @@ func dismissExpired(ctx context.Context, hidden engine.HiddenQueues, backlog *en
 	if err != nil {
 		return err
 	}
-	_, err = hidden.Update(ctx, engine.UpdateQueueParams{Queue: backlog.ID, Change: func(q *engine.Queue) error {
-		q.Dismissed.Expired = res.Queues[0].Totals.Expired
-		return nil
-	}})
+	_, err = hidden.Update(ctx, engine.UpdateQueueParams{
+		Queue: backlog.ID,
+		Change: func(q *engine.Queue) error {
+			q.Dismissed.Expired = res.Queues[0].Totals.Expired
+			return nil
+		},
+	})
 	return err
 }

@@ -126,8 +126,15 @@ func (g Subscriber) newSubscription(ctx context.Context, p SubscribeParams) (_ *
 	s := g.service
 	who := g.access.Who
 	sub := &Subscription{
-		ID: uuid.NewString(), Protocol: g.protocol, Endpoint: g.endpoint, Owner: who.Account, Principal: p.Principal,
-		BaseURL: p.BaseURL, State: Pending, Attributes: p.Attributes, Topic: g.Name,
+		ID:         uuid.NewString(),
+		Protocol:   g.protocol,
+		Endpoint:   g.endpoint,
+		Owner:      who.Account,
+		Principal:  p.Principal,
+		BaseURL:    p.BaseURL,
+		State:      Pending,
+		Attributes: p.Attributes,
+		Topic:      g.Name,
 	}
 	if g.protocol.hasBacklog() {
 		_, isServer := who.Identity.(auth.Server)

@@ -272,10 +272,13 @@ func TestCorruptTopicCanOnlyBeDeleted(t *testing.T) {
 	inFakeTime(t, func(t *testing.T) {
 		n := start(t)
 		n.confirmedHook()
-		must(n.hidden.Update(n.ctx(), engine.UpdateQueueParams{Queue: n.open(engine.ActionInspect, orders).ID, Change: func(q *engine.Queue) error {
-			q.Extra = pairs(extraSubscriptions, `[{"newer":true}]`)
-			return nil
-		}}))
+		must(n.hidden.Update(n.ctx(), engine.UpdateQueueParams{
+			Queue: n.open(engine.ActionInspect, orders).ID,
+			Change: func(q *engine.Queue) error {
+				q.Extra = pairs(extraSubscriptions, `[{"newer":true}]`)
+				return nil
+			},
+		}))
 
 		_, err := n.tryPublish(orders, Message{Body: "m"})
 		wantCode(t, err, engine.Unavailable)

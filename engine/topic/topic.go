@@ -163,7 +163,16 @@ func (d *Definition) writeTo(q *engine.Queue) {
 // the unchanged filters of an earlier snapshot, which may be nil.
 func decode(q *engine.Queue, earlier *Topic) *Topic {
 	name := nameOf(q)
-	t := &Topic{ID: q.ID, Name: name, ARN: name.ARN(), Created: q.CreatedTimestamp(), Attributes: cloned(q.Extra), Tags: q.Tags, queue: q, counts: new(counters)}
+	t := &Topic{
+		ID:         q.ID,
+		Name:       name,
+		ARN:        name.ARN(),
+		Created:    q.CreatedTimestamp(),
+		Attributes: cloned(q.Extra),
+		Tags:       q.Tags,
+		queue:      q,
+		counts:     new(counters),
+	}
 	delete(t.Attributes, engine.ExtraVersion)
 	delete(t.Attributes, extraSubscriptions)
 	delete(t.Attributes, extraTagOrder)

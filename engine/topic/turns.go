@@ -38,7 +38,11 @@ func newTurns(slots int, operations string) *turns {
 // Each account holds at most one slot at a time. It returns the context's error, or Overloaded after
 // [maxTurnWait].
 func (t *turns) acquire(ctx context.Context, account string) (release func(), err error) {
-	throttled := &engine.Error{Code: engine.Overloaded, Limit: engine.LimitTopicWork, Text: "too many " + t.operations + " are waiting; nothing was done, try again"}
+	throttled := &engine.Error{
+		Code:  engine.Overloaded,
+		Limit: engine.LimitTopicWork,
+		Text:  "too many " + t.operations + " are waiting; nothing was done, try again",
+	}
 	ctx, cancel := context.WithTimeoutCause(ctx, maxTurnWait, throttled)
 	defer cancel()
 

@@ -42,6 +42,12 @@ func (s *Service) manages(ctx context.Context, who engine.Principal, sub *Subscr
 		return true
 	}
 	return s.engine.Authorize(ctx, engine.Access{
-		Who: who, Action: engine.ActionConfigureSubscription, Name: engine.QueueName(t.Name), Topic: true, Queue: t.queue, Owner: sub.Owner, Quiet: true,
+		Who:    who,
+		Action: engine.ActionConfigureSubscription,
+		Name:   engine.QueueName(t.Name),
+		Topic:  true,
+		Queue:  t.queue,
+		Owner:  sub.Owner,
+		Quiet:  true,
 	}) == nil
 }

@@ -30,10 +30,23 @@ func TestDryRunMatchesRedrive(t *testing.T) {
 		f.check(err)
 		last := before[9].Sequence
 		f.wantEqual("dry run", dry, Plan{
-			Progress: Progress{After: last, Until: last, LeftOut: map[Reason]int64{
-				InFlight: 1, NotJSON: 1, NoField: 1, TooLarge: 1, SourceGone: 1, NotAllowed: 1, NoSource: 1,
-			}},
-			Scanned: 10, Count: 3, Changed: 2, Targets: []Target{{named("work"), 2}, {named("other"), 1}},
+			Progress: Progress{
+				After: last,
+				Until: last,
+				LeftOut: map[Reason]int64{
+					InFlight:   1,
+					NotJSON:    1,
+					NoField:    1,
+					TooLarge:   1,
+					SourceGone: 1,
+					NotAllowed: 1,
+					NoSource:   1,
+				},
+			},
+			Scanned: 10,
+			Count:   3,
+			Changed: 2,
+			Targets: []Target{{named("work"), 2}, {named("other"), 1}},
 			Example: &Example{`"p": "old"`, `"p": "newer"`},
 		})
 		f.wantEqual("Matched() of the dry run", dry.Matched(), int64(10))
@@ -55,10 +68,13 @@ func TestRedriveOfAnUnchangedMessageIgnoresTheSizeLimit(t *testing.T) {
 		f.sendDeadLetters("work", body)
 		work, err := f.model.FindQueue(f.t.Context(), named("work"))
 		f.check(err)
-		_, err = f.model.UpdateQueue(f.t.Context(), engine.UpdateQueueParams{Queue: work.ID, Change: func(q *engine.Queue) error {
-			q.MaxMessageBytes = len(body) - 1
-			return nil
-		}})
+		_, err = f.model.UpdateQueue(f.t.Context(), engine.UpdateQueueParams{
+			Queue: work.ID,
+			Change: func(q *engine.Queue) error {
+				q.MaxMessageBytes = len(body) - 1
+				return nil
+			},
+		})
 		f.check(err)
 
 		_, _, err = f.do(redrive(0))

@@ -129,11 +129,18 @@ func (r Request) counterpart() engine.Action {
 func (s *Service) startTask(ctx context.Context, who engine.Principal, selector *selector, plan *Plan, expected int64) (*Task, error) {
 	r := record{
 		Task: Task{
-			ID: uuid.NewString(), Request: selector.Request, Progress: newProgress(plan.Until),
-			State: Running, Expected: plan.Count, Started: s.clock.Now(),
+			ID:       uuid.NewString(),
+			Request:  selector.Request,
+			Progress: newProgress(plan.Until),
+			State:    Running,
+			Expected: plan.Count,
+			Started:  s.clock.Now(),
 		},
-		QueueID: uuid.UUID(selector.edit.ID), Starter: who.ID, CanReadContent: selector.read.CanReadContent(), Due: s.clock.Now(),
-		Limit: expected,
+		QueueID:        uuid.UUID(selector.edit.ID),
+		Starter:        who.ID,
+		CanReadContent: selector.read.CanReadContent(),
+		Due:            s.clock.Now(),
+		Limit:          expected,
 	}
 
 	if !plan.Complete() {

@@ -15,8 +15,11 @@ const keptMoves = 10
 var (
 	// A task that is being cancelled moves nothing more.
 	moveStates = map[engine.MoveStatus]State{
-		engine.MoveRunning: Running, engine.MoveCompleted: Done, engine.MoveFailed: Failed,
-		engine.MoveCancelling: Cancelled, engine.MoveCancelled: Cancelled,
+		engine.MoveRunning:    Running,
+		engine.MoveCompleted:  Done,
+		engine.MoveFailed:     Failed,
+		engine.MoveCancelling: Cancelled,
+		engine.MoveCancelled:  Cancelled,
 	}
 	moveFailures = map[engine.MoveFailure]string{
 		engine.TargetGone:    "The destination queue no longer exists.",
@@ -30,8 +33,13 @@ var (
 // look the task up.
 func taskOf(m engine.MoveTask) Task {
 	t := Task{
-		ID: m.ID.String() + "." + m.Source.Name, Request: Request{Kind: Move, Queue: m.Source, Rate: m.Rate},
-		State: moveStates[m.Status], Failure: moveFailures[m.Failure], Moved: m.Moved, Expected: max(m.ToMove, m.Moved), Started: m.Started,
+		ID:       m.ID.String() + "." + m.Source.Name,
+		Request:  Request{Kind: Move, Queue: m.Source, Rate: m.Rate},
+		State:    moveStates[m.Status],
+		Failure:  moveFailures[m.Failure],
+		Moved:    m.Moved,
+		Expected: max(m.ToMove, m.Moved),
+		Started:  m.Started,
 	}
 	if m.Target != nil {
 		t.To = *m.Target

@@ -51,8 +51,13 @@ type Service struct {
 // New returns a service. Tasks run from [Service.Start] on.
 func New(e *engine.Engine, log *slog.Logger) *Service {
 	return &Service{
-		engine: e, search: search.New(e.Clock()), clock: e.Clock(), log: log,
-		planning: make(background.Semaphore, 2), wakeups: make(chan struct{}, 1), group: background.NewGroup(e.Clock()),
+		engine:   e,
+		search:   search.New(e.Clock()),
+		clock:    e.Clock(),
+		log:      log,
+		planning: make(background.Semaphore, 2),
+		wakeups:  make(chan struct{}, 1),
+		group:    background.NewGroup(e.Clock()),
 	}
 }
 

@@ -73,8 +73,11 @@ func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target en
 	}
 
 	t := trial{
-		Target: PinnedQueue{target.Name, uuid.UUID(target.ID)}, Modified: target.Modified,
-		Deleted: q.Totals.Deleted, DeadLettered: q.Totals.DeadLettered, Vanished: vanished(q),
+		Target:       PinnedQueue{target.Name, uuid.UUID(target.ID)},
+		Modified:     target.Modified,
+		Deleted:      q.Totals.Deleted,
+		DeadLettered: q.Totals.DeadLettered,
+		Vanished:     vanished(q),
 	}
 	if target.ID == source {
 		t.Vanished++ // by the move itself

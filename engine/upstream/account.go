@@ -69,15 +69,18 @@ func (a Account) settingTexts() audit.Settings {
 // accountKey is the key of the only account record.
 const accountKey = "attached"
 
-var accounts = engine.Records[Account]{Kind: engine.UpstreamAccountRecord, Decode: func(r engine.Record) (a Account) {
-	if r.Version != 0 {
-		d := json.NewDecoder(bytes.NewReader(r.Value))
-		d.DisallowUnknownFields() // an unknown field may forbid what this version would do
-		err := d.Decode(&a)
-		a.Unreadable = err != nil
-	}
-	return a
-}}
+var accounts = engine.Records[Account]{
+	Kind: engine.UpstreamAccountRecord,
+	Decode: func(r engine.Record) (a Account) {
+		if r.Version != 0 {
+			d := json.NewDecoder(bytes.NewReader(r.Value))
+			d.DisallowUnknownFields() // an unknown field may forbid what this version would do
+			err := d.Decode(&a)
+			a.Unreadable = err != nil
+		}
+		return a
+	},
+}
 
 // Attachment stores the attached account and the state of its resources, and keeps all nodes up
 // to date with them. Package compat/account makes the calls to AWS. It is safe for concurrent use.
@@ -209,14 +212,18 @@ func (a *Attachment) followAccount(ctx context.Context, r engine.Record) error {
 // syncWhileLeased runs the periodic sync whenever this node holds the account's lease, until ctx ends.
 func (a *Attachment) syncWhileLeased(ctx context.Context) {
 	endTerm := func() {}
-	syncLease := lease.New(a.s.engine, lease.Options{Name: "upstream/account", Log: a.s.options.Log, OnChange: func(status lease.Status) {
-		endTerm()
-		if status == lease.Held {
-			term, cancel := context.WithCancel(ctx)
-			endTerm = cancel
-			a.s.group.Go(func(context.Context) { a.syncPeriodically(term) })
-		}
-	}})
+	syncLease := lease.New(a.s.engine, lease.Options{
+		Name: "upstream/account",
+		Log:  a.s.options.Log,
+		OnChange: func(status lease.Status) {
+			endTerm()
+			if status == lease.Held {
+				term, cancel := context.WithCancel(ctx)
+				endTerm = cancel
+				a.s.group.Go(func(context.Context) { a.syncPeriodically(term) })
+			}
+		},
+	})
 
 	syncLease.SetWanted(true)
 	syncLease.Run(ctx)

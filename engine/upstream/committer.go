@@ -224,7 +224,10 @@ func (k *committer) toLocalMessage(m Received, waited time.Duration) engine.NewM
 		Delay:    new(time.Duration), // the upstream has already delayed a standard queue's message
 		DedupFor: new(engine.DedupWindow - dedupMargin - m.Age - waited),
 		UpstreamOrigin: &engine.UpstreamOrigin{
-			Sent: m.Sent, Receives: m.Receives - 1, FirstReceived: m.FirstReceived, Source: k.localName(m.Source, k.name.Namespace),
+			Sent:          m.Sent,
+			Receives:      m.Receives - 1,
+			FirstReceived: m.FirstReceived,
+			Source:        k.localName(m.Source, k.name.Namespace),
 		},
 	}
 }

@@ -245,7 +245,11 @@ func TestCheck(t *testing.T) {
 			broken upstream.Action
 			err    error
 		}{
-			{want: "stop The upstream cannot be read: the upstream cannot be reached", broken: upstream.ActionDescribe, err: upstreamtest.ErrLost},
+			{
+				want:   "stop The upstream cannot be read: the upstream cannot be reached",
+				broken: upstream.ActionDescribe,
+				err:    upstreamtest.ErrLost,
+			},
 			{want: "stop Only one of the two is a FIFO", local: func(s *upstream.Subject) { s.Queue.Kind = engine.FIFO }},
 			{want: "stop The DeduplicationScope", suffix: ".fifo", local: func(s *upstream.Subject) { s.Queue.DedupPerGroup = true }},
 			{want: "stop At an estimated 1 KiB", local: func(s *upstream.Subject) { s.MaxBytes = 1000 }},
@@ -257,7 +261,11 @@ func TestCheck(t *testing.T) {
 			{want: "note s3.amazonaws.com may send to the upstream", remote: func(s *engine.Settings) { s.Extra = map[string]string{"Policy": policy} }},
 			{want: "note The upstream's policy allows 222222222222.", remote: func(s *engine.Settings) { s.Extra = map[string]string{"Policy": policy} }},
 			{want: "stop AWS encrypts its messages under the KMS key k", remote: func(s *engine.Settings) { s.Extra = map[string]string{engine.ExtraKey: "k"} }},
-			{want: "note It is encrypted under k", local: func(s *upstream.Subject) { s.Encrypts = true }, remote: func(s *engine.Settings) { s.Extra = map[string]string{engine.ExtraKey: "k"} }},
+			{
+				want:   "note It is encrypted under k",
+				local:  func(s *upstream.Subject) { s.Encrypts = true },
+				remote: func(s *engine.Settings) { s.Extra = map[string]string{engine.ExtraKey: "k"} },
+			},
 			{want: "note Limits that exceed", local: func(s *upstream.Subject) { s.Queue.Tags = map[string]string{engine.TagMaxSize: "8MiB"} }},
 			{want: "note Until the queue is local, Publish fails on the local topics that deliver to it: news", local: func(s *upstream.Subject) { s.Topics = []string{"news"} }},
 			{want: "note SequenceNumber starts lower", suffix: ".fifo"},

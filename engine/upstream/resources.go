@@ -82,12 +82,15 @@ type AWSOnly struct {
 	IsTemporary bool `json:"temporary,omitempty"`
 }
 
-var resources = engine.Records[Resource]{Kind: engine.UpstreamResourceRecord, Decode: func(record engine.Record) (r Resource) {
-	if json.Unmarshal(record.Value, &r) != nil {
-		return Resource{} // Proxy suits every subscriber, and the next sync restores the other fields
-	}
-	return r
-}}
+var resources = engine.Records[Resource]{
+	Kind: engine.UpstreamResourceRecord,
+	Decode: func(record engine.Record) (r Resource) {
+		if json.Unmarshal(record.Value, &r) != nil {
+			return Resource{} // Proxy suits every subscriber, and the next sync restores the other fields
+		}
+		return r
+	},
+}
 
 // Resource reads the stored sync state of a queue or topic in the attached AWS account. If no state is
 // stored, the result has only its name set.

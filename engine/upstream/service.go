@@ -89,9 +89,13 @@ func New(e *engine.Engine, o Options) *Service {
 	o.Waits = cmp.Or(o.Waits, DefaultWaits)
 	o.Memory = cmp.Or[Memory](o.Memory, unlimitedMemory{})
 	s := &Service{
-		engine: e, options: o, clock: cmp.Or[engine.Clock](o.Clock, e.Clock()), leases: lease.NewSet(e.Nodes),
-		proxyPolls: make(chan struct{}, cmp.Or(o.MaxPolls, MaxPolls)), links: map[engine.QueueID]*link{},
-		group: background.NewGroup(e.Clock()),
+		engine:     e,
+		options:    o,
+		clock:      cmp.Or[engine.Clock](o.Clock, e.Clock()),
+		leases:     lease.NewSet(e.Nodes),
+		proxyPolls: make(chan struct{}, cmp.Or(o.MaxPolls, MaxPolls)),
+		links:      map[engine.QueueID]*link{},
+		group:      background.NewGroup(e.Clock()),
 	}
 
 	s.finishing, s.abort = context.WithCancel(context.Background())

@@ -82,7 +82,12 @@ func TestPulledMessageKeepsItsMetadata(t *testing.T) {
 		n := w.start()
 		local, remote := n.pair("q.fifo", func(s *engine.Settings) { s.VisibilityTimeout = time.Second })
 		m := engine.Message{
-			Body: "b", Group: "g", Dedup: "d", Sender: "AIDAOTHER", Trace: "Root=1", Attributes: []engine.Attribute{{Name: "n", Type: "Binary.x", Value: []byte{0, 1}}},
+			Body:       "b",
+			Group:      "g",
+			Dedup:      "d",
+			Sender:     "AIDAOTHER",
+			Trace:      "Root=1",
+			Attributes: []engine.Attribute{{Name: "n", Type: "Binary.x", Value: []byte{0, 1}}},
 		}
 		_, err := remote.open(engine.ActionSend).Send(w.Context(), []engine.NewMessage{{Message: m}})
 		w.check(err)
@@ -278,10 +283,13 @@ func TestPausedQueueDeliversNoUpstreamMessages(t *testing.T) {
 		go func() { got <- local.receive(20 * time.Second) }()
 		time.Sleep(time.Second)
 
-		_, err := local.engine.Hidden().Update(w.Context(), engine.UpdateQueueParams{Queue: local.open(engine.ActionInspect).ID, Change: func(q *engine.Queue) error {
-			q.Paused = true
-			return nil
-		}})
+		_, err := local.engine.Hidden().Update(w.Context(), engine.UpdateQueueParams{
+			Queue: local.open(engine.ActionInspect).ID,
+			Change: func(q *engine.Queue) error {
+				q.Paused = true
+				return nil
+			},
+		})
 		w.check(err)
 		time.Sleep(time.Second)
 

@@ -46,7 +46,12 @@ func inWorld(t *testing.T, test func(*world)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		clock := engine.NewSystemClock()
-		w := &world{T: t, clock: clock, aws: upstreamtest.NewServer(t, clock), model: storetest.NewModel(clock, func([]engine.Report) {})}
+		w := &world{
+			T:     t,
+			clock: clock,
+			aws:   upstreamtest.NewServer(t, clock),
+			model: storetest.NewModel(clock, func([]engine.Report) {}),
+		}
 		w.aws.Start()
 		defer func() {
 			for _, n := range w.allNodes() {

@@ -105,8 +105,13 @@ const MaxConnections = 32
 // limits are the admin port's resource limits. MaxBody allows for a 1 MiB message, which can grow to 6 MiB
 // in JSON.
 var limits = gateway.Limits{
-	MaxBody: 7 << 20, MaxRequestMemory: 32 << 20, MaxHeader: 16 << 10,
-	HeaderTimeout: 5 * time.Second, BodyTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 60 * time.Second,
+	MaxBody:          7 << 20,
+	MaxRequestMemory: 32 << 20,
+	MaxHeader:        16 << 10,
+	HeaderTimeout:    5 * time.Second,
+	BodyTimeout:      10 * time.Second,
+	WriteTimeout:     30 * time.Second,
+	IdleTimeout:      60 * time.Second,
 }
 
 // New returns the admin port's server, not yet listening. It points misdirected SQS
@@ -119,9 +124,19 @@ func New(o Options) *gateway.Server {
 	limits.MaxConnections = o.Connections
 
 	return gateway.New(gateway.Options{
-		Log: o.Log, Limits: limits, APIChecksOrigin: true, Tokens: o.Tokens, Sessions: o.Sessions.Find,
-		Certificate: o.Certificate, RequireTLS: o.RequireTLS, StrictTLS: o.Strict, TrustedProxies: o.TrustedProxies, Drain: admin.drain,
-		ChangeLog: o.ChangeLog, Audit: o.Audit, Refusals: o.Refusals,
+		Log:             o.Log,
+		Limits:          limits,
+		APIChecksOrigin: true,
+		Tokens:          o.Tokens,
+		Sessions:        o.Sessions.Find,
+		Certificate:     o.Certificate,
+		RequireTLS:      o.RequireTLS,
+		StrictTLS:       o.Strict,
+		TrustedProxies:  o.TrustedProxies,
+		Drain:           admin.drain,
+		ChangeLog:       o.ChangeLog,
+		Audit:           o.Audit,
+		Refusals:        o.Refusals,
 		API: gateway.APISelector(func(x *gateway.Exchange) gateway.API {
 			// Probes and the console poll constantly, so requests are not logged by default. Handlers
 			// enable logging for denials, failures, changes and reads of bodies. Every request that may

@@ -28,7 +28,10 @@ func getProfile(t *testing.T, name string, header http.Header) *httptest.Respons
 
 func TestProfiles(t *testing.T) {
 	for name, sampleType := range map[string]string{
-		"profile?seconds=1": "nanoseconds", "heap": "inuse_space", "allocs": "alloc_space", "goroutine": "goroutine",
+		"profile?seconds=1": "nanoseconds",
+		"heap":              "inuse_space",
+		"allocs":            "alloc_space",
+		"goroutine":         "goroutine",
 	} {
 		w := getProfile(t, name, nil)
 		reader, err := gzip.NewReader(w.Body)

@@ -45,19 +45,23 @@ func (f *Forwarder) apiRoute(r *http.Request) *gateway.Route {
 		return nil
 	}
 
-	return &gateway.Route{OwnsHost: host != nil, OwnsCORS: true, Open: func(page *gateway.Page) (http.Handler, *gateway.Rejection) {
-		// A target that does not run APIs, such as moto, would obey X-Amz-Target.
-		mayLeaveAPI := r.Header["X-Amz-Target"] != nil || hasParentSegment(r.URL.Path)
-		switch {
-		case page != nil && mayLeaveAPI:
-			return nil, closedToPages
-		case page != nil && f.isUnused(service):
-			return nil, noAPI
-		case host != nil: // it serves nothing else, so its pages need no sandbox
-			return f.handler(service, withPathStyle(r, path)), nil
-		}
-		return f.handler(service, withPathStyle(r, path), sandboxPage), nil
-	}}
+	return &gateway.Route{
+		OwnsHost: host != nil,
+		OwnsCORS: true,
+		Open: func(page *gateway.Page) (http.Handler, *gateway.Rejection) {
+			// A target that does not run APIs, such as moto, would obey X-Amz-Target.
+			mayLeaveAPI := r.Header["X-Amz-Target"] != nil || hasParentSegment(r.URL.Path)
+			switch {
+			case page != nil && mayLeaveAPI:
+				return nil, closedToPages
+			case page != nil && f.isUnused(service):
+				return nil, noAPI
+			case host != nil: // it serves nothing else, so its pages need no sandbox
+				return f.handler(service, withPathStyle(r, path)), nil
+			}
+			return f.handler(service, withPathStyle(r, path), sandboxPage), nil
+		},
+	}
 }
 
 // websiteRoute returns the route of a request to a bucket's website, or nil. The website's host serves only the
@@ -69,38 +73,41 @@ func (f *Forwarder) websiteRoute(r *http.Request) *gateway.Route {
 		return nil
 	}
 
-	return &gateway.Route{OwnsHost: true, Open: func(page *gateway.Page) (http.Handler, *gateway.Rejection) {
-		if !isRead(intendedMethod(r)) {
-			return nil, websiteMethod
-		}
+	return &gateway.Route{
+		OwnsHost: true,
+		Open: func(page *gateway.Page) (http.Handler, *gateway.Rejection) {
+			if !isRead(intendedMethod(r)) {
+				return nil, websiteMethod
+			}
 
-		read := withPathStyle(r, "/"+host[1]+r.URL.EscapedPath())
-		read.URL.RawQuery = ""
-		read.Header.Del("Authorization")
-		if !isPlainS3(read) {
-			return nil, closedToPages
-		}
+			read := withPathStyle(r, "/"+host[1]+r.URL.EscapedPath())
+			read.URL.RawQuery = ""
+			read.Header.Del("Authorization")
+			if !isPlainS3(read) {
+				return nil, closedToPages
+			}
 
-		cors := f.readSetting(read, "cors")
-		if !cors.isFromBucket() {
-			return nil, noBucket
-		}
-		origin := r.Header.Get("Origin")
-		isOwnPage := origin == "http://"+r.Host || origin == "https://"+r.Host
-		if origin != "" && !isOwnPage && !page.Allowed && !cors.allows(r, origin) {
-			return nil, foreignPage
-		}
+			cors := f.readSetting(read, "cors")
+			if !cors.isFromBucket() {
+				return nil, noBucket
+			}
+			origin := r.Header.Get("Origin")
+			isOwnPage := origin == "http://"+r.Host || origin == "https://"+r.Host
+			if origin != "" && !isOwnPage && !page.Allowed && !cors.allows(r, origin) {
+				return nil, foreignPage
+			}
 
-		website := f.readSetting(read, "website")
-		if strings.HasSuffix(read.URL.Path, "/") {
-			read.URL.Path += cmp.Or(website.Index, "index.html")
-		}
-		// Only its owner can make a bucket public to its own pages, some of which a foreign page may have uploaded.
-		if website.XMLName.Local != "WebsiteConfiguration" {
-			return f.handler("s3", read, hideCORS, sandboxPage, forbidSniffing), nil
-		}
-		return f.handler("s3", read, hideCORS), nil
-	}}
+			website := f.readSetting(read, "website")
+			if strings.HasSuffix(read.URL.Path, "/") {
+				read.URL.Path += cmp.Or(website.Index, "index.html")
+			}
+			// Only its owner can make a bucket public to its own pages, some of which a foreign page may have uploaded.
+			if website.XMLName.Local != "WebsiteConfiguration" {
+				return f.handler("s3", read, hideCORS, sandboxPage, forbidSniffing), nil
+			}
+			return f.handler("s3", read, hideCORS), nil
+		},
+	}
 }
 
 // withPathStyle returns a copy of r that is addressed to localhost, with the given escaped path. Emulators choose a

@@ -8,8 +8,12 @@ import (
 
 // limitKinds are the errors whose 403 status reports a limit rather than denied access.
 var limitKinds = map[*protocol.Kind]bool{
-	sqs.RequestThrottled: true, sqs.OverLimit: true, sqs.PurgeQueueInProgress: true,
-	sns.TopicLimitExceeded: true, sns.SubscriptionLimitExceeded: true, sns.FilterPolicyLimitExceeded: true,
+	sqs.RequestThrottled:          true,
+	sqs.OverLimit:                 true,
+	sqs.PurgeQueueInProgress:      true,
+	sns.TopicLimitExceeded:        true,
+	sns.SubscriptionLimitExceeded: true,
+	sns.FilterPolicyLimitExceeded: true,
 }
 
 // auditMessages adds the IDs of the messages that were sent, published or received to the audit record.

@@ -50,7 +50,10 @@ func TestMemoryLimitOfDecoding(t *testing.T) {
 			called := false
 			others := int64(3*size - len(test.body))
 			s = gateway.New(gateway.Options{
-				Log: discard, Account: "000000000000", Region: "us-east-1", Limits: gateway.Limits{MaxRequestMemory: 3*size + 1<<10},
+				Log:     discard,
+				Account: "000000000000",
+				Region:  "us-east-1",
+				Limits:  gateway.Limits{MaxRequestMemory: 3*size + 1<<10},
 				API: memoryPressureAPI{awsapi.NewSQS(awsapi.Options{Service: gatewaytest.Service(func(context.Context, compat.Caller, protocol.Call) (compat.Result, *protocol.Error) {
 					called = true
 					if got := s.Reserved(); got != 3*size {

@@ -71,7 +71,9 @@ func (s *SQS) list(c *call) protocol.Response {
 	}
 
 	result, err := s.options.Lister.ListMessages(c.Request.Context(), s.callerOf(c), compat.Listing{
-		QueueURL: sqs.Queue(c.decoded), Invisible: isParamTrue("ShowInvisible", query, form), Delayed: isParamTrue("ShowDelayed", query, form),
+		QueueURL:  sqs.Queue(c.decoded),
+		Invisible: isParamTrue("ShowInvisible", query, form),
+		Delayed:   isParamTrue("ShowDelayed", query, form),
 	})
 	if err != nil {
 		return c.fail(err)

@@ -137,9 +137,16 @@ func (s *SNS) certificate(c *call) protocol.Response {
 
 // snsChanges lists the actions that are always logged. CreateTopic is logged if it created a topic.
 var snsChanges = map[protocol.Operation]bool{
-	sns.DeleteTopic: true, sns.SetTopicAttributes: true, sns.AddPermission: true, sns.RemovePermission: true,
-	sns.TagResource: true, sns.UntagResource: true,
-	sns.Subscribe: true, sns.ConfirmSubscription: true, sns.Unsubscribe: true, sns.SetSubscriptionAttributes: true,
+	sns.DeleteTopic:               true,
+	sns.SetTopicAttributes:        true,
+	sns.AddPermission:             true,
+	sns.RemovePermission:          true,
+	sns.TagResource:               true,
+	sns.UntagResource:             true,
+	sns.Subscribe:                 true,
+	sns.ConfirmSubscription:       true,
+	sns.Unsubscribe:               true,
+	sns.SetSubscriptionAttributes: true,
 }
 
 // topicOf returns the topic in the input of an SNS call. Its name is empty if there is no valid name, and its namespace

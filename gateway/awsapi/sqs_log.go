@@ -14,8 +14,15 @@ import (
 // sqsChanges lists the actions that are always logged. CreateQueue is logged if it created
 // a queue.
 var sqsChanges = map[protocol.Operation]bool{
-	sqs.DeleteQueue: true, sqs.PurgeQueue: true, sqs.StartMessageMoveTask: true, sqs.CancelMessageMoveTask: true,
-	sqs.SetQueueAttributes: true, sqs.TagQueue: true, sqs.UntagQueue: true, sqs.AddPermission: true, sqs.RemovePermission: true,
+	sqs.DeleteQueue:           true,
+	sqs.PurgeQueue:            true,
+	sqs.StartMessageMoveTask:  true,
+	sqs.CancelMessageMoveTask: true,
+	sqs.SetQueueAttributes:    true,
+	sqs.TagQueue:              true,
+	sqs.UntagQueue:            true,
+	sqs.AddPermission:         true,
+	sqs.RemovePermission:      true,
 }
 
 // queueName is a fmt.Stringer that extracts a call's queue name only when the log needs it.

@@ -38,11 +38,15 @@ func (a stsAPI) assumeRole(x *gateway.Exchange, in *sts.AssumeRoleWithWebIdentit
 	x.Identify(openid.IdentityOf(key))
 	session := key.Session
 	a.write(x, stsCodec.EncodeOutput(sts.AssumeRoleWithWebIdentity, &sts.AssumeRoleWithWebIdentityOutput{
-		Subject: &session.Subject, Audience: &session.Audiences[0], Provider: &session.Issuer,
+		Subject:         &session.Subject,
+		Audience:        &session.Audiences[0],
+		Provider:        &session.Issuer,
 		AssumedRoleUser: &sts.AssumedRoleUser{ARN: &key.Owner.Who.ARN, ID: &key.Owner.Who.ID},
 		Credentials: &sts.Credentials{
-			AccessKeyID: &key.ID, SecretAccessKey: new(key.Secret.Reveal()), SessionToken: new(key.SessionToken.Reveal()),
-			Expiration: new(key.Owner.Expires.UTC().Format(time.RFC3339)),
+			AccessKeyID:     &key.ID,
+			SecretAccessKey: new(key.Secret.Reveal()),
+			SessionToken:    new(key.SessionToken.Reveal()),
+			Expiration:      new(key.Owner.Expires.UTC().Format(time.RFC3339)),
 		},
 	}, x.ID))
 }

@@ -45,7 +45,11 @@ func TestReload(t *testing.T) {
 	f := files{t, t.TempDir()}
 	f.version("first", true)
 	var log gatewaytest.Log
-	o := certificate.Options{CertFile: f.at("..data/tls.crt"), KeyFile: f.at("..data/tls.key"), Log: slog.New(slog.NewTextHandler(&log, nil))}
+	o := certificate.Options{
+		CertFile: f.at("..data/tls.crt"),
+		KeyFile:  f.at("..data/tls.key"),
+		Log:      slog.New(slog.NewTextHandler(&log, nil)),
+	}
 	p, err := certificate.Open(o)
 	if err != nil {
 		t.Fatal(err)

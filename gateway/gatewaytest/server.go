@@ -74,10 +74,22 @@ func New(o Options) *gateway.Server {
 	}
 	const region = "us-east-1"
 	return gateway.New(gateway.Options{
-		API: awsapi.NewSQS(awsapi.Options{Service: o.Service, Region: region, HealthURL: o.HealthURL}),
-		Log: cmp.Or(o.Log, slog.New(slog.DiscardHandler)), ChangeLog: o.ChangeLog, Account: "000000000000", Region: region,
-		PublicURL: o.PublicURL, TrustedProxies: o.TrustedProxies, AllowOrigins: o.AllowOrigins, Limits: o.Limits, Drain: o.Drain, Busy: o.Busy,
-		Signatures: o.Signatures, Certificate: o.Certificate, RequireTLS: o.RequireTLS, StrictTLS: o.StrictTLS, Calls: o.Calls,
+		API:            awsapi.NewSQS(awsapi.Options{Service: o.Service, Region: region, HealthURL: o.HealthURL}),
+		Log:            cmp.Or(o.Log, slog.New(slog.DiscardHandler)),
+		ChangeLog:      o.ChangeLog,
+		Account:        "000000000000",
+		Region:         region,
+		PublicURL:      o.PublicURL,
+		TrustedProxies: o.TrustedProxies,
+		AllowOrigins:   o.AllowOrigins,
+		Limits:         o.Limits,
+		Drain:          o.Drain,
+		Busy:           o.Busy,
+		Signatures:     o.Signatures,
+		Certificate:    o.Certificate,
+		RequireTLS:     o.RequireTLS,
+		StrictTLS:      o.StrictTLS,
+		Calls:          o.Calls,
 	})
 }
 

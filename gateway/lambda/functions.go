@@ -156,8 +156,13 @@ func (s *Functions) put(f eventsource.Function, p Port) error {
 		p.server.api.pool.SetLimits(f.WorkerLimits())
 		if f.HasQueue() {
 			s.node.Consumers.Put(consumer.Spec{
-				ID: ConsumerID(f.Name), Kind: consumer.KindFunction, Name: f.Name, Address: p.Listener.Addr().String(),
-				Queue: f.Queue, Settings: settings, Target: p.server.api.pool,
+				ID:       ConsumerID(f.Name),
+				Kind:     consumer.KindFunction,
+				Name:     f.Name,
+				Address:  p.Listener.Addr().String(),
+				Queue:    f.Queue,
+				Settings: settings,
+				Target:   p.server.api.pool,
 			})
 		} else {
 			s.node.Consumers.Remove(ConsumerID(f.Name)) // the function may have had a queue before
@@ -178,7 +183,14 @@ func (s *Functions) open(f eventsource.Function) (Port, error) {
 	access := s.node.Access
 	host, _, _ := net.SplitHostPort(f.Listen) // it is validated
 	access.Hosts = append([]string{host}, access.Hosts...)
-	server := New(Options{Name: f.Name, Workers: s.Workers(f.Name), Log: s.node.Log, Audit: s.node.Audit, Access: access, Files: s.node.Files})
+	server := New(Options{
+		Name:    f.Name,
+		Workers: s.Workers(f.Name),
+		Log:     s.node.Log,
+		Audit:   s.node.Audit,
+		Access:  access,
+		Files:   s.node.Files,
+	})
 
 	s.serving.Go(func() {
 		if err := server.Serve(l); err != nil {

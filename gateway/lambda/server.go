@@ -73,13 +73,21 @@ func New(o Options) *Server {
 	// A connection may be idle, or stream a response, for as long as a function runs.
 	timeout := eventsource.MaxTimeout + consumer.ClaimMargin
 	server := gateway.New(gateway.Options{
-		API: api, APIChecksOrigin: true, Log: log, Audit: o.Audit, Drain: api.workers.close,
+		API:             api,
+		APIChecksOrigin: true,
+		Log:             log,
+		Audit:           o.Audit,
+		Drain:           api.workers.close,
 		Limits: gateway.Limits{
-			MaxBody: maxResponseBytes, MaxRequestMemory: portMemoryBytes,
-			MaxConnections: min(maxConnections, cmp.Or(o.Files.PerPort, maxConnections)), Descriptors: o.Files.Shared,
+			MaxBody:          maxResponseBytes,
+			MaxRequestMemory: portMemoryBytes,
+			MaxConnections:   min(maxConnections, cmp.Or(o.Files.PerPort, maxConnections)),
+			Descriptors:      o.Files.Shared,
 			// A worker never posts a result twice.
 			WaitForMemory: true,
-			IdleTimeout:   timeout, BodyTimeout: timeout, StopTimeout: time.Second,
+			IdleTimeout:   timeout,
+			BodyTimeout:   timeout,
+			StopTimeout:   time.Second,
 		},
 	})
 	server.KeepPort() // do not reject requests during shutdown

@@ -153,8 +153,11 @@ func (s *Service) oauthClient(ctx context.Context, issuer *keyring.Issuer, a Att
 	}
 
 	client := &oauth2.Config{
-		ClientID: issuer.ClientID, ClientSecret: issuer.ClientSecret.Reveal(), Endpoint: known.endpoint,
-		RedirectURL: a.RedirectURI, Scopes: append([]string{oidc.ScopeOpenID}, issuer.Scopes...),
+		ClientID:     issuer.ClientID,
+		ClientSecret: issuer.ClientSecret.Reveal(),
+		Endpoint:     known.endpoint,
+		RedirectURL:  a.RedirectURI,
+		Scopes:       append([]string{oidc.ScopeOpenID}, issuer.Scopes...),
 	}
 	if client.ClientSecret == "" {
 		client.Endpoint.AuthStyle = oauth2.AuthStyleInParams

@@ -61,8 +61,14 @@ type Pusher struct {
 func New(o Options) *Pusher {
 	o.MaxConnections = cmp.Or(o.MaxConnections, MaxConnections)
 	p := &Pusher{
-		options: o, lookup: net.DefaultResolver.LookupNetIP,
-		quota:         quota{size: o.MaxConnections, limitLog: o.LimitLog, held: make(map[slotOwner]int), heldByAccount: make(map[string]int)},
+		options: o,
+		lookup:  net.DefaultResolver.LookupNetIP,
+		quota: quota{
+			size:          o.MaxConnections,
+			limitLog:      o.LimitLog,
+			held:          make(map[slotOwner]int),
+			heldByAccount: make(map[string]int),
+		},
 		longResponses: make(chan struct{}, maxLongResponses),
 	}
 	for r := range p.transports {
@@ -84,13 +90,16 @@ func New(o Options) *Pusher {
 func (p *Pusher) newTransport(r addressPolicy) *http.Transport {
 	dial := p.options.Dial
 	if dial == nil {
-		dial = (&net.Dialer{Timeout: connectTimeout, Control: func(_, address string, _ syscall.RawConn) error {
-			to, err := netip.ParseAddrPort(address)
-			if err != nil {
-				return errForbidden
-			}
-			return p.checkAddress(to, r)
-		}}).DialContext
+		dial = (&net.Dialer{
+			Timeout: connectTimeout,
+			Control: func(_, address string, _ syscall.RawConn) error {
+				to, err := netip.ParseAddrPort(address)
+				if err != nil {
+					return errForbidden
+				}
+				return p.checkAddress(to, r)
+			},
+		}).DialContext
 	}
 
 	idle := max(1, p.options.MaxConnections/4)

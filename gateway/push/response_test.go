@@ -134,7 +134,8 @@ func TestOnlySQSDRequiresStatus200(t *testing.T) {
 
 func TestStatuses(t *testing.T) {
 	for want, statuses := range map[consumer.ResultKind][]int{
-		consumer.Failed: {101, 301, 400, 401, 404, 408, 410, 413, 500, 504, 999}, consumer.Throttled: {429, 502, 503},
+		consumer.Failed:    {101, 301, 400, 401, 404, 408, 410, 413, 500, 504, 999},
+		consumer.Throttled: {429, 502, 503},
 	} {
 		for _, status := range statuses {
 			if got := failureOf(status, nil, time.Time{}); got.Kind != want || got.Status != status {
@@ -146,8 +147,14 @@ func TestStatuses(t *testing.T) {
 
 func TestRetryAfter(t *testing.T) {
 	for text, want := range map[string]time.Duration{
-		"": 0, "soon": 0, "-1": 0, "7": 7 * time.Second, "99999999999999999999": time.Hour,
-		"Thu, 01 Jan 1970 00:02:00 GMT": time.Minute, "Thu, 01 Jan 1970 00:00:00 GMT": 0, "Fri, 02 Jan 1970 00:00:00 GMT": time.Hour,
+		"":                              0,
+		"soon":                          0,
+		"-1":                            0,
+		"7":                             7 * time.Second,
+		"99999999999999999999":          time.Hour,
+		"Thu, 01 Jan 1970 00:02:00 GMT": time.Minute,
+		"Thu, 01 Jan 1970 00:00:00 GMT": 0,
+		"Fri, 02 Jan 1970 00:00:00 GMT": time.Hour,
 	} {
 		if got := parseRetryAfter(text, time.Unix(60, 0)); got != want {
 			t.Errorf("parseRetryAfter(%q) = %s, want %s", text, got, want)

@@ -113,8 +113,12 @@ func (t *target) request(ctx context.Context, b *consumer.Batch) (*http.Request,
 	}
 
 	r := http.Request{
-		Method: http.MethodPost, URL: t.url, Header: h, ContentLength: int64(len(body)), Body: io.NopCloser(bytes.NewReader(body)),
-		GetBody: func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil },
+		Method:        http.MethodPost,
+		URL:           t.url,
+		Header:        h,
+		ContentLength: int64(len(body)),
+		Body:          io.NopCloser(bytes.NewReader(body)),
+		GetBody:       func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil },
 	}
 	if t.user != nil {
 		password, _ := t.user.Password()
@@ -212,7 +216,11 @@ func (t *target) roundTrip(r *http.Request) (*http.Response, error) {
 
 	password, _ := t.user.Password()
 	credentials, err := digest.Digest(challenge, digest.Options{
-		Method: r.Method, URI: r.URL.RequestURI(), GetBody: r.GetBody, Username: t.user.Username(), Password: password,
+		Method:   r.Method,
+		URI:      r.URL.RequestURI(),
+		GetBody:  r.GetBody,
+		Username: t.user.Username(),
+		Password: password,
 	})
 	if err != nil {
 		return nil, err

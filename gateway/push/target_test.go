@@ -37,23 +37,42 @@ func sample() consumer.Batch {
 	now := time.Unix(1797465600, 0)
 	name := engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: "orders.fifo"}
 	return consumer.Batch{
-		ID: "7f6f0a52-6d1c-4f0f-9a0e-3a0e6e1b2c11", Sent: now, Deadline: now.Add(time.Minute),
-		Queue:   &engine.Queue{ID: engine.QueueID{9}, Slug: "que_000000000009", Name: name, Kind: engine.FIFO},
-		Backlog: engine.Counts{Visible: 812, Oldest: now.Add(-14 * time.Second)},
+		ID:       "7f6f0a52-6d1c-4f0f-9a0e-3a0e6e1b2c11",
+		Sent:     now,
+		Deadline: now.Add(time.Minute),
+		Queue:    &engine.Queue{ID: engine.QueueID{9}, Slug: "que_000000000009", Name: name, Kind: engine.FIFO},
+		Backlog:  engine.Counts{Visible: 812, Oldest: now.Add(-14 * time.Second)},
 		Messages: []engine.Delivery{{
-			Handle: "handle", Sequence: 7, Receives: 2, Sent: now.Add(-14 * time.Second), FirstReceived: now.Add(-time.Second), Deadline: now.Add(75 * time.Second),
-			Message: engine.Message{ID: engine.MessageID{1}, Body: `{"a":"<é>"}`, Sender: "me", Group: "g", Dedup: "d", Attributes: []engine.Attribute{
-				{Name: "n", Type: "Number.int", Value: []byte("6")},
-				{Name: "b", Type: "Binary", Value: []byte("1100")},
-				{Name: "lines", Type: "String", Value: []byte("a\r\nEvil: 1")},
-				{Name: "beanstalk.sqsd.path", Type: "String", Value: []byte("/other")},
-			}},
+			Handle:        "handle",
+			Sequence:      7,
+			Receives:      2,
+			Sent:          now.Add(-14 * time.Second),
+			FirstReceived: now.Add(-time.Second),
+			Deadline:      now.Add(75 * time.Second),
+			Message: engine.Message{
+				ID:     engine.MessageID{1},
+				Body:   `{"a":"<é>"}`,
+				Sender: "me",
+				Group:  "g",
+				Dedup:  "d",
+				Attributes: []engine.Attribute{
+					{Name: "n", Type: "Number.int", Value: []byte("6")},
+					{Name: "b", Type: "Binary", Value: []byte("1100")},
+					{Name: "lines", Type: "String", Value: []byte("a\r\nEvil: 1")},
+					{Name: "beanstalk.sqsd.path", Type: "String", Value: []byte("/other")},
+				},
+			},
 		}},
 	}
 }
 
 func subscribed(endpoint string, trusted bool) subscription.Subscription {
-	return subscription.Subscription{Slug: "qsb_000000000001", Endpoint: endpoint, Trusted: trusted, Secrets: []subscription.Secret{{Value: secretA}}}
+	return subscription.Subscription{
+		Slug:     "qsb_000000000001",
+		Endpoint: endpoint,
+		Trusted:  trusted,
+		Secrets:  []subscription.Secret{{Value: secretA}},
+	}
 }
 
 // wantResult delivers the sample batch and checks the result.

@@ -205,10 +205,12 @@ func (l *Log) Callers(queue engine.QueueID) []Caller {
 	for _, c := range kept {
 		c.advance(now)
 		list = append(list, Caller{
-			Who:    c.who.Value(),
-			Total:  Counts{Sends: c.total[sent], Receives: c.total[received], Deletes: c.total[deleted]},
-			Minute: Counts{Sends: c.lastMinute(sent, now), Receives: c.lastMinute(received, now), Deletes: c.lastMinute(deleted, now)},
-			Last:   timeOf(c.latest()), LastSend: timeOf(c.last[sent]), LastReceive: timeOf(c.last[received]),
+			Who:         c.who.Value(),
+			Total:       Counts{Sends: c.total[sent], Receives: c.total[received], Deletes: c.total[deleted]},
+			Minute:      Counts{Sends: c.lastMinute(sent, now), Receives: c.lastMinute(received, now), Deletes: c.lastMinute(deleted, now)},
+			Last:        timeOf(c.latest()),
+			LastSend:    timeOf(c.last[sent]),
+			LastReceive: timeOf(c.last[received]),
 		})
 	}
 

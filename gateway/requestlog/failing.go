@@ -245,9 +245,17 @@ func (l *Log) FailingCalls(places func(name string, isTopic bool) []engine.Names
 			continue // it has been created since
 		}
 		calls = append(calls, diagnose.FailingCall{
-			Action: c.Action, Code: f.Code, Resource: resource, IsTopic: isTopic, Authenticated: f.Authenticated, Account: c.Who.Account,
-			Count: s.count, Since: s.since, Last: c.At, Advice: c.publicAdvice(),
-			Private: diagnose.CallDetails{Caller: c.Who.Name, Key: f.Key, Address: c.Who.Address, Text: c.Summary(), Advice: c.Advice(places)},
+			Action:        c.Action,
+			Code:          f.Code,
+			Resource:      resource,
+			IsTopic:       isTopic,
+			Authenticated: f.Authenticated,
+			Account:       c.Who.Account,
+			Count:         s.count,
+			Since:         s.since,
+			Last:          c.At,
+			Advice:        c.publicAdvice(),
+			Private:       diagnose.CallDetails{Caller: c.Who.Name, Key: f.Key, Address: c.Who.Address, Text: c.Summary(), Advice: c.Advice(places)},
 		})
 	}
 

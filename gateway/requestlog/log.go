@@ -53,8 +53,12 @@ func New(clock engine.Clock) *Log {
 	// Start from the time, so that cursors from before a restart are smaller.
 	first := uint64(max(clock.Now().UnixMicro(), 0))
 	return &Log{
-		first: first, last: first,
-		clock: clock, ring: make([]slot, MaxCalls), merged: map[mergeKey]*slot{}, actions: map[string]*ActionTotals{},
+		first:    first,
+		last:     first,
+		clock:    clock,
+		ring:     make([]slot, MaxCalls),
+		merged:   map[mergeKey]*slot{},
+		actions:  map[string]*ActionTotals{},
 		callers:  callers{young: map[engine.QueueID][]caller{}},
 		failures: failures{authenticated: map[callKey][]streak{}, anonymous: map[callKey][]streak{}},
 		receives: receives{seed: maphash.MakeSeed(), byRef: map[uint64]int32{}},

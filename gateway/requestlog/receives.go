@@ -94,8 +94,13 @@ func (rs *receives) add(queue engine.QueueID, who unique.Handle[Who], now int64,
 	i := rs.allocateRow()
 	head := rs.row(0)
 	*rs.row(i) = receive{
-		message: d.ID, queue: queue, ref: ref, number: int32(d.Receives), prev: head.prev,
-		at: min(now, d.Deadline.UnixMilli()), until: d.Deadline.UnixMilli(),
+		message: d.ID,
+		queue:   queue,
+		ref:     ref,
+		number:  int32(d.Receives),
+		prev:    head.prev,
+		at:      min(now, d.Deadline.UnixMilli()),
+		until:   d.Deadline.UnixMilli(),
 	}
 	rs.row(head.prev).next = i
 	head.prev = i

@@ -103,7 +103,8 @@ func TestAnUndoneReceiveIsForgotten(t *testing.T) {
 	e.do("shop", "SendMessage", "q", body)
 	caller := compat.Caller{Account: home.Account, Region: home.Region, Request: &observed{trace: e.Begin(requestlog.Who{})}}
 	res, err := compat.New(e.engine).Do(t.Context(), caller, protocol.Call{
-		Operation: sqs.ReceiveMessage, Input: &sqs.ReceiveMessageInput{QueueURL: new("/000000000000/q")},
+		Operation: sqs.ReceiveMessage,
+		Input:     &sqs.ReceiveMessageInput{QueueURL: new("/000000000000/q")},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +120,12 @@ func TestOnlyUndeletedReceivesAreRetained(t *testing.T) {
 	e := newEnv(t, gatewaytest.Options{})
 	trace := e.trace("a", engine.ActionReceive, idOf(0))
 	receive := func(n int) []engine.Ref {
-		d := engine.Delivery{Message: engine.Message{ID: idOf(n)}, Ref: engine.Ref(strconv.Itoa(n)), Receives: 1, Deadline: e.clock.Now().Add(time.Hour)}
+		d := engine.Delivery{
+			Message:  engine.Message{ID: idOf(n)},
+			Ref:      engine.Ref(strconv.Itoa(n)),
+			Receives: 1,
+			Deadline: e.clock.Now().Add(time.Hour),
+		}
 		trace.Received([]engine.Delivery{d})
 		return []engine.Ref{d.Ref}
 	}

@@ -74,7 +74,9 @@ func TestControlCharactersAreEscaped(t *testing.T) {
 func TestNoSecretIsKept(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, gatewaytest.Options{Signatures: &sigv4.Verifier{
-		Services: []string{"sqs"}, IsRegion: gateway.IsRegion, Key: func(string) *sigv4.Key { return nil },
+		Services: []string{"sqs"},
+		IsRegion: gateway.IsRegion,
+		Key:      func(string) *sigv4.Key { return nil },
 	}})
 	const rest = "/20260304/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=SECRET"
 	for _, header := range []string{

@@ -217,8 +217,21 @@ func (t *Trace) End(action string, status int, took time.Duration, f *Failure) {
 
 	at := timeOf(t.atMS)
 	c := Call{
-		At: at, First: at, Who: t.who.Value(), Action: action, Status: status, Took: took, Messages: t.messages, Failure: f,
-		Injected: t.Injected, Topic: t.topic, sns: t.sns, engineAction: t.engineAction, span: t.span, held: t.held, late: t.late,
+		At:           at,
+		First:        at,
+		Who:          t.who.Value(),
+		Action:       action,
+		Status:       status,
+		Took:         took,
+		Messages:     t.messages,
+		Failure:      f,
+		Injected:     t.Injected,
+		Topic:        t.topic,
+		sns:          t.sns,
+		engineAction: t.engineAction,
+		span:         t.span,
+		held:         t.held,
+		late:         t.late,
 	}
 	if f != nil {
 		f.Code = strings.TrimSuffix(f.Code, "Exception")

@@ -15,8 +15,11 @@ func TestEveryProjectRouteRequiresAuthentication(t *testing.T) {
 	q := e.create(`{"name":"q"}`)
 	fill := strings.NewReplacer("{project}", account, "{queue}", path.Base(q), "{redrive}", "r")
 	bodies := map[string]string{
-		"CreateQueue": `{"name":"q"}`, "TagQueue": `{"tags":{"k":"v"}}`, "PutPolicy": "{}",
-		"AcknowledgeMessagesInQueue": `{"receiptHandle":"h"}`, "ChangeVisibilityInQueue": `{"receiptHandle":"h","visibilityTimeoutSeconds":0}`,
+		"CreateQueue":                `{"name":"q"}`,
+		"TagQueue":                   `{"tags":{"k":"v"}}`,
+		"PutPolicy":                  "{}",
+		"AcknowledgeMessagesInQueue": `{"receiptHandle":"h"}`,
+		"ChangeVisibilityInQueue":    `{"receiptHandle":"h","visibilityTimeoutSeconds":0}`,
 	}
 
 	for _, to := range routes {

@@ -58,7 +58,12 @@ type setup struct {
 func newEnv(t testing.TB) *env { return setup{}.start(t) }
 
 func (s setup) start(t testing.TB) *env {
-	e := &env{t: t, clock: storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)), log: &gatewaytest.Log{}, token: "*"}
+	e := &env{
+		t:     t,
+		clock: storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)),
+		log:   &gatewaytest.Log{},
+		token: "*",
+	}
 	log := slog.New(slog.NewTextHandler(e.log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	e.calls = requestlog.New(e.clock)
 	front := gateway.Options{Log: log, Account: account, Region: "us-east-1", Calls: e.calls}
@@ -89,7 +94,12 @@ func ownerOf(token string) (*gateway.Identity, error) {
 	actions, _ := json.Marshal(strings.Fields(token))
 	p, err := policy.CompileIdentity(`{"Version":"2012-10-17","Statement":{"Effect":"Allow","Resource":"*","Action":` + string(actions) + `}}`)
 	who := policy.Principal{Kind: policy.User, Account: account, ID: "AIDAUSER", ARN: "arn:aws:iam::" + account + ":user/ada"}
-	return &gateway.Identity{Account: account, ID: who.ID, ARN: who.ARN, Principal: &auth.Identity{Who: who, Policies: []*policy.Policy{p}}}, err
+	return &gateway.Identity{
+		Account:   account,
+		ID:        who.ID,
+		ARN:       who.ARN,
+		Principal: &auth.Identity{Who: who, Policies: []*policy.Policy{p}},
+	}, err
 }
 
 // as returns a copy of e that authenticates with token, or not at all if token is empty.

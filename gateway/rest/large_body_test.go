@@ -185,8 +185,19 @@ func TestCorruptBodyAbortsTheDownload(t *testing.T) {
 
 func FuzzRange(f *testing.F) {
 	for header, want := range map[string]string{
-		"bytes=0-": "0 10", "bytes=2-4": "2 5", "bytes=2-99": "2 10", "bytes=-3": "7 10", "bytes=-99": "0 10", "bytes=-0": "10 10", "bytes=99-": "10 10",
-		"bytes=4-2": "", "bytes=-": "", "bytes=0-1,3-4": "", "lines=1-2": "", "bytes=+1-2": "", "bytes=0-9223372036854775807": "0 10",
+		"bytes=0-":                    "0 10",
+		"bytes=2-4":                   "2 5",
+		"bytes=2-99":                  "2 10",
+		"bytes=-3":                    "7 10",
+		"bytes=-99":                   "0 10",
+		"bytes=-0":                    "10 10",
+		"bytes=99-":                   "10 10",
+		"bytes=4-2":                   "",
+		"bytes=-":                     "",
+		"bytes=0-1,3-4":               "",
+		"lines=1-2":                   "",
+		"bytes=+1-2":                  "",
+		"bytes=0-9223372036854775807": "0 10",
 	} {
 		f.Add(header)
 		if from, to, ok := parseRange(header, 10); ok != (want != "") || ok && fmt.Sprint(from, to) != want {

@@ -30,7 +30,13 @@ type Limits struct {
 
 // DefaultLimits returns the limits of "queues serve".
 func DefaultLimits() Limits {
-	return Limits{Rates: engine.QueueRates{Standard: 3000, FIFO: 300}, MaxSends: 256, MaxQueues: 1000, LiveRate: 30_000, ForgedRate: 100}
+	return Limits{
+		Rates:      engine.QueueRates{Standard: 3000, FIFO: 300},
+		MaxSends:   256,
+		MaxQueues:  1000,
+		LiveRate:   30_000,
+		ForgedRate: 100,
+	}
 }
 
 // applyTo returns g with this API's rate and concurrency limits applied.

@@ -28,9 +28,11 @@ func (e *env) createOverSQS(name string) {
 func (e *env) everyQueueRoute(queue string, say func(response) string) (answers []string) {
 	fill := strings.NewReplacer("{project}", "default", "{queue}", queue, "{redrive}", "r")
 	bodies := map[string]string{
-		"SendMessages": `{"messages":[{"body":"b","groupId":"g"}]}`, "TagQueue": `{"tags":{"k":"v"}}`,
-		"AcknowledgeMessagesInQueue": `{"receiptHandle":"h"}`, "ChangeVisibilityInQueue": `{"receiptHandle":"h","visibilityTimeoutSeconds":0}`,
-		"CreateSubscription": `{"endpoint":"https://example.com"}`,
+		"SendMessages":               `{"messages":[{"body":"b","groupId":"g"}]}`,
+		"TagQueue":                   `{"tags":{"k":"v"}}`,
+		"AcknowledgeMessagesInQueue": `{"receiptHandle":"h"}`,
+		"ChangeVisibilityInQueue":    `{"receiptHandle":"h","visibilityTimeoutSeconds":0}`,
+		"CreateSubscription":         `{"endpoint":"https://example.com"}`,
 	}
 	for _, to := range routes {
 		url := fill.Replace(to.path)

@@ -58,7 +58,13 @@ func (api *API) describe(r *request, q *engine.Queue, counted bool) (o queueObje
 		return o, nil
 	}
 
-	o.inspected = &inspected{Values: compat.ValuesOf(&q.Settings), Paused: q.Paused, Partitions: q.Partitions(), CreatedAt: wire.Time(q.CreatedTimestamp()), UpdatedAt: wire.Time(q.Modified)}
+	o.inspected = &inspected{
+		Values:     compat.ValuesOf(&q.Settings),
+		Paused:     q.Paused,
+		Partitions: q.Partitions(),
+		CreatedAt:  wire.Time(q.CreatedTimestamp()),
+		UpdatedAt:  wire.Time(q.Modified),
+	}
 	o.EncryptionKey = q.Extra[engine.ExtraKey]
 	if on, unusable := r.engine.Encrypts(q); unusable != nil {
 		o.Encryption = "key_unavailable"
@@ -98,7 +104,9 @@ func (r *request) count(q *engine.Queue) (*counts, error) {
 
 func countsOf(n engine.Counts, now time.Time) *counts {
 	c := &counts{
-		Visible: min(n.Visible, maxCounted), InFlight: min(n.InFlight, maxCounted), Delayed: min(n.Delayed, maxCounted),
+		Visible:   min(n.Visible, maxCounted),
+		InFlight:  min(n.InFlight, maxCounted),
+		Delayed:   min(n.Delayed, maxCounted),
 		Truncated: max(n.Visible, n.InFlight, n.Delayed) > maxCounted,
 	}
 	if !n.Oldest.IsZero() {

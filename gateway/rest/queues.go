@@ -32,8 +32,11 @@ func (api *API) createQueue(r *request) (any, error) {
 
 	// Names are unique across both types.
 	p := engine.CreateQueueParams{
-		Name: engine.QueueName{Namespace: r.space, Name: in.Name}, ConflictingName: in.Name + wire.FIFOSuffix,
-		Settings: compat.DefaultSettings(), Tags: in.Tags, MaxInNamespace: api.options.Limits.MaxQueues,
+		Name:            engine.QueueName{Namespace: r.space, Name: in.Name},
+		ConflictingName: in.Name + wire.FIFOSuffix,
+		Settings:        compat.DefaultSettings(),
+		Tags:            in.Tags,
+		MaxInNamespace:  api.options.Limits.MaxQueues,
 	}
 	if in.Type == "fifo" {
 		p.Kind = engine.FIFO

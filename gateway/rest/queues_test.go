@@ -45,8 +45,11 @@ func TestSettingsHaveRanges(t *testing.T) {
 	e := newEnv(t)
 	q := e.create(`{"name":"q"}`)
 	for field, ends := range map[string][2]int{
-		"visibilityTimeoutSeconds": {0, 43200}, "retentionSeconds": {60, 1209600}, "delaySeconds": {0, 900},
-		"receiveWaitSeconds": {0, 20}, "maxMessageBytes": {1024, 1 << 20},
+		"visibilityTimeoutSeconds": {0, 43200},
+		"retentionSeconds":         {60, 1209600},
+		"delaySeconds":             {0, 900},
+		"receiveWaitSeconds":       {0, 20},
+		"maxMessageBytes":          {1024, 1 << 20},
 	} {
 		for i, n := range ends {
 			e.call("PATCH", q, fmt.Sprintf(`{%q:%d}`, field, n)).want(200, field, n)
@@ -111,8 +114,15 @@ func TestListPages(t *testing.T) {
 	}
 
 	for query, want := range map[string]string{
-		"limit=2": "[a ab][b c][d]", "limit=1&type=fifo": "[ab][c]", "prefix=a&limit=2": "[a ab]", "prefix=ab.": "[]",
-		"name=a": "[a]", "name=c": "[c]", "name=c&type=standard": "[]", "name=": "[]", "region=eu-west-1": "[]",
+		"limit=2":              "[a ab][b c][d]",
+		"limit=1&type=fifo":    "[ab][c]",
+		"prefix=a&limit=2":     "[a ab]",
+		"prefix=ab.":           "[]",
+		"name=a":               "[a]",
+		"name=c":               "[c]",
+		"name=c&type=standard": "[]",
+		"name=":                "[]",
+		"region=eu-west-1":     "[]",
 	} {
 		got := ""
 		for cursor := ""; cursor != "<nil>"; {

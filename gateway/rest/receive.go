@@ -27,7 +27,10 @@ func (api *API) receiveMessages(r *request) (any, error) {
 	}
 
 	res, err := api.options.Limits.applyTo(g).Receive(r.ctx, engine.ReceiveParams{
-		Max: valueOr(in.Max, 1), Wait: valueOr(duration(in.Wait), g.ReceiveWait), Visibility: duration(in.Visibility), Receiver: r.exchange,
+		Max:         valueOr(in.Max, 1),
+		Wait:        valueOr(duration(in.Wait), g.ReceiveWait),
+		Visibility:  duration(in.Visibility),
+		Receiver:    r.exchange,
 		BodyOptions: engine.BodyOptions{BaseURL: r.exchange.BaseURL(), AcceptsBinary: true},
 	})
 	if err != nil {

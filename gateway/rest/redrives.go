@@ -28,19 +28,30 @@ type redriveObject struct {
 
 var (
 	redriveStatuses = map[engine.MoveStatus]string{
-		engine.MoveRunning: "running", engine.MoveCancelling: "cancelling", engine.MoveCompleted: "completed",
-		engine.MoveFailed: "failed", engine.MoveCancelled: "cancelled",
+		engine.MoveRunning:    "running",
+		engine.MoveCancelling: "cancelling",
+		engine.MoveCompleted:  "completed",
+		engine.MoveFailed:     "failed",
+		engine.MoveCancelled:  "cancelled",
 	}
 	redriveFailures = map[engine.MoveFailure]string{
-		engine.TargetGone: "destination_gone", engine.SourceUnknown: "source_unknown", engine.TooLarge: "message_too_large",
-		engine.TimedOut: "timed_out",
+		engine.TargetGone:    "destination_gone",
+		engine.SourceUnknown: "source_unknown",
+		engine.TooLarge:      "message_too_large",
+		engine.TimedOut:      "timed_out",
 	}
 )
 
 func (r *request) redriveOf(t engine.MoveTask) (o redriveObject, err error) {
 	o = redriveObject{
-		ID: t.ID.String(), Status: redriveStatuses[t.Status], Source: r.queue.ID.String(), Rate: t.Rate,
-		Moved: t.Moved, ToMove: t.ToMove, FailureReason: redriveFailures[t.Failure], StartedAt: r.timestamp(t.Started),
+		ID:            t.ID.String(),
+		Status:        redriveStatuses[t.Status],
+		Source:        r.queue.ID.String(),
+		Rate:          t.Rate,
+		Moved:         t.Moved,
+		ToMove:        t.ToMove,
+		FailureReason: redriveFailures[t.Failure],
+		StartedAt:     r.timestamp(t.Started),
 	}
 	if t.Target != nil {
 		o.Destination, err = r.idOf(*t.Target)

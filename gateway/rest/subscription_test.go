@@ -43,7 +43,10 @@ func (e *env) subscriptions(log *slog.Logger) *subscription.Service {
 	}
 	e.t.Cleanup(func() { consumers.Stop(e.t.Context()) })
 	return subscription.New(e.engine, subscription.Options{
-		Consumers: consumers, Pusher: goneEndpoint{}, Log: log, IsOperator: func(context.Context, engine.Principal) bool { return false },
+		Consumers:  consumers,
+		Pusher:     goneEndpoint{},
+		Log:        log,
+		IsOperator: func(context.Context, engine.Principal) bool { return false },
 	})
 }
 

@@ -23,83 +23,105 @@ func TestRejectionsBeforeTheBodyIsRead(t *testing.T) {
 		want string
 	}{
 		"BothForms": {
-			auth: "Basic x", target: "/?X-Amz-Algorithm=", code: Invalid,
-			want: "Found both 'X-Amz-Algorithm' as a query-string param and 'Authorization' as HTTP header.",
+			auth:   "Basic x",
+			target: "/?X-Amz-Algorithm=",
+			code:   Invalid,
+			want:   "Found both 'X-Amz-Algorithm' as a query-string param and 'Authorization' as HTTP header.",
 		},
 		"SpaceInKey": {
-			auth: "AWS4-HMAC-SHA256 Credential= AKIA/x, SignedHeaders=host, Signature=0", code: Incomplete,
+			auth: "AWS4-HMAC-SHA256 Credential= AKIA/x, SignedHeaders=host, Signature=0",
+			code: Incomplete,
 			want: "'AKIA/x' not a valid key=value pair (missing equal-sign) in Authorization header " +
 				"(hashed with SHA-256 and encoded with Base64): 'vHrhyBN2JCB8Khax5xpMsz1RvS7kI7smSEtQgKTVE/A='.",
 		},
 		"NoParts": {
-			auth: "AWS4-HMAC-SHA256", headers: []header{{"X-Amz-Date", ""}}, code: Incomplete,
+			auth:    "AWS4-HMAC-SHA256",
+			headers: []header{{"X-Amz-Date", ""}},
+			code:    Incomplete,
 			want: "Authorization header requires 'Credential' parameter. Authorization header requires 'Signature' parameter. " +
 				"Authorization header requires 'SignedHeaders' parameter. " +
 				"Authorization header requires existence of either a 'X-Amz-Date' or a 'Date' header.",
 		},
 		"NoPartsInQuery": {
-			target: "/?X-Amz-Algorithm", code: Incomplete,
+			target: "/?X-Amz-Algorithm",
+			code:   Incomplete,
 			want: "AWS query-string parameters must include 'X-Amz-Algorithm'. AWS query-string parameters must include 'X-Amz-Credential'. " +
 				"AWS query-string parameters must include 'X-Amz-Signature'. AWS query-string parameters must include 'X-Amz-SignedHeaders'. " +
 				"AWS query-string parameters must include 'X-Amz-Date'. Re-examine the query-string parameters.",
 		},
 		"DateOfHTTP": {
 			auth:    "AWS4-X Credential=x, SignedHeaders=x, Signature=0",
-			headers: []header{{"X-Amz-Date", "Fri, 20 Nov 2026 12:00:00 GMT"}}, code: Incomplete,
-			want: "Date must be in ISO-8601 'basic format'. Got 'Fri, 20 Nov 2026 12:00:00 GMT'. See http://en.wikipedia.org/wiki/ISO_8601",
+			headers: []header{{"X-Amz-Date", "Fri, 20 Nov 2026 12:00:00 GMT"}},
+			code:    Incomplete,
+			want:    "Date must be in ISO-8601 'basic format'. Got 'Fri, 20 Nov 2026 12:00:00 GMT'. See http://en.wikipedia.org/wiki/ISO_8601",
 		},
 		"DateWithFraction": {
 			auth:    "AWS4-X Credential=x, SignedHeaders=x, Signature=0",
-			headers: []header{{"X-Amz-Date", "20261120T120000.5Z"}}, code: Incomplete,
-			want: "Date must be in ISO-8601 'basic format'. Got '20261120T120000.5Z'. See http://en.wikipedia.org/wiki/ISO_8601",
+			headers: []header{{"X-Amz-Date", "20261120T120000.5Z"}},
+			code:    Incomplete,
+			want:    "Date must be in ISO-8601 'basic format'. Got '20261120T120000.5Z'. See http://en.wikipedia.org/wiki/ISO_8601",
 		},
 		"Expired": {
-			auth: "AWS4-X Credential=x, SignedHeaders=x, Signature=0", at: 15*time.Minute + time.Second, code: Invalid,
+			auth: "AWS4-X Credential=x, SignedHeaders=x, Signature=0",
+			at:   15*time.Minute + time.Second,
+			code: Invalid,
 			want: "Signature expired: 20261120T120000Z is now earlier than 20261120T120001Z (20261120T121501Z - 15 min.)",
 		},
 		"NotYetCurrent": {
-			auth: "AWS4-X Credential=x, SignedHeaders=x, Signature=0", at: -15*time.Minute - time.Millisecond, code: Invalid,
+			auth: "AWS4-X Credential=x, SignedHeaders=x, Signature=0",
+			at:   -15*time.Minute - time.Millisecond,
+			code: Invalid,
 			want: "Signature not yet current: 20261120T120000Z is still later than 20261120T115959Z (20261120T114459Z + 15 min.)",
 		},
 		"HostUnsigned": {
-			auth: "AWS4-X Credential=x, SignedHeaders=x-host, Signature=0", at: 15*time.Minute + 999*time.Millisecond, code: Invalid,
+			auth: "AWS4-X Credential=x, SignedHeaders=x-host, Signature=0",
+			at:   15*time.Minute + 999*time.Millisecond,
+			code: Invalid,
 			want: "'Host' or ':authority' must be a 'SignedHeader' in the AWS Authorization.",
 		},
 		"Algorithm": {
-			auth: "AWS4-X Credential=x, SignedHeaders=host, Signature=0", code: Incomplete,
+			auth: "AWS4-X Credential=x, SignedHeaders=host, Signature=0",
+			code: Incomplete,
 			want: "Unsupported AWS 'algorithm': 'AWS4-X'. ",
 		},
 		"ShortScope": {
-			auth: "AWS4-HMAC-SHA256 Credential=a/b/c/d, SignedHeaders=host, Signature=0", code: Incomplete,
+			auth: "AWS4-HMAC-SHA256 Credential=a/b/c/d, SignedHeaders=host, Signature=0",
+			code: Incomplete,
 			want: "Credential must have exactly 5 slash-delimited elements, e.g. keyid/date/region/service/term, got 'a/b/c/d'",
 		},
 		"Scope": {
-			auth: "AWS4-HMAC-SHA256 Credential=a/b/c/d/e, SignedHeaders=host, Signature=0", code: Invalid,
+			auth: "AWS4-HMAC-SHA256 Credential=a/b/c/d/e, SignedHeaders=host, Signature=0",
+			code: Invalid,
 			want: "Credential should be scoped to a valid region, not 'c'. Credential should be scoped to correct service: 'sqs'. " +
 				"Credential should be scoped with a valid terminator: 'aws4_request', not 'e'. " +
 				"Date in Credential scope does not match YYYYMMDD from ISO-8601 version of date from HTTP. ",
 		},
 		"UnknownKey": {
-			auth: "AWS4-HMAC-SHA256 Credential=a/20261120/us-east-1/sqs/aws4_request, SignedHeaders=host;a, Signature=0", code: UnknownKey,
+			auth: "AWS4-HMAC-SHA256 Credential=a/20261120/us-east-1/sqs/aws4_request, SignedHeaders=host;a, Signature=0",
+			code: UnknownKey,
 			want: "The access key is unknown or disabled.",
 		},
 		"UnsortedHeaders": {
-			auth: "AWS4-HMAC-SHA256 Credential=" + scope + ", SignedHeaders=host;a, Signature=0", code: Invalid,
+			auth: "AWS4-HMAC-SHA256 Credential=" + scope + ", SignedHeaders=host;a, Signature=0",
+			code: Invalid,
 			want: "The signed headers are not lower-case names in order.",
 		},
 		"RepeatedHeaders": {
-			auth: "AWS4-HMAC-SHA256 Credential=" + scope + ", SignedHeaders=host;host, Signature=0", code: Invalid,
+			auth: "AWS4-HMAC-SHA256 Credential=" + scope + ", SignedHeaders=host;host, Signature=0",
+			code: Invalid,
 			want: "The signed headers are not lower-case names in order.",
 		},
 		"HeadersOfManyLines": {
 			target: "/?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=" + scope +
 				"&X-Amz-Date=20261120T120000Z&X-Amz-SignedHeaders=host;x%0Ay&X-Amz-Signature=0",
-			code: Invalid, want: "The signed headers are not lower-case names in order.",
+			code: Invalid,
+			want: "The signed headers are not lower-case names in order.",
 		},
 		"TargetUnsigned": {
 			auth:    "AWS4-HMAC-SHA256 Credential=" + scope + ", SignedHeaders=host, Signature=0",
-			headers: []header{{"X-Amz-Target", "AmazonSQS.DeleteQueue"}}, code: Invalid,
-			want: "X-Amz-Target is not signed.",
+			headers: []header{{"X-Amz-Target", "AmazonSQS.DeleteQueue"}},
+			code:    Invalid,
+			want:    "X-Amz-Target is not signed.",
 		},
 		"JSONBecomesForm": {
 			auth: "AWS4-HMAC-SHA256 Credential=" + scope + ", SignedHeaders=host;x-amz-target, Signature=0",
@@ -107,28 +129,37 @@ func TestRejectionsBeforeTheBodyIsRead(t *testing.T) {
 				{"X-Amz-Target", "AmazonSQS.SendMessage"},
 				{"Content-Type", "application/x-www-Form-urlencoded; json"},
 			},
-			code: Invalid, want: "X-Amz-Target is sent with a form whose Content-Type is not signed.",
+			code: Invalid,
+			want: "X-Amz-Target is sent with a form whose Content-Type is not signed.",
 		},
 		"TwoAuthorizations": {
 			auth:    "AWS4-HMAC-SHA256 Credential=" + scope + ", SignedHeaders=host, Signature=0",
-			headers: []header{{"Authorization", "Basic x"}}, code: Incomplete,
-			want: "Authorization header must not be repeated.",
+			headers: []header{{"Authorization", "Basic x"}},
+			code:    Incomplete,
+			want:    "Authorization header must not be repeated.",
 		},
 		"TwoCredentials": {
 			auth: "AWS4-HMAC-SHA256 Credential=" + scope + ", Credential=" + scope + ", SignedHeaders=host, Signature=0",
-			code: Incomplete, want: "'Credential' must not be repeated.",
+			code: Incomplete,
+			want: "'Credential' must not be repeated.",
 		},
 		"TwoSignaturesInQuery": {
 			target: "/?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Signature=0&X%2DAmz-Signature=1",
-			code:   Incomplete, want: "'X-Amz-Signature' must not be repeated.",
+			code:   Incomplete,
+			want:   "'X-Amz-Signature' must not be repeated.",
 		},
 		"TwoDates": {
 			auth:    "AWS4-HMAC-SHA256 Credential=" + scope + ", SignedHeaders=host, Signature=0",
-			headers: []header{{"X-Amz-Date", "20261120T120000Z"}, {"X-Amz-Date", "20261120T130000Z"}}, code: Incomplete,
-			want: "Date must be in ISO-8601 'basic format'. Got '20261120T120000Z,20261120T130000Z'. See http://en.wikipedia.org/wiki/ISO_8601",
+			headers: []header{{"X-Amz-Date", "20261120T120000Z"}, {"X-Amz-Date", "20261120T130000Z"}},
+			code:    Incomplete,
+			want:    "Date must be in ISO-8601 'basic format'. Got '20261120T120000Z,20261120T130000Z'. See http://en.wikipedia.org/wiki/ISO_8601",
 		},
-		"Version2":        {auth: "AWS AKIA:c2ln", code: Outdated, want: "The request must be signed with Signature Version 4."},
-		"Version2InQuery": {target: "/?AWSAccessKeyId=AKIA&Signature=0", code: Outdated, want: "The request must be signed with Signature Version 4."},
+		"Version2": {auth: "AWS AKIA:c2ln", code: Outdated, want: "The request must be signed with Signature Version 4."},
+		"Version2InQuery": {
+			target: "/?AWSAccessKeyId=AKIA&Signature=0",
+			code:   Outdated,
+			want:   "The request must be signed with Signature Version 4.",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

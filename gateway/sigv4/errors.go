@@ -107,13 +107,21 @@ func errDate(date string) *Error {
 }
 
 func errExpired(signed, now time.Time) *Error {
-	return &Error{Code: Invalid, WrongTime: signed, Message: fmt.Sprintf("Signature expired: %s is now earlier than %s (%s - 15 min.)",
-		signed.Format(basicFormat), now.Add(-maxClockSkew).Format(basicFormat), now.Format(basicFormat))}
+	return &Error{
+		Code:      Invalid,
+		WrongTime: signed,
+		Message: fmt.Sprintf("Signature expired: %s is now earlier than %s (%s - 15 min.)",
+			signed.Format(basicFormat), now.Add(-maxClockSkew).Format(basicFormat), now.Format(basicFormat)),
+	}
 }
 
 func errEarly(signed, now time.Time) *Error {
-	return &Error{Code: Invalid, WrongTime: signed, Message: fmt.Sprintf("Signature not yet current: %s is still later than %s (%s + 15 min.)",
-		signed.Format(basicFormat), now.Add(maxClockSkew).Format(basicFormat), now.Format(basicFormat))}
+	return &Error{
+		Code:      Invalid,
+		WrongTime: signed,
+		Message: fmt.Sprintf("Signature not yet current: %s is still later than %s (%s + 15 min.)",
+			signed.Format(basicFormat), now.Add(maxClockSkew).Format(basicFormat), now.Format(basicFormat)),
+	}
 }
 
 func incomplete(format string, args ...any) *Error {

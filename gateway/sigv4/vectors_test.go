@@ -183,8 +183,11 @@ func TestSQSVectors(t *testing.T) {
 	}
 	load(t, "sqs.json", &vectors)
 	codes := map[string]Code{
-		"ok": 0, "IncompleteSignature": Incomplete, "SignatureDoesNotMatch": Invalid,
-		"InvalidClientTokenId": UnknownKey, "ExpiredToken": ExpiredToken,
+		"ok":                    0,
+		"IncompleteSignature":   Incomplete,
+		"SignatureDoesNotMatch": Invalid,
+		"InvalidClientTokenId":  UnknownKey,
+		"ExpiredToken":          ExpiredToken,
 	}
 
 	for _, vector := range vectors {

@@ -167,17 +167,26 @@ func TestTampering(t *testing.T) {
 		"PayloadHash":       {change: func(r *http.Request) { r.Header.Set("X-Amz-Content-Sha256", hashOf(body)) }},
 		"OtherPayloadHash":  {change: func(r *http.Request) { r.Header.Set("X-Amz-Content-Sha256", hashOf("")) }, want: Invalid},
 		"UnsignedPayload":   {change: func(r *http.Request) { r.Header.Set("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD") }, want: Invalid},
-		"TwoPayloadHashes": {change: func(r *http.Request) {
-			r.Header["X-Amz-Content-Sha256"] = []string{hashOf(body), hashOf("")}
-		}, want: Invalid},
-		"UpperCaseSignature": {change: func(r *http.Request) {
-			before, signature, _ := strings.Cut(r.Header.Get("Authorization"), "Signature=")
-			r.Header.Set("Authorization", before+"Signature="+strings.ToUpper(signature))
-		}, want: Invalid},
-		"PartOfSignature": {change: func(r *http.Request) {
-			auth := r.Header.Get("Authorization")
-			r.Header.Set("Authorization", auth[:len(auth)-1])
-		}, want: Invalid},
+		"TwoPayloadHashes": {
+			change: func(r *http.Request) {
+				r.Header["X-Amz-Content-Sha256"] = []string{hashOf(body), hashOf("")}
+			},
+			want: Invalid,
+		},
+		"UpperCaseSignature": {
+			change: func(r *http.Request) {
+				before, signature, _ := strings.Cut(r.Header.Get("Authorization"), "Signature=")
+				r.Header.Set("Authorization", before+"Signature="+strings.ToUpper(signature))
+			},
+			want: Invalid,
+		},
+		"PartOfSignature": {
+			change: func(r *http.Request) {
+				auth := r.Header.Get("Authorization")
+				r.Header.Set("Authorization", auth[:len(auth)-1])
+			},
+			want: Invalid,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -200,7 +209,10 @@ func TestSessionTokens(t *testing.T) {
 	permanentWithToken.SessionToken = exampleToken
 	for _, form := range []func(testing.TB, *http.Request, string, credentials) *http.Request{sign, presign} {
 		for key, want := range map[credentials]Code{
-			permanent: 0, session: 0, other: UnknownKey, permanentWithToken: UnknownKey,
+			permanent:          0,
+			session:            0,
+			other:              UnknownKey,
+			permanentWithToken: UnknownKey,
 		} {
 			r := form(t, request(t, http.MethodGet, "http://localhost/?Action=ListQueues", ""), "", key)
 			if err := sqs().check(r, "", noon); codeOf(err) != want {
@@ -287,8 +299,9 @@ func TestSDK(t *testing.T) {
 	}))
 	defer server.Close()
 	client := awssqs.New(awssqs.Options{
-		BaseEndpoint: &server.URL, Region: "us-east-1",
-		Credentials: aws.CredentialsProviderFunc(func(context.Context) (credentials, error) { return permanent, nil }),
+		BaseEndpoint: &server.URL,
+		Region:       "us-east-1",
+		Credentials:  aws.CredentialsProviderFunc(func(context.Context) (credentials, error) { return permanent, nil }),
 	})
 
 	if _, err := client.ListQueues(t.Context(), nil); err != nil {

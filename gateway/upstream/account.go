@@ -64,8 +64,11 @@ func connectAccount(a upstream.AccountAddress, transports Transports, profiles *
 	}
 
 	settings := aws.Config{
-		Region: a.Region, Credentials: c.credentials, BaseEndpoint: endpoint, HTTPClient: sdkTransport{transport},
-		Retryer: func() aws.Retryer { return aws.NopRetryer{} },
+		Region:       a.Region,
+		Credentials:  c.credentials,
+		BaseEndpoint: endpoint,
+		HTTPClient:   sdkTransport{transport},
+		Retryer:      func() aws.Retryer { return aws.NopRetryer{} },
 	}
 	c.sts = sts.NewFromConfig(settings, func(o *sts.Options) { o.BaseEndpoint = endpoint })
 	c.operations = operationsOf(

@@ -292,9 +292,14 @@ func TestDescribe(t *testing.T) {
 	wantEqual(t, "Describe().Counts", got.Counts, engine.Counts{Visible: 1, InFlight: 2, Delayed: 3})
 	wantEqual(t, "the name, kind, deduplication scope and policy", []any{got.Queue.Name.Name, got.Queue.Kind, got.Queue.DedupPerGroup, got.Policy}, []any{"orders.fifo", engine.FIFO, true, "{}"})
 	wantEqual(t, "Describe().Queue.Settings", got.Queue.Settings, engine.Settings{
-		Delay: 4 * time.Second, MaxMessageBytes: 1024, Retention: time.Minute, ReceiveWait: 5 * time.Second, VisibilityTimeout: 6 * time.Second,
-		ContentDedup: true, Redrive: &engine.Redrive{Target: engine.QueueName{Name: "dead.fifo"}, MaxReceives: 7},
-		Extra: map[string]string{engine.ExtraKey: "alias/a"},
+		Delay:             4 * time.Second,
+		MaxMessageBytes:   1024,
+		Retention:         time.Minute,
+		ReceiveWait:       5 * time.Second,
+		VisibilityTimeout: 6 * time.Second,
+		ContentDedup:      true,
+		Redrive:           &engine.Redrive{Target: engine.QueueName{Name: "dead.fifo"}, MaxReceives: 7},
+		Extra:             map[string]string{engine.ExtraKey: "alias/a"},
 	})
 }
 

@@ -31,8 +31,9 @@ func (c *client) Describe(ctx context.Context) (d upstream.Description, err erro
 	}
 	d.Policy = given["Policy"]
 	d.Counts = engine.Counts{
-		Visible: number("ApproximateNumberOfMessages"), InFlight: number("ApproximateNumberOfMessagesNotVisible"),
-		Delayed: number("ApproximateNumberOfMessagesDelayed"),
+		Visible:  number("ApproximateNumberOfMessages"),
+		InFlight: number("ApproximateNumberOfMessagesNotVisible"),
+		Delayed:  number("ApproximateNumberOfMessagesDelayed"),
 	}
 
 	d.Queue.Name.Name = path.Base(c.queueURL)
@@ -41,10 +42,14 @@ func (c *client) Describe(ctx context.Context) (d upstream.Description, err erro
 		d.Queue.Kind = engine.FIFO
 	}
 	d.Queue.Settings = engine.Settings{
-		Delay: duration("DelaySeconds"), MaxMessageBytes: int(number("MaximumMessageSize")), Retention: duration("MessageRetentionPeriod"),
-		ReceiveWait: duration("ReceiveMessageWaitTimeSeconds"), VisibilityTimeout: duration("VisibilityTimeout"),
-		ContentDedup: given["ContentBasedDeduplication"] == "true", Redrive: redriveOf(given["RedrivePolicy"]),
-		Extra: map[string]string{engine.ExtraKey: given[engine.ExtraKey]},
+		Delay:             duration("DelaySeconds"),
+		MaxMessageBytes:   int(number("MaximumMessageSize")),
+		Retention:         duration("MessageRetentionPeriod"),
+		ReceiveWait:       duration("ReceiveMessageWaitTimeSeconds"),
+		VisibilityTimeout: duration("VisibilityTimeout"),
+		ContentDedup:      given["ContentBasedDeduplication"] == "true",
+		Redrive:           redriveOf(given["RedrivePolicy"]),
+		Extra:             map[string]string{engine.ExtraKey: given[engine.ExtraKey]},
 	}
 	return d, nil
 }

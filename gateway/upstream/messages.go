@@ -152,8 +152,11 @@ type message struct {
 func (c *client) Receive(ctx context.Context, p upstream.Poll) ([]upstream.Received, error) {
 	all := []string{"All"}
 	in := map[string]any{
-		"MaxNumberOfMessages": p.Max, "WaitTimeSeconds": seconds(p.Wait), "VisibilityTimeout": seconds(p.Visibility),
-		"AttributeNames": all, "MessageAttributeNames": all,
+		"MaxNumberOfMessages":   p.Max,
+		"WaitTimeSeconds":       seconds(p.Wait),
+		"VisibilityTimeout":     seconds(p.Visibility),
+		"AttributeNames":        all,
+		"MessageAttributeNames": all,
 	}
 	if p.AttemptID != "" {
 		in["ReceiveRequestAttemptId"] = p.AttemptID
@@ -190,11 +193,19 @@ func (m message) toReceived(now time.Time) upstream.Received {
 	source, _ := compat.ParseQueueARN(m.Attributes["DeadLetterQueueSourceArn"])      // zero if missing
 	d := engine.Delivery{
 		Message: engine.Message{
-			ID: idOf(m.ID), Body: m.Body, Sender: m.Attributes["SenderId"], Trace: m.Attributes[traceAttribute],
-			Group: m.Attributes["MessageGroupId"], Dedup: m.Attributes["MessageDeduplicationId"],
+			ID:     idOf(m.ID),
+			Body:   m.Body,
+			Sender: m.Attributes["SenderId"],
+			Trace:  m.Attributes[traceAttribute],
+			Group:  m.Attributes["MessageGroupId"],
+			Dedup:  m.Attributes["MessageDeduplicationId"],
 		},
-		Handle: m.ReceiptHandle, UpstreamSequence: m.Attributes["SequenceNumber"], Receives: max(1, int(receives)), Source: source,
-		Sent: timeOf("SentTimestamp"), FirstReceived: timeOf("ApproximateFirstReceiveTimestamp"),
+		Handle:           m.ReceiptHandle,
+		UpstreamSequence: m.Attributes["SequenceNumber"],
+		Receives:         max(1, int(receives)),
+		Source:           source,
+		Sent:             timeOf("SentTimestamp"),
+		FirstReceived:    timeOf("ApproximateFirstReceiveTimestamp"),
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(m.MessageAttributes)) {

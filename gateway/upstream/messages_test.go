@@ -130,8 +130,13 @@ func TestReceivedMessageHasEachField(t *testing.T) {
 	r.must(err)
 	r.wantCall("ReceiveMessage", `"MaxNumberOfMessages":10,"WaitTimeSeconds":20,"VisibilityTimeout":30,"ReceiveRequestAttemptId":"a",`+askForAll)
 	want := engine.Delivery{
-		Message: fullMessage(), Handle: "h", UpstreamSequence: "7", Receives: 3, Sent: sent, FirstReceived: first,
-		Source: engine.QueueName{Namespace: engine.Namespace{Account: "123456789012", Region: "eu-west-1"}, Name: "source"},
+		Message:          fullMessage(),
+		Handle:           "h",
+		UpstreamSequence: "7",
+		Receives:         3,
+		Sent:             sent,
+		FirstReceived:    first,
+		Source:           engine.QueueName{Namespace: engine.Namespace{Account: "123456789012", Region: "eu-west-1"}, Name: "source"},
 	}
 	want.ID = engine.MessageID(uuid.MustParse(messageID))
 	want.Sender = "AIDA"

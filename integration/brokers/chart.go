@@ -77,8 +77,11 @@ func (r *report) bars(measurement string) []bar {
 	var bars []bar
 	for i, system := range r.systems {
 		bars = append(bars, bar{
-			Y: (i + 1) * lineHeight, Length: int(longestBar * medians[i] / slices.Max(medians)),
-			System: system, IsQueues: strings.HasPrefix(system, "queues"), Median: medians[i],
+			Y:        (i + 1) * lineHeight,
+			Length:   int(longestBar * medians[i] / slices.Max(medians)),
+			System:   system,
+			IsQueues: strings.HasPrefix(system, "queues"),
+			Median:   medians[i],
 		})
 	}
 	return bars

@@ -128,8 +128,11 @@ func (t *trial) measureSubscribers(ctx context.Context, name string, count int) 
 	}
 	for _, queueName := range queueNames {
 		err := first.callSNS("Subscribe", url.Values{
-			"TopicArn": {topic}, "Protocol": {"sqs"}, "Endpoint": {"arn:aws:sqs" + namespace + queueName},
-			"Attributes.entry.1.key": {"RawMessageDelivery"}, "Attributes.entry.1.value": {"true"},
+			"TopicArn":                 {topic},
+			"Protocol":                 {"sqs"},
+			"Endpoint":                 {"arn:aws:sqs" + namespace + queueName},
+			"Attributes.entry.1.key":   {"RawMessageDelivery"},
+			"Attributes.entry.1.value": {"true"},
 		})
 		if err != nil {
 			return err

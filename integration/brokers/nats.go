@@ -44,7 +44,9 @@ func (c *natsClient) openStream(ctx context.Context) (err error) {
 	}
 
 	stream, err := c.jetStream.CreateStream(ctx, jetstream.StreamConfig{
-		Name: c.queue.name, Storage: jetstream.FileStorage, Retention: jetstream.WorkQueuePolicy,
+		Name:      c.queue.name,
+		Storage:   jetstream.FileStorage,
+		Retention: jetstream.WorkQueuePolicy,
 	})
 	if err != nil {
 		return err

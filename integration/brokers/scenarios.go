@@ -123,9 +123,13 @@ func (t *trial) measureLatency(ctx context.Context, rate int) error {
 	measured := int(math.Ceil(float64(rate) * t.phase.Seconds()))
 	warmUp := measured / 10
 	var start time.Time
-	plan := sendPlan{limit: warmUp + measured, batch: 1, due: func(id int) time.Time {
-		return start.Add(time.Duration(id) * time.Second / time.Duration(rate))
-	}}
+	plan := sendPlan{
+		limit: warmUp + measured,
+		batch: 1,
+		due: func(id int) time.Time {
+			return start.Add(time.Duration(id) * time.Second / time.Duration(rate))
+		},
+	}
 
 	messages := newTracker(plan.limit)
 	name := fmt.Sprintf("At %d messages/s", rate)

@@ -61,8 +61,11 @@ type sdkClient struct {
 func dialSDK(ctx context.Context, address string, q queue, key aws.Credentials) (client, error) {
 	c := &sdkClient{http: &http.Client{Transport: &http.Transport{}, Timeout: stallTimeout}, bodies: q.bodies}
 	c.sqs = sqs.New(sqs.Options{
-		BaseEndpoint: new("http://" + address), Region: "us-east-1", HTTPClient: c.http, Retryer: aws.NopRetryer{},
-		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return key, nil }),
+		BaseEndpoint: new("http://" + address),
+		Region:       "us-east-1",
+		HTTPClient:   c.http,
+		Retryer:      aws.NopRetryer{},
+		Credentials:  aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return key, nil }),
 	})
 
 	created, err := c.sqs.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: &q.name, Attributes: map[string]string{"VisibilityTimeout": visibilityTimeout}})
@@ -95,7 +98,9 @@ func (c *sdkClient) send(ctx context.Context, firstID, count int) error {
 
 func (c *sdkClient) receive(ctx context.Context, limit int) ([]int, error) {
 	result, err := c.sqs.ReceiveMessage(ctx, &sqs.ReceiveMessageInput{
-		QueueUrl: c.queueURL, MaxNumberOfMessages: int32(limit), WaitTimeSeconds: int32(pollWait.Seconds()),
+		QueueUrl:            c.queueURL,
+		MaxNumberOfMessages: int32(limit),
+		WaitTimeSeconds:     int32(pollWait.Seconds()),
 	})
 	if err != nil {
 		return nil, err

@@ -108,11 +108,19 @@ func (s *server) startProcess(command []string) error {
 	}
 	defer func() { _ = output.Close() }()
 
-	p := process{exited: make(chan struct{}), Cmd: &exec.Cmd{
-		Path: binary, Args: append([]string{binary}, command[1:]...), Dir: s.dir, Env: s.env, Stdout: output, Stderr: output,
-		// Ctrl-C must reach only this tool, and no server may outlive this tool.
-		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
-	}}
+	p := process{
+		exited: make(chan struct{}),
+		Cmd: &exec.Cmd{
+			Path:   binary,
+			Args:   append([]string{binary}, command[1:]...),
+			Dir:    s.dir,
+			Env:    s.env,
+			Stdout: output,
+			Stderr: output,
+			// Ctrl-C must reach only this tool, and no server may outlive this tool.
+			SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
+		},
+	}
 	if err := p.Start(); err != nil {
 		return err
 	}

@@ -54,7 +54,11 @@ func (c *valkeyClient) send(ctx context.Context, firstID, count int) error {
 
 func (c *valkeyClient) receive(ctx context.Context, limit int) ([]int, error) {
 	streams, err := c.conn.XReadGroup(ctx, &redis.XReadGroupArgs{
-		Streams: []string{c.queue.name, ">"}, Group: consumerGroup, Consumer: "worker", Count: int64(limit), Block: pollWait,
+		Streams:  []string{c.queue.name, ">"},
+		Group:    consumerGroup,
+		Consumer: "worker",
+		Count:    int64(limit),
+		Block:    pollWait,
 	}).Result()
 	if errors.Is(err, redis.Nil) {
 		return nil, nil

@@ -89,7 +89,9 @@ func (g grant) writeKeys(dir string) (string, error) {
 	}
 
 	text, err := json.Marshal(object{"principals": []object{{
-		"name": "client", "account": "000000000000", "id": "AIDACLIENT",
+		"name":     "client",
+		"account":  "000000000000",
+		"id":       "AIDACLIENT",
 		"keys":     []object{{"id": "test", "secret": "test"}, {"id": "limited", "secret": "test", "limit": object{"rate": 1, "burst": 1}}},
 		"tokens":   []object{{"id": endpointTokenID, "from": []string{"127.0.0.0/8"}, "sha256": fmt.Sprintf("%x", sha256.Sum256([]byte(endpointToken)))}},
 		"policies": []object{{"Version": "2012-10-17", "Statement": statements}},

@@ -35,29 +35,53 @@ const (
 )
 
 var (
-	celeryExample      = &example{section: "Celery", file: "tasks.py", before: `python() { ` + debianPython + ` "$@"; }; celery() { python -m celery "$@"; }`}
-	dramatiqExample    = &example{section: "Dramatiq", file: "actors.py", before: `python() { python3 "$@"; }; dramatiq() { python -m dramatiq "$@"; }`}
+	celeryExample = &example{
+		section: "Celery",
+		file:    "tasks.py",
+		before:  `python() { ` + debianPython + ` "$@"; }; celery() { python -m celery "$@"; }`,
+	}
+	dramatiqExample = &example{
+		section: "Dramatiq",
+		file:    "actors.py",
+		before:  `python() { python3 "$@"; }; dramatiq() { python -m dramatiq "$@"; }`,
+	}
 	sqsConsumerExample = &example{section: "sqs-consumer", file: "worker.mjs", before: linkNodeModules}
 	nestExample        = &example{
-		section: "NestJS", file: "app.ts", before: linkNodeModules,
+		section: "NestJS",
+		file:    "app.ts",
+		before:  linkNodeModules,
 		wrapper: "%s\nrequire('@nestjs/core').NestFactory.createApplicationContext(JobsModule);",
 		after:   "node_modules/.bin/tsc --noCheck --experimentalDecorators --target es2022 --module commonjs app.ts; node app.js",
 	}
-	symfonyExample = &example{section: "Symfony Messenger", before: "set -a", after: `php -d "include_path=$home/root/usr/share/php" "$scripts/php/symfony_worker.php"`}
-	goCDKExample   = &example{section: "Go CDK", file: "main.go", after: `go run -C "$scripts/gocloud" "$PWD/main.go"`}
-	springExample  = &example{section: "Spring Cloud AWS", file: "App.java", after: runJavaExample, wrapper: `%s
+	symfonyExample = &example{
+		section: "Symfony Messenger",
+		before:  "set -a",
+		after:   `php -d "include_path=$home/root/usr/share/php" "$scripts/php/symfony_worker.php"`,
+	}
+	goCDKExample  = &example{section: "Go CDK", file: "main.go", after: `go run -C "$scripts/gocloud" "$PWD/main.go"`}
+	springExample = &example{
+		section: "Spring Cloud AWS",
+		file:    "App.java",
+		after:   runJavaExample,
+		wrapper: `%s
 		@org.springframework.boot.autoconfigure.EnableAutoConfiguration
 		@org.springframework.context.annotation.Import(Billing.class)
 		public class App {
 			public static void main(String[] args) { org.springframework.boot.SpringApplication.run(App.class); }
-		}`}
-	jmsExample = &example{section: "JMS", file: "App.java", after: runJavaExample, wrapper: `
+		}`,
+	}
+	jmsExample = &example{
+		section: "JMS",
+		file:    "App.java",
+		after:   runJavaExample,
+		wrapper: `
 		import com.amazon.sqs.javamessaging.*;
 		import jakarta.jms.*;
 		import software.amazon.awssdk.services.sqs.SqsClient;
 		public class App {
 			public static void main(String[] args) throws Exception { %s }
-		}`}
+		}`,
+	}
 )
 
 // codeBlock matches a fenced block. Its groups are the language and the content.

@@ -21,10 +21,13 @@ func startFakeNode(t *testing.T, n int) {
 	for _, port := range []string{":9324", ":9325"} {
 		l, err := net.Listen("tcp", nodeHost(n)+port)
 		check(t, err)
-		s := &httptest.Server{Listener: l, Config: &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			io.Copy(io.Discard, r.Body)
-			io.WriteString(w, nodeHost(n))
-		})}}
+		s := &httptest.Server{
+			Listener: l,
+			Config: &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				io.Copy(io.Discard, r.Body)
+				io.WriteString(w, nodeHost(n))
+			})},
+		}
 		s.Start()
 		t.Cleanup(s.Close)
 	}

@@ -36,19 +36,25 @@ var zoneFaults = map[string]zoneFault{
 		c.cut(primary, primary.others()...)
 		return c.heal
 	}},
-	"PrimaryPaused": {lasts: pause, begin: func(c *cluster, primary, _ zone) func() {
-		c.signal(primary, syscall.SIGSTOP)
-		c.isolate(primary)
-		return func() {
-			c.heal()
-			c.signal(primary, syscall.SIGCONT)
-		}
-	}},
+	"PrimaryPaused": {
+		lasts: pause,
+		begin: func(c *cluster, primary, _ zone) func() {
+			c.signal(primary, syscall.SIGSTOP)
+			c.isolate(primary)
+			return func() {
+				c.heal()
+				c.signal(primary, syscall.SIGCONT)
+			}
+		},
+	},
 	// Unlike in a pause, the kernel accepts connections and buffers their data.
-	"PrimaryFrozen": {lasts: pause, begin: func(c *cluster, primary, _ zone) func() {
-		c.signal(primary, syscall.SIGSTOP)
-		return func() { c.signal(primary, syscall.SIGCONT) }
-	}},
+	"PrimaryFrozen": {
+		lasts: pause,
+		begin: func(c *cluster, primary, _ zone) func() {
+			c.signal(primary, syscall.SIGSTOP)
+			return func() { c.signal(primary, syscall.SIGCONT) }
+		},
+	},
 	"Switchover": {begin: func(c *cluster, primary, standby zone) func() {
 		body := fmt.Sprintf(`{"leader": %q, "candidate": %q}`, primary.name(), standby.name())
 		go doWith(c.client, plain(c.t, "POST", primary.url(8008)+"/switchover", body)) // it responds only after the promotion
@@ -62,16 +68,24 @@ var zoneFaults = map[string]zoneFault{
 		check(c.t, c.patroni[primary].Signal(syscall.SIGSTOP))
 		return func() { check(c.t, c.patroni[primary].Signal(syscall.SIGCONT)) }
 	}},
-	"StandbyKilled": {keepsPrimary: true, begin: func(c *cluster, _, standby zone) func() {
-		c.kill(standby)
-		return func() { c.boot(standby) }
-	}},
-	"BothStandbysCutOff": {keepsPrimary: true, lasts: 20 * time.Second, blocksSends: true, begin: func(c *cluster, primary, _ zone) func() {
-		for _, z := range primary.others() {
-			c.run(primary, "iptables", "-w", "-A", "INPUT", "-s", z.address(), "-p", "tcp", "--dport", "5432", "-j", "DROP")
-		}
-		return c.heal
-	}},
+	"StandbyKilled": {
+		keepsPrimary: true,
+		begin: func(c *cluster, _, standby zone) func() {
+			c.kill(standby)
+			return func() { c.boot(standby) }
+		},
+	},
+	"BothStandbysCutOff": {
+		keepsPrimary: true,
+		lasts:        20 * time.Second,
+		blocksSends:  true,
+		begin: func(c *cluster, primary, _ zone) func() {
+			for _, z := range primary.others() {
+				c.run(primary, "iptables", "-w", "-A", "INPUT", "-s", z.address(), "-p", "tcp", "--dport", "5432", "-j", "DROP")
+			}
+			return c.heal
+		},
+	},
 }
 
 func TestZones(t *testing.T) {

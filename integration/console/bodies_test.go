@@ -112,7 +112,8 @@ func TestScriptInMessageIsNotExecuted(t *testing.T) {
 	paths := []string{"/q/jobs", "/q/jobs-dlq", "/calls"}
 	for _, body := range []string{field(0), base64.StdEncoding.EncodeToString([]byte(attack)), `<svg xmlns="http://www.w3.org/2000/svg" onload="hit=1"><script>hit=1</script></svg>`, attack} {
 		s.call("SendMessage", "jobs", demo.Args{
-			"MessageBody": body, "MessageGroupId": "<script>hit=1</script>",
+			"MessageBody":       body,
+			"MessageGroupId":    "<script>hit=1</script>",
 			"MessageAttributes": demo.Args{"note": demo.Args{"DataType": "String", "StringValue": attack}},
 		})
 		paths = append(paths, s.messagePath("jobs", "newest"))

@@ -36,9 +36,11 @@ func TestDeliveryStatusExplanations(t *testing.T) {
 		then func(p *page)
 	}{
 		{
-			queue: "Expired", attributes: []string{"MessageRetentionPeriod", "600"},
-			after:    func(client, string) { s.Clock.Advance(11 * time.Minute) },
-			question: "What happened to this message", want: expiredOutcome, // the node remembers it, unlike a purged one
+			queue:      "Expired",
+			attributes: []string{"MessageRetentionPeriod", "600"},
+			after:      func(client, string) { s.Clock.Advance(11 * time.Minute) },
+			question:   "What happened to this message",
+			want:       expiredOutcome, // the node remembers it, unlike a purged one
 		},
 		{
 			queue:    "Purged",
@@ -47,22 +49,29 @@ func TestDeliveryStatusExplanations(t *testing.T) {
 			want:     "This message is no longer in Purged.*purged",
 		},
 		{
-			queue: "Paused", attributes: []string{"DelaySeconds", "900"}, // the first reason wins
-			after: func(c client, q string) { c.admin("PATCH", "/queues/"+q, `{"paused":true}`, nil) },
-			want:  "The queue is paused",
+			queue:      "Paused",
+			attributes: []string{"DelaySeconds", "900"}, // the first reason wins
+			after:      func(c client, q string) { c.admin("PATCH", "/queues/"+q, `{"paused":true}`, nil) },
+			want:       "The queue is paused",
 		},
-		{queue: "Delayed", attributes: []string{"DelaySeconds", "900"}, want: `The message is delayed for 1\d min more, until .{0,12}\d\d:\d\d`},
 		{
-			queue: "InFlight", attributes: []string{"RedrivePolicy", redrivePolicy("dead", 3)},
-			after: func(c client, q string) { c.receive(q, 1, 900) },
-			want:  `The message is in flight for 1\d min more: worker.* received it at .* 2 more receives are left`,
+			queue:      "Delayed",
+			attributes: []string{"DelaySeconds", "900"},
+			want:       `The message is delayed for 1\d min more, until .{0,12}\d\d:\d\d`,
+		},
+		{
+			queue:      "InFlight",
+			attributes: []string{"RedrivePolicy", redrivePolicy("dead", 3)},
+			after:      func(c client, q string) { c.receive(q, 1, 900) },
+			want:       `The message is in flight for 1\d min more: worker.* received it at .* 2 more receives are left`,
 			then: func(p *page) {
 				p.click("button", "Make available now")
 				p.see("The message is available")
 			},
 		},
 		{
-			queue: "BehindItsGroup.fifo", group: "anna",
+			queue: "BehindItsGroup.fifo",
+			group: "anna",
 			before: func(c client, q string) {
 				c.sendInGroup(q, "anna", "head")
 				c.receive(q, 1, 900)
@@ -74,9 +83,10 @@ func TestDeliveryStatusExplanations(t *testing.T) {
 			},
 		},
 		{
-			queue: "NextReceiveMovesIt", attributes: []string{"RedrivePolicy", redrivePolicy("dead", 1)},
-			after: func(c client, q string) { c.receive(q, 1, 0) },
-			want:  "The message was received once, which is the maximum. The next receive moves it to dead",
+			queue:      "NextReceiveMovesIt",
+			attributes: []string{"RedrivePolicy", redrivePolicy("dead", 1)},
+			after:      func(c client, q string) { c.receive(q, 1, 0) },
+			want:       "The message was received once, which is the maximum. The next receive moves it to dead",
 		},
 		{queue: "NobodyEverAsked", want: "No consumer has .* yet"},
 		{
@@ -86,12 +96,14 @@ func TestDeliveryStatusExplanations(t *testing.T) {
 			want:   `No active consumer: .* at .*, 1\d min ago`,
 		},
 		{
-			queue: "AfterAllOthers", attributes: []string{"RedrivePolicy", redrivePolicy("dead", 10)},
-			after: func(c client, q string) { c.receive(q, 3, 0) },
-			want:  "The message is available, but other messages are delivered first",
+			queue:      "AfterAllOthers",
+			attributes: []string{"RedrivePolicy", redrivePolicy("dead", 10)},
+			after:      func(c client, q string) { c.receive(q, 3, 0) },
+			want:       "The message is available, but other messages are delivered first",
 		},
 		{
-			queue: "NoisyGroup", group: "loud",
+			queue: "NoisyGroup",
+			group: "loud",
 			before: func(c client, q string) {
 				c.sendInGroup(q, "loud", slices.Repeat([]string{"noise"}, 40)...)
 				c.receive(q, 40, 900)

@@ -35,8 +35,12 @@ func startMapping(t *testing.T, queue, settings string) *mapping {
 	api := harness.OpenSocket(t, "api", "127.0.0.1:0")
 	function := harness.OpenSocket(t, "lambda", "127.0.0.1:0")
 	m := &mapping{
-		t: t, queue: queue, api: "http://" + api.Addr, runtimeAPI: function.Addr,
-		sockets: []harness.Socket{api, function}, batches: make(chan string, 1000),
+		t:          t,
+		queue:      queue,
+		api:        "http://" + api.Addr,
+		runtimeAPI: function.Addr,
+		sockets:    []harness.Socket{api, function},
+		batches:    make(chan string, 1000),
 	}
 	attributes := "VisibilityTimeout: 1"
 	if strings.HasSuffix(queue, ".fifo") {

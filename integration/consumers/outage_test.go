@@ -76,11 +76,15 @@ func TestOutageWithAKillLosesAndReordersNothing(t *testing.T) {
 		c.check(harness.Call(t.Context(), http.DefaultClient, n.URL(), action, in, nil))
 	}
 	sqs(nodes[0], "CreateQueue", request.Args{"QueueName": "dead.fifo", "Attributes": map[string]string{"FifoQueue": "true"}})
-	sqs(nodes[0], "CreateQueue", request.Args{"QueueName": "jobs.fifo", "Attributes": map[string]string{
-		"FifoQueue": "true", "ContentBasedDeduplication": "true",
-		"MessageRetentionPeriod": "200", // a last attempt is repeated after 20 seconds
-		"RedrivePolicy":          `{"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:dead.fifo","maxReceiveCount":3}`,
-	}})
+	sqs(nodes[0], "CreateQueue", request.Args{
+		"QueueName": "jobs.fifo",
+		"Attributes": map[string]string{
+			"FifoQueue":                 "true",
+			"ContentBasedDeduplication": "true",
+			"MessageRetentionPeriod":    "200", // a last attempt is repeated after 20 seconds
+			"RedrivePolicy":             `{"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:dead.fifo","maxReceiveCount":3}`,
+		},
+	})
 
 	sent := map[string][]string{}
 	send := func(n *node, groups ...string) {

@@ -76,7 +76,11 @@ exports.handler = (event, context, callback) => {
 		files:   map[string]string{"index.js": `exports.worker = { queue: (batch) => batch.retryAll() };`},
 		want:    []string{"1 of 1 listed in batchItemFailures"},
 	},
-	"Synchronous": {handler: "index.handler", files: map[string]string{"index.js": `exports.handler = () => {};`}, want: []string{"1 processed"}},
+	"Synchronous": {
+		handler: "index.handler",
+		files:   map[string]string{"index.js": `exports.handler = () => {};`},
+		want:    []string{"1 processed"},
+	},
 	"Throw": {
 		handler: "index.handler",
 		files:   map[string]string{"index.mjs": "export async function handler() {\n  throw new TypeError('no customer');\n}"},
@@ -98,19 +102,22 @@ exports.handler = (event, context, callback) => {
 		want:    []string{"Error: no database", "Restarting in 200ms"},
 	},
 	"NoExport": {
-		handler: "index.handler", cannotLoad: true,
-		files: map[string]string{"index.mjs": `export function run() {}`},
-		want:  []string{"index.mjs exports no function handler: export it, or name one that is exported: run"},
+		handler:    "index.handler",
+		cannotLoad: true,
+		files:      map[string]string{"index.mjs": `export function run() {}`},
+		want:       []string{"index.mjs exports no function handler: export it, or name one that is exported: run"},
 	},
 	"NoPackage": {
-		handler: "index.handler", cannotLoad: true,
-		files: map[string]string{"index.mjs": `import "left-out";`},
-		want:  []string{"run npm install", "left-out"},
+		handler:    "index.handler",
+		cannotLoad: true,
+		files:      map[string]string{"index.mjs": `import "left-out";`},
+		want:       []string{"run npm install", "left-out"},
 	},
 	"NoSDK": {
-		handler: "index.handler", cannotLoad: true,
-		files: map[string]string{"index.js": `require("aws-sdk/clients/sqs");`},
-		want:  []string{"Lambda provides the AWS SDK", `"npm install --save-dev aws-sdk"`},
+		handler:    "index.handler",
+		cannotLoad: true,
+		files:      map[string]string{"index.js": `require("aws-sdk/clients/sqs");`},
+		want:       []string{"Lambda provides the AWS SDK", `"npm install --save-dev aws-sdk"`},
 	},
 	"FetchFromAWS": {
 		handler: "index.handler",
@@ -121,21 +128,30 @@ exports.handler = (event, context, callback) => {
 		want: []string{"Requests for sqs.eu-west-1.amazonaws.com go to http://127.0.0.1:", "<ListQueuesResult", "1 processed"},
 	},
 	"SyntaxErrorInAnImport": {
-		handler: "index.handler", cannotLoad: true,
-		files: map[string]string{"index.mjs": `import "./lib.mjs";`, "lib.mjs": "\nconst = 1;"},
-		want:  []string{"SyntaxError:", "lib.mjs:2"},
+		handler:    "index.handler",
+		cannotLoad: true,
+		files:      map[string]string{"index.mjs": `import "./lib.mjs";`, "lib.mjs": "\nconst = 1;"},
+		want:       []string{"SyntaxError:", "lib.mjs:2"},
 	},
-	"NoEsbuild": {handler: "index.handler", cannotLoad: true, files: map[string]string{"index.ts": ""}, want: []string{"npm install --save-dev esbuild"}},
+	"NoEsbuild": {
+		handler:    "index.handler",
+		cannotLoad: true,
+		files:      map[string]string{"index.ts": ""},
+		want:       []string{"npm install --save-dev esbuild"},
+	},
 	"Python": {
 		handler: "shop.orders.handler",
-		files: map[string]string{"shop/words.py": `WORD = "relative"`, "shop/orders.py": `import logging, os
+		files: map[string]string{
+			"shop/words.py": `WORD = "relative"`,
+			"shop/orders.py": `import logging, os
 from .words import WORD
 def handler(event, context):
     logging.info("hidden")
     logging.warning("body %s", event["Records"][0]["body"])
     print(WORD, os.environ["_HANDLER"], os.environ["AWS_EXECUTION_ENV"][:18], os.environ["_X_AMZN_TRACE_ID"][:7])
     print(len(context.aws_request_id), context.function_name, 0 < context.get_remaining_time_in_millis() <= 30000)
-`},
+`,
+		},
 		want: []string{"[WARNING]\t20", "\tbody hello", "relative shop.orders.handler AWS_Lambda_python3 Root=1-", "36 TestRuntimes-Python True", "1 processed"},
 	},
 	"PythonReturnsBytes": {
@@ -172,16 +188,23 @@ def handler(event, context):
 `},
 		want: []string{"in the child", "1 processed"},
 	},
-	"PythonNoFunction": {handler: "app.handler", cannotLoad: true, files: map[string]string{"app.py": ""}, want: []string{"app.py has no function handler"}},
+	"PythonNoFunction": {
+		handler:    "app.handler",
+		cannotLoad: true,
+		files:      map[string]string{"app.py": ""},
+		want:       []string{"app.py has no function handler"},
+	},
 	"PythonNoPackage": {
-		handler: "app.handler", cannotLoad: true,
-		files: map[string]string{"app.py": "import left_out"},
-		want:  []string{"No module named 'left_out'", `app.py", line 1`, "activate the virtual environment"},
+		handler:    "app.handler",
+		cannotLoad: true,
+		files:      map[string]string{"app.py": "import left_out"},
+		want:       []string{"No module named 'left_out'", `app.py", line 1`, "activate the virtual environment"},
 	},
 	"PythonNoPackageAfterAThread": {
-		handler: "app.handler", cannotLoad: true,
-		files: map[string]string{"app.py": pythonThread + "import left_out"},
-		want:  []string{"No module named 'left_out'"},
+		handler:    "app.handler",
+		cannotLoad: true,
+		files:      map[string]string{"app.py": pythonThread + "import left_out"},
+		want:       []string{"No module named 'left_out'"},
 	},
 	"PythonExitsAfterAThread": {
 		handler: "app.handler",
@@ -211,9 +234,10 @@ export const handler = () => new SQS().sendMessage({ QueueUrl: "https://sqs.eu-w
 		want: []string{"1 processed"},
 	},
 	"NoSDKInTypeScript": {
-		handler: "index.handler", cannotLoad: true,
-		files: map[string]string{"index.ts": `export * from "@aws-sdk/client-s3"; export * from "@aws-sdk/client-sns";`},
-		want:  []string{`"npm install --save-dev @aws-sdk/client-s3 @aws-sdk/client-sns"`},
+		handler:    "index.handler",
+		cannotLoad: true,
+		files:      map[string]string{"index.ts": `export * from "@aws-sdk/client-s3"; export * from "@aws-sdk/client-sns";`},
+		want:       []string{`"npm install --save-dev @aws-sdk/client-s3 @aws-sdk/client-sns"`},
 	},
 	"SourceMap": {
 		handler: "index.handler",
@@ -243,7 +267,12 @@ export const handler = async (): Promise<void> => new Logger().info(basename(__d
 		files:   map[string]string{"package.json": "{}", "index.ts": `export default { queue(batch: any) { console.log("got", batch.messages[0].body); } };`},
 		want:    []string{"got hello", "1 processed"},
 	},
-	"BuildError": {handler: "index.handler", cannotLoad: true, files: map[string]string{"index.mts": "\nconst = 1;"}, want: []string{"index.mts:2:6"}},
+	"BuildError": {
+		handler:    "index.handler",
+		cannotLoad: true,
+		files:      map[string]string{"index.mts": "\nconst = 1;"},
+		want:       []string{"index.mts:2:6"},
+	},
 }
 
 func TestRuntimes(t *testing.T) {

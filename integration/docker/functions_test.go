@@ -77,7 +77,9 @@ func (d deployment) tool(command ...string) {
 // functionFiles has the file of each function in testdata/deploy, which reads the queue with the same name.
 func functionFiles() map[string]string {
 	return map[string]string{
-		"python": "testdata/deploy/python/index.py", "node": "testdata/deploy/node/index.mjs", "go": filepath.Join(*tools, "bin/bootstrap"),
+		"python": "testdata/deploy/python/index.py",
+		"node":   "testdata/deploy/node/index.mjs",
+		"go":     filepath.Join(*tools, "bin/bootstrap"),
 	}
 }
 

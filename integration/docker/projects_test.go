@@ -46,9 +46,12 @@ var projects = []struct {
 	{"PythonHook", service{
 		files: map[string]string{readyHooks + "init.py": "import boto3\nboto3.client('sqs').create_queue(QueueName='jobs')"},
 	}, queueNames, "jobs"},
-	{"LocalStackClientInHook", service{options: "-e GATEWAY_LISTEN=0.0.0.0:4600 -e DEFAULT_REGION=eu-west-1", files: map[string]string{
-		readyHooks + "init.py": "from localstack_client import session\nsession.resource('sqs').create_queue(QueueName='jobs')",
-	}}, queueARNs, "arn:aws:sqs:eu-west-1:000000000000:jobs"},
+	{"LocalStackClientInHook", service{
+		options: "-e GATEWAY_LISTEN=0.0.0.0:4600 -e DEFAULT_REGION=eu-west-1",
+		files: map[string]string{
+			readyHooks + "init.py": "from localstack_client import session\nsession.resource('sqs').create_queue(QueueName='jobs')",
+		},
+	}, queueARNs, "arn:aws:sqs:eu-west-1:000000000000:jobs"},
 	{"LocalStackClientOutsideHook", service{files: map[string]string{"/endpoints.py": `import boto3
 from localstack_client import patch, session
 explicit = session.client("sqs")
@@ -72,9 +75,12 @@ print(explicit.meta.endpoint_url, boto3.client("s3").meta.endpoint_url)`}}, "pyt
 	{"OtherPort", service{hook: createJobs, options: "-e GATEWAY_LISTEN=0.0.0.0:4600"}, "aws sqs list-queues | jq -r .QueueUrls[]", "http://localhost:4600/000000000000/jobs"},
 	{"HostInQueueURL", service{options: "-e LOCALSTACK_HOST=aws"}, createJobs + " --output text", "http://sqs.us-east-1.aws:4566/000000000000/jobs"},
 	{"ExternalHostName", service{hook: createJobs + " | grep http://aws:4566/", options: "-e HOSTNAME_EXTERNAL=aws"}, hookStates, "SUCCESSFUL"},
-	{"HostInSubscribeURL", service{options: "-e LOCALSTACK_HOST=aws:4566", hook: `nc -lk 8000 >/tmp/request &
+	{"HostInSubscribeURL", service{
+		options: "-e LOCALSTACK_HOST=aws:4566",
+		hook: `nc -lk 8000 >/tmp/request &
 		topic=$(awslocal sns create-topic --name news --output text)
-		awslocal sns subscribe --topic-arn $topic --protocol http --notification-endpoint http://127.0.0.1:8000/`}, `
+		awslocal sns subscribe --topic-arn $topic --protocol http --notification-endpoint http://127.0.0.1:8000/`,
+	}, `
 		timeout 60 sh -c 'until grep -q SubscribeURL\" /tmp/request; do sleep 0.1; done'
 		grep -m1 -oP 'SubscribeURL" ?: ?"\Khttp://[^/]+' /tmp/request`, "http://aws:4566"},
 	{"PurgeTwice", service{

@@ -56,18 +56,25 @@ func startStack(t *testing.T) *stack {
 	}
 
 	ports := freePorts(t, 2)
-	emulator := &harness.Process{Group: true, Args: []string{"/usr/bin/python3", "-m", "hypercorn", "--workers=0", "--bind=127.0.0.1:" + ports[0], "ministack.app:app"}, Env: []string{
-		"PYTHONPATH=" + installed, "GATEWAY_PORT=" + ports[0], "TMPDIR=" + t.TempDir(), "DOCKER_HOST=unix:///nonexistent", "SFTP_ENABLED=0", "IOT_MTLS_ENABLED=0",
-	}}
+	emulator := &harness.Process{
+		Group: true,
+		Args:  []string{"/usr/bin/python3", "-m", "hypercorn", "--workers=0", "--bind=127.0.0.1:" + ports[0], "ministack.app:app"},
+		Env: []string{
+			"PYTHONPATH=" + installed, "GATEWAY_PORT=" + ports[0], "TMPDIR=" + t.TempDir(), "DOCKER_HOST=unix:///nonexistent", "SFTP_ENABLED=0", "IOT_MTLS_ENABLED=0",
+		},
+	}
 	server := &harness.Process{Args: []string{
 		"../../bin/queues", "dev", "--like=localstack", "--port=0", "--admin=127.0.0.1:0", "--log-format=json", "--declare=jobs", "--forward=http://127.0.0.1:" + ports[0],
 	}}
-	chromium := &harness.Process{Group: true, Args: []string{
-		"chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--disable-background-networking", "--disable-component-update",
-		"--no-first-run", "--no-proxy-server", "--no-startup-window", "--remote-debugging-port=" + ports[1], "--user-data-dir=" + t.TempDir(),
-		// An attacker's name that resolves to loopback is the state after DNS rebinding.
-		"--host-resolver-rules=MAP *.test 127.0.0.1, MAP *localhost 127.0.0.1, MAP *" + emulatorDomain + " 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-	}}
+	chromium := &harness.Process{
+		Group: true,
+		Args: []string{
+			"chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--disable-background-networking", "--disable-component-update",
+			"--no-first-run", "--no-proxy-server", "--no-startup-window", "--remote-debugging-port=" + ports[1], "--user-data-dir=" + t.TempDir(),
+			// An attacker's name that resolves to loopback is the state after DNS rebinding.
+			"--host-resolver-rules=MAP *.test 127.0.0.1, MAP *localhost 127.0.0.1, MAP *" + emulatorDomain + " 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+		},
+	}
 
 	for _, p := range []*harness.Process{emulator, chromium, server} {
 		check(t, p.Start())

@@ -64,11 +64,14 @@ func startProject(t *testing.T) string {
 		t.Cleanup(p.Kill)
 	}
 
-	server := &harness.Process{Env: credentials, Args: []string{
-		"../../bin/queues", "dev", "--like=localstack", "--port=0", "--admin=off", "--log-format=json",
-		"--declare=" + shop,
-		"--forward=s3=http://127.0.0.1:" + ports[0] + ",dynamodb=http://127.0.0.1:" + ports[8],
-	}}
+	server := &harness.Process{
+		Env: credentials,
+		Args: []string{
+			"../../bin/queues", "dev", "--like=localstack", "--port=0", "--admin=off", "--log-format=json",
+			"--declare=" + shop,
+			"--forward=s3=http://127.0.0.1:" + ports[0] + ",dynamodb=http://127.0.0.1:" + ports[8],
+		},
+	}
 	check(t, server.Serve())
 	t.Cleanup(func() { check(t, errors.Join(server.Stop(), server.LoggedError())) })
 

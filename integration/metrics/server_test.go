@@ -36,13 +36,19 @@ type testServer struct {
 func start(t *testing.T, changes ...func(*server.Config)) *testServer {
 	t.Helper()
 	s := &testServer{
-		t: t, data: t.TempDir(), clock: storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)),
+		t:      t,
+		data:   t.TempDir(),
+		clock:  storetest.NewManualClock(time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)),
 		client: &http.Client{Timeout: waitTimeout, Transport: &http.Transport{MaxIdleConnsPerHost: workers, DisableCompression: true}},
 	}
 	s.onDisk(func(string) error { return nil })
 	c := server.Config{
-		Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Data: s.data, Sync: "off", Clock: s.clock,
-		Fault: func(point string) error { return (*s.fault.Load())(point) },
+		Listen: "127.0.0.1:0",
+		Admin:  "127.0.0.1:0",
+		Data:   s.data,
+		Sync:   "off",
+		Clock:  s.clock,
+		Fault:  func(point string) error { return (*s.fault.Load())(point) },
 	}
 	for _, change := range changes {
 		change(&c)

@@ -61,9 +61,16 @@ func TestTopicsAreMeasured(t *testing.T) {
 		return "queues_topic_deliveries_total" + account + `outcome="` + outcome + `",region="us-east-1",topic="news"}`
 	}
 	want := map[string]float64{
-		"queues_topics": 2, "queues_topics_omitted": 1, "queues_queues": 1,
-		"queues_topic_published_total" + news: 2, "queues_topic_subscriptions" + news: 4, "queues_topic_backlog_deliveries" + news: 0,
-		deliveries("delivered"): 2, deliveries("filtered"): 2, deliveries("dead_lettered"): 2, deliveries("dropped"): 2,
+		"queues_topics":                          2,
+		"queues_topics_omitted":                  1,
+		"queues_queues":                          1,
+		"queues_topic_published_total" + news:    2,
+		"queues_topic_subscriptions" + news:      4,
+		"queues_topic_backlog_deliveries" + news: 0,
+		deliveries("delivered"):                  2,
+		deliveries("filtered"):                   2,
+		deliveries("dead_lettered"):              2,
+		deliveries("dropped"):                    2,
 	}
 
 	got := s.scrape()

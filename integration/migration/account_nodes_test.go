@@ -36,8 +36,10 @@ func TestNodesAgreeOnTheAttachedAccount(t *testing.T) {
 	next := func() aws.Config {
 		node = 1 - node
 		return aws.Config{
-			BaseEndpoint: new(c.nodes[node].Load().URL()), Region: region, RetryMaxAttempts: 1,
-			Credentials: credentials.StaticCredentialsProvider{Value: c.key},
+			BaseEndpoint:     new(c.nodes[node].Load().URL()),
+			Region:           region,
+			RetryMaxAttempts: 1,
+			Credentials:      credentials.StaticCredentialsProvider{Value: c.key},
 		}
 	}
 	switchTo := func(resource string, to upstream.Stage) {
@@ -47,15 +49,20 @@ func TestNodesAgreeOnTheAttachedAccount(t *testing.T) {
 
 	const policy = `{"Statement":[{"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Action":"sqs:SendMessage","Resource":"*"}]}`
 	queue, err := sqs.NewFromConfig(next()).CreateQueue(ctx, &sqs.CreateQueueInput{
-		QueueName: new("jobs.fifo"), Attributes: map[string]string{"FifoQueue": "true", "Policy": policy},
+		QueueName:  new("jobs.fifo"),
+		Attributes: map[string]string{"FifoQueue": "true", "Policy": policy},
 	})
 	check(t, err)
 	topic, err := sns.NewFromConfig(next()).CreateTopic(ctx, &sns.CreateTopicInput{
-		Name: new("news.fifo"), Attributes: map[string]string{"FifoTopic": "true", "ContentBasedDeduplication": "true"},
+		Name:       new("news.fifo"),
+		Attributes: map[string]string{"FifoTopic": "true", "ContentBasedDeduplication": "true"},
 	})
 	check(t, err)
 	_, err = sns.NewFromConfig(next()).Subscribe(ctx, &sns.SubscribeInput{
-		TopicArn: topic.TopicArn, Protocol: new("sqs"), Endpoint: new(queueARN("jobs.fifo")), Attributes: map[string]string{"RawMessageDelivery": "true"},
+		TopicArn:   topic.TopicArn,
+		Protocol:   new("sqs"),
+		Endpoint:   new(queueARN("jobs.fifo")),
+		Attributes: map[string]string{"RawMessageDelivery": "true"},
 	})
 	check(t, err)
 

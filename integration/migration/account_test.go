@@ -91,8 +91,9 @@ func startMoto(t testing.TB) *account {
 
 	a := &account{id: "123456789012", endpoint: address.FindString(p.Log()), lacksMoveTasks: true, sharesGroups: true}
 	a.direct = aws.Config{
-		Region: "eu-west-1", BaseEndpoint: new(a.endpoint),
-		Credentials: credentials.NewStaticCredentialsProvider("ASIAROLEOFTHESHOP000", "secret", "session"),
+		Region:       "eu-west-1",
+		BaseEndpoint: new(a.endpoint),
+		Credentials:  credentials.NewStaticCredentialsProvider("ASIAROLEOFTHESHOP000", "secret", "session"),
 	}
 	a.origin = &origin{sdk: sqs.NewFromConfig(a.direct), env: []string{"AWS_ACCESS_KEY_ID=any", "AWS_SECRET_ACCESS_KEY=any"}}
 
@@ -281,8 +282,11 @@ func (o *operator) deleteAfterTest(queues, topics []string) {
 // so that every failed call is seen.
 func (o *operator) throughQueues() aws.Config {
 	return aws.Config{
-		Region: o.account.direct.Region, Credentials: o.account.direct.Credentials, BaseEndpoint: new(o.anyNode().URL() + "/t/" + o.endpointToken),
-		HTTPClient: loadBalancer{o.cluster}, Retryer: func() aws.Retryer { return aws.NopRetryer{} },
+		Region:       o.account.direct.Region,
+		Credentials:  o.account.direct.Credentials,
+		BaseEndpoint: new(o.anyNode().URL() + "/t/" + o.endpointToken),
+		HTTPClient:   loadBalancer{o.cluster},
+		Retryer:      func() aws.Retryer { return aws.NopRetryer{} },
 	}
 }
 

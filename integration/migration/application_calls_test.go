@@ -49,9 +49,14 @@ func callInEveryStage(t *testing.T, acct *account) {
 }
 
 func (o *operator) configure(name string, queue sdkClient) {
-	_, err := queue.sdk.SetQueueAttributes(o.t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: &queue.url, Attributes: map[string]string{
-		"MessageRetentionPeriod": "7200", "Policy": o.queuePolicy(name, []string{"orders"}), "RedrivePolicy": o.redrivePolicy(name, 3),
-	}})
+	_, err := queue.sdk.SetQueueAttributes(o.t.Context(), &sqs.SetQueueAttributesInput{
+		QueueUrl: &queue.url,
+		Attributes: map[string]string{
+			"MessageRetentionPeriod": "7200",
+			"Policy":                 o.queuePolicy(name, []string{"orders"}),
+			"RedrivePolicy":          o.redrivePolicy(name, 3),
+		},
+	})
 	check(o.t, err)
 	time.Sleep(o.account.lag)
 	for _, side := range []sdkClient{queue, {o.account.sdk, o.urlOnAWS(name)}} {

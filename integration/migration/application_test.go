@@ -149,7 +149,10 @@ func (a *application) declareTopic(sdk *sns.Client, topic string, queues []strin
 	check(a.t, err)
 	for _, queue := range queues {
 		out, err := sdk.Subscribe(a.t.Context(), &sns.SubscribeInput{
-			TopicArn: created.TopicArn, Protocol: new("sqs"), Endpoint: new(a.arn("sqs", queue)), Attributes: map[string]string{"RawMessageDelivery": "true"},
+			TopicArn:   created.TopicArn,
+			Protocol:   new("sqs"),
+			Endpoint:   new(a.arn("sqs", queue)),
+			Attributes: map[string]string{"RawMessageDelivery": "true"},
 		})
 		check(a.t, err)
 		key := [2]string{topic, queue}

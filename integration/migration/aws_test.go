@@ -120,5 +120,11 @@ func connectToAWS(t testing.TB) *account {
 		}
 	}
 
-	return &account{origin: &origin{sdk: sdk, env: envtest.RealAWS()}, id: *identity.Account, direct: settings, lag: time.Minute, pollSeconds: 20}
+	return &account{
+		origin:      &origin{sdk: sdk, env: envtest.RealAWS()},
+		id:          *identity.Account,
+		direct:      settings,
+		lag:         time.Minute,
+		pollSeconds: 20,
+	}
 }

@@ -44,8 +44,12 @@ type load struct {
 
 func (o *origin) newLoad(t testing.TB, queue sdkClient) *load {
 	return &load{
-		t: t, queue: queue, pending: map[string]time.Time{}, waitSeconds: 20, timeoutSeconds: 30,
-		ledger: upstreamtest.Checker{Ordered: strings.HasSuffix(queue.url, ".fifo"), MayRepeat: o.mayRepeat},
+		t:              t,
+		queue:          queue,
+		pending:        map[string]time.Time{},
+		waitSeconds:    20,
+		timeoutSeconds: 30,
+		ledger:         upstreamtest.Checker{Ordered: strings.HasSuffix(queue.url, ".fifo"), MayRepeat: o.mayRepeat},
 	}
 }
 
@@ -123,7 +127,12 @@ func (l *load) consume(consumers int) (stop func()) {
 
 func (l *load) processBatch(ctx context.Context) error {
 	until := time.Now().Add(time.Duration(l.timeoutSeconds) * time.Second)
-	in := &sqs.ReceiveMessageInput{QueueUrl: &l.queue.url, MaxNumberOfMessages: 10, WaitTimeSeconds: l.waitSeconds, VisibilityTimeout: l.timeoutSeconds}
+	in := &sqs.ReceiveMessageInput{
+		QueueUrl:            &l.queue.url,
+		MaxNumberOfMessages: 10,
+		WaitTimeSeconds:     l.waitSeconds,
+		VisibilityTimeout:   l.timeoutSeconds,
+	}
 	out, err := l.queue.sdk.ReceiveMessage(ctx, in)
 	if err == nil {
 		err = l.rejectPoison(out)

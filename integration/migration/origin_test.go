@@ -64,8 +64,11 @@ func newKey(t testing.TB, file, name string, args ...string) aws.Credentials {
 // newSDK returns a client that never retries.
 func newSDK(endpoint string, key aws.Credentials, client *http.Client) *sqs.Client {
 	return sqs.New(sqs.Options{
-		BaseEndpoint: &endpoint, Region: region, HTTPClient: client, Retryer: aws.NopRetryer{},
-		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return key, nil }),
+		BaseEndpoint: &endpoint,
+		Region:       region,
+		HTTPClient:   client,
+		Retryer:      aws.NopRetryer{},
+		Credentials:  aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return key, nil }),
 	})
 }
 
@@ -130,8 +133,11 @@ func startFakeWith(t testing.TB, options fakeaws.Options) *origin {
 	options.Binary = binary
 	fake := fakeaws.Start(t, options)
 	return &origin{
-		fake: fake, sdk: sqs.NewFromConfig(fake.DirectConfig()), distant: sqs.NewFromConfig(fake.Config()),
-		args: fake.ServerArgs(), env: append(fake.ServerEnv(), shortWaits),
+		fake:    fake,
+		sdk:     sqs.NewFromConfig(fake.DirectConfig()),
+		distant: sqs.NewFromConfig(fake.Config()),
+		args:    fake.ServerArgs(),
+		env:     append(fake.ServerEnv(), shortWaits),
 	}
 }
 

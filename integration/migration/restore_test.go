@@ -42,14 +42,21 @@ func startStrict(t *testing.T, overPostgres bool) strictCluster {
 	}
 	c.start()
 	proxy := func(urlOf func(*harness.Process) string) string {
-		server := httptest.NewServer(&httputil.ReverseProxy{Transport: httpClient.Transport, Rewrite: func(r *httputil.ProxyRequest) {
-			r.Out.URL.Scheme, r.Out.URL.Host, _ = strings.Cut(urlOf(c.anyNode()), "://")
-			r.Out.Header.Set("X-Forwarded-Proto", "https")
-		}})
+		server := httptest.NewServer(&httputil.ReverseProxy{
+			Transport: httpClient.Transport,
+			Rewrite: func(r *httputil.ProxyRequest) {
+				r.Out.URL.Scheme, r.Out.URL.Host, _ = strings.Cut(urlOf(c.anyNode()), "://")
+				r.Out.Header.Set("X-Forwarded-Proto", "https")
+			},
+		})
 		t.Cleanup(server.Close)
 		return server.URL
 	}
-	return strictCluster{cluster: c, sdk: newSDK(proxy((*harness.Process).URL), c.key, httpClient), adminURL: proxy((*harness.Process).AdminURL)}
+	return strictCluster{
+		cluster:  c,
+		sdk:      newSDK(proxy((*harness.Process).URL), c.key, httpClient),
+		adminURL: proxy((*harness.Process).AdminURL),
+	}
 }
 
 func (c *cluster) setFlag(name, value string) { c.args[slices.Index(c.args, name)+1] = value }
@@ -158,8 +165,11 @@ func TestRestoredStrictServerLeavesAWSAloneUntilResumed(t *testing.T) {
 		check(t, err)
 		jobs, _ := c.origin.create(t, false, nil)
 		// The server lacks this queue's key, which must not matter in proxy.
-		pages, _ := c.origin.create(t, false, map[string]string{"KmsMasterKeyId": "alias/pages", "Policy": `{"Statement":[{"Effect":"Allow",
-			"Principal":"*","Action":"sqs:SendMessage","Resource":"*","Condition":{"ArnEquals":{"aws:SourceArn":"` + *alerts.TopicArn + `"}}}]}`})
+		pages, _ := c.origin.create(t, false, map[string]string{
+			"KmsMasterKeyId": "alias/pages",
+			"Policy": `{"Statement":[{"Effect":"Allow",
+			"Principal":"*","Action":"sqs:SendMessage","Resource":"*","Condition":{"ArnEquals":{"aws:SourceArn":"` + *alerts.TopicArn + `"}}}]}`,
+		})
 		for protocol, endpoint := range map[string]string{"sqs": queueARN(pages), "http": "http://" + freeAddress(t).String() + "/" + secret} {
 			_, err = directSNS.Subscribe(ctx, &sns.SubscribeInput{TopicArn: alerts.TopicArn, Protocol: &protocol, Endpoint: &endpoint})
 			check(t, err)

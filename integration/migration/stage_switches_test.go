@@ -61,8 +61,13 @@ func (c *cluster) newSwitchTest(isFIFO bool) *switchTest {
 		name, url, dead = c.declareWithDeadLetters(isFIFO, switchTestMaxReceiveCount)
 	}
 	return &switchTest{
-		cluster: c, name: name, deadLetterQueue: dead, isFIFO: isFIFO, direct: sdkClient{c.origin.sdk, url},
-		pace: 300 * time.Millisecond, ledger: upstreamtest.Checker{Ordered: isFIFO, MayRepeat: c.origin.mayRepeat},
+		cluster:         c,
+		name:            name,
+		deadLetterQueue: dead,
+		isFIFO:          isFIFO,
+		direct:          sdkClient{c.origin.sdk, url},
+		pace:            300 * time.Millisecond,
+		ledger:          upstreamtest.Checker{Ordered: isFIFO, MayRepeat: c.origin.mayRepeat},
 	}
 }
 

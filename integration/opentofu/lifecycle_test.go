@@ -74,7 +74,8 @@ func (a *application) publish(payment string) {
 	a.t.Helper()
 	for kind, order := range map[string]string{"book": book, "toy": toy} {
 		_, err := a.sns.Publish(a.t.Context(), &sns.PublishInput{
-			TopicArn: new(topicPrefix + "orders"), Message: &order,
+			TopicArn:          new(topicPrefix + "orders"),
+			Message:           &order,
 			MessageAttributes: map[string]types.MessageAttributeValue{"kind": {DataType: new("String"), StringValue: &kind}},
 		})
 		check(a.t, err)
@@ -82,8 +83,10 @@ func (a *application) publish(payment string) {
 
 	for range 2 {
 		_, err := a.sns.Publish(a.t.Context(), &sns.PublishInput{
-			TopicArn: new(topicPrefix + "payments.fifo"), Message: &payment,
-			MessageGroupId: new("g"), MessageDeduplicationId: &payment,
+			TopicArn:               new(topicPrefix + "payments.fifo"),
+			Message:                &payment,
+			MessageGroupId:         new("g"),
+			MessageDeduplicationId: &payment,
 		})
 		check(a.t, err)
 	}

@@ -81,7 +81,13 @@ func TestImageInChroot(t *testing.T) {
 	}
 
 	inside := func(args []string) *exec.Cmd {
-		return &exec.Cmd{Path: args[0], Args: args, Dir: "/", Env: config.Env, SysProcAttr: &syscall.SysProcAttr{Chroot: root, Credential: &user}}
+		return &exec.Cmd{
+			Path:        args[0],
+			Args:        args,
+			Dir:         "/",
+			Env:         config.Env,
+			SysProcAttr: &syscall.SysProcAttr{Chroot: root, Credential: &user},
+		}
 	}
 	c := container{
 		run:    func(args ...string) *exec.Cmd { return inside(slices.Concat(config.Entrypoint, args)) },

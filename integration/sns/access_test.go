@@ -59,7 +59,8 @@ func TestTopicPolicyAccess(t *testing.T) {
 		e, iam := e.StartServerWithIAM(t)
 		topic, queue := topicWithQueue(t, e, rawDelivery)
 		allowOnTopic(t, e, topic, Statement{
-			Principal: "*", Actions: []string{"SNS:Publish"},
+			Principal: "*",
+			Actions:   []string{"SNS:Publish"},
 			Condition: fmt.Sprintf(`{"ArnLike":{"aws:PrincipalArn":%q}}`, roleARN(e.Account, "shop-*")),
 		})
 

@@ -45,7 +45,10 @@ func TestPendingSubscription(t *testing.T) {
 
 			wantListEntries(t, e, topic, listEntry(e, topic, "PendingConfirmation", row.protocol, row.endpoint))
 			e.WantSubscriptionAttributes(t, *out.SubscriptionArn, Attributes{
-				"PendingConfirmation": "true", "ConfirmationWasAuthenticated": "false", "Protocol": row.protocol, "Endpoint": row.endpoint,
+				"PendingConfirmation":          "true",
+				"ConfirmationWasAuthenticated": "false",
+				"Protocol":                     row.protocol,
+				"Endpoint":                     row.endpoint,
 			})
 		})
 
@@ -128,7 +131,9 @@ func TestConfirmSubscription(t *testing.T) {
 			subscription, token := startSubscriber(t, e).subscribe(t, e, topic)
 
 			out, err := e.SNS.ConfirmSubscription(t.Context(), &sns.ConfirmSubscriptionInput{
-				TopicArn: new(topic.ARN + row.topicSuffix), Token: &token, AuthenticateOnUnsubscribe: row.authenticate,
+				TopicArn:                  new(topic.ARN + row.topicSuffix),
+				Token:                     &token,
+				AuthenticateOnUnsubscribe: row.authenticate,
 			})
 			e.WantSuccess(t, err)
 
@@ -207,11 +212,27 @@ func TestConfirmSubscriptionInvalidParameters(t *testing.T) {
 		token       string
 		want        Error
 	}{
-		{name: "RejectsNonHexadecimalToken", evidence: recording, token: "token", want: Error{Code: InvalidParameter, Text: "Invalid token"}},
+		{
+			name:     "RejectsNonHexadecimalToken",
+			evidence: recording,
+			token:    "token",
+			want:     Error{Code: InvalidParameter, Text: "Invalid token"},
+		},
 		{name: "RejectsTokenOfThreeDigits", evidence: Inferred, token: "abc", want: unknownToken},
-		{name: "RejectsUnknownShortToken", evidence: AWSTest("sns/op_confirm_subscription_invalid_token_rejected"), token: strings.Repeat("a", 64), want: unknownToken},
+		{
+			name:     "RejectsUnknownShortToken",
+			evidence: AWSTest("sns/op_confirm_subscription_invalid_token_rejected"),
+			token:    strings.Repeat("a", 64),
+			want:     unknownToken,
+		},
 		{name: "RejectsUnknownTokenOfUsualLength", evidence: recording, token: strings.Repeat("a", 224), want: unknownToken},
-		{name: "ChecksTokenBeforeTopic", evidence: recording, topicSuffix: "-unknown", token: strings.Repeat("a", 256), want: unknownToken},
+		{
+			name:        "ChecksTokenBeforeTopic",
+			evidence:    recording,
+			topicSuffix: "-unknown",
+			token:       strings.Repeat("a", 256),
+			want:        unknownToken,
+		},
 	} {
 		s.Portable(row.name, row.evidence, func(t *testing.T, e *Env) {
 			topic := e.CreateTopic(t, nil)

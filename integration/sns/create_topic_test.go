@@ -99,14 +99,26 @@ func TestCreateTopicInvalidNames(t *testing.T) {
 	}{
 		{name: "RejectsEmptyName", evidence: constraints},
 		{name: "RejectsNameOver256Characters", evidence: invalidName, length: 257},
-		{name: "RejectsFIFONameOver256Characters", evidence: SNSReference("CreateTopic"), length: 252, suffix: ".fifo", attributes: fifo},
+		{
+			name:       "RejectsFIFONameOver256Characters",
+			evidence:   SNSReference("CreateTopic"),
+			length:     252,
+			suffix:     ".fifo",
+			attributes: fifo,
+		},
 		{name: "RejectsDot", evidence: SNSReference("CreateTopic"), length: 40, suffix: "a.b"},
 		{name: "RejectsColon", evidence: constraints, length: 40, suffix: "a:b"},
 		{name: "RejectsSpaceAndPunctuation", evidence: invalidName, length: 40, suffix: "a b!$"},
 		{name: "RejectsNonASCIILetter", evidence: SNSReference("CreateTopic"), length: 40, suffix: "ä"},
 		{name: "RejectsFIFOSuffixAlone", evidence: Inferred, suffix: ".fifo", attributes: fifo, local: true},
 		{name: "RejectsFIFOSuffixWithoutAttribute", evidence: needsAttribute, length: 40, suffix: ".fifo"},
-		{name: "RejectsFIFOSuffixWithFifoTopicFalse", evidence: needsAttribute, length: 40, suffix: ".fifo", attributes: Attributes{"FifoTopic": "false"}},
+		{
+			name:       "RejectsFIFOSuffixWithFifoTopicFalse",
+			evidence:   needsAttribute,
+			length:     40,
+			suffix:     ".fifo",
+			attributes: Attributes{"FifoTopic": "false"},
+		},
 		{name: "RejectsFIFOTopicWithoutSuffix", evidence: AWSTest("sns/fifo_topic_name_suffix_required"), length: 40, attributes: fifo},
 	} {
 		localIf(s, row.local)(row.name, row.evidence, func(t *testing.T, e *Env) {
@@ -146,11 +158,31 @@ func TestCreateTopicAgain(t *testing.T) {
 		{name: "AcceptsSameAttributesWithoutTags", evidence: attributesTest, attributes: attributes},
 		{name: "AcceptsSomeOfTheAttributesAndTags", evidence: Inferred, attributes: Attributes{"DisplayName": "d"}, tags: tags[1:]},
 		{name: "AcceptsFifoTopicFalse", evidence: recording, attributes: Attributes{"FifoTopic": "false"}},
-		{name: "RejectsFifoTopicTrue", evidence: recording, attributes: Attributes{"FifoTopic": "true"}, wantErr: invalidParameter("Topic Name")},
-		{name: "RejectsDifferentAttributeValue", evidence: attributesTest, attributes: Attributes{"DisplayName": "e"}, wantErr: otherAttributes},
-		{name: "RejectsAdditionalAttribute", evidence: Inferred, attributes: Attributes{"TracingConfig": "PassThrough"}, wantErr: otherAttributes},
+		{
+			name:       "RejectsFifoTopicTrue",
+			evidence:   recording,
+			attributes: Attributes{"FifoTopic": "true"},
+			wantErr:    invalidParameter("Topic Name"),
+		},
+		{
+			name:       "RejectsDifferentAttributeValue",
+			evidence:   attributesTest,
+			attributes: Attributes{"DisplayName": "e"},
+			wantErr:    otherAttributes,
+		},
+		{
+			name:       "RejectsAdditionalAttribute",
+			evidence:   Inferred,
+			attributes: Attributes{"TracingConfig": "PassThrough"},
+			wantErr:    otherAttributes,
+		},
 		{name: "RejectsDifferentTagValue", evidence: tagsTest, tags: []types.Tag{tag("a", "2")}, wantErr: otherTags},
-		{name: "RejectsAdditionalTag", evidence: recorded("test_create_duplicate_topic_with_more_tags"), tags: []types.Tag{tag("c", "")}, wantErr: otherTags},
+		{
+			name:     "RejectsAdditionalTag",
+			evidence: recorded("test_create_duplicate_topic_with_more_tags"),
+			tags:     []types.Tag{tag("c", "")},
+			wantErr:  otherTags,
+		},
 	} {
 		s.Portable(row.name, row.evidence, func(t *testing.T, e *Env) {
 			topic := createTaggedTopic(t, e, e.NewName(), attributes, tags...)

@@ -62,7 +62,11 @@ func TestDeadLetterQueue(t *testing.T) {
 
 		wantQueueMessageAttributes(t, wantDelivered(t, e, rawDeadLetters, "m")[0], attributes)
 		wantNotification(t, e, consumeEnvelopes(t, e, deadLetters, 1)[0], subscription, envelope{
-			MessageID: aws.ToString(out.MessageId), TopicARN: topic.ARN, Message: "m", Subject: "s", MessageAttributes: asTexts(attributes),
+			MessageID:         aws.ToString(out.MessageId),
+			TopicARN:          topic.ARN,
+			Message:           "m",
+			Subject:           "s",
+			MessageAttributes: asTexts(attributes),
 		})
 	})
 
@@ -99,7 +103,9 @@ func TestDeadLetterQueue(t *testing.T) {
 		standard := e.CreateQueueFor(t, topic, nil)
 
 		_, err := e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-			SubscriptionArn: &subscription, AttributeName: new("RedrivePolicy"), AttributeValue: new(redriveTo(standard.ARN)),
+			SubscriptionArn: &subscription,
+			AttributeName:   new("RedrivePolicy"),
+			AttributeValue:  new(redriveTo(standard.ARN)),
 		})
 		e.WantError(t, err, invalidParameter("RedrivePolicy: must use a FIFO queue as DLQ for a FIFO Subscription to a FIFO Topic."))
 		e.WantSubscriptionAttributes(t, subscription, Attributes{"RedrivePolicy": Absent})

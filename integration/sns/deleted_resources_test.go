@@ -145,7 +145,9 @@ func TestTeardownAfterDelivery(t *testing.T) {
 		wantNoSubscription(t, e, subscription)
 		wantSubscriptions(t, e, topic)
 		_, err := e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-			SubscriptionArn: &subscription, AttributeName: new("RawMessageDelivery"), AttributeValue: new("true"),
+			SubscriptionArn: &subscription,
+			AttributeName:   new("RawMessageDelivery"),
+			AttributeValue:  new("true"),
 		})
 		e.WantError(t, err, noSuchSubscription)
 

@@ -73,17 +73,30 @@ func TestTopicDeliveryPolicy(t *testing.T) {
 	valid := policy(retries(7, "exponential"))
 	for _, row := range []invalidTopicAttribute{
 		{
-			name: "RejectsOver100Retries", evidence: effective, previous: valid, value: policy(retries(200, "exponential")),
-			reason: "DeliveryPolicy: http.defaultHealthyRetryPolicy.numRetries must be less than or equal to 100",
-		},
-		{name: "RejectsUnknownBackoffFunction", evidence: effective, previous: valid, value: policy(retries(7, "cubic")), reason: "…"},
-		{
-			name: "RequiresNumRetries", evidence: Inferred, value: `{"http":{"defaultHealthyRetryPolicy":{}}}`,
-			reason: "DeliveryPolicy: http.defaultHealthyRetryPolicy.numRetries must be specified",
+			name:     "RejectsOver100Retries",
+			evidence: effective,
+			previous: valid,
+			value:    policy(retries(200, "exponential")),
+			reason:   "DeliveryPolicy: http.defaultHealthyRetryPolicy.numRetries must be less than or equal to 100",
 		},
 		{
-			name: "RejectsXMLContentType", evidence: Inferred, value: `{"http":{"defaultRequestPolicy":` + xmlRequest + `}}`,
-			reason: "DeliveryPolicy: http.defaultRequestPolicy: Content-Type set at the Topic DeliveryPolicy level can only be application/json or text/plain.",
+			name:     "RejectsUnknownBackoffFunction",
+			evidence: effective,
+			previous: valid,
+			value:    policy(retries(7, "cubic")),
+			reason:   "…",
+		},
+		{
+			name:     "RequiresNumRetries",
+			evidence: Inferred,
+			value:    `{"http":{"defaultHealthyRetryPolicy":{}}}`,
+			reason:   "DeliveryPolicy: http.defaultHealthyRetryPolicy.numRetries must be specified",
+		},
+		{
+			name:     "RejectsXMLContentType",
+			evidence: Inferred,
+			value:    `{"http":{"defaultRequestPolicy":` + xmlRequest + `}}`,
+			reason:   "DeliveryPolicy: http.defaultRequestPolicy: Content-Type set at the Topic DeliveryPolicy level can only be application/json or text/plain.",
 		},
 	} {
 		row.attribute = "DeliveryPolicy"
@@ -187,38 +200,90 @@ func TestInvalidSubscriptionDeliveryPolicy(t *testing.T) {
 		reason   string
 	}{
 		{name: "RejectsMalformedJSON", evidence: Inferred, policy: "{x}", reason: "Invalid JSON: " + unquotedNameError},
-		{name: "RejectsUnknownMember", evidence: Inferred, policy: retries(fiveRetries + `,"x":1`), reason: "Unexpected JSON member: healthyRetryPolicy.x"},
-		{name: "RequiresNumRetries", evidence: Inferred, policy: retries(""), reason: "healthyRetryPolicy.numRetries must be specified"},
-		{name: "RequiresMinDelayTarget", evidence: Inferred, policy: retries(`"numRetries":1`), reason: "healthyRetryPolicy.minDelayTarget must be specified"},
 		{
-			name: "RequiresMaxDelayTarget", evidence: Inferred, policy: retries(`"numRetries":1,"minDelayTarget":1`),
-			reason: "healthyRetryPolicy.maxDelayTarget must be specified",
+			name:     "RejectsUnknownMember",
+			evidence: Inferred,
+			policy:   retries(fiveRetries + `,"x":1`),
+			reason:   "Unexpected JSON member: healthyRetryPolicy.x",
 		},
 		{
-			name: "RejectsStringAsNumber", evidence: Inferred, policy: retries(`"minDelayTarget":1,"maxDelayTarget":2,"numRetries":"5"`),
-			reason: "healthyRetryPolicy.numRetries type mismatch, expecting integer, received a string",
+			name:     "RequiresNumRetries",
+			evidence: Inferred,
+			policy:   retries(""),
+			reason:   "healthyRetryPolicy.numRetries must be specified",
 		},
 		{
-			name: "RejectsUnknownBackoffFunction", evidence: guide, policy: retries(fiveRetries + `,"backoffFunction":"x"`),
-			reason: "Invalid JSON member value [healthyRetryPolicy.backoffFunction]: the value [x] is not a valid backoff function",
+			name:     "RequiresMinDelayTarget",
+			evidence: Inferred,
+			policy:   retries(`"numRetries":1`),
+			reason:   "healthyRetryPolicy.minDelayTarget must be specified",
 		},
 		{
-			name: "RejectsTotalDelayOverOneHour", evidence: Inferred, policy: retries(`"minDelayTarget":1801,"maxDelayTarget":1801,"numRetries":2`),
-			reason: "healthyRetryPolicy: Total policy retry time cannot be greater than 3600 seconds",
+			name:     "RequiresMaxDelayTarget",
+			evidence: Inferred,
+			policy:   retries(`"numRetries":1,"minDelayTarget":1`),
+			reason:   "healthyRetryPolicy.maxDelayTarget must be specified",
 		},
 		{
-			name: "RejectsRateOfZero", evidence: guide, policy: `{"throttlePolicy":{"maxReceivesPerSecond":0}}`,
-			reason: "throttlePolicy.maxReceivesPerSecond must be >= 1",
+			name:     "RejectsStringAsNumber",
+			evidence: Inferred,
+			policy:   retries(`"minDelayTarget":1,"maxDelayTarget":2,"numRetries":"5"`),
+			reason:   "healthyRetryPolicy.numRetries type mismatch, expecting integer, received a string",
 		},
 		{
-			name: "RejectsXMLContentTypeWithoutRawDelivery", evidence: Inferred, policy: `{"requestPolicy":` + xmlRequest + `}`,
-			reason: "requestPolicy: If RawMessageDelivery is disabled the Content-Type can only be set to application/json or text/plain.",
+			name:     "RejectsUnknownBackoffFunction",
+			evidence: guide,
+			policy:   retries(fiveRetries + `,"backoffFunction":"x"`),
+			reason:   "Invalid JSON member value [healthyRetryPolicy.backoffFunction]: the value [x] is not a valid backoff function",
 		},
-		{name: "RejectsOver100Retries", evidence: guide, policy: retries(`"minDelayTarget":1,"maxDelayTarget":1,"numRetries":101`), reason: "…"},
-		{name: "RejectsDelayOfZero", evidence: guide, policy: retries(`"minDelayTarget":0,"maxDelayTarget":1,"numRetries":1`), reason: "…"},
-		{name: "RejectsDelayOverOneHour", evidence: guide, policy: retries(`"minDelayTarget":1,"maxDelayTarget":3601,"numRetries":1`), reason: "…"},
-		{name: "RejectsMinimumDelayAboveMaximum", evidence: guide, policy: retries(`"minDelayTarget":2,"maxDelayTarget":1,"numRetries":1`), reason: "…"},
-		{name: "RejectsPhasesThatExceedNumRetries", evidence: Inferred, policy: retries(fiveRetries + `,"numNoDelayRetries":6`), reason: "…"},
+		{
+			name:     "RejectsTotalDelayOverOneHour",
+			evidence: Inferred,
+			policy:   retries(`"minDelayTarget":1801,"maxDelayTarget":1801,"numRetries":2`),
+			reason:   "healthyRetryPolicy: Total policy retry time cannot be greater than 3600 seconds",
+		},
+		{
+			name:     "RejectsRateOfZero",
+			evidence: guide,
+			policy:   `{"throttlePolicy":{"maxReceivesPerSecond":0}}`,
+			reason:   "throttlePolicy.maxReceivesPerSecond must be >= 1",
+		},
+		{
+			name:     "RejectsXMLContentTypeWithoutRawDelivery",
+			evidence: Inferred,
+			policy:   `{"requestPolicy":` + xmlRequest + `}`,
+			reason:   "requestPolicy: If RawMessageDelivery is disabled the Content-Type can only be set to application/json or text/plain.",
+		},
+		{
+			name:     "RejectsOver100Retries",
+			evidence: guide,
+			policy:   retries(`"minDelayTarget":1,"maxDelayTarget":1,"numRetries":101`),
+			reason:   "…",
+		},
+		{
+			name:     "RejectsDelayOfZero",
+			evidence: guide,
+			policy:   retries(`"minDelayTarget":0,"maxDelayTarget":1,"numRetries":1`),
+			reason:   "…",
+		},
+		{
+			name:     "RejectsDelayOverOneHour",
+			evidence: guide,
+			policy:   retries(`"minDelayTarget":1,"maxDelayTarget":3601,"numRetries":1`),
+			reason:   "…",
+		},
+		{
+			name:     "RejectsMinimumDelayAboveMaximum",
+			evidence: guide,
+			policy:   retries(`"minDelayTarget":2,"maxDelayTarget":1,"numRetries":1`),
+			reason:   "…",
+		},
+		{
+			name:     "RejectsPhasesThatExceedNumRetries",
+			evidence: Inferred,
+			policy:   retries(fiveRetries + `,"numNoDelayRetries":6`),
+			reason:   "…",
+		},
 	} {
 		s.Local(row.name, row.evidence, func(t *testing.T, e *Env) {
 			wantSetRejected(t, e, newHTTPSubscription(t, e), "DeliveryPolicy", row.policy, "DeliveryPolicy: "+row.reason)

@@ -23,7 +23,9 @@ func TestDifferenceNoSMSEmailOrMobilePush(t *testing.T) {
 	SNS(t, "Publish").Run("AcceptsSubscriptionsAndRejectsActions", func(t *testing.T, e *Env) {
 		topic := e.CreateTopic(t, nil)
 		for protocol, endpoint := range map[string]string{
-			"sms": "+123", "application": e.ARN("sns", "endpoint/GCM/app/"+unknownID), "firehose": e.ARN("firehose", "deliverystream/s"),
+			"sms":         "+123",
+			"application": e.ARN("sns", "endpoint/GCM/app/"+unknownID),
+			"firehose":    e.ARN("firehose", "deliverystream/s"),
 		} {
 			out, err := e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{TopicArn: &topic.ARN, Protocol: &protocol, Endpoint: &endpoint})
 			e.WantSuccess(t, err)
@@ -81,7 +83,9 @@ func TestDifferenceNoArchiveOrDataProtection(t *testing.T) {
 
 		_, subscription := e.SubscribeNewQueue(t, topic, nil)
 		_, err = e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-			SubscriptionArn: &subscription, AttributeName: new("ReplayPolicy"), AttributeValue: new(policy),
+			SubscriptionArn: &subscription,
+			AttributeName:   new("ReplayPolicy"),
+			AttributeValue:  new(policy),
 		})
 		e.WantError(t, err, invalidParameter("ReplayPolicy Reason: this server does not archive…"))
 	})
@@ -311,7 +315,9 @@ func TestDifferenceMissingFunction(t *testing.T) {
 		deadLetters := e.CreateQueue(t, nil)
 
 		out, err := e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{
-			TopicArn: &topic.ARN, Protocol: new("lambda"), Endpoint: new("arn:aws:lambda:us-east-1:" + foreignAccount + ":function:none"),
+			TopicArn:   &topic.ARN,
+			Protocol:   new("lambda"),
+			Endpoint:   new("arn:aws:lambda:us-east-1:" + foreignAccount + ":function:none"),
 			Attributes: Attributes{"RedrivePolicy": redriveTo(deadLetters.ARN)},
 		})
 		e.WantSuccess(t, err)

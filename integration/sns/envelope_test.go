@@ -96,7 +96,11 @@ func TestEnvelope(t *testing.T) {
 
 		got := decodeEnvelope(t, aws.ToString(received.Body))
 		wantNotification(t, e, got, subscription, envelope{
-			MessageID: aws.ToString(out.MessageId), TopicARN: topic.ARN, Message: message, Subject: subject, MessageAttributes: asTexts(attributes),
+			MessageID:         aws.ToString(out.MessageId),
+			TopicARN:          topic.ARN,
+			Message:           message,
+			Subject:           subject,
+			MessageAttributes: asTexts(attributes),
 		})
 		WantMatch(t, "Timestamp", got.Timestamp, timestampPattern)
 		WantEqual(t, "SignatureVersion", got.SignatureVersion, "1")
@@ -111,7 +115,8 @@ func TestEnvelope(t *testing.T) {
 		queue, subscription := e.SubscribeNewQueue(t, topic, nil)
 
 		out := e.PublishWith(t, topic, sns.PublishInput{
-			Message: new(`{"id":7}`), Subject: new("New order"),
+			Message:           new(`{"id":7}`),
+			Subject:           new("New order"),
 			MessageAttributes: messageAttributes{"kind": stringValue("book"), "price": numberValue("3.0")},
 		})
 
@@ -208,8 +213,14 @@ func verifySignature(t *testing.T, e *Env, signed envelope, algorithm x509.Signa
 	e.WantSuccess(t, err)
 
 	members := map[string]string{
-		"Message": signed.Message, "MessageId": signed.MessageID, "Subject": signed.Subject, "SubscribeURL": signed.SubscribeURL,
-		"Timestamp": signed.Timestamp, "Token": signed.Token, "TopicArn": signed.TopicARN, "Type": signed.Type,
+		"Message":      signed.Message,
+		"MessageId":    signed.MessageID,
+		"Subject":      signed.Subject,
+		"SubscribeURL": signed.SubscribeURL,
+		"Timestamp":    signed.Timestamp,
+		"Token":        signed.Token,
+		"TopicArn":     signed.TopicARN,
+		"Type":         signed.Type,
 	}
 	var text []byte
 	for _, name := range slices.Sorted(maps.Keys(members)) {

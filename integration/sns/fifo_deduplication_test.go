@@ -143,7 +143,10 @@ func TestFIFODeduplicationByContent(t *testing.T) {
 
 		e.PublishWith(t, topic, sns.PublishInput{Message: new("m"), MessageGroupId: new("g")})
 		e.PublishWith(t, topic, sns.PublishInput{
-			Message: new("m"), MessageGroupId: new("g"), Subject: new("s"), MessageAttributes: messageAttributes{"a": stringValue("v")},
+			Message:           new("m"),
+			MessageGroupId:    new("g"),
+			Subject:           new("s"),
+			MessageAttributes: messageAttributes{"a": stringValue("v")},
 		})
 
 		wantDelivered(t, e, queue, "m")

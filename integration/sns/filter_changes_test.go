@@ -76,7 +76,9 @@ func TestFilterChange(t *testing.T) {
 			e.WantCounts(t, queue, Counts{})
 
 			_, err := e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-				SubscriptionArn: &subscription, AttributeName: new("FilterPolicy"), AttributeValue: &tt.newPolicy,
+				SubscriptionArn: &subscription,
+				AttributeName:   new("FilterPolicy"),
+				AttributeValue:  &tt.newPolicy,
 			})
 			e.WantSuccess(t, err)
 
@@ -188,7 +190,9 @@ func TestFilterScope(t *testing.T) {
 		subscription := e.Subscribe(t, e.CreateTopic(t, nil), e.MissingQueue(), attributeFilter(flat))
 
 		_, err := e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-			SubscriptionArn: &subscription, AttributeName: new("FilterPolicyScope"), AttributeValue: new("MessageHeaders"),
+			SubscriptionArn: &subscription,
+			AttributeName:   new("FilterPolicyScope"),
+			AttributeValue:  new("MessageHeaders"),
 		})
 
 		e.WantError(t, err, invalidParameter("FilterPolicyScope: Invalid value [MessageHeaders]. Please use either MessageBody or MessageAttributes"))
@@ -199,7 +203,9 @@ func TestFilterScope(t *testing.T) {
 		subscription := e.Subscribe(t, e.CreateTopic(t, nil), e.MissingQueue(), attributeFilter(flat))
 
 		_, err := e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-			SubscriptionArn: &subscription, AttributeName: new("FilterPolicy"), AttributeValue: new(nested),
+			SubscriptionArn: &subscription,
+			AttributeName:   new("FilterPolicy"),
+			AttributeValue:  new(nested),
 		})
 		e.WantError(t, err, invalidParameter(nestedPolicyReason))
 		wantStoredFilter(t, e, subscription, "MessageAttributes", flat)
@@ -215,7 +221,9 @@ func TestFilterScope(t *testing.T) {
 		subscription := e.Subscribe(t, e.CreateTopic(t, nil), e.MissingQueue(), bodyFilter(nested))
 
 		_, err := e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-			SubscriptionArn: &subscription, AttributeName: new("FilterPolicyScope"), AttributeValue: new("MessageAttributes"),
+			SubscriptionArn: &subscription,
+			AttributeName:   new("FilterPolicyScope"),
+			AttributeValue:  new("MessageAttributes"),
 		})
 		e.WantError(t, err, invalidParameter(nestedPolicyReason))
 		wantStoredFilter(t, e, subscription, "MessageBody", nested)

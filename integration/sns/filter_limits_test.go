@@ -112,7 +112,9 @@ func TestFilterWithinLimits(t *testing.T) {
 			topic := e.CreateTopic(t, nil)
 
 			out, err := e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{
-				TopicArn: &topic.ARN, Protocol: new("sqs"), Endpoint: new(e.MissingQueue().ARN),
+				TopicArn:   &topic.ARN,
+				Protocol:   new("sqs"),
+				Endpoint:   new(e.MissingQueue().ARN),
 				Attributes: Attributes{"FilterPolicyScope": tt.scope, "FilterPolicy": tt.policy},
 			})
 			e.WantSuccess(t, err)
@@ -217,7 +219,13 @@ func TestFilterBeyondLimits(t *testing.T) {
 			policy:   `{"a":[1,2],"$or":[{"b":` + numberArray(70) + `},{"c":` + numberArray(6) + `}]}`,
 			reason:   tooComplex,
 		},
-		{name: "RejectsFourStars", evidence: Inferred, scope: "MessageBody", policy: `{"k":[{"wildcard":"*a*b*c*"}]}`, reason: tooManyStars},
+		{
+			name:     "RejectsFourStars",
+			evidence: Inferred,
+			scope:    "MessageBody",
+			policy:   `{"k":[{"wildcard":"*a*b*c*"}]}`,
+			reason:   tooManyStars,
+		},
 		{
 			name:     "RejectsFourStarsInAnythingBut",
 			evidence: Inferred,
@@ -256,16 +264,25 @@ func TestFilterBeyondLimits(t *testing.T) {
 		for range 200 {
 			e.Subscribe(t, topic, e.MissingQueue(), Attributes{"FilterPolicy": policy})
 		}
-		want := Error{Code: "FilterPolicyLimitExceeded", Status: http.StatusForbidden, InferredText: "Could not complete request: filter policy quota exceeded"}
+		want := Error{
+			Code:         "FilterPolicyLimitExceeded",
+			Status:       http.StatusForbidden,
+			InferredText: "Could not complete request: filter policy quota exceeded",
+		}
 
 		_, err := e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{
-			TopicArn: &topic.ARN, Protocol: new("sqs"), Endpoint: new(e.MissingQueue().ARN), Attributes: Attributes{"FilterPolicy": policy},
+			TopicArn:   &topic.ARN,
+			Protocol:   new("sqs"),
+			Endpoint:   new(e.MissingQueue().ARN),
+			Attributes: Attributes{"FilterPolicy": policy},
 		})
 		e.WantError(t, err, want)
 
 		subscription := e.Subscribe(t, topic, e.MissingQueue(), nil)
 		_, err = e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-			SubscriptionArn: &subscription, AttributeName: new("FilterPolicy"), AttributeValue: new(policy),
+			SubscriptionArn: &subscription,
+			AttributeName:   new("FilterPolicy"),
+			AttributeValue:  new(policy),
 		})
 		e.WantError(t, err, want)
 	})

@@ -30,7 +30,9 @@ func numberedList(n int, format string) string {
 func wantSubscribeRejectsFilter(t *testing.T, e *Env, topic Topic, scope, policy, reason string) {
 	t.Helper()
 	_, err := e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{
-		TopicArn: &topic.ARN, Protocol: new("sqs"), Endpoint: new(e.MissingQueue().ARN),
+		TopicArn:   &topic.ARN,
+		Protocol:   new("sqs"),
+		Endpoint:   new(e.MissingQueue().ARN),
 		Attributes: Attributes{"FilterPolicyScope": scope, "FilterPolicy": policy},
 	})
 
@@ -45,7 +47,9 @@ func wantUpdateRejectsFilter(t *testing.T, e *Env, topic Topic, scope, policy, r
 	subscription := e.Subscribe(t, topic, e.MissingQueue(), Attributes{"FilterPolicyScope": scope, "FilterPolicy": previous})
 
 	_, err := e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-		SubscriptionArn: &subscription, AttributeName: new("FilterPolicy"), AttributeValue: &policy,
+		SubscriptionArn: &subscription,
+		AttributeName:   new("FilterPolicy"),
+		AttributeValue:  &policy,
 	})
 
 	e.WantError(t, err, invalidParameter(reason))
@@ -93,8 +97,20 @@ func TestFilterSyntax(t *testing.T) {
 			reason:   `"k" must be an object or an array`,
 			column:   7,
 		},
-		{name: "RejectsNumberInsteadOfArray", evidence: Inferred, policy: `{"k":12}`, reason: `"k" must be an object or an array`, column: 8},
-		{name: "CountsColumnsInUTF16Units", evidence: Inferred, policy: `{"é😀":"v"}`, reason: `"é😀" must be an object or an array`, column: 9},
+		{
+			name:     "RejectsNumberInsteadOfArray",
+			evidence: Inferred,
+			policy:   `{"k":12}`,
+			reason:   `"k" must be an object or an array`,
+			column:   8,
+		},
+		{
+			name:     "CountsColumnsInUTF16Units",
+			evidence: Inferred,
+			policy:   `{"é😀":"v"}`,
+			reason:   `"é😀" must be an object or an array`,
+			column:   9,
+		},
 		{
 			name:     "RejectsOperatorOutsideArray",
 			evidence: operands,
@@ -103,7 +119,13 @@ func TestFilterSyntax(t *testing.T) {
 			column:   17,
 		},
 		{name: "RejectsEmptyArray", evidence: operands, policy: `{"k":[]}`, reason: `Empty arrays are not allowed`, column: 8},
-		{name: "ReportsFirstOfTwoErrors", evidence: Inferred, policy: `{"k":[],"l":1}`, reason: `Empty arrays are not allowed`, column: 8},
+		{
+			name:     "ReportsFirstOfTwoErrors",
+			evidence: Inferred,
+			policy:   `{"k":[],"l":1}`,
+			reason:   `Empty arrays are not allowed`,
+			column:   8,
+		},
 		{
 			name:     "ReportsSyntaxBeforeKeyLimit",
 			evidence: Inferred,
@@ -162,7 +184,10 @@ func TestFilterSyntax(t *testing.T) {
 		queue, subscription := e.SubscribeNewQueue(t, topic, Attributes{"FilterPolicy": `{"k":["v"]}`})
 
 		_, err := e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{
-			TopicArn: &topic.ARN, Protocol: new("sqs"), Endpoint: &queue.ARN, Attributes: Attributes{"FilterPolicy": "this-is-not-json"},
+			TopicArn:   &topic.ARN,
+			Protocol:   new("sqs"),
+			Endpoint:   &queue.ARN,
+			Attributes: Attributes{"FilterPolicy": "this-is-not-json"},
 		})
 
 		e.WantError(t, err, invalidParameter("Attributes Reason: FilterPolicy: failed to parse JSON. "+

@@ -40,7 +40,11 @@ func startServerWithFunction(t *testing.T, e *Env, region string) (*Env, *lambda
 		LambdaListeners: []net.Listener{LoopbackListener{Listener: port}},
 	})
 
-	f := &lambdaFunction{topic: e.CreateTopic(t, nil), env: e, client: &http.Client{Transport: &http.Transport{DialContext: port.Dial}}}
+	f := &lambdaFunction{
+		topic:  e.CreateTopic(t, nil),
+		env:    e,
+		client: &http.Client{Transport: &http.Transport{DialContext: port.Dial}},
+	}
 	t.Cleanup(f.client.CloseIdleConnections)
 
 	f.subscription = subscribeEndpoint(t, e, f.topic, "lambda", "arn:aws:lambda:"+region+":"+e.Account+":function:audit")
@@ -115,14 +119,19 @@ func TestFunctionDelivery(t *testing.T) {
 		e, function := startServerWithFunction(t, e, e.Region)
 
 		out := e.PublishWith(t, function.topic, sns.PublishInput{
-			Message: new("m"), Subject: new("a subject"),
+			Message:           new("m"),
+			Subject:           new("a subject"),
 			MessageAttributes: messageAttributes{"text": stringValue("v"), "number": numberValue("7"), "bytes": binaryValue("\x00\xff")},
 		})
 
 		got := function.handle(t, "response")
 		wantMembers(t, got, eventObject{
-			"MessageId": aws.ToString(out.MessageId), "Message": "m", "Subject": "a subject", "SignatureVersion": "1",
-			"SigningCertURL": Absent, "UnsubscribeURL": Absent,
+			"MessageId":        aws.ToString(out.MessageId),
+			"Message":          "m",
+			"Subject":          "a subject",
+			"SignatureVersion": "1",
+			"SigningCertURL":   Absent,
+			"UnsubscribeURL":   Absent,
 			"MessageAttributes": eventObject{
 				"text":   eventObject{"Type": "String", "Value": "v"},
 				"number": eventObject{"Type": "String", "Value": "7"},
@@ -130,7 +139,10 @@ func TestFunctionDelivery(t *testing.T) {
 			},
 		})
 		for name, pattern := range map[string]string{
-			"Timestamp": `\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z`, "Signature": ".+", "SigningCertUrl": "http.+", "UnsubscribeUrl": "http.+",
+			"Timestamp":      `\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z`,
+			"Signature":      ".+",
+			"SigningCertUrl": "http.+",
+			"UnsubscribeUrl": "http.+",
 		} {
 			text, _ := got[name].(string)
 			WantMatch(t, name, text, pattern)
@@ -167,7 +179,8 @@ func TestFunctionDelivery(t *testing.T) {
 
 		for i, kind := range []string{"paid", "shipped"} {
 			wantMembers(t, function.handle(t, "response"), eventObject{
-				"Message": kind, "MessageId": aws.ToString(results[i].MessageId),
+				"Message":           kind,
+				"MessageId":         aws.ToString(results[i].MessageId),
 				"MessageAttributes": eventObject{"kind": eventObject{"Type": "String", "Value": kind}},
 			})
 		}

@@ -26,8 +26,12 @@ func TestGetTopicAttributes(t *testing.T) {
 		delete(out.Attributes, "Policy")
 		delete(out.Attributes, "EffectiveDeliveryPolicy")
 		WantEqual(t, "the other attributes", out.Attributes, Attributes{
-			"TopicArn": topic.ARN, "Owner": e.Account, "DisplayName": "",
-			"SubscriptionsConfirmed": "0", "SubscriptionsPending": "0", "SubscriptionsDeleted": "0",
+			"TopicArn":               topic.ARN,
+			"Owner":                  e.Account,
+			"DisplayName":            "",
+			"SubscriptionsConfirmed": "0",
+			"SubscriptionsPending":   "0",
+			"SubscriptionsDeleted":   "0",
 		})
 	})
 

@@ -78,8 +78,13 @@ func fifoMessage(message, group, deduplicationID string) sns.PublishInput {
 // batchEntry converts the input of Publish to an entry of PublishBatch.
 func batchEntry(id string, in sns.PublishInput) types.PublishBatchRequestEntry {
 	return types.PublishBatchRequestEntry{
-		Id: &id, Message: in.Message, Subject: in.Subject, MessageStructure: in.MessageStructure, MessageAttributes: in.MessageAttributes,
-		MessageGroupId: in.MessageGroupId, MessageDeduplicationId: in.MessageDeduplicationId,
+		Id:                     &id,
+		Message:                in.Message,
+		Subject:                in.Subject,
+		MessageStructure:       in.MessageStructure,
+		MessageAttributes:      in.MessageAttributes,
+		MessageGroupId:         in.MessageGroupId,
+		MessageDeduplicationId: in.MessageDeduplicationId,
 	}
 }
 
@@ -153,8 +158,10 @@ func subscribeStandardQueue(t *testing.T, e *Env, topic Topic) Queue {
 func consumeAvailable(t *testing.T, e *Env, queue Queue) (messages []sqstypes.Message) {
 	t.Helper()
 	in := &sqs.ReceiveMessageInput{
-		QueueUrl: &queue.URL, MaxNumberOfMessages: 10,
-		MessageAttributeNames: []string{"All"}, MessageSystemAttributeNames: []sqstypes.MessageSystemAttributeName{"All"},
+		QueueUrl:                    &queue.URL,
+		MaxNumberOfMessages:         10,
+		MessageAttributeNames:       []string{"All"},
+		MessageSystemAttributeNames: []sqstypes.MessageSystemAttributeName{"All"},
 	}
 	if e.Remote() {
 		in.WaitTimeSeconds = 1

@@ -100,7 +100,9 @@ func setTopicAttribute(t *testing.T, e *Env, topic Topic, name, value string) {
 func setSubscriptionAttribute(t *testing.T, e *Env, subscription, name, value string) {
 	t.Helper()
 	_, err := e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-		SubscriptionArn: &subscription, AttributeName: &name, AttributeValue: &value,
+		SubscriptionArn: &subscription,
+		AttributeName:   &name,
+		AttributeValue:  &value,
 	})
 	e.WantSuccess(t, err)
 }

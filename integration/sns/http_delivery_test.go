@@ -40,7 +40,9 @@ func TestHTTPDelivery(t *testing.T) {
 		request := endpoint.next(t)
 		confirmation := decodeEnvelope(t, request.body)
 		WantEqual(t, "the confirmation's headers", request.snsHeaders(), map[string]string{
-			"message-type": "SubscriptionConfirmation", "message-id": confirmation.MessageID, "topic-arn": topic.ARN,
+			"message-type": "SubscriptionConfirmation",
+			"message-id":   confirmation.MessageID,
+			"topic-arn":    topic.ARN,
 		})
 		WantEqual(t, "Type", confirmation.Type, "SubscriptionConfirmation")
 		WantEqual(t, "TopicArn", confirmation.TopicARN, topic.ARN)
@@ -60,7 +62,10 @@ func TestHTTPDelivery(t *testing.T) {
 		request = endpoint.next(t)
 		notification := decodeEnvelope(t, request.body)
 		WantEqual(t, "the notification's headers", request.snsHeaders(), map[string]string{
-			"message-type": "Notification", "message-id": id, "topic-arn": topic.ARN, "subscription-arn": subscription,
+			"message-type":     "Notification",
+			"message-id":       id,
+			"topic-arn":        topic.ARN,
+			"subscription-arn": subscription,
 		})
 		wantNotification(t, e, notification, subscription, envelope{MessageID: id, TopicARN: topic.ARN, Message: "m"})
 		e.WantSuccess(t, verifySignature(t, e, notification, x509.SHA1WithRSA))
@@ -84,8 +89,11 @@ func TestHTTPDelivery(t *testing.T) {
 			request := endpoint.next(t)
 			WantEqual(t, "the body", request.body, "m")
 			WantEqual(t, "the headers", request.snsHeaders(), map[string]string{
-				"message-type": "Notification", "message-id": aws.ToString(out.MessageId), "topic-arn": topic.ARN,
-				"subscription-arn": subscription, "rawdelivery": "true",
+				"message-type":     "Notification",
+				"message-id":       aws.ToString(out.MessageId),
+				"topic-arn":        topic.ARN,
+				"subscription-arn": subscription,
+				"rawdelivery":      "true",
 			})
 
 			header := request.header.Clone()

@@ -95,14 +95,18 @@ func TestNextToken(t *testing.T) {
 		add func(t *testing.T, e *Env, number int) string
 	}{
 		{
-			action: "ListTopics", element: "TopicArn", forged: forgedTokenTest,
+			action:  "ListTopics",
+			element: "TopicArn",
+			forged:  forgedTokenTest,
 			call: func(t *testing.T, e *Env, token *string) error {
 				return errorOf(e.SNS.ListTopics(t.Context(), &sns.ListTopicsInput{NextToken: token}))
 			},
 			add: func(t *testing.T, e *Env, _ int) string { return e.CreateTopic(t, nil).ARN },
 		},
 		{
-			action: "ListSubscriptions", element: "SubscriptionArn", forged: forgedTokenTest,
+			action:  "ListSubscriptions",
+			element: "SubscriptionArn",
+			forged:  forgedTokenTest,
 			call: func(t *testing.T, e *Env, token *string) error {
 				return errorOf(e.SNS.ListSubscriptions(t.Context(), &sns.ListSubscriptionsInput{NextToken: token}))
 			},
@@ -111,7 +115,9 @@ func TestNextToken(t *testing.T) {
 			},
 		},
 		{
-			action: "ListSubscriptionsByTopic", element: "SubscriptionArn", forged: Inferred,
+			action:  "ListSubscriptionsByTopic",
+			element: "SubscriptionArn",
+			forged:  Inferred,
 			call: func(t *testing.T, e *Env, token *string) error {
 				topic := e.CreateNamedTopic(t, e.Prefix+"topic", nil)
 				return errorOf(e.SNS.ListSubscriptionsByTopic(t.Context(), &sns.ListSubscriptionsByTopicInput{TopicArn: &topic.ARN, NextToken: token}))
@@ -212,7 +218,13 @@ func ownSubscriptions(t *testing.T, e *Env) (all []types.Subscription) {
 }
 
 func listEntry(e *Env, topic Topic, subscription, protocol, endpoint string) types.Subscription {
-	return types.Subscription{SubscriptionArn: &subscription, Owner: &e.Account, Protocol: &protocol, Endpoint: &endpoint, TopicArn: &topic.ARN}
+	return types.Subscription{
+		SubscriptionArn: &subscription,
+		Owner:           &e.Account,
+		Protocol:        &protocol,
+		Endpoint:        &endpoint,
+		TopicArn:        &topic.ARN,
+	}
 }
 
 // subscribeMissingQueues adds n subscriptions, and returns the entries that lists should have for them.

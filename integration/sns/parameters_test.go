@@ -34,10 +34,15 @@ func TestTopicARNParameter(t *testing.T) {
 		deleted      Evidence
 	}{
 		{
-			name: "AddPermission", unknown: recorded("test_add_permission_errors"), deleted: AWSTest("sns/add_permission_nonexistent_topic_fails"),
+			name:    "AddPermission",
+			unknown: recorded("test_add_permission_errors"),
+			deleted: AWSTest("sns/add_permission_nonexistent_topic_fails"),
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{
-					TopicArn: arn, Label: new("partner"), AWSAccountId: []string{foreignAccount}, ActionName: []string{"Publish"},
+					TopicArn:     arn,
+					Label:        new("partner"),
+					AWSAccountId: []string{foreignAccount},
+					ActionName:   []string{"Publish"},
 				}))
 			},
 		},
@@ -48,50 +53,67 @@ func TestTopicARNParameter(t *testing.T) {
 			},
 		},
 		{
-			name: "GetTopicAttributes", plainName: AWSTest("sns/get_topic_attributes_malformed_arn_rejected"), otherRegion: regionTest,
-			unknown: recorded("test_create_topic_with_attributes"),
+			name:        "GetTopicAttributes",
+			plainName:   AWSTest("sns/get_topic_attributes_malformed_arn_rejected"),
+			otherRegion: regionTest,
+			unknown:     recorded("test_create_topic_with_attributes"),
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.GetTopicAttributes(t.Context(), &sns.GetTopicAttributesInput{TopicArn: arn}))
 			},
 		},
 		{
-			name: "ListSubscriptionsByTopic", plainName: AWSTest("sns/list_subscriptions_by_topic_malformed_arn_rejected"),
-			unknown: SNSReference("ListSubscriptionsByTopic"), deleted: deletedTopicTest,
+			name:      "ListSubscriptionsByTopic",
+			plainName: AWSTest("sns/list_subscriptions_by_topic_malformed_arn_rejected"),
+			unknown:   SNSReference("ListSubscriptionsByTopic"),
+			deleted:   deletedTopicTest,
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.ListSubscriptionsByTopic(t.Context(), &sns.ListSubscriptionsByTopicInput{TopicArn: arn}))
 			},
 		},
 		{
-			name: "Publish", empty: recorded("test_publish_wrong_arn_format"), plainName: recorded("test_publish_wrong_arn_format"),
-			otherRegion: regionTest, unknown: SNSReference("Publish"),
+			name:        "Publish",
+			empty:       recorded("test_publish_wrong_arn_format"),
+			plainName:   recorded("test_publish_wrong_arn_format"),
+			otherRegion: regionTest,
+			unknown:     SNSReference("Publish"),
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.Publish(t.Context(), &sns.PublishInput{TopicArn: arn, Message: new("hello")}))
 			},
 		},
 		{
-			name: "PublishBatch", otherRegion: recorded("test_topic_publish_another_region"), unknown: SNSReference("PublishBatch"),
+			name:        "PublishBatch",
+			otherRegion: recorded("test_topic_publish_another_region"),
+			unknown:     SNSReference("PublishBatch"),
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.PublishBatch(t.Context(), &sns.PublishBatchInput{
-					TopicArn: arn, PublishBatchRequestEntries: []types.PublishBatchRequestEntry{{Id: new("a"), Message: new("hello")}},
+					TopicArn:                   arn,
+					PublishBatchRequestEntries: []types.PublishBatchRequestEntry{{Id: new("a"), Message: new("hello")}},
 				}))
 			},
 		},
 		{
-			name: "RemovePermission", unknown: recorded("test_remove_permission_errors"), deleted: AWSTest("sns/remove_permission_nonexistent_topic_fails"),
+			name:    "RemovePermission",
+			unknown: recorded("test_remove_permission_errors"),
+			deleted: AWSTest("sns/remove_permission_nonexistent_topic_fails"),
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.RemovePermission(t.Context(), &sns.RemovePermissionInput{TopicArn: arn, Label: new("partner")}))
 			},
 		},
 		{
-			name: "SetTopicAttributes", unknown: SNSReference("SetTopicAttributes"),
+			name:    "SetTopicAttributes",
+			unknown: SNSReference("SetTopicAttributes"),
 			deleted: AWSTest("sns/topic_policy_round_trips_and_deleted_topic_set_attributes_not_found"),
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.SetTopicAttributes(t.Context(), &sns.SetTopicAttributesInput{TopicArn: arn, AttributeName: new("DisplayName")}))
 			},
 		},
 		{
-			name: "Subscribe", plainName: recorded("test_subscribe_with_invalid_topic"), fiveElements: recorded("test_subscribe_with_invalid_topic"),
-			otherRegion: regionTest, unknown: recorded("test_subscribe_with_invalid_topic"), deleted: deletedTopicTest,
+			name:         "Subscribe",
+			plainName:    recorded("test_subscribe_with_invalid_topic"),
+			fiveElements: recorded("test_subscribe_with_invalid_topic"),
+			otherRegion:  regionTest,
+			unknown:      recorded("test_subscribe_with_invalid_topic"),
+			deleted:      deletedTopicTest,
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{TopicArn: arn, Protocol: new("sqs"), Endpoint: new(e.MissingQueue().ARN)}))
 			},
@@ -167,19 +189,22 @@ func TestResourceARNParameter(t *testing.T) {
 		deleted Evidence
 	}{
 		{
-			name: "ListTagsForResource", deleted: AWSTest("sns/list_tags_for_nonexistent_topic_fails", "sns/tag_resource_nonexistent_topic_fails"),
+			name:    "ListTagsForResource",
+			deleted: AWSTest("sns/list_tags_for_nonexistent_topic_fails", "sns/tag_resource_nonexistent_topic_fails"),
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.ListTagsForResource(t.Context(), &sns.ListTagsForResourceInput{ResourceArn: arn}))
 			},
 		},
 		{
-			name: "TagResource", deleted: AWSTest("sns/tag_resource_nonexistent_topic_fails"),
+			name:    "TagResource",
+			deleted: AWSTest("sns/tag_resource_nonexistent_topic_fails"),
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.TagResource(t.Context(), &sns.TagResourceInput{ResourceArn: arn, Tags: []types.Tag{tag("k", "v")}}))
 			},
 		},
 		{
-			name: "UntagResource", deleted: AWSTest("sns/untag_resource_nonexistent_topic_fails"),
+			name:    "UntagResource",
+			deleted: AWSTest("sns/untag_resource_nonexistent_topic_fails"),
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.UntagResource(t.Context(), &sns.UntagResourceInput{ResourceArn: arn, TagKeys: []string{"k"}}))
 			},
@@ -226,22 +251,30 @@ func TestSubscriptionARNParameter(t *testing.T) {
 		unknownTopic Evidence
 	}{
 		{
-			name: "GetSubscriptionAttributes", plainName: AWSTest("sns/get_subscription_attributes_malformed_id_rejected"), placeholder: placeholderTest,
+			name:         "GetSubscriptionAttributes",
+			plainName:    AWSTest("sns/get_subscription_attributes_malformed_id_rejected"),
+			placeholder:  placeholderTest,
 			unknownTopic: recorded("test_get_subscription_attributes_error_not_exists"),
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.GetSubscriptionAttributes(t.Context(), &sns.GetSubscriptionAttributesInput{SubscriptionArn: arn}))
 			},
 		},
 		{
-			name: "SetSubscriptionAttributes", placeholder: placeholderTest,
+			name:        "SetSubscriptionAttributes",
+			placeholder: placeholderTest,
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-					SubscriptionArn: arn, AttributeName: new("RawMessageDelivery"), AttributeValue: new("true"),
+					SubscriptionArn: arn,
+					AttributeName:   new("RawMessageDelivery"),
+					AttributeValue:  new("true"),
 				}))
 			},
 		},
 		{
-			name: "Unsubscribe", absent: wrongFormat, plainName: AWSTest("sns/unsubscribe_malformed_arn_fails"), topicARN: wrongFormat,
+			name:      "Unsubscribe",
+			absent:    wrongFormat,
+			plainName: AWSTest("sns/unsubscribe_malformed_arn_fails"),
+			topicARN:  wrongFormat,
 			call: func(t *testing.T, e *Env, arn *string) error {
 				return errorOf(e.SNS.Unsubscribe(t.Context(), &sns.UnsubscribeInput{SubscriptionArn: arn}))
 			},
@@ -301,48 +334,104 @@ func TestRequiredParameters(t *testing.T) {
 		parameter string
 		call      callWithARN
 	}{
-		{action: "AddPermission", parameter: "Label", call: func(t *testing.T, e *Env, arn *string) error {
-			return errorOf(e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{TopicArn: arn, AWSAccountId: []string{foreignAccount}, ActionName: []string{"Publish"}}))
-		}},
-		{action: "AddPermission", parameter: "AWSAccountId", call: func(t *testing.T, e *Env, arn *string) error {
-			return errorOf(e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{TopicArn: arn, Label: new("partner"), ActionName: []string{"Publish"}}))
-		}},
-		{action: "AddPermission", parameter: "ActionName", call: func(t *testing.T, e *Env, arn *string) error {
-			return errorOf(e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{TopicArn: arn, Label: new("partner"), AWSAccountId: []string{foreignAccount}}))
-		}},
-		{action: "ConfirmSubscription", parameter: "TopicArn", call: func(t *testing.T, e *Env, _ *string) error {
-			return errorOf(e.SNS.ConfirmSubscription(t.Context(), &sns.ConfirmSubscriptionInput{Token: new("00")}))
-		}},
-		{action: "ConfirmSubscription", parameter: "Token", call: func(t *testing.T, e *Env, arn *string) error {
-			return errorOf(e.SNS.ConfirmSubscription(t.Context(), &sns.ConfirmSubscriptionInput{TopicArn: arn}))
-		}},
-		{action: "CreateTopic", parameter: "Name", call: func(t *testing.T, e *Env, _ *string) error {
-			return errorOf(e.SNS.CreateTopic(t.Context(), &sns.CreateTopicInput{}))
-		}},
-		{action: "Publish", parameter: "Message", call: func(t *testing.T, e *Env, arn *string) error {
-			return errorOf(e.SNS.Publish(t.Context(), &sns.PublishInput{TopicArn: arn}))
-		}},
-		{action: "PublishBatch", parameter: "PublishBatchRequestEntries", call: func(t *testing.T, e *Env, arn *string) error {
-			return errorOf(e.SNS.PublishBatch(t.Context(), &sns.PublishBatchInput{TopicArn: arn}))
-		}},
-		{action: "RemovePermission", parameter: "Label", call: func(t *testing.T, e *Env, arn *string) error {
-			return errorOf(e.SNS.RemovePermission(t.Context(), &sns.RemovePermissionInput{TopicArn: arn}))
-		}},
-		{action: "SetSubscriptionAttributes", parameter: "AttributeName", call: func(t *testing.T, e *Env, _ *string) error {
-			return errorOf(e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{SubscriptionArn: new(newSubscription(t, e, nil))}))
-		}},
-		{action: "SetTopicAttributes", parameter: "AttributeName", call: func(t *testing.T, e *Env, arn *string) error {
-			return errorOf(e.SNS.SetTopicAttributes(t.Context(), &sns.SetTopicAttributesInput{TopicArn: arn}))
-		}},
-		{action: "Subscribe", parameter: "Protocol", call: func(t *testing.T, e *Env, arn *string) error {
-			return errorOf(e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{TopicArn: arn}))
-		}},
-		{action: "TagResource", parameter: "Tags", call: func(t *testing.T, e *Env, arn *string) error {
-			return errorOf(e.SNS.TagResource(t.Context(), &sns.TagResourceInput{ResourceArn: arn}))
-		}},
-		{action: "UntagResource", parameter: "TagKeys", call: func(t *testing.T, e *Env, arn *string) error {
-			return errorOf(e.SNS.UntagResource(t.Context(), &sns.UntagResourceInput{ResourceArn: arn}))
-		}},
+		{
+			action:    "AddPermission",
+			parameter: "Label",
+			call: func(t *testing.T, e *Env, arn *string) error {
+				return errorOf(e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{TopicArn: arn, AWSAccountId: []string{foreignAccount}, ActionName: []string{"Publish"}}))
+			},
+		},
+		{
+			action:    "AddPermission",
+			parameter: "AWSAccountId",
+			call: func(t *testing.T, e *Env, arn *string) error {
+				return errorOf(e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{TopicArn: arn, Label: new("partner"), ActionName: []string{"Publish"}}))
+			},
+		},
+		{
+			action:    "AddPermission",
+			parameter: "ActionName",
+			call: func(t *testing.T, e *Env, arn *string) error {
+				return errorOf(e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{TopicArn: arn, Label: new("partner"), AWSAccountId: []string{foreignAccount}}))
+			},
+		},
+		{
+			action:    "ConfirmSubscription",
+			parameter: "TopicArn",
+			call: func(t *testing.T, e *Env, _ *string) error {
+				return errorOf(e.SNS.ConfirmSubscription(t.Context(), &sns.ConfirmSubscriptionInput{Token: new("00")}))
+			},
+		},
+		{
+			action:    "ConfirmSubscription",
+			parameter: "Token",
+			call: func(t *testing.T, e *Env, arn *string) error {
+				return errorOf(e.SNS.ConfirmSubscription(t.Context(), &sns.ConfirmSubscriptionInput{TopicArn: arn}))
+			},
+		},
+		{
+			action:    "CreateTopic",
+			parameter: "Name",
+			call: func(t *testing.T, e *Env, _ *string) error {
+				return errorOf(e.SNS.CreateTopic(t.Context(), &sns.CreateTopicInput{}))
+			},
+		},
+		{
+			action:    "Publish",
+			parameter: "Message",
+			call: func(t *testing.T, e *Env, arn *string) error {
+				return errorOf(e.SNS.Publish(t.Context(), &sns.PublishInput{TopicArn: arn}))
+			},
+		},
+		{
+			action:    "PublishBatch",
+			parameter: "PublishBatchRequestEntries",
+			call: func(t *testing.T, e *Env, arn *string) error {
+				return errorOf(e.SNS.PublishBatch(t.Context(), &sns.PublishBatchInput{TopicArn: arn}))
+			},
+		},
+		{
+			action:    "RemovePermission",
+			parameter: "Label",
+			call: func(t *testing.T, e *Env, arn *string) error {
+				return errorOf(e.SNS.RemovePermission(t.Context(), &sns.RemovePermissionInput{TopicArn: arn}))
+			},
+		},
+		{
+			action:    "SetSubscriptionAttributes",
+			parameter: "AttributeName",
+			call: func(t *testing.T, e *Env, _ *string) error {
+				return errorOf(e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{SubscriptionArn: new(newSubscription(t, e, nil))}))
+			},
+		},
+		{
+			action:    "SetTopicAttributes",
+			parameter: "AttributeName",
+			call: func(t *testing.T, e *Env, arn *string) error {
+				return errorOf(e.SNS.SetTopicAttributes(t.Context(), &sns.SetTopicAttributesInput{TopicArn: arn}))
+			},
+		},
+		{
+			action:    "Subscribe",
+			parameter: "Protocol",
+			call: func(t *testing.T, e *Env, arn *string) error {
+				return errorOf(e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{TopicArn: arn}))
+			},
+		},
+		{
+			action:    "TagResource",
+			parameter: "Tags",
+			call: func(t *testing.T, e *Env, arn *string) error {
+				return errorOf(e.SNS.TagResource(t.Context(), &sns.TagResourceInput{ResourceArn: arn}))
+			},
+		},
+		{
+			action:    "UntagResource",
+			parameter: "TagKeys",
+			call: func(t *testing.T, e *Env, arn *string) error {
+				return errorOf(e.SNS.UntagResource(t.Context(), &sns.UntagResourceInput{ResourceArn: arn}))
+			},
+		},
 	} {
 		// A portable case may neither add a permission nor subscribe anything but a queue.
 		local := row.action == "AddPermission" || row.action == "Subscribe"

@@ -129,42 +129,87 @@ func TestEmptyResponses(t *testing.T) {
 		// call must make the action its last request.
 		call func(*testing.T, *Env)
 	}{
-		{action: "AddPermission", local: true, call: func(t *testing.T, e *Env) {
-			addPermission(t, e, e.CreateTopic(t, nil), "partner", foreignAccount, "Publish")
-		}},
-		{action: "DeleteTopic", call: func(t *testing.T, e *Env) {
-			e.WantSuccess(t, errorOf(e.SNS.DeleteTopic(t.Context(), &sns.DeleteTopicInput{TopicArn: new(e.CreateTopic(t, nil).ARN)})))
-		}},
-		{action: "RemovePermission", call: func(t *testing.T, e *Env) {
-			removePermission(t, e, e.CreateTopic(t, nil), "partner")
-		}},
-		{action: "SetSubscriptionAttributes", call: func(t *testing.T, e *Env) {
-			setSubscriptionAttribute(t, e, newSubscription(t, e, nil), "RawMessageDelivery", "true")
-		}},
-		{action: "SetTopicAttributes", call: func(t *testing.T, e *Env) {
-			setTopicAttribute(t, e, e.CreateTopic(t, nil), "DisplayName", "Orders")
-		}},
-		{action: "Unsubscribe", call: func(t *testing.T, e *Env) {
-			unsubscribe(t, e, newSubscription(t, e, nil))
-		}},
-		{action: "TagResource", result: "<TagResourceResult/>", call: func(t *testing.T, e *Env) {
-			tagTopic(t, e, e.CreateTopic(t, nil), tag("k", "v"))
-		}},
-		{action: "UntagResource", result: "<UntagResourceResult/>", call: func(t *testing.T, e *Env) {
-			e.WantSuccess(t, errorOf(e.SNS.UntagResource(t.Context(), &sns.UntagResourceInput{ResourceArn: new(e.CreateTopic(t, nil).ARN), TagKeys: []string{"k"}})))
-		}},
-		{action: "ListTagsForResource", result: "<ListTagsForResourceResult><Tags/></ListTagsForResourceResult>", call: func(t *testing.T, e *Env) {
-			wantTags(t, e, e.CreateTopic(t, nil))
-		}},
-		{action: "ListTopics", result: "<ListTopicsResult><Topics/></ListTopicsResult>", local: true, call: func(t *testing.T, e *Env) {
-			wantTopics(t, e)
-		}},
-		{action: "ListSubscriptions", result: "<ListSubscriptionsResult><Subscriptions/></ListSubscriptionsResult>", local: true, call: func(t *testing.T, e *Env) {
-			ownSubscriptions(t, e)
-		}},
-		{action: "ListSubscriptionsByTopic", result: "<ListSubscriptionsByTopicResult><Subscriptions/></ListSubscriptionsByTopicResult>", call: func(t *testing.T, e *Env) {
-			wantSubscriptions(t, e, e.CreateTopic(t, nil))
-		}},
+		{
+			action: "AddPermission",
+			local:  true,
+			call: func(t *testing.T, e *Env) {
+				addPermission(t, e, e.CreateTopic(t, nil), "partner", foreignAccount, "Publish")
+			},
+		},
+		{
+			action: "DeleteTopic",
+			call: func(t *testing.T, e *Env) {
+				e.WantSuccess(t, errorOf(e.SNS.DeleteTopic(t.Context(), &sns.DeleteTopicInput{TopicArn: new(e.CreateTopic(t, nil).ARN)})))
+			},
+		},
+		{
+			action: "RemovePermission",
+			call: func(t *testing.T, e *Env) {
+				removePermission(t, e, e.CreateTopic(t, nil), "partner")
+			},
+		},
+		{
+			action: "SetSubscriptionAttributes",
+			call: func(t *testing.T, e *Env) {
+				setSubscriptionAttribute(t, e, newSubscription(t, e, nil), "RawMessageDelivery", "true")
+			},
+		},
+		{
+			action: "SetTopicAttributes",
+			call: func(t *testing.T, e *Env) {
+				setTopicAttribute(t, e, e.CreateTopic(t, nil), "DisplayName", "Orders")
+			},
+		},
+		{
+			action: "Unsubscribe",
+			call: func(t *testing.T, e *Env) {
+				unsubscribe(t, e, newSubscription(t, e, nil))
+			},
+		},
+		{
+			action: "TagResource",
+			result: "<TagResourceResult/>",
+			call: func(t *testing.T, e *Env) {
+				tagTopic(t, e, e.CreateTopic(t, nil), tag("k", "v"))
+			},
+		},
+		{
+			action: "UntagResource",
+			result: "<UntagResourceResult/>",
+			call: func(t *testing.T, e *Env) {
+				e.WantSuccess(t, errorOf(e.SNS.UntagResource(t.Context(), &sns.UntagResourceInput{ResourceArn: new(e.CreateTopic(t, nil).ARN), TagKeys: []string{"k"}})))
+			},
+		},
+		{
+			action: "ListTagsForResource",
+			result: "<ListTagsForResourceResult><Tags/></ListTagsForResourceResult>",
+			call: func(t *testing.T, e *Env) {
+				wantTags(t, e, e.CreateTopic(t, nil))
+			},
+		},
+		{
+			action: "ListTopics",
+			result: "<ListTopicsResult><Topics/></ListTopicsResult>",
+			local:  true,
+			call: func(t *testing.T, e *Env) {
+				wantTopics(t, e)
+			},
+		},
+		{
+			action: "ListSubscriptions",
+			result: "<ListSubscriptionsResult><Subscriptions/></ListSubscriptionsResult>",
+			local:  true,
+			call: func(t *testing.T, e *Env) {
+				ownSubscriptions(t, e)
+			},
+		},
+		{
+			action: "ListSubscriptionsByTopic",
+			result: "<ListSubscriptionsByTopicResult><Subscriptions/></ListSubscriptionsByTopicResult>",
+			call: func(t *testing.T, e *Env) {
+				wantSubscriptions(t, e, e.CreateTopic(t, nil))
+			},
+		},
 	} {
 		name := row.action + "HasEmptyResultElement"
 		if row.result == "" {

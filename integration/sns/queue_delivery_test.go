@@ -37,7 +37,11 @@ func TestRawDelivery(t *testing.T) {
 			),
 			input: sns.PublishInput{Message: new("m")},
 		},
-		{name: "KeepsUnicode", evidence: AWSTest("sns/publish_unicode_body_preserved"), input: sns.PublishInput{Message: new("東京 😀 déjà")}},
+		{
+			name:     "KeepsUnicode",
+			evidence: AWSTest("sns/publish_unicode_body_preserved"),
+			input:    sns.PublishInput{Message: new("東京 😀 déjà")},
+		},
 		{
 			name: "KeepsAttributesAndOmitsSubject",
 			evidence: AWSTest(
@@ -46,7 +50,8 @@ func TestRawDelivery(t *testing.T) {
 				"sns/publish_with_a_reserved_attribute_name_prefix_rejected",
 			),
 			input: sns.PublishInput{
-				Message: new("m"), Subject: new("omitted"),
+				Message:           new("m"),
+				Subject:           new("omitted"),
 				MessageAttributes: messageAttributes{"app.s": stringValue("v"), "n": numberValue("1"), "b": binaryValue("\x00\xff"), "a": arrayValue("[1]")},
 			},
 		},

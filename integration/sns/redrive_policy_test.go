@@ -35,7 +35,8 @@ func TestRedrivePolicyAttribute(t *testing.T) {
 		subscription := newSubscription(t, e, Attributes{"RedrivePolicy": redriveTo(e.MissingQueue().ARN)})
 
 		_, err := e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-			SubscriptionArn: &subscription, AttributeName: new("RedrivePolicy"),
+			SubscriptionArn: &subscription,
+			AttributeName:   new("RedrivePolicy"),
 		})
 		e.WantSuccess(t, err)
 
@@ -52,34 +53,44 @@ func TestRedrivePolicyAttribute(t *testing.T) {
 		local       bool
 	}{
 		{
-			name: "RejectsMaxReceiveCount", evidence: Inferred,
-			policy: func(e *Env, _ Topic) string { return RedrivePolicy(e.MissingQueue(), 5) },
-			reason: "invalid JSON. Attribute maxReceiveCount is unknown.",
+			name:     "RejectsMaxReceiveCount",
+			evidence: Inferred,
+			policy:   func(e *Env, _ Topic) string { return RedrivePolicy(e.MissingQueue(), 5) },
+			reason:   "invalid JSON. Attribute maxReceiveCount is unknown.",
 		},
 		{
-			name: "RejectsTopicAsTarget", evidence: AWSTest("sns/subscription_redrive_policy_non_sqs_target_rejected"),
-			policy: func(_ *Env, topic Topic) string { return redriveTo(topic.ARN) },
-			reason: "deadLetterTargetArn must be a SQS queue",
+			name:     "RejectsTopicAsTarget",
+			evidence: AWSTest("sns/subscription_redrive_policy_non_sqs_target_rejected"),
+			policy:   func(_ *Env, topic Topic) string { return redriveTo(topic.ARN) },
+			reason:   "deadLetterTargetArn must be a SQS queue",
 		},
 		{
-			name: "RejectsTargetInOtherRegion", evidence: SNSGuide("sns-dead-letter-queues"),
-			policy: func(e *Env, _ Topic) string { return redriveTo(inOtherRegion(e, e.MissingQueue().ARN)) },
-			reason: "deadLetterTargetArn must be in the same region as the subscription",
+			name:     "RejectsTargetInOtherRegion",
+			evidence: SNSGuide("sns-dead-letter-queues"),
+			policy:   func(e *Env, _ Topic) string { return redriveTo(inOtherRegion(e, e.MissingQueue().ARN)) },
+			reason:   "deadLetterTargetArn must be in the same region as the subscription",
 		},
 		{
-			name: "RejectsTargetInOtherAccount", evidence: SNSGuide("sns-dead-letter-queues"), local: true,
-			policy: func(*Env, Topic) string { return redriveTo("arn:aws:sqs:us-east-1:" + foreignAccount + ":dead") },
-			reason: "deadLetterTargetArn must belong to the same account as the subscription",
+			name:     "RejectsTargetInOtherAccount",
+			evidence: SNSGuide("sns-dead-letter-queues"),
+			local:    true,
+			policy:   func(*Env, Topic) string { return redriveTo("arn:aws:sqs:us-east-1:" + foreignAccount + ":dead") },
+			reason:   "deadLetterTargetArn must belong to the same account as the subscription",
 		},
 		{
-			name: "RejectsStandardTargetForFIFOQueue", evidence: recorded("test_validations_for_fifo"), fifoTopic: true, queueSuffix: ".fifo",
-			policy: func(e *Env, _ Topic) string { return redriveTo(e.MissingQueue().ARN) },
-			reason: "must use a FIFO queue as DLQ for a FIFO Subscription to a FIFO Topic.",
+			name:        "RejectsStandardTargetForFIFOQueue",
+			evidence:    recorded("test_validations_for_fifo"),
+			fifoTopic:   true,
+			queueSuffix: ".fifo",
+			policy:      func(e *Env, _ Topic) string { return redriveTo(e.MissingQueue().ARN) },
+			reason:      "must use a FIFO queue as DLQ for a FIFO Subscription to a FIFO Topic.",
 		},
 		{
-			name: "RejectsFIFOTargetForStandardQueue", evidence: Inferred, fifoTopic: true,
-			policy: func(e *Env, _ Topic) string { return redriveTo(e.MissingQueue().ARN + ".fifo") },
-			reason: "…",
+			name:      "RejectsFIFOTargetForStandardQueue",
+			evidence:  Inferred,
+			fifoTopic: true,
+			policy:    func(e *Env, _ Topic) string { return redriveTo(e.MissingQueue().ARN + ".fifo") },
+			reason:    "…",
 		},
 	} {
 		localIf(s, row.local)(row.name, row.evidence, func(t *testing.T, e *Env) {

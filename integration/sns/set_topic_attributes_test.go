@@ -26,29 +26,59 @@ func TestSetTopicAttributes(t *testing.T) {
 		normalized string
 	}{
 		{
-			name: "AcceptsDisplayNameOf100Characters", evidence: AWSTest("sns/display_name_over_100_characters_rejected"),
-			attribute: "DisplayName", value: strings.Repeat("x", 100),
+			name:      "AcceptsDisplayNameOf100Characters",
+			evidence:  AWSTest("sns/display_name_over_100_characters_rejected"),
+			attribute: "DisplayName",
+			value:     strings.Repeat("x", 100),
 		},
 		{name: "AcceptsSignatureVersion1", evidence: reference, attribute: "SignatureVersion", value: "1"},
-		{name: "AcceptsSignatureVersion2", evidence: AWSTest("sns/set_topic_attributes_invalid_signature_version_rejected"), attribute: "SignatureVersion", value: "2"},
+		{
+			name:      "AcceptsSignatureVersion2",
+			evidence:  AWSTest("sns/set_topic_attributes_invalid_signature_version_rejected"),
+			attribute: "SignatureVersion",
+			value:     "2",
+		},
 		{name: "AcceptsPassThroughTracing", evidence: reference, attribute: "TracingConfig", value: "PassThrough"},
-		{name: "AcceptsActiveTracing", evidence: AWSTest("sns/set_topic_attributes_invalid_tracing_config_rejected"), attribute: "TracingConfig", value: "Active"},
+		{
+			name:      "AcceptsActiveTracing",
+			evidence:  AWSTest("sns/set_topic_attributes_invalid_tracing_config_rejected"),
+			attribute: "TracingConfig",
+			value:     "Active",
+		},
 		{name: "AcceptsTracingOnFIFOTopic", evidence: Inferred, fifo: true, attribute: "TracingConfig", value: "Active"},
 		{name: "AcceptsAnyTextAsKeyID", evidence: Inferred, attribute: "KmsMasterKeyId", value: "any text"},
 		{name: "AcceptsMessageSizeOf1KiB", evidence: Inferred, attribute: "MaximumMessageSize", value: "1024"},
 		{name: "AcceptsMessageSizeOf1MiB", evidence: Inferred, attribute: "MaximumMessageSize", value: "1048576"},
 		{
-			name: "AcceptsMessageSizeOver256KiB", evidence: AWSTest("sns/topic_maximum_message_size_round_trip_and_bounds_rejected"),
-			attribute: "MaximumMessageSize", value: "300000",
+			name:      "AcceptsMessageSizeOver256KiB",
+			evidence:  AWSTest("sns/topic_maximum_message_size_round_trip_and_bounds_rejected"),
+			attribute: "MaximumMessageSize",
+			value:     "300000",
 		},
 		{
-			name: "AcceptsSampleRateOf100", evidence: AWSTest("sns/topic_feedback_sample_rate_out_of_range_rejected"),
-			attribute: "SQSSuccessFeedbackSampleRate", value: "100",
+			name:      "AcceptsSampleRateOf100",
+			evidence:  AWSTest("sns/topic_feedback_sample_rate_out_of_range_rejected"),
+			attribute: "SQSSuccessFeedbackSampleRate",
+			value:     "100",
 		},
 		{name: "AcceptsFifoTopicTrueOnFIFOTopic", evidence: Inferred, fifo: true, attribute: "FifoTopic", value: "true"},
 		{name: "AcceptsThroughputScopeTopic", evidence: reference, fifo: true, attribute: "FifoThroughputScope", value: "Topic"},
-		{name: "LowercasesDeduplicationTrue", evidence: Inferred, fifo: true, attribute: "ContentBasedDeduplication", value: "TRUE", normalized: "true"},
-		{name: "LowercasesDeduplicationFalse", evidence: Inferred, fifo: true, attribute: "ContentBasedDeduplication", value: "False", normalized: "false"},
+		{
+			name:       "LowercasesDeduplicationTrue",
+			evidence:   Inferred,
+			fifo:       true,
+			attribute:  "ContentBasedDeduplication",
+			value:      "TRUE",
+			normalized: "true",
+		},
+		{
+			name:       "LowercasesDeduplicationFalse",
+			evidence:   Inferred,
+			fifo:       true,
+			attribute:  "ContentBasedDeduplication",
+			value:      "False",
+			normalized: "false",
+		},
 	} {
 		s.Portable(row.name, row.evidence, func(t *testing.T, e *Env) {
 			topic := createTopicOfType(t, e, row.fifo, Attributes{"DisplayName": "Orders"})
@@ -56,7 +86,9 @@ func TestSetTopicAttributes(t *testing.T) {
 			want[row.attribute] = cmp.Or(row.normalized, row.value)
 
 			_, err := e.SNS.SetTopicAttributes(t.Context(), &sns.SetTopicAttributesInput{
-				TopicArn: &topic.ARN, AttributeName: &row.attribute, AttributeValue: &row.value,
+				TopicArn:       &topic.ARN,
+				AttributeName:  &row.attribute,
+				AttributeValue: &row.value,
 			})
 			e.WantSuccess(t, err)
 
@@ -124,7 +156,9 @@ func (row invalidTopicAttribute) testSet(t *testing.T, e *Env) {
 	before := e.TopicAttributes(t, topic)
 
 	_, err := e.SNS.SetTopicAttributes(t.Context(), &sns.SetTopicAttributesInput{
-		TopicArn: &topic.ARN, AttributeName: &row.attribute, AttributeValue: &row.value,
+		TopicArn:       &topic.ARN,
+		AttributeName:  &row.attribute,
+		AttributeValue: &row.value,
 	})
 	e.WantError(t, err, invalidParameter(row.reason))
 
@@ -146,12 +180,27 @@ func TestInvalidTopicAttributeNames(t *testing.T) {
 	s := SNS(t, "SetTopicAttributes")
 
 	for _, row := range []invalidTopicAttribute{
-		{name: "RejectsUnknownAttribute", evidence: AWSTest("sns/set_topic_attributes_unknown_name_fails"), attribute: "Color", value: "red"},
+		{
+			name:      "RejectsUnknownAttribute",
+			evidence:  AWSTest("sns/set_topic_attributes_unknown_name_fails"),
+			attribute: "Color",
+			value:     "red",
+		},
 		{name: "RejectsReadOnlyAttribute", evidence: Inferred, attribute: "Owner", value: foreignAccount},
 		{name: "RejectsDeduplicationOnStandardTopic", evidence: Inferred, attribute: "ContentBasedDeduplication", value: "true"},
 		{name: "RejectsTopicScopeOnStandardTopic", evidence: Inferred, attribute: "FifoThroughputScope", value: "Topic"},
-		{name: "RejectsGroupScopeOnStandardTopic", evidence: throughputScopeTest, attribute: "FifoThroughputScope", value: "MessageGroup"},
-		{name: "RejectsChangeFromStandardToFIFO", evidence: AWSTest("sns/topic_set_attribute_immutable_rejected"), attribute: "FifoTopic", value: "true"},
+		{
+			name:      "RejectsGroupScopeOnStandardTopic",
+			evidence:  throughputScopeTest,
+			attribute: "FifoThroughputScope",
+			value:     "MessageGroup",
+		},
+		{
+			name:      "RejectsChangeFromStandardToFIFO",
+			evidence:  AWSTest("sns/topic_set_attribute_immutable_rejected"),
+			attribute: "FifoTopic",
+			value:     "true",
+		},
 		{name: "RejectsChangeFromFIFOToStandard", evidence: Inferred, fifo: true, attribute: "FifoTopic", value: "false"},
 	} {
 		row.reason = "AttributeName"
@@ -178,53 +227,91 @@ func TestInvalidTopicAttributeValues(t *testing.T) {
 
 	for _, row := range []invalidTopicAttribute{
 		{
-			name: "RejectsDisplayNameOver100Characters", evidence: AWSTest("sns/display_name_over_100_characters_rejected"),
-			attribute: "DisplayName", previous: "Orders", value: strings.Repeat("x", 101), reason: "DisplayName",
+			name:      "RejectsDisplayNameOver100Characters",
+			evidence:  AWSTest("sns/display_name_over_100_characters_rejected"),
+			attribute: "DisplayName",
+			previous:  "Orders",
+			value:     strings.Repeat("x", 101),
+			reason:    "DisplayName",
 		},
 		{
-			name: "RejectsSignatureVersion3", evidence: AWSTest("sns/set_topic_attributes_invalid_signature_version_rejected"),
-			attribute: "SignatureVersion", value: "3", reason: "SignatureVersion: Invalid value '[3]'. Must be 1 or 2.",
+			name:      "RejectsSignatureVersion3",
+			evidence:  AWSTest("sns/set_topic_attributes_invalid_signature_version_rejected"),
+			attribute: "SignatureVersion",
+			value:     "3",
+			reason:    "SignatureVersion: Invalid value '[3]'. Must be 1 or 2.",
 		},
 		{
-			name: "RejectsUnknownTracingConfig", evidence: AWSTest("sns/set_topic_attributes_invalid_tracing_config_rejected"),
-			attribute: "TracingConfig", value: "Sampled", reason: "Invalid tracing config value: Sampled",
+			name:      "RejectsUnknownTracingConfig",
+			evidence:  AWSTest("sns/set_topic_attributes_invalid_tracing_config_rejected"),
+			attribute: "TracingConfig",
+			value:     "Sampled",
+			reason:    "Invalid tracing config value: Sampled",
 		},
 		{
-			name: "QuotesPercentSignInError", evidence: Inferred,
-			attribute: "TracingConfig", value: "100%s", reason: "Invalid tracing config value: 100%s",
+			name:      "QuotesPercentSignInError",
+			evidence:  Inferred,
+			attribute: "TracingConfig",
+			value:     "100%s",
+			reason:    "Invalid tracing config value: 100%s",
 		},
 		{
-			name: "RejectsMessageSizeUnder1KiB", evidence: sizeTest,
-			attribute: "MaximumMessageSize", previous: "300000", value: "1023", reason: "MaximumMessageSize: 1023" + notASize,
+			name:      "RejectsMessageSizeUnder1KiB",
+			evidence:  sizeTest,
+			attribute: "MaximumMessageSize",
+			previous:  "300000",
+			value:     "1023",
+			reason:    "MaximumMessageSize: 1023" + notASize,
 		},
 		{
-			name: "RejectsMessageSizeOver1MiB", evidence: sizeTest,
-			attribute: "MaximumMessageSize", previous: "300000", value: "1048577", reason: "MaximumMessageSize: 1048577" + notASize,
+			name:      "RejectsMessageSizeOver1MiB",
+			evidence:  sizeTest,
+			attribute: "MaximumMessageSize",
+			previous:  "300000",
+			value:     "1048577",
+			reason:    "MaximumMessageSize: 1048577" + notASize,
 		},
 		{
-			name: "RejectsNonNumericMessageSize", evidence: Inferred,
-			attribute: "MaximumMessageSize", value: "big", reason: "MaximumMessageSize: big" + notASize,
+			name:      "RejectsNonNumericMessageSize",
+			evidence:  Inferred,
+			attribute: "MaximumMessageSize",
+			value:     "big",
+			reason:    "MaximumMessageSize: big" + notASize,
 		},
 		{
-			name: "RejectsSampleRateOver100", evidence: rateTest,
-			attribute: "SQSSuccessFeedbackSampleRate", value: "101", reason: "SQSSuccessFeedbackSampleRate: 101" + notARate,
+			name:      "RejectsSampleRateOver100",
+			evidence:  rateTest,
+			attribute: "SQSSuccessFeedbackSampleRate",
+			value:     "101",
+			reason:    "SQSSuccessFeedbackSampleRate: 101" + notARate,
 		},
 		{
-			name: "RejectsNegativeSQSSampleRate", evidence: rateTest,
-			attribute: "SQSSuccessFeedbackSampleRate", value: "-1", reason: "SQSSuccessFeedbackSampleRate: -1" + notARate,
+			name:      "RejectsNegativeSQSSampleRate",
+			evidence:  rateTest,
+			attribute: "SQSSuccessFeedbackSampleRate",
+			value:     "-1",
+			reason:    "SQSSuccessFeedbackSampleRate: -1" + notARate,
 		},
 		{
-			name: "RejectsNegativeHTTPSampleRate", evidence: SNSReference("SetTopicAttributes"),
-			attribute: "HTTPSuccessFeedbackSampleRate", value: "-1", reason: "HTTPSuccessFeedbackSampleRate: -1" + notARate,
+			name:      "RejectsNegativeHTTPSampleRate",
+			evidence:  SNSReference("SetTopicAttributes"),
+			attribute: "HTTPSuccessFeedbackSampleRate",
+			value:     "-1",
+			reason:    "HTTPSuccessFeedbackSampleRate: -1" + notARate,
 		},
 		{
-			name: "RejectsNonNumericSampleRate", evidence: rateTest,
-			attribute: "SQSSuccessFeedbackSampleRate", value: "half", reason: "SQSSuccessFeedbackSampleRate: half" + notARate,
+			name:      "RejectsNonNumericSampleRate",
+			evidence:  rateTest,
+			attribute: "SQSSuccessFeedbackSampleRate",
+			value:     "half",
+			reason:    "SQSSuccessFeedbackSampleRate: half" + notARate,
 		},
 		{
-			name: "RejectsFeedbackRoleThatIsNotARN", evidence: AWSTest("sns/set_topic_attributes_malformed_feedback_role_arn_rejected"),
-			attribute: "SQSSuccessFeedbackRoleArn", value: "logs",
-			reason: "SQSSuccessFeedbackRoleArn: logs is not a valid role to allow SNS to write to Cloudwatch Logs",
+			name:      "RejectsFeedbackRoleThatIsNotARN",
+			evidence:  AWSTest("sns/set_topic_attributes_malformed_feedback_role_arn_rejected"),
+			attribute: "SQSSuccessFeedbackRoleArn",
+			value:     "logs",
+			reason:    "SQSSuccessFeedbackRoleArn: logs is not a valid role to allow SNS to write to Cloudwatch Logs",
 		},
 	} {
 		s.Portable(row.name, row.evidence, row.testSet)
@@ -233,15 +320,28 @@ func TestInvalidTopicAttributeValues(t *testing.T) {
 
 	for _, row := range []invalidTopicAttribute{
 		{name: "RejectsEmptyDeduplication", evidence: Inferred, attribute: "ContentBasedDeduplication", value: "", reason: "…"},
-		{name: "RejectsNonBooleanDeduplication", evidence: Inferred, attribute: "ContentBasedDeduplication", value: "yes", reason: "…"},
 		{
-			name: "RejectsUnknownThroughputScope", evidence: throughputScopeTest,
-			attribute: "FifoThroughputScope", previous: "MessageGroup", value: "Queue", reason: "Invalid FifoThroughputScope: Queue",
+			name:      "RejectsNonBooleanDeduplication",
+			evidence:  Inferred,
+			attribute: "ContentBasedDeduplication",
+			value:     "yes",
+			reason:    "…",
 		},
 		{
-			name: "RejectsChangeFromGroupScopeToTopicScope", evidence: throughputScopeTest,
-			attribute: "FifoThroughputScope", previous: "MessageGroup", value: "Topic",
-			reason: "Modifying FifoThroughputScope from MessageGroup to Topic is not supported",
+			name:      "RejectsUnknownThroughputScope",
+			evidence:  throughputScopeTest,
+			attribute: "FifoThroughputScope",
+			previous:  "MessageGroup",
+			value:     "Queue",
+			reason:    "Invalid FifoThroughputScope: Queue",
+		},
+		{
+			name:      "RejectsChangeFromGroupScopeToTopicScope",
+			evidence:  throughputScopeTest,
+			attribute: "FifoThroughputScope",
+			previous:  "MessageGroup",
+			value:     "Topic",
+			reason:    "Modifying FifoThroughputScope from MessageGroup to Topic is not supported",
 		},
 	} {
 		row.fifo = true
@@ -259,11 +359,13 @@ func TestFeedbackAttributes(t *testing.T) {
 		sampleRates map[string]string
 	}{
 		{
-			name: "StoresSQSAndLambdaAttributesIndependently", evidence: AWSTest("sns/topic_feedback_role_arn_and_sample_rate_round_trip"),
+			name:        "StoresSQSAndLambdaAttributesIndependently",
+			evidence:    AWSTest("sns/topic_feedback_role_arn_and_sample_rate_round_trip"),
 			sampleRates: map[string]string{"SQS": "25", "Lambda": "5"},
 		},
 		{
-			name: "StoresAttributesOfEveryProtocol", evidence: SNSReference("SetTopicAttributes"),
+			name:        "StoresAttributesOfEveryProtocol",
+			evidence:    SNSReference("SetTopicAttributes"),
 			sampleRates: map[string]string{"HTTP": "0", "SQS": "0", "Lambda": "0", "Firehose": "0", "Application": "0"},
 		},
 	} {
@@ -292,7 +394,9 @@ func TestFeedbackAttributes(t *testing.T) {
 		topic := e.CreateTopic(t, nil)
 
 		_, err := e.SNS.SetTopicAttributes(t.Context(), &sns.SetTopicAttributesInput{
-			TopicArn: &topic.ARN, AttributeName: new("SQSFailureFeedbackRoleArn"), AttributeValue: &foreignRole,
+			TopicArn:       &topic.ARN,
+			AttributeName:  new("SQSFailureFeedbackRoleArn"),
+			AttributeValue: &foreignRole,
 		})
 		e.WantError(t, err, crossAccount)
 
@@ -333,7 +437,9 @@ func TestTopicWithMessageSizeOver256KiB(t *testing.T) {
 		subscribeEndpoint(t, e, topic, "email", emailAddress)
 
 		_, err := e.SNS.SetTopicAttributes(t.Context(), &sns.SetTopicAttributesInput{
-			TopicArn: &topic.ARN, AttributeName: new("MaximumMessageSize"), AttributeValue: new("262145"),
+			TopicArn:       &topic.ARN,
+			AttributeName:  new("MaximumMessageSize"),
+			AttributeValue: new("262145"),
 		})
 		e.WantError(t, err, invalidParameter(unsupported+"[email]"))
 		e.WantTopicAttributes(t, topic, Attributes{"MaximumMessageSize": Absent})

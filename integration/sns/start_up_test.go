@@ -167,7 +167,9 @@ func startMessageQueueToolkit(t *testing.T, e *Env, _ bool) {
 
 	e.Subscribe(t, topic, queue, Attributes{"FilterPolicyScope": "MessageBody", "FilterPolicy": flatFilter})
 	_, err = e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{
-		TopicArn: &topic.ARN, Protocol: new("sqs"), Endpoint: &queue.ARN,
+		TopicArn:   &topic.ARN,
+		Protocol:   new("sqs"),
+		Endpoint:   &queue.ARN,
 		Attributes: Attributes{"FilterPolicyScope": "MessageBody", "FilterPolicy": nestedFilter},
 	})
 	e.WantError(t, err, invalidParameter("…Subscription already exists with different attributes"))
@@ -197,8 +199,11 @@ func startNServiceBus(t *testing.T, e *Env, restarted bool) {
 func startTerraformSubscription(t *testing.T, e *Env, _ bool) {
 	topic := e.CreateNamedTopic(t, "orders", nil)
 	out, err := e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{
-		TopicArn: &topic.ARN, Protocol: new("sqs"), Endpoint: new(e.ARN("sqs", "jobs")), ReturnSubscriptionArn: true,
-		Attributes: Attributes{"FilterPolicy": flatFilter, "RedrivePolicy": redriveTo(e.ARN("sqs", "dead"))},
+		TopicArn:              &topic.ARN,
+		Protocol:              new("sqs"),
+		Endpoint:              new(e.ARN("sqs", "jobs")),
+		ReturnSubscriptionArn: true,
+		Attributes:            Attributes{"FilterPolicy": flatFilter, "RedrivePolicy": redriveTo(e.ARN("sqs", "dead"))},
 	})
 	e.WantSuccess(t, err)
 
@@ -216,7 +221,8 @@ func startTerraformSubscription(t *testing.T, e *Env, _ bool) {
 
 	setSubscriptionAttribute(t, e, subscription, "FilterPolicy", "{}")
 	_, err = e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-		SubscriptionArn: &subscription, AttributeName: new("RedrivePolicy"),
+		SubscriptionArn: &subscription,
+		AttributeName:   new("RedrivePolicy"),
 	})
 	e.WantSuccess(t, err)
 	e.WantSubscriptionAttributes(t, subscription, Attributes{"FilterPolicy": Absent, "FilterPolicyScope": Absent, "RedrivePolicy": Absent})
@@ -347,7 +353,8 @@ func consumeOne(t *testing.T, e *Env, queue Queue) string {
 func publishBatchOfOne(t *testing.T, e *Env, topic Topic, message string) {
 	t.Helper()
 	out, err := e.SNS.PublishBatch(t.Context(), &sns.PublishBatchInput{
-		TopicArn: &topic.ARN, PublishBatchRequestEntries: []types.PublishBatchRequestEntry{{Id: new("0"), Message: &message}},
+		TopicArn:                   &topic.ARN,
+		PublishBatchRequestEntries: []types.PublishBatchRequestEntry{{Id: new("0"), Message: &message}},
 	})
 	e.WantSuccess(t, err)
 

@@ -102,9 +102,21 @@ func TestSubscribeInvalidEndpoints(t *testing.T) {
 		evidence Evidence
 		endpoint func(Topic, Queue) string
 	}{
-		{name: "RejectsQueueName", evidence: AWSTest("sns/subscribe_invalid_endpoint_rejected"), endpoint: func(_ Topic, queue Queue) string { return queue.Name }},
-		{name: "RejectsQueueURL", evidence: recorded("test_subscribe_sqs_queue_url"), endpoint: func(_ Topic, queue Queue) string { return queue.URL }},
-		{name: "RejectsTopicAsQueue", evidence: SNSReference("Subscribe"), endpoint: func(topic Topic, _ Queue) string { return topic.ARN }},
+		{
+			name:     "RejectsQueueName",
+			evidence: AWSTest("sns/subscribe_invalid_endpoint_rejected"),
+			endpoint: func(_ Topic, queue Queue) string { return queue.Name },
+		},
+		{
+			name:     "RejectsQueueURL",
+			evidence: recorded("test_subscribe_sqs_queue_url"),
+			endpoint: func(_ Topic, queue Queue) string { return queue.URL },
+		},
+		{
+			name:     "RejectsTopicAsQueue",
+			evidence: SNSReference("Subscribe"),
+			endpoint: func(topic Topic, _ Queue) string { return topic.ARN },
+		},
 	} {
 		s.Portable(row.name, row.evidence, func(t *testing.T, e *Env) {
 			topic := e.CreateTopic(t, nil)
@@ -132,31 +144,78 @@ func TestSubscribeInvalidEndpoints(t *testing.T) {
 		want     Error
 	}{
 		{
-			name: "RejectsUnknownProtocol", evidence: AWSTest("sns/subscribe_unknown_protocol_rejected"),
-			protocol: "ftp", endpoint: "x", want: invalidParameter("Amazon SNS does not support this protocol string: ftp"),
+			name:     "RejectsUnknownProtocol",
+			evidence: AWSTest("sns/subscribe_unknown_protocol_rejected"),
+			protocol: "ftp",
+			endpoint: "x",
+			want:     invalidParameter("Amazon SNS does not support this protocol string: ftp"),
 		},
 		{
-			name: "RejectsEmailOnFIFOTopic", evidence: AWSTest("sns/fifo_topic_rejects_email_protocol"),
-			fifo: true, protocol: "email", endpoint: emailAddress, want: invalidParameter("Invalid protocol type: email"),
+			name:     "RejectsEmailOnFIFOTopic",
+			evidence: AWSTest("sns/fifo_topic_rejects_email_protocol"),
+			fifo:     true,
+			protocol: "email",
+			endpoint: emailAddress,
+			want:     invalidParameter("Invalid protocol type: email"),
 		},
 		{
-			name: "RejectsHTTPOnFIFOTopic", evidence: SNSGuide("fifo-message-delivery"),
-			fifo: true, protocol: "http", endpoint: unreachableURL, want: invalidParameter("Invalid protocol type: http"),
+			name:     "RejectsHTTPOnFIFOTopic",
+			evidence: SNSGuide("fifo-message-delivery"),
+			fifo:     true,
+			protocol: "http",
+			endpoint: unreachableURL,
+			want:     invalidParameter("Invalid protocol type: http"),
 		},
 		{
-			name: "RejectsQueueAsFunction", evidence: reference,
-			protocol: "lambda", endpoint: "arn:aws:sqs:us-east-1:" + foreignAccount + ":jobs", want: invalidParameter("Lambda endpoint ARN"),
+			name:     "RejectsQueueAsFunction",
+			evidence: reference,
+			protocol: "lambda",
+			endpoint: "arn:aws:sqs:us-east-1:" + foreignAccount + ":jobs",
+			want:     invalidParameter("Lambda endpoint ARN"),
 		},
 		{
-			name: "RejectsLinkLocalAddress", evidence: Inferred,
-			protocol: "http", endpoint: "http://169.254.169.254/", want: Error{Code: AuthorizationError, Text: "Not authorized to subscribe internal endpoints"},
+			name:     "RejectsLinkLocalAddress",
+			evidence: Inferred,
+			protocol: "http",
+			endpoint: "http://169.254.169.254/",
+			want:     Error{Code: AuthorizationError, Text: "Not authorized to subscribe internal endpoints"},
 		},
-		{name: "RejectsHTTPSURLForProtocolHTTP", evidence: reference, protocol: "http", endpoint: "https://example.com", want: wrongScheme},
+		{
+			name:     "RejectsHTTPSURLForProtocolHTTP",
+			evidence: reference,
+			protocol: "http",
+			endpoint: "https://example.com",
+			want:     wrongScheme,
+		},
 		{name: "RejectsHTTPURLForProtocolHTTPS", evidence: reference, protocol: "https", endpoint: unreachableURL, want: wrongScheme},
-		{name: "RejectsMalformedEmailAddress", evidence: reference, protocol: "email", endpoint: "nobody", want: invalidParameter("Email address")},
-		{name: "RejectsPhoneNumberWithDoubleSeparator", evidence: phoneNumbers, protocol: "sms", endpoint: "+1--2", want: invalidNumber("+1--2")},
-		{name: "RejectsPhoneNumberWithTrailingSeparator", evidence: phoneNumbers, protocol: "sms", endpoint: "+12.", want: invalidNumber("+12.")},
-		{name: "RejectsPhoneNumberWithLeadingSeparator", evidence: phoneNumbers, protocol: "sms", endpoint: "/+12", want: invalidNumber("/+12")},
+		{
+			name:     "RejectsMalformedEmailAddress",
+			evidence: reference,
+			protocol: "email",
+			endpoint: "nobody",
+			want:     invalidParameter("Email address"),
+		},
+		{
+			name:     "RejectsPhoneNumberWithDoubleSeparator",
+			evidence: phoneNumbers,
+			protocol: "sms",
+			endpoint: "+1--2",
+			want:     invalidNumber("+1--2"),
+		},
+		{
+			name:     "RejectsPhoneNumberWithTrailingSeparator",
+			evidence: phoneNumbers,
+			protocol: "sms",
+			endpoint: "+12.",
+			want:     invalidNumber("+12."),
+		},
+		{
+			name:     "RejectsPhoneNumberWithLeadingSeparator",
+			evidence: phoneNumbers,
+			protocol: "sms",
+			endpoint: "/+12",
+			want:     invalidNumber("/+12"),
+		},
 	} {
 		s.Local(row.name, row.evidence, func(t *testing.T, e *Env) {
 			topic := createTopicOfType(t, e, row.fifo, nil)
@@ -191,7 +250,10 @@ func TestSubscribeWithAttributes(t *testing.T) {
 		queue := e.CreateQueueFor(t, topic, nil)
 
 		_, err := e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{
-			TopicArn: &topic.ARN, Protocol: new("sqs"), Endpoint: &queue.ARN, Attributes: Attributes{"FilterPolicy": flatFilter, "Color": "red"},
+			TopicArn:   &topic.ARN,
+			Protocol:   new("sqs"),
+			Endpoint:   &queue.ARN,
+			Attributes: Attributes{"FilterPolicy": flatFilter, "Color": "red"},
 		})
 		e.WantError(t, err, invalidParameter("Attributes Reason: Unknown attribute Color"))
 		publishForFlatFilter(t, e, topic, "too early", "v")
@@ -208,7 +270,10 @@ func TestSubscribeWithAttributes(t *testing.T) {
 		topic := e.CreateTopic(t, nil)
 
 		_, err := e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{
-			TopicArn: &topic.ARN, Protocol: new("sms"), Endpoint: new("+1"), Attributes: Attributes{"RawMessageDelivery": "yes"},
+			TopicArn:   &topic.ARN,
+			Protocol:   new("sms"),
+			Endpoint:   new("+1"),
+			Attributes: Attributes{"RawMessageDelivery": "yes"},
 		})
 		e.WantError(t, err, invalidParameter("Attributes Reason: RawMessageDelivery: Invalid value [yes]. Must be true or false."))
 	})
@@ -220,9 +285,13 @@ func TestSubscribeWithAttributes(t *testing.T) {
 	// The SDK cannot send this order, because it sorts attributes by name.
 	s.Portable("AppliesScopeThatPrecedesFilterPolicy", Inferred, func(t *testing.T, e *Env) {
 		response := e.RawQuery(t, "Subscribe", url.Values{
-			"TopicArn": {e.CreateTopic(t, nil).ARN}, "Protocol": {"sqs"}, "Endpoint": {e.MissingQueue().ARN},
-			"Attributes.entry.1.key": {"FilterPolicyScope"}, "Attributes.entry.1.value": {"MessageBody"},
-			"Attributes.entry.2.key": {"FilterPolicy"}, "Attributes.entry.2.value": {nestedFilter},
+			"TopicArn":                 {e.CreateTopic(t, nil).ARN},
+			"Protocol":                 {"sqs"},
+			"Endpoint":                 {e.MissingQueue().ARN},
+			"Attributes.entry.1.key":   {"FilterPolicyScope"},
+			"Attributes.entry.1.value": {"MessageBody"},
+			"Attributes.entry.2.key":   {"FilterPolicy"},
+			"Attributes.entry.2.value": {nestedFilter},
 		})
 		e.WantSuccess(t, response.Err())
 	})
@@ -246,16 +315,32 @@ func TestSubscribeAgain(t *testing.T) {
 		{name: "AcceptsOmittedAttributes", evidence: idempotent, first: rawAndFiltered},
 		{name: "AcceptsSameAttributes", evidence: idempotent.And(resubscribe), first: rawAndFiltered, second: rawAndFiltered},
 		{
-			name: "IgnoresCaseAndWhiteSpace", evidence: Inferred,
-			first: rawAndFiltered, second: Attributes{"RawMessageDelivery": "True", "FilterPolicy": `{ "k": ["v"] }`},
+			name:     "IgnoresCaseAndWhiteSpace",
+			evidence: Inferred,
+			first:    rawAndFiltered,
+			second:   Attributes{"RawMessageDelivery": "True", "FilterPolicy": `{ "k": ["v"] }`},
 		},
 		{
-			name: "AcceptsExplicitDefault", evidence: recorded("test_subscribe_idempotency"),
-			first: rawAndFiltered, second: Attributes{"FilterPolicyScope": "MessageAttributes"},
+			name:     "AcceptsExplicitDefault",
+			evidence: recorded("test_subscribe_idempotency"),
+			first:    rawAndFiltered,
+			second:   Attributes{"FilterPolicyScope": "MessageAttributes"},
 		},
 		{name: "RejectsAdditionalFilterPolicy", evidence: idempotent, second: Attributes{"FilterPolicy": flatFilter}, conflicts: true},
-		{name: "RejectsDifferentRawDelivery", evidence: Inferred, first: rawAndFiltered, second: Attributes{"RawMessageDelivery": "false"}, conflicts: true},
-		{name: "RejectsDifferentScope", evidence: Inferred, first: rawAndFiltered, second: Attributes{"FilterPolicyScope": "MessageBody"}, conflicts: true},
+		{
+			name:      "RejectsDifferentRawDelivery",
+			evidence:  Inferred,
+			first:     rawAndFiltered,
+			second:    Attributes{"RawMessageDelivery": "false"},
+			conflicts: true,
+		},
+		{
+			name:      "RejectsDifferentScope",
+			evidence:  Inferred,
+			first:     rawAndFiltered,
+			second:    Attributes{"FilterPolicyScope": "MessageBody"},
+			conflicts: true,
+		},
 	} {
 		s.Portable(row.name, row.evidence, func(t *testing.T, e *Env) {
 			topic, queue := e.CreateTopic(t, nil), e.MissingQueue()
@@ -281,7 +366,10 @@ func TestSubscribeAgain(t *testing.T) {
 		before := e.SubscriptionAttributes(t, subscription)
 
 		_, err := e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{
-			TopicArn: &topic.ARN, Protocol: new("sqs"), Endpoint: &queue.ARN, Attributes: Attributes{"RedrivePolicy": redriveTo(e.MissingQueue().ARN)},
+			TopicArn:   &topic.ARN,
+			Protocol:   new("sqs"),
+			Endpoint:   &queue.ARN,
+			Attributes: Attributes{"RedrivePolicy": redriveTo(e.MissingQueue().ARN)},
 		})
 		e.WantError(t, err, conflict)
 
@@ -326,6 +414,7 @@ func wantSubscriptionARN(t *testing.T, topic Topic, got string) {
 func publishForFlatFilter(t *testing.T, e *Env, topic Topic, message, value string) {
 	t.Helper()
 	e.PublishWith(t, topic, sns.PublishInput{
-		Message: &message, MessageAttributes: map[string]types.MessageAttributeValue{"k": {DataType: new("String"), StringValue: &value}},
+		Message:           &message,
+		MessageAttributes: map[string]types.MessageAttributeValue{"k": {DataType: new("String"), StringValue: &value}},
 	})
 }

@@ -40,9 +40,15 @@ func TestGetSubscriptionAttributes(t *testing.T) {
 		e.WantSuccess(t, err)
 
 		WantEqual(t, "the subscription's attributes", out.Attributes, Attributes{
-			"SubscriptionArn": subscription, "TopicArn": topic.ARN, "Protocol": protocol, "Endpoint": endpoint,
-			"Owner": e.Account, "SubscriptionPrincipal": aws.ToString(callerIdentity(t, e).Arn),
-			"RawMessageDelivery": "false", "PendingConfirmation": "false", "ConfirmationWasAuthenticated": "true",
+			"SubscriptionArn":              subscription,
+			"TopicArn":                     topic.ARN,
+			"Protocol":                     protocol,
+			"Endpoint":                     endpoint,
+			"Owner":                        e.Account,
+			"SubscriptionPrincipal":        aws.ToString(callerIdentity(t, e).Arn),
+			"RawMessageDelivery":           "false",
+			"PendingConfirmation":          "false",
+			"ConfirmationWasAuthenticated": "true",
 		})
 	}
 
@@ -104,18 +110,36 @@ func TestSetSubscriptionAttributes(t *testing.T) {
 	}{
 		{name: "LowercasesRawDeliveryTrue", evidence: anyCase, attribute: "RawMessageDelivery", value: "TRUE", want: "true"},
 		{name: "LowercasesRawDeliveryFalse", evidence: anyCase, attribute: "RawMessageDelivery", value: "False", want: "false"},
-		{name: "RemovesWhiteSpaceFromFilterPolicy", evidence: Inferred, attribute: "FilterPolicy", value: "{ \"k\" :\n[ \"a b\" ] }", want: `{"k":["a b"]}`},
-		{name: "HidesScopeWithoutFilterPolicy", evidence: filterScopeRecording, attribute: "FilterPolicyScope", value: "MessageBody", want: Absent},
 		{
-			name: "StoresRole", evidence: Inferred,
-			attribute: "SubscriptionRoleArn", value: roleARN(foreignAccount, "r"), want: roleARN(foreignAccount, "r"), local: true,
+			name:      "RemovesWhiteSpaceFromFilterPolicy",
+			evidence:  Inferred,
+			attribute: "FilterPolicy",
+			value:     "{ \"k\" :\n[ \"a b\" ] }",
+			want:      `{"k":["a b"]}`,
+		},
+		{
+			name:      "HidesScopeWithoutFilterPolicy",
+			evidence:  filterScopeRecording,
+			attribute: "FilterPolicyScope",
+			value:     "MessageBody",
+			want:      Absent,
+		},
+		{
+			name:      "StoresRole",
+			evidence:  Inferred,
+			attribute: "SubscriptionRoleArn",
+			value:     roleARN(foreignAccount, "r"),
+			want:      roleARN(foreignAccount, "r"),
+			local:     true,
 		},
 	} {
 		localIf(s, row.local)(row.name, row.evidence, func(t *testing.T, e *Env) {
 			subscription := newSubscription(t, e, nil)
 
 			_, err := e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-				SubscriptionArn: &subscription, AttributeName: &row.attribute, AttributeValue: &row.value,
+				SubscriptionArn: &subscription,
+				AttributeName:   &row.attribute,
+				AttributeValue:  &row.value,
 			})
 			e.WantSuccess(t, err)
 
@@ -246,51 +270,91 @@ func TestInvalidSubscriptionAttributes(t *testing.T) {
 		reason            string
 	}{
 		{
-			name: "RejectsEmptyRawDelivery", evidence: validation,
-			attribute: "RawMessageDelivery", value: "", reason: "RawMessageDelivery: Invalid value []. Must be true or false.",
+			name:      "RejectsEmptyRawDelivery",
+			evidence:  validation,
+			attribute: "RawMessageDelivery",
+			value:     "",
+			reason:    "RawMessageDelivery: Invalid value []. Must be true or false.",
 		},
 		{
-			name: "RejectsNumberAsRawDelivery", evidence: Inferred,
-			attribute: "RawMessageDelivery", value: "1", reason: "RawMessageDelivery: Invalid value [1]. Must be true or false.",
+			name:      "RejectsNumberAsRawDelivery",
+			evidence:  Inferred,
+			attribute: "RawMessageDelivery",
+			value:     "1",
+			reason:    "RawMessageDelivery: Invalid value [1]. Must be true or false.",
 		},
 		{
-			name: "RejectsNonBooleanRawDelivery", evidence: AWSTest("sns/raw_message_delivery_flag_is_case_insensitive_and_reads_back_lowercase"),
+			name:              "RejectsNonBooleanRawDelivery",
+			evidence:          AWSTest("sns/raw_message_delivery_flag_is_case_insensitive_and_reads_back_lowercase"),
 			subscribeEvidence: recorded("test_create_subscriptions_with_attributes"),
-			attribute:         "RawMessageDelivery", value: "yes", reason: "RawMessageDelivery: Invalid value [yes]. Must be true or false.",
+			attribute:         "RawMessageDelivery",
+			value:             "yes",
+			reason:            "RawMessageDelivery: Invalid value [yes]. Must be true or false.",
 		},
 		{
-			name: "RejectsNestedFilterPolicyInDefaultScope", evidence: LocalStackRecording("sns/test_sns_filter_policy.py", "test_sub_filter_policy_nested_property"),
-			attribute: "FilterPolicy", value: nestedFilter, reason: nestedFilterReason,
+			name:      "RejectsNestedFilterPolicyInDefaultScope",
+			evidence:  LocalStackRecording("sns/test_sns_filter_policy.py", "test_sub_filter_policy_nested_property"),
+			attribute: "FilterPolicy",
+			value:     nestedFilter,
+			reason:    nestedFilterReason,
 		},
 		{
-			name: "RejectsFilterPolicyWithUnquotedName", evidence: validation,
-			attribute: "FilterPolicy", value: "{x}", reason: "FilterPolicy: failed to parse JSON. " + unquotedNameError,
+			name:      "RejectsFilterPolicyWithUnquotedName",
+			evidence:  validation,
+			attribute: "FilterPolicy",
+			value:     "{x}",
+			reason:    "FilterPolicy: failed to parse JSON. " + unquotedNameError,
 		},
 		{
-			name: "RejectsPlainTextAsFilterPolicy", evidence: Inferred, subscribeEvidence: AWSTest("sns/subscribe_invalid_filter_policy_fails"),
-			attribute: "FilterPolicy", value: "bad-json", reason: "FilterPolicy: failed to parse JSON. " + bareWordError,
+			name:              "RejectsPlainTextAsFilterPolicy",
+			evidence:          Inferred,
+			subscribeEvidence: AWSTest("sns/subscribe_invalid_filter_policy_fails"),
+			attribute:         "FilterPolicy",
+			value:             "bad-json",
+			reason:            "FilterPolicy: failed to parse JSON. " + bareWordError,
 		},
 		{
-			name: "RejectsUnknownScope", evidence: filterScopeRecording,
-			attribute: "FilterPolicyScope", value: "Body", reason: "FilterPolicyScope: Invalid value [Body]. Please use either MessageBody or MessageAttributes",
+			name:      "RejectsUnknownScope",
+			evidence:  filterScopeRecording,
+			attribute: "FilterPolicyScope",
+			value:     "Body",
+			reason:    "FilterPolicyScope: Invalid value [Body]. Please use either MessageBody or MessageAttributes",
 		},
 		{
-			name: "RejectsEmptyRedrivePolicy", evidence: AWSTest("sns/subscription_redrive_policy_round_trip_and_replace"),
-			attribute: "RedrivePolicy", value: "", reason: "RedrivePolicy: missing required value",
+			name:      "RejectsEmptyRedrivePolicy",
+			evidence:  AWSTest("sns/subscription_redrive_policy_round_trip_and_replace"),
+			attribute: "RedrivePolicy",
+			value:     "",
+			reason:    "RedrivePolicy: missing required value",
 		},
 		{
-			name: "RejectsRedrivePolicyWithUnquotedName", evidence: validation,
-			attribute: "RedrivePolicy", value: "{x}", reason: "RedrivePolicy: failed to parse JSON. " + unquotedNameError,
+			name:      "RejectsRedrivePolicyWithUnquotedName",
+			evidence:  validation,
+			attribute: "RedrivePolicy",
+			value:     "{x}",
+			reason:    "RedrivePolicy: failed to parse JSON. " + unquotedNameError,
 		},
 		{
-			name: "RejectsRedrivePolicyWithoutTarget", evidence: Inferred,
-			attribute: "RedrivePolicy", value: "{}", reason: "RedrivePolicy: missing required value",
+			name:      "RejectsRedrivePolicyWithoutTarget",
+			evidence:  Inferred,
+			attribute: "RedrivePolicy",
+			value:     "{}",
+			reason:    "RedrivePolicy: missing required value",
 		},
 		{
-			name: "RejectsRedrivePolicyWithQueueName", evidence: validation,
-			attribute: "RedrivePolicy", value: redriveTo("dead"), reason: "RedrivePolicy: deadLetterTargetArn is an invalid arn",
+			name:      "RejectsRedrivePolicyWithQueueName",
+			evidence:  validation,
+			attribute: "RedrivePolicy",
+			value:     redriveTo("dead"),
+			reason:    "RedrivePolicy: deadLetterTargetArn is an invalid arn",
 		},
-		{name: "RejectsTruncatedDeliveryPolicy", evidence: Inferred, attribute: "DeliveryPolicy", value: `{"guaranteed":`, reason: "…"},
+		{
+			name:      "RejectsTruncatedDeliveryPolicy",
+			evidence:  Inferred,
+			attribute: "DeliveryPolicy",
+			value:     `{"guaranteed":`,
+			reason:    "…",
+		},
 	} {
 		s.Portable(row.name, row.evidence, func(t *testing.T, e *Env) {
 			wantSetRejected(t, e, newSubscription(t, e, nil), row.attribute, row.value, row.reason)
@@ -322,7 +386,9 @@ func wantSetRejected(t *testing.T, e *Env, subscription, attribute, value, reaso
 	before := e.SubscriptionAttributes(t, subscription)
 
 	_, err := e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-		SubscriptionArn: &subscription, AttributeName: &attribute, AttributeValue: &value,
+		SubscriptionArn: &subscription,
+		AttributeName:   &attribute,
+		AttributeValue:  &value,
 	})
 	e.WantError(t, err, invalidParameter(reason))
 

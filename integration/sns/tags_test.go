@@ -102,18 +102,29 @@ func TestValidTags(t *testing.T) {
 		tags           []types.Tag
 	}{
 		{
-			name: "AcceptsKeyOf128Characters", tags: []types.Tag{tag(strings.Repeat("x", 128), "v")},
-			evidence: AWSTest("sns/tag_key_over_128_characters_rejected"), createEvidence: SNSReference("Tag"),
+			name:           "AcceptsKeyOf128Characters",
+			tags:           []types.Tag{tag(strings.Repeat("x", 128), "v")},
+			evidence:       AWSTest("sns/tag_key_over_128_characters_rejected"),
+			createEvidence: SNSReference("Tag"),
 		},
 		{
-			name: "MeasuresKeyAndValueInCharacters", tags: []types.Tag{tag(strings.Repeat("ä", 128), strings.Repeat("ä", 256))},
-			evidence: Inferred, createEvidence: Inferred,
+			name:           "MeasuresKeyAndValueInCharacters",
+			tags:           []types.Tag{tag(strings.Repeat("ä", 128), strings.Repeat("ä", 256))},
+			evidence:       Inferred,
+			createEvidence: Inferred,
 		},
 		{
-			name: "AcceptsEmptyValue", tags: []types.Tag{tag("k", "")},
-			evidence: AWSTest("sns/topic_tags_at_create_overwrite_and_untag_absent_key"), createEvidence: SNSReference("Tag"),
+			name:           "AcceptsEmptyValue",
+			tags:           []types.Tag{tag("k", "")},
+			evidence:       AWSTest("sns/topic_tags_at_create_overwrite_and_untag_absent_key"),
+			createEvidence: SNSReference("Tag"),
 		},
-		{name: "Accepts50Tags", tags: numberedTags(50), evidence: SNSReference("TagResource"), createEvidence: SNSReference("CreateTopic")},
+		{
+			name:           "Accepts50Tags",
+			tags:           numberedTags(50),
+			evidence:       SNSReference("TagResource"),
+			createEvidence: SNSReference("CreateTopic"),
+		},
 	} {
 		s.Portable(row.name, row.evidence, func(t *testing.T, e *Env) {
 			topic := e.CreateTopic(t, nil)
@@ -139,8 +150,11 @@ func TestInvalidTags(t *testing.T) {
 	s := SNS(t, "TagResource")
 	longKey, longValue := strings.Repeat("x", 129), strings.Repeat("x", 257)
 	wrongLength := func(value, member, bound string) Error {
-		return Error{Code: ValidationError, Text: "1 validation error detected: Value '" + value + "' at 'tags.1.member." + member +
-			"' failed to satisfy constraint: Member must have length " + bound}
+		return Error{
+			Code: ValidationError,
+			Text: "1 validation error detected: Value '" + value + "' at 'tags.1.member." + member +
+				"' failed to satisfy constraint: Member must have length " + bound,
+		}
 	}
 
 	for _, row := range []struct {
@@ -150,26 +164,35 @@ func TestInvalidTags(t *testing.T) {
 		want     Error
 	}{
 		{
-			name: "RejectsEmptyKey", evidence: Inferred,
-			tags: []types.Tag{tag("", "v")}, want: wrongLength("", "key", "greater than or equal to 1"),
+			name:     "RejectsEmptyKey",
+			evidence: Inferred,
+			tags:     []types.Tag{tag("", "v")},
+			want:     wrongLength("", "key", "greater than or equal to 1"),
 		},
 		{
-			name: "RejectsKeyOver128Characters", evidence: AWSTest("sns/tag_key_over_128_characters_rejected"),
-			tags: []types.Tag{tag(longKey, "v")}, want: wrongLength(longKey, "key", "less than or equal to 128"),
+			name:     "RejectsKeyOver128Characters",
+			evidence: AWSTest("sns/tag_key_over_128_characters_rejected"),
+			tags:     []types.Tag{tag(longKey, "v")},
+			want:     wrongLength(longKey, "key", "less than or equal to 128"),
 		},
 		{
-			name: "RejectsValueOver256Characters", evidence: Inferred,
-			tags: []types.Tag{tag("k", longValue)}, want: wrongLength(longValue, "value", "less than or equal to 256"),
+			name:     "RejectsValueOver256Characters",
+			evidence: Inferred,
+			tags:     []types.Tag{tag("k", longValue)},
+			want:     wrongLength(longValue, "value", "less than or equal to 256"),
 		},
 		{
-			name: "RejectsRepeatedKey", evidence: recorded("test_tags"),
-			tags: []types.Tag{tag("k", "1"), tag("k", "2")}, want: invalidParameter("Duplicated keys are not allowed."),
+			name:     "RejectsRepeatedKey",
+			evidence: recorded("test_tags"),
+			tags:     []types.Tag{tag("k", "1"), tag("k", "2")},
+			want:     invalidParameter("Duplicated keys are not allowed."),
 		},
 		{name: "Rejects51Tags", evidence: AWSTest("sns/tag_resource_lifecycle_and_limit"), tags: numberedTags(51), want: tooManyTags},
 		{
-			name: "RejectsReservedPrefix", evidence: AWSTest("sns/tag_resource_reserved_aws_prefix_rejected"),
-			tags: []types.Tag{tag("aws:k", "v"), tag("valid", "v")},
-			want: invalidParameter("Tags Reason: Caller is an end user and not allowed to mutate system tags"),
+			name:     "RejectsReservedPrefix",
+			evidence: AWSTest("sns/tag_resource_reserved_aws_prefix_rejected"),
+			tags:     []types.Tag{tag("aws:k", "v"), tag("valid", "v")},
+			want:     invalidParameter("Tags Reason: Caller is an end user and not allowed to mutate system tags"),
 		},
 	} {
 		s.Portable(row.name, row.evidence, func(t *testing.T, e *Env) {

@@ -26,7 +26,10 @@ func TestAddPermission(t *testing.T) {
 		topic := e.CreateTopic(t, nil)
 
 		_, err := e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{
-			TopicArn: &topic.ARN, Label: new("partner"), AWSAccountId: []string{foreignAccount}, ActionName: []string{"Publish"},
+			TopicArn:     &topic.ARN,
+			Label:        new("partner"),
+			AWSAccountId: []string{foreignAccount},
+			ActionName:   []string{"Publish"},
 		})
 		e.WantSuccess(t, err)
 
@@ -59,7 +62,10 @@ func TestAddPermission(t *testing.T) {
 		statement := addPermission(t, e, topic, "owner", e.Account, "Subscribe")
 
 		_, err := e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{
-			TopicArn: &topic.ARN, Label: new("owner"), AWSAccountId: []string{e.Account}, ActionName: []string{"Publish"},
+			TopicArn:     &topic.ARN,
+			Label:        new("owner"),
+			AWSAccountId: []string{e.Account},
+			ActionName:   []string{"Publish"},
 		})
 		e.WantError(t, err, invalidParameter("Statement already exists"))
 		wantTopicJSON(t, e, topic, "Policy", defaultPolicyWith(e, topic, statement))
@@ -87,7 +93,10 @@ func TestAddPermission(t *testing.T) {
 
 		callConcurrently(t, len(labels), func(i int) error {
 			_, err := e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{
-				TopicArn: &topic.ARN, Label: &labels[i], AWSAccountId: []string{e.Account}, ActionName: []string{"Publish"},
+				TopicArn:     &topic.ARN,
+				Label:        &labels[i],
+				AWSAccountId: []string{e.Account},
+				ActionName:   []string{"Publish"},
 			})
 			return err
 		})
@@ -131,23 +140,38 @@ func TestAddPermission(t *testing.T) {
 		want     Error
 	}{
 		{
-			name: "RejectsUnknownAction", evidence: AWSTest("sns/add_permission_invalid_action_rejected"),
-			account: foreignAccount, action: "Frobnicate", want: outOfScope,
+			name:     "RejectsUnknownAction",
+			evidence: AWSTest("sns/add_permission_invalid_action_rejected"),
+			account:  foreignAccount,
+			action:   "Frobnicate",
+			want:     outOfScope,
 		},
 		{name: "RejectsActionWithServicePrefix", evidence: Inferred, account: foreignAccount, action: "sns:Publish", want: outOfScope},
 		{name: "RejectsWildcardAction", evidence: Inferred, account: foreignAccount, action: "*", want: outOfScope},
-		{name: "RejectsActionThatTopicCannotGrant", evidence: policyGuide, account: foreignAccount, action: "CreateTopic", want: outOfScope},
+		{
+			name:     "RejectsActionThatTopicCannotGrant",
+			evidence: policyGuide,
+			account:  foreignAccount,
+			action:   "CreateTopic",
+			want:     outOfScope,
+		},
 		{name: "RejectsShortAccountID", evidence: Inferred, account: "123", action: "Publish", want: invalidAccount},
 		{
-			name: "RejectsNonNumericAccountID", evidence: AWSTest("sns/add_permission_malformed_account_id_rejected"),
-			account: "partner", action: "Publish", want: invalidAccount,
+			name:     "RejectsNonNumericAccountID",
+			evidence: AWSTest("sns/add_permission_malformed_account_id_rejected"),
+			account:  "partner",
+			action:   "Publish",
+			want:     invalidAccount,
 		},
 	} {
 		s.Local(row.name, row.evidence, func(t *testing.T, e *Env) {
 			topic := e.CreateTopic(t, nil)
 
 			_, err := e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{
-				TopicArn: &topic.ARN, Label: new("partner"), AWSAccountId: []string{row.account}, ActionName: []string{row.action},
+				TopicArn:     &topic.ARN,
+				Label:        new("partner"),
+				AWSAccountId: []string{row.account},
+				ActionName:   []string{row.action},
 			})
 			e.WantError(t, err, row.want)
 
@@ -209,7 +233,12 @@ func TestTopicPolicyAttribute(t *testing.T) {
 		evidence       Evidence
 		createEvidence Evidence
 	}{
-		{name: "RejectsMalformedJSON", policy: "{policy", evidence: invalidPolicy, createEvidence: AWSTest("sns/create_topic_invalid_attribute_creates_nothing")},
+		{
+			name:           "RejectsMalformedJSON",
+			policy:         "{policy",
+			evidence:       invalidPolicy,
+			createEvidence: AWSTest("sns/create_topic_invalid_attribute_creates_nothing"),
+		},
 		{name: "RejectsPlainText", policy: "policy", evidence: Inferred, createEvidence: Inferred},
 		{name: "RejectsPolicyWithoutStatements", policy: "{}", evidence: Inferred, createEvidence: Inferred},
 	} {
@@ -235,8 +264,11 @@ func TestTopicPolicyAttribute(t *testing.T) {
 		setTopicAttribute(t, e, topic, "Policy", defaultPolicyWith(e, topic, deny))
 
 		_, err := e.SNS.Subscribe(t.Context(), &sns.SubscribeInput{TopicArn: &topic.ARN, Protocol: new("email"), Endpoint: new(emailAddress)})
-		e.WantError(t, err, Error{Code: AuthorizationError, Text: "User: " + *callerIdentity(t, e).Arn +
-			" is not authorized to perform: SNS:Subscribe on resource: " + topic.ARN + " with an explicit deny in a resource-based policy"})
+		e.WantError(t, err, Error{
+			Code: AuthorizationError,
+			Text: "User: " + *callerIdentity(t, e).Arn +
+				" is not authorized to perform: SNS:Subscribe on resource: " + topic.ARN + " with an explicit deny in a resource-based policy",
+		})
 
 		allowed := e.Subscribe(t, topic, e.MissingQueue(), nil)
 		wantSubscriptions(t, e, topic, allowed)
@@ -260,20 +292,32 @@ func TestTopicPolicyQuotas(t *testing.T) {
 		limit  int
 		policy func(size int) string
 	}{
-		{name: "30KiB", limit: 30 << 10, policy: func(size int) string {
-			padding := strings.Repeat("x", size-len(policy(statement("", "*"))))
-			return policy(statement(padding, "*"))
-		}},
-		{name: "100Statements", limit: 100, policy: func(size int) string {
-			var statements []string
-			for _, sid := range numberedNames("s", size) {
-				statements = append(statements, statement(sid, "*"))
-			}
-			return policy(statements...)
-		}},
-		{name: "200Principals", limit: 200, policy: func(size int) string {
-			return policy(statement("s", numberedNames("arn:aws:iam::"+foreignAccount+":user/u", size)...))
-		}},
+		{
+			name:  "30KiB",
+			limit: 30 << 10,
+			policy: func(size int) string {
+				padding := strings.Repeat("x", size-len(policy(statement("", "*"))))
+				return policy(statement(padding, "*"))
+			},
+		},
+		{
+			name:  "100Statements",
+			limit: 100,
+			policy: func(size int) string {
+				var statements []string
+				for _, sid := range numberedNames("s", size) {
+					statements = append(statements, statement(sid, "*"))
+				}
+				return policy(statements...)
+			},
+		},
+		{
+			name:  "200Principals",
+			limit: 200,
+			policy: func(size int) string {
+				return policy(statement("s", numberedNames("arn:aws:iam::"+foreignAccount+":user/u", size)...))
+			},
+		},
 	} {
 		// The guide gives the quotas, but does not promise that AWS accepts these resources and principals.
 		s.Local("Accepts"+quota.name, Inferred, func(t *testing.T, e *Env) {
@@ -311,7 +355,10 @@ func grantStatement(topic Topic, label, account string, actions ...string) strin
 func addPermission(t *testing.T, e *Env, topic Topic, label, account string, actions ...string) string {
 	t.Helper()
 	_, err := e.SNS.AddPermission(t.Context(), &sns.AddPermissionInput{
-		TopicArn: &topic.ARN, Label: &label, AWSAccountId: []string{account}, ActionName: actions,
+		TopicArn:     &topic.ARN,
+		Label:        &label,
+		AWSAccountId: []string{account},
+		ActionName:   actions,
 	})
 	e.WantSuccess(t, err)
 	return grantStatement(topic, label, account, actions...)

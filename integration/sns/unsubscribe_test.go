@@ -21,7 +21,9 @@ func TestUnsubscribe(t *testing.T) {
 		wantNoSubscription(t, e, subscription)
 		wantSubscriptions(t, e, topic)
 		_, err = e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
-			SubscriptionArn: &subscription, AttributeName: new("RawMessageDelivery"), AttributeValue: new("true"),
+			SubscriptionArn: &subscription,
+			AttributeName:   new("RawMessageDelivery"),
+			AttributeValue:  new("true"),
 		})
 		e.WantError(t, err, noSuchSubscription)
 	})
@@ -79,7 +81,12 @@ func TestUnsubscribe(t *testing.T) {
 		endpoint string
 		evidence Evidence
 	}{
-		{name: "RejectsPendingEmailSubscription", protocol: "email", endpoint: emailAddress, evidence: AWSTest("sns/unsubscribe_pending_subscription_rejected")},
+		{
+			name:     "RejectsPendingEmailSubscription",
+			protocol: "email",
+			endpoint: emailAddress,
+			evidence: AWSTest("sns/unsubscribe_pending_subscription_rejected"),
+		},
 		{name: "RejectsPendingHTTPSubscription", protocol: "http", endpoint: unreachableURL, evidence: Inferred},
 	} {
 		s.Local(row.name, row.evidence, func(t *testing.T, e *Env) {
@@ -127,7 +134,9 @@ func TestUnsubscribeLink(t *testing.T) {
 		topic, endpoint := e.CreateTopic(t, nil), startSubscriber(t, e)
 		subscription, token := endpoint.subscribe(t, e, topic)
 		_, err := e.SNS.ConfirmSubscription(t.Context(), &sns.ConfirmSubscriptionInput{
-			TopicArn: &topic.ARN, Token: &token, AuthenticateOnUnsubscribe: new("true"),
+			TopicArn:                  &topic.ARN,
+			Token:                     &token,
+			AuthenticateOnUnsubscribe: new("true"),
 		})
 		e.WantSuccess(t, err)
 		e.Publish(t, topic, "hello")

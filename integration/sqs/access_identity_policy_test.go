@@ -115,7 +115,8 @@ func TestIdentityPolicy(t *testing.T) {
 		messages := role.WantMessages(t, queue, "a", "b")
 
 		_, err := role.SQS.ChangeMessageVisibilityBatch(t.Context(), &sqs.ChangeMessageVisibilityBatchInput{
-			QueueUrl: &queue.URL, Entries: []types.ChangeMessageVisibilityBatchRequestEntry{{Id: new("a"), ReceiptHandle: messages[0].ReceiptHandle}},
+			QueueUrl: &queue.URL,
+			Entries:  []types.ChangeMessageVisibilityBatchRequestEntry{{Id: new("a"), ReceiptHandle: messages[0].ReceiptHandle}},
 		})
 		e.WantError(t, err, role.NotAllowed("sqs:changemessagevisibility", queue.ARN))
 		e.WantNoMessage(t, queue)

@@ -36,7 +36,8 @@ func TestQueuePolicyAccess(t *testing.T) {
 		_, err = role.SQS.DeleteMessage(t.Context(), &sqs.DeleteMessageInput{QueueUrl: &queue.URL, ReceiptHandle: first.ReceiptHandle})
 		e.WantError(t, err, role.NotAllowed("sqs:deletemessage", queue.ARN))
 		_, err = role.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{
-			QueueUrl: &queue.URL, Entries: []types.DeleteMessageBatchRequestEntry{{Id: new("m"), ReceiptHandle: first.ReceiptHandle}},
+			QueueUrl: &queue.URL,
+			Entries:  []types.DeleteMessageBatchRequestEntry{{Id: new("m"), ReceiptHandle: first.ReceiptHandle}},
 		})
 		e.WantError(t, err, role.NotAllowed("sqs:deletemessage", queue.ARN))
 		e.Release(t, queue, first)
@@ -55,12 +56,16 @@ func TestQueuePolicyAccess(t *testing.T) {
 		otherRegion string
 	}{
 		{
-			name: "GrantsNothingForOtherQueue", otherName: "invoices", otherRegion: "us-east-1",
-			awsTest: "sqs/queue_policy_statement_for_another_queue_grants_nothing",
+			name:        "GrantsNothingForOtherQueue",
+			otherName:   "invoices",
+			otherRegion: "us-east-1",
+			awsTest:     "sqs/queue_policy_statement_for_another_queue_grants_nothing",
 		},
 		{
-			name: "GrantsNothingForSameNameInOtherRegion", otherName: "orders", otherRegion: "us-west-2",
-			awsTest: "sqs/queue_policy_naming_the_same_queue_name_in_another_region_grants_nothing",
+			name:        "GrantsNothingForSameNameInOtherRegion",
+			otherName:   "orders",
+			otherRegion: "us-west-2",
+			awsTest:     "sqs/queue_policy_naming_the_same_queue_name_in_another_region_grants_nothing",
 		},
 	} {
 		s.Local(tt.name, AWSTest(tt.awsTest), func(t *testing.T, e *Env) {
@@ -117,7 +122,9 @@ func TestQueuePolicyConditions(t *testing.T) {
 		queue := e.CreateQueue(t, nil)
 		role := iam.CreateRole(t, "worker")
 		allowOnQueue(t, e, queue, Statement{
-			Principal: "*", Actions: sendOnly, Resource: queue.ARN,
+			Principal: "*",
+			Actions:   sendOnly,
+			Resource:  queue.ARN,
 			Condition: fmt.Sprintf(`{"StringEquals":{"aws:PrincipalTag/team":"shop","aws:PrincipalAccount":%q}}`, e.Account),
 		})
 

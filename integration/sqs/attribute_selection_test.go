@@ -76,9 +76,24 @@ func TestMessageAttributeSelection(t *testing.T) {
 		{name: "IgnoresUnknownPrefix", evidence: prefixes, requested: []string{"nope.*"}},
 		{name: "IgnoresUnknownName", evidence: selectionRecording, requested: []string{"nope"}},
 		{name: "IgnoresInvalidNames", evidence: selectionRecording, requested: []string{"AWS.", "..foo"}},
-		{name: "IgnoresInvalidNamesBesideValidName", evidence: Inferred, requested: []string{"AWS.", "..foo", "World"}, want: []string{"World"}},
-		{name: "CombinesPrefixAndName", evidence: prefixes, requested: []string{"World", "Hel.*"}, want: []string{"Hello", "Help.Me", "World"}},
-		{name: "IgnoresRepeatedName", evidence: Inferred, requested: []string{"Hel.*", "World", "World"}, want: []string{"Hello", "Help.Me", "World"}},
+		{
+			name:      "IgnoresInvalidNamesBesideValidName",
+			evidence:  Inferred,
+			requested: []string{"AWS.", "..foo", "World"},
+			want:      []string{"World"},
+		},
+		{
+			name:      "CombinesPrefixAndName",
+			evidence:  prefixes,
+			requested: []string{"World", "Hel.*"},
+			want:      []string{"Hello", "Help.Me", "World"},
+		},
+		{
+			name:      "IgnoresRepeatedName",
+			evidence:  Inferred,
+			requested: []string{"Hel.*", "World", "World"},
+			want:      []string{"Hello", "Help.Me", "World"},
+		},
 	} {
 		s.AlsoOnBinary().BugReport(tt.bug).Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			wantSelection(t, e, attributes, tt.requested, tt.want)
@@ -97,7 +112,12 @@ func TestMessageAttributeSelection(t *testing.T) {
 			want:      []string{"General", "Hello"},
 			digest:    "fca026605781cb4126a1e9044df24232",
 		},
-		{name: "DigestCoversOneSelectedName", requested: []string{"Hello"}, want: []string{"Hello"}, digest: "a311262e065454b75da111d535b8dacd"},
+		{
+			name:      "DigestCoversOneSelectedName",
+			requested: []string{"Hello"},
+			want:      []string{"Hello"},
+			digest:    "a311262e065454b75da111d535b8dacd",
+		},
 		{
 			name:      "DigestCoversSelectedPrefix",
 			requested: []string{"Hel.*"},
@@ -182,7 +202,11 @@ func TestSystemAttributeSelection(t *testing.T) {
 			want:     []string{"SenderId"},
 			bug:      BugAttributeSelection,
 		},
-		{name: "EmptyListSelectsNothing", evidence: Inferred, input: sqs.ReceiveMessageInput{MessageSystemAttributeNames: systemAttributeNames{}}},
+		{
+			name:     "EmptyListSelectsNothing",
+			evidence: Inferred,
+			input:    sqs.ReceiveMessageInput{MessageSystemAttributeNames: systemAttributeNames{}},
+		},
 		{
 			name:     "IgnoresUnknownName",
 			evidence: Inferred,
@@ -207,7 +231,11 @@ func TestSystemAttributeSelection(t *testing.T) {
 			input:    sqs.ReceiveMessageInput{AttributeNames: deprecatedNames{"SentTimestamp"}},
 			want:     []string{"SentTimestamp"},
 		},
-		{name: "EmptyDeprecatedListSelectsNothing", evidence: Inferred, input: sqs.ReceiveMessageInput{AttributeNames: deprecatedNames{}}},
+		{
+			name:     "EmptyDeprecatedListSelectsNothing",
+			evidence: Inferred,
+			input:    sqs.ReceiveMessageInput{AttributeNames: deprecatedNames{}},
+		},
 		{
 			name:     "DeprecatedListIgnoresQueueAttributes",
 			evidence: Inferred,
@@ -229,7 +257,9 @@ func TestSystemAttributeSelection(t *testing.T) {
 		// In the Query protocol, the SDK overwrites one list with the other.
 		selectedBy := func(deprecated, current string) []string {
 			response := e.RawSQS(t, "ReceiveMessage", request.Args{
-				"QueueUrl": queue.URL, "AttributeNames": request.List{deprecated}, "MessageSystemAttributeNames": request.List{current},
+				"QueueUrl":                    queue.URL,
+				"AttributeNames":              request.List{deprecated},
+				"MessageSystemAttributeNames": request.List{current},
 			})
 			messages, err := decodeMessages(response)
 			if err != nil || len(messages) != 1 {
@@ -248,7 +278,9 @@ func TestSystemAttributeSelection(t *testing.T) {
 	), func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 		sent := e.SendWith(t, queue, sqs.SendMessageInput{
-			MessageBody: new("b"), MessageAttributes: messageAttributes{"version": textAttribute("Number", "1")}, MessageSystemAttributes: traceAttribute(validTraceHeader),
+			MessageBody:             new("b"),
+			MessageAttributes:       messageAttributes{"version": textAttribute("Number", "1")},
+			MessageSystemAttributes: traceAttribute(validTraceHeader),
 		})
 
 		e.Release(t, queue, wantReceivedSystemAttributes(t, e, queue, sqs.ReceiveMessageInput{}))
@@ -261,7 +293,9 @@ func TestSystemAttributeSelection(t *testing.T) {
 	s.Portable("SelectsEachAttributeOfStandardQueue", SQSReference("ReceiveMessage"), func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, Attributes{"VisibilityTimeout": "0"})
 		e.SendWith(t, queue, sqs.SendMessageInput{
-			MessageBody: new("b"), MessageGroupId: new("g"), MessageSystemAttributes: traceAttribute(validTraceHeader),
+			MessageBody:             new("b"),
+			MessageGroupId:          new("g"),
+			MessageSystemAttributes: traceAttribute(validTraceHeader),
 		})
 		names := append([]string{"AWSTraceHeader", "MessageGroupId"}, standardSystemAttributes...)
 

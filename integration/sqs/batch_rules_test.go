@@ -140,14 +140,30 @@ func testBatchRules(t *testing.T, action batchAction) {
 		bug      BugKind
 	}{
 		{name: "RejectsEmptyBatch", evidence: action.emptyBatch, want: empty},
-		{name: "RejectsElevenEntries", evidence: action.tenEntries, ids: aws.StringSlice(numberedBodies(11)), want: tooMany, bug: BugBatches},
+		{
+			name:     "RejectsElevenEntries",
+			evidence: action.tenEntries,
+			ids:      aws.StringSlice(numberedBodies(11)),
+			want:     tooMany,
+			bug:      BugBatches,
+		},
 		{name: "RejectsMissingEntryID", evidence: Inferred, ids: []*string{new("a"), nil}, want: missingParameter(entryType + ".2.Id")},
 		{name: "RejectsEmptyEntryID", evidence: action.emptyID, ids: []*string{new("")}, want: invalidID},
 		{name: "RejectsEntryIDWithSpace", evidence: action.idWithSpace, ids: []*string{new("a b"), new("good")}, want: invalidID},
 		{name: "RejectsEntryIDWithPeriod", evidence: action.idWithPeriod, ids: []*string{new("a.b"), new("good")}, want: invalidID},
-		{name: "RejectsEntryIDWithExclamationMark", evidence: SQSReference(entryType), ids: []*string{new("good"), new("bad!")}, want: invalidID},
+		{
+			name:     "RejectsEntryIDWithExclamationMark",
+			evidence: SQSReference(entryType),
+			ids:      []*string{new("good"), new("bad!")},
+			want:     invalidID,
+		},
 		{name: "RejectsEntryIDWithAccent", evidence: Inferred, ids: []*string{new("é")}, want: invalidID},
-		{name: "RejectsEntryIDOver80Characters", evidence: action.longID, ids: []*string{new(strings.Repeat("i", 81))}, want: invalidID},
+		{
+			name:     "RejectsEntryIDOver80Characters",
+			evidence: action.longID,
+			ids:      []*string{new(strings.Repeat("i", 81))},
+			want:     invalidID,
+		},
 		{
 			name:     "RejectsRepeatedEntryID",
 			evidence: action.repeatedID,

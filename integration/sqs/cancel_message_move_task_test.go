@@ -90,8 +90,11 @@ func TestCancelMessageMoveTask(t *testing.T) {
 		WantEqual(t, "ApproximateNumberOfMessagesMoved", cancelMoveTask(t, e, handle), 3)
 
 		wantMoveTask(t, e, dlq, moveTask{
-			Status: new("CANCELLED"), DestinationArn: &source.ARN, MaxNumberOfMessagesPerSecond: onePerSecond,
-			ApproximateNumberOfMessagesMoved: 3, ApproximateNumberOfMessagesToMove: new(int64(10)),
+			Status:                            new("CANCELLED"),
+			DestinationArn:                    &source.ARN,
+			MaxNumberOfMessagesPerSecond:      onePerSecond,
+			ApproximateNumberOfMessagesMoved:  3,
+			ApproximateNumberOfMessagesToMove: new(int64(10)),
 		})
 		e.WantCounts(t, source, Counts{Visible: 3})
 		e.WantCounts(t, dlq, Counts{Visible: 7})
@@ -157,7 +160,11 @@ func TestCancelMessageMoveTaskValidation(t *testing.T) {
 		evidence Evidence
 		handle   string
 	}{
-		{name: "RejectsHandleWithoutJSON", evidence: LocalStackRecording("sqs/test_sqs_move_task.py", "test_cancel_with_invalid_task_handle"), handle: "foobared"},
+		{
+			name:     "RejectsHandleWithoutJSON",
+			evidence: LocalStackRecording("sqs/test_sqs_move_task.py", "test_cancel_with_invalid_task_handle"),
+			handle:   "foobared",
+		},
 		{name: "RejectsHandleThatIsNotBase64", evidence: Inferred, handle: "%%%"},
 		{name: "RejectsHandleWithOtherMembers", evidence: Inferred, handle: base64.StdEncoding.EncodeToString([]byte(`{"a":1}`))},
 	} {

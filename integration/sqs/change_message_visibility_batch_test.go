@@ -230,10 +230,13 @@ func TestChangeMessageVisibilityBatchInvalidTimeout(t *testing.T) {
 		handle := aws.ToString(putInFlight(t, e, queue).ReceiptHandle)
 
 		// The SDK always sends a timeout.
-		response := e.RawSQS(t, "ChangeMessageVisibilityBatch", request.Args{"QueueUrl": queue.URL, "Entries": []request.Args{
-			{"Id": "valid", "ReceiptHandle": handle, "VisibilityTimeout": 0},
-			{"Id": "invalid", "ReceiptHandle": handle},
-		}})
+		response := e.RawSQS(t, "ChangeMessageVisibilityBatch", request.Args{
+			"QueueUrl": queue.URL,
+			"Entries": []request.Args{
+				{"Id": "valid", "ReceiptHandle": handle, "VisibilityTimeout": 0},
+				{"Id": "invalid", "ReceiptHandle": handle},
+			},
+		})
 		e.WantSuccess(t, response.Err())
 
 		const text = "The request must contain the parameter ChangeMessageVisibilityBatchRequestEntry.2.VisibilityTimeout."

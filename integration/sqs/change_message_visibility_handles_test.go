@@ -30,7 +30,9 @@ func TestChangeMessageVisibilityValidation(t *testing.T) {
 			before := e.Snapshot(t)
 
 			_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-				QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: tt.timeout,
+				QueueUrl:          &queue.URL,
+				ReceiptHandle:     message.ReceiptHandle,
+				VisibilityTimeout: tt.timeout,
 			})
 			e.WantError(t, err, timeoutOutOfRange(tt.timeout))
 			e.WantUnchanged(t, before)
@@ -70,7 +72,9 @@ func TestChangeMessageVisibilityValidation(t *testing.T) {
 			before := e.Snapshot(t)
 
 			_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-				QueueUrl: &queue.URL, ReceiptHandle: tt.handle, VisibilityTimeout: tt.timeout,
+				QueueUrl:          &queue.URL,
+				ReceiptHandle:     tt.handle,
+				VisibilityTimeout: tt.timeout,
 			})
 
 			e.WantError(t, err, tt.want)
@@ -83,7 +87,9 @@ func TestChangeMessageVisibilityValidation(t *testing.T) {
 		message := putInFlight(t, e, queue)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: new(handleWithHyphens), VisibilityTimeout: 600,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     new(handleWithHyphens),
+			VisibilityTimeout: 600,
 		})
 		e.WantError(t, err, undecodableHandle)
 
@@ -96,7 +102,9 @@ func TestChangeMessageVisibilityValidation(t *testing.T) {
 		foreign := putInFlight(t, e, e.CreateQueue(t, nil))
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: foreign.ReceiptHandle, VisibilityTimeout: 1,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     foreign.ReceiptHandle,
+			VisibilityTimeout: 1,
 		})
 
 		e.WantError(t, err, handleOfOtherQueue(foreign))
@@ -136,7 +144,9 @@ func TestChangeMessageVisibilityWithOldHandle(t *testing.T) {
 		e.WantCounts(t, queue, Counts{Visible: 1})
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: 600,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     message.ReceiptHandle,
+			VisibilityTimeout: 600,
 		})
 		e.WantSuccess(t, err)
 		e.WantNoMessage(t, queue)
@@ -152,7 +162,9 @@ func TestChangeMessageVisibilityWithOldHandle(t *testing.T) {
 		time.Sleep(2 * time.Second)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: 30,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     message.ReceiptHandle,
+			VisibilityTimeout: 30,
 		})
 		e.WantSuccess(t, err)
 		e.WantNoMessage(t, queue)
@@ -168,7 +180,9 @@ func TestChangeMessageVisibilityWithOldHandle(t *testing.T) {
 		receiveWithTimeout(t, e, queue, 600)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: first.ReceiptHandle, VisibilityTimeout: 0,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     first.ReceiptHandle,
+			VisibilityTimeout: 0,
 		})
 		e.WantSuccess(t, err)
 
@@ -185,7 +199,9 @@ func TestChangeMessageVisibilityWithOldHandle(t *testing.T) {
 		e.WantNoMessage(t, queue)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: first.ReceiptHandle, VisibilityTimeout: 0,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     first.ReceiptHandle,
+			VisibilityTimeout: 0,
 		})
 		e.WantSuccess(t, err)
 
@@ -198,7 +214,9 @@ func TestChangeMessageVisibilityWithOldHandle(t *testing.T) {
 		time.Sleep(2 * time.Second)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: 30,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     message.ReceiptHandle,
+			VisibilityTimeout: 30,
 		})
 
 		e.WantError(t, err, Error{Code: InvalidParameterValue})
@@ -212,7 +230,9 @@ func TestChangeMessageVisibilityWithOldHandle(t *testing.T) {
 		second := receiveWithTimeout(t, e, queue, 30)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: first.ReceiptHandle, VisibilityTimeout: 0,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     first.ReceiptHandle,
+			VisibilityTimeout: 0,
 		})
 		e.WantError(t, err, Error{Code: InvalidParameterValue})
 		e.WantNoMessage(t, queue)
@@ -231,7 +251,9 @@ func TestChangeMessageVisibilityOfRemovedMessage(t *testing.T) {
 		e.Delete(t, queue, message)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: 1,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     message.ReceiptHandle,
+			VisibilityTimeout: 1,
 		})
 
 		e.WantError(t, err, messageUnavailable(message))
@@ -245,7 +267,9 @@ func TestChangeMessageVisibilityOfRemovedMessage(t *testing.T) {
 		e.WantSuccess(t, err)
 
 		_, err = e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: 1,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     message.ReceiptHandle,
+			VisibilityTimeout: 1,
 		})
 
 		e.WantError(t, err, messageUnavailable(message))
@@ -257,7 +281,9 @@ func TestChangeMessageVisibilityOfRemovedMessage(t *testing.T) {
 		time.Sleep(61 * time.Second)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: 1,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     message.ReceiptHandle,
+			VisibilityTimeout: 1,
 		})
 
 		e.WantError(t, err, messageUnavailable(message))
@@ -270,7 +296,9 @@ func TestChangeMessageVisibilityOfRemovedMessage(t *testing.T) {
 		e.WantNoMessage(t, queue)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: 1,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     message.ReceiptHandle,
+			VisibilityTimeout: 1,
 		})
 		e.WantError(t, err, messageUnavailable(message))
 

@@ -42,14 +42,21 @@ func TestChangeMessageVisibility(t *testing.T) {
 			queueTimeout: "2",
 			newTimeout:   6,
 		},
-		{name: "CanShortenTimeout", evidence: AWSTest("sqs/visibility_timeout_shorten_and_receive_override"), queueTimeout: "600", newTimeout: 5},
+		{
+			name:         "CanShortenTimeout",
+			evidence:     AWSTest("sqs/visibility_timeout_shorten_and_receive_override"),
+			queueTimeout: "600",
+			newTimeout:   5,
+		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			queue := e.CreateQueue(t, Attributes{"VisibilityTimeout": tt.queueTimeout})
 			message := putInFlight(t, e, queue)
 
 			_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-				QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: tt.newTimeout,
+				QueueUrl:          &queue.URL,
+				ReceiptHandle:     message.ReceiptHandle,
+				VisibilityTimeout: tt.newTimeout,
 			})
 			e.WantSuccess(t, err)
 
@@ -69,7 +76,9 @@ func TestChangeMessageVisibility(t *testing.T) {
 		e.WantNoMessage(t, queue)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: 0,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     message.ReceiptHandle,
+			VisibilityTimeout: 0,
 		})
 		e.WantSuccess(t, err)
 
@@ -82,7 +91,9 @@ func TestChangeMessageVisibility(t *testing.T) {
 		message := putInFlight(t, e, queue)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: 50,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     message.ReceiptHandle,
+			VisibilityTimeout: 50,
 		})
 		e.WantSuccess(t, err)
 
@@ -214,7 +225,9 @@ func TestTotalVisibilityTimeout(t *testing.T) {
 		time.Sleep(time.Second)
 
 		_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: 43200,
+			QueueUrl:          &queue.URL,
+			ReceiptHandle:     message.ReceiptHandle,
+			VisibilityTimeout: 43200,
 		})
 		e.WantError(t, err, totalTimeoutTooLong(43200))
 
@@ -236,7 +249,9 @@ func TestTotalVisibilityTimeout(t *testing.T) {
 			time.Sleep(tt.elapsed)
 
 			_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-				QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: tt.timeout,
+				QueueUrl:          &queue.URL,
+				ReceiptHandle:     message.ReceiptHandle,
+				VisibilityTimeout: tt.timeout,
 			})
 
 			e.WantError(t, err, totalTimeoutTooLong(tt.timeout))
@@ -249,7 +264,9 @@ func TestTotalVisibilityTimeout(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		change := func(seconds int32) error {
 			_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-				QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: seconds,
+				QueueUrl:          &queue.URL,
+				ReceiptHandle:     message.ReceiptHandle,
+				VisibilityTimeout: seconds,
 			})
 			return err
 		}

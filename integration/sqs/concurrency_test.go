@@ -156,7 +156,9 @@ func TestConcurrentStandardClients(t *testing.T) {
 			e.WantEventually(t, func() error {
 				e.Delete(t, queue, receiveUpTo(t, e, queue, 10, 2)...)
 				return DiffAttributes("the counts", e.QueueAttributes(t, queue), Attributes{
-					"ApproximateNumberOfMessages": "0", "ApproximateNumberOfMessagesNotVisible": "0", "ApproximateNumberOfMessagesDelayed": "0",
+					"ApproximateNumberOfMessages":           "0",
+					"ApproximateNumberOfMessagesNotVisible": "0",
+					"ApproximateNumberOfMessagesDelayed":    "0",
 				})
 			})
 		}
@@ -205,8 +207,18 @@ func TestConcurrentFIFOClients(t *testing.T) {
 		sent      []string
 		batchSize int32
 	}{
-		{name: "ReceiveEachMessageOnce", evidence: AWSTest("sqs/concurrent_receive_no_duplicate_delivery"), sent: interleave(20, 1), batchSize: 10},
-		{name: "ReceiveEachGroupInOrder", evidence: AWSTest("sqs/fifo_per_group_order_preserved_under_concurrent_receivers"), sent: interleave(3, 6), batchSize: 2},
+		{
+			name:      "ReceiveEachMessageOnce",
+			evidence:  AWSTest("sqs/concurrent_receive_no_duplicate_delivery"),
+			sent:      interleave(20, 1),
+			batchSize: 10,
+		},
+		{
+			name:      "ReceiveEachGroupInOrder",
+			evidence:  AWSTest("sqs/fifo_per_group_order_preserved_under_concurrent_receivers"),
+			sent:      interleave(3, 6),
+			batchSize: 2,
+		},
 	} {
 		timed.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			queue := e.CreateFIFOQueue(t, hideForAnHour)

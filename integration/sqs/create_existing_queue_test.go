@@ -42,20 +42,29 @@ func TestCreateExistingQueue(t *testing.T) {
 	}{
 		{name: "AcceptsNoAttributes", evidence: recorded, first: Attributes{"DelaySeconds": "5"}},
 		{
-			name: "AcceptsSubsetOfAttributes", evidence: recorded,
-			first: Attributes{"DelaySeconds": "5", "VisibilityTimeout": "31"}, second: Attributes{"DelaySeconds": "5"},
+			name:     "AcceptsSubsetOfAttributes",
+			evidence: recorded,
+			first:    Attributes{"DelaySeconds": "5", "VisibilityTimeout": "31"},
+			second:   Attributes{"DelaySeconds": "5"},
 		},
 		{name: "AcceptsSameDelay", evidence: recorded, first: Attributes{"DelaySeconds": "5"}, second: Attributes{"DelaySeconds": "5"}},
 		{
-			name: "AcceptsExplicitDefaults", evidence: Inferred,
+			name:     "AcceptsExplicitDefaults",
+			evidence: Inferred,
 			second: Attributes{
-				"DelaySeconds": "0", "VisibilityTimeout": "30", "MaximumMessageSize": "1048576",
-				"MessageRetentionPeriod": "345600", "ReceiveMessageWaitTimeSeconds": "0", "SqsManagedSseEnabled": "true",
+				"DelaySeconds":                  "0",
+				"VisibilityTimeout":             "30",
+				"MaximumMessageSize":            "1048576",
+				"MessageRetentionPeriod":        "345600",
+				"ReceiveMessageWaitTimeSeconds": "0",
+				"SqsManagedSseEnabled":          "true",
 			},
 		},
 		{
-			name: "IgnoresCapitalizationOfBooleans", evidence: pailRecording("sqs-boolean-attributes"),
-			first: Attributes{"SqsManagedSseEnabled": "False"}, second: Attributes{"SqsManagedSseEnabled": "false"},
+			name:     "IgnoresCapitalizationOfBooleans",
+			evidence: pailRecording("sqs-boolean-attributes"),
+			first:    Attributes{"SqsManagedSseEnabled": "False"},
+			second:   Attributes{"SqsManagedSseEnabled": "false"},
 		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
@@ -79,47 +88,77 @@ func TestCreateExistingQueue(t *testing.T) {
 		want    Error
 	}{
 		{
-			name: "RejectsDifferentDelay", evidence: recorded,
-			first: Attributes{"DelaySeconds": "5"}, second: Attributes{"DelaySeconds": "6"}, want: attributeDiffers("DelaySeconds"),
+			name:     "RejectsDifferentDelay",
+			evidence: recorded,
+			first:    Attributes{"DelaySeconds": "5"},
+			second:   Attributes{"DelaySeconds": "6"},
+			want:     attributeDiffers("DelaySeconds"),
 		},
 		{
-			name: "RejectsDifferentVisibilityTimeout", evidence: nameConflict,
-			first: Attributes{"VisibilityTimeout": "30"}, second: Attributes{"VisibilityTimeout": "60"}, want: attributeDiffers("VisibilityTimeout"),
+			name:     "RejectsDifferentVisibilityTimeout",
+			evidence: nameConflict,
+			first:    Attributes{"VisibilityTimeout": "30"},
+			second:   Attributes{"VisibilityTimeout": "60"},
+			want:     attributeDiffers("VisibilityTimeout"),
 		},
 		{
-			name: "RejectsDefaultInPlaceOfValue", evidence: createQueuePage,
-			first: Attributes{"DelaySeconds": "5"}, second: Attributes{"DelaySeconds": "0"}, want: attributeDiffers("DelaySeconds"),
+			name:     "RejectsDefaultInPlaceOfValue",
+			evidence: createQueuePage,
+			first:    Attributes{"DelaySeconds": "5"},
+			second:   Attributes{"DelaySeconds": "0"},
+			want:     attributeDiffers("DelaySeconds"),
 		},
 		{
-			name: "RejectsValueInPlaceOfDefault", evidence: createQueuePage,
-			second: Attributes{"VisibilityTimeout": "31"}, want: attributeDiffers("VisibilityTimeout"),
+			name:     "RejectsValueInPlaceOfDefault",
+			evidence: createQueuePage,
+			second:   Attributes{"VisibilityTimeout": "31"},
+			want:     attributeDiffers("VisibilityTimeout"),
 		},
 		{
-			name: "RejectsOneDifferenceAmongTwoAttributes", evidence: createQueuePage,
-			first: Attributes{"DelaySeconds": "5"}, second: Attributes{"DelaySeconds": "5", "VisibilityTimeout": "31"}, want: attributeDiffers("VisibilityTimeout"),
+			name:     "RejectsOneDifferenceAmongTwoAttributes",
+			evidence: createQueuePage,
+			first:    Attributes{"DelaySeconds": "5"},
+			second:   Attributes{"DelaySeconds": "5", "VisibilityTimeout": "31"},
+			want:     attributeDiffers("VisibilityTimeout"),
 		},
 		{
-			name: "RejectsTwoDifferences", evidence: createQueuePage,
-			first: Attributes{"DelaySeconds": "5"}, second: Attributes{"DelaySeconds": "6", "VisibilityTimeout": "31"}, want: attributeDiffers("DelaySeconds"),
+			name:     "RejectsTwoDifferences",
+			evidence: createQueuePage,
+			first:    Attributes{"DelaySeconds": "5"},
+			second:   Attributes{"DelaySeconds": "6", "VisibilityTimeout": "31"},
+			want:     attributeDiffers("DelaySeconds"),
 		},
 		{
-			name: "ComparesWithCurrentValue", evidence: comparesCurrentValues.And(recorded),
-			first: Attributes{"VisibilityTimeout": "40"}, changed: Attributes{"VisibilityTimeout": "41"}, second: Attributes{"VisibilityTimeout": "40"},
-			want: attributeDiffers("VisibilityTimeout"),
+			name:     "ComparesWithCurrentValue",
+			evidence: comparesCurrentValues.And(recorded),
+			first:    Attributes{"VisibilityTimeout": "40"},
+			changed:  Attributes{"VisibilityTimeout": "41"},
+			second:   Attributes{"VisibilityTimeout": "40"},
+			want:     attributeDiffers("VisibilityTimeout"),
 		},
 		{
-			name: "RejectsEnablingDeduplication", evidence: createQueuePage, fifo: true,
-			second: Attributes{"ContentBasedDeduplication": "true"}, want: attributeDiffers("ContentBasedDeduplication"),
+			name:     "RejectsEnablingDeduplication",
+			evidence: createQueuePage,
+			fifo:     true,
+			second:   Attributes{"ContentBasedDeduplication": "true"},
+			want:     attributeDiffers("ContentBasedDeduplication"),
 		},
 		{
-			name: "RejectsDisablingDeduplication", evidence: AWSTest("sqs/queue_name_exists_conflicting_attributes_rejected"), fifo: true,
-			first: Attributes{"ContentBasedDeduplication": "true"}, second: Attributes{"ContentBasedDeduplication": "false"},
-			want: attributeDiffers("ContentBasedDeduplication"),
+			name:     "RejectsDisablingDeduplication",
+			evidence: AWSTest("sqs/queue_name_exists_conflicting_attributes_rejected"),
+			fifo:     true,
+			first:    Attributes{"ContentBasedDeduplication": "true"},
+			second:   Attributes{"ContentBasedDeduplication": "false"},
+			want:     attributeDiffers("ContentBasedDeduplication"),
 		},
 		{
-			name: "ComparesWithCurrentDeduplication", evidence: AWSTest("sqs/create_fifo_queue_after_set_queue_attributes_compares_current_values"), fifo: true,
-			first: Attributes{"ContentBasedDeduplication": "false"}, changed: Attributes{"ContentBasedDeduplication": "true"},
-			second: Attributes{"ContentBasedDeduplication": "false"}, want: attributeDiffers("ContentBasedDeduplication"),
+			name:     "ComparesWithCurrentDeduplication",
+			evidence: AWSTest("sqs/create_fifo_queue_after_set_queue_attributes_compares_current_values"),
+			fifo:     true,
+			first:    Attributes{"ContentBasedDeduplication": "false"},
+			changed:  Attributes{"ContentBasedDeduplication": "true"},
+			second:   Attributes{"ContentBasedDeduplication": "false"},
+			want:     attributeDiffers("ContentBasedDeduplication"),
 		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
@@ -164,8 +203,12 @@ func TestCreateExistingQueueChangesNothing(t *testing.T) {
 
 	s.BugReport(BugQueueLifecycle).Portable("AcceptsSameExtremeValuesAndRedrivePolicy", createQueuePage, func(t *testing.T, e *Env) {
 		attributes := Attributes{
-			"DelaySeconds": "900", "VisibilityTimeout": "43200", "MaximumMessageSize": "1024", "MessageRetentionPeriod": "1209600",
-			"ReceiveMessageWaitTimeSeconds": "20", "RedrivePolicy": RedrivePolicy(e.CreateQueue(t, nil), 100),
+			"DelaySeconds":                  "900",
+			"VisibilityTimeout":             "43200",
+			"MaximumMessageSize":            "1024",
+			"MessageRetentionPeriod":        "1209600",
+			"ReceiveMessageWaitTimeSeconds": "20",
+			"RedrivePolicy":                 RedrivePolicy(e.CreateQueue(t, nil), 100),
 		}
 
 		wantSameQueue(t, e, e.CreateQueue(t, attributes), attributes)
@@ -303,8 +346,20 @@ func TestCreateExistingQueueWithPolicy(t *testing.T) {
 		{name: "IgnoresMissingSid", evidence: Inferred, from: `"Sid":"first",`, to: ""},
 		{name: "TreatsAccountIDLikeRootARN", evidence: Inferred, from: "arn:aws:iam::111111111111:root", to: "111111111111"},
 		{name: "RejectsDifferentAction", evidence: compared, from: "SendMessage", to: "GetQueueAttributes", conflict: true},
-		{name: "RejectsDifferentResource", evidence: compared, from: "*", to: "arn:aws:sqs:us-east-1:111111111111:other", conflict: true},
-		{name: "RejectsDifferentPrincipal", evidence: compared, from: `{"AWS":"arn:aws:iam::111111111111:root"}`, to: `"*"`, conflict: true},
+		{
+			name:     "RejectsDifferentResource",
+			evidence: compared,
+			from:     "*",
+			to:       "arn:aws:sqs:us-east-1:111111111111:other",
+			conflict: true,
+		},
+		{
+			name:     "RejectsDifferentPrincipal",
+			evidence: compared,
+			from:     `{"AWS":"arn:aws:iam::111111111111:root"}`,
+			to:       `"*"`,
+			conflict: true,
+		},
 		{name: "RejectsDifferentEffect", evidence: Inferred, from: "Allow", to: "Deny", conflict: true},
 	} {
 		s.Local(tt.name, tt.evidence, func(t *testing.T, e *Env) {

@@ -43,26 +43,50 @@ func TestCreateQueueNames(t *testing.T) {
 		{name: "AcceptsFIFONameOf80Characters", evidence: boundary, stemLength: 75, suffix: ".fifo", attributes: fifo},
 
 		{name: "Rejects81Characters", evidence: boundary, stemLength: 81, wantText: invalidNameText},
-		{name: "Rejects115Characters", evidence: AWSTest("sqs/op_queue_name_validation_rejected"), stemLength: 115, wantText: invalidNameText},
+		{
+			name:       "Rejects115Characters",
+			evidence:   AWSTest("sqs/op_queue_name_validation_rejected"),
+			stemLength: 115,
+			wantText:   invalidNameText,
+		},
 		{name: "RejectsSpace", evidence: createQueuePage, stemLength: 40, suffix: "a b", wantText: invalidNameText},
 		{name: "RejectsSlash", evidence: createQueuePage, suffix: "a/b", wantText: invalidNameText},
 		{name: "RejectsDot", evidence: createQueuePage, stemLength: 40, suffix: "a.b", wantText: invalidNameText},
 		{name: "RejectsAccentedLetter", evidence: Inferred, stemLength: 40, suffix: "é", wantText: invalidNameText},
 		{
-			name: "RejectsExclamationMark", bug: BugErrors,
+			name:       "RejectsExclamationMark",
+			bug:        BugErrors,
 			evidence:   AWSTest("sqs/op_queue_name_validation_rejected", "sqs/get_queue_url_does_not_format_validate_the_name"),
-			stemLength: 40, suffix: "a!", wantText: invalidNameText,
+			stemLength: 40,
+			suffix:     "a!",
+			wantText:   invalidNameText,
 		},
 
 		{name: "RejectsFIFOSuffixOnStandardQueue", evidence: boundary, stemLength: 70, suffix: ".fifo", wantText: invalidNameText},
 		{
 			name:       "RejectsFIFONameWithoutSuffix",
 			evidence:   AWSTest("sqs/create_fifo_queue_without_suffix_fails", "sqs/op_queue_name_validation_rejected"),
-			stemLength: 40, attributes: fifo, wantText: invalidFIFONameText,
+			stemLength: 40,
+			attributes: fifo,
+			wantText:   invalidFIFONameText,
 		},
-		{name: "RejectsFIFONameOf81Characters", evidence: boundary, stemLength: 76, suffix: ".fifo", attributes: fifo, wantText: invalidFIFONameText},
+		{
+			name:       "RejectsFIFONameOf81Characters",
+			evidence:   boundary,
+			stemLength: 76,
+			suffix:     ".fifo",
+			attributes: fifo,
+			wantText:   invalidFIFONameText,
+		},
 		{name: "RejectsFIFOSuffixAlone", evidence: Inferred, suffix: ".fifo", attributes: fifo, wantText: invalidFIFONameText},
-		{name: "RejectsSecondDotInFIFOName", evidence: createQueuePage, stemLength: 40, suffix: "a.b.fifo", attributes: fifo, wantText: invalidFIFONameText},
+		{
+			name:       "RejectsSecondDotInFIFOName",
+			evidence:   createQueuePage,
+			stemLength: 40,
+			suffix:     "a.b.fifo",
+			attributes: fifo,
+			wantText:   invalidFIFONameText,
+		},
 	} {
 		portableUnless(s.BugReport(tt.bug), tt.stemLength == 0)(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			name := tt.suffix

@@ -55,7 +55,9 @@ func wantAllDeadLettered(t *testing.T, e *Env, source Queue) {
 		t.Helper()
 		e.WantNoMessage(t, source)
 		return DiffAttributes("the source's counts", e.QueueAttributes(t, source), Attributes{
-			"ApproximateNumberOfMessages": "0", "ApproximateNumberOfMessagesNotVisible": "0", "ApproximateNumberOfMessagesDelayed": "0",
+			"ApproximateNumberOfMessages":           "0",
+			"ApproximateNumberOfMessagesNotVisible": "0",
+			"ApproximateNumberOfMessagesDelayed":    "0",
 		})
 	})
 }
@@ -81,9 +83,18 @@ func TestDeadLetterThreshold(t *testing.T) {
 		maxReceiveCount int
 		bug             BugKind
 	}{
-		{name: "MovesAfterOneReceive", evidence: AWSTest("sqs/dead_letter_queue_redrive_after_max_receive_count"), maxReceiveCount: 1, bug: BugDeadLetters},
+		{
+			name:            "MovesAfterOneReceive",
+			evidence:        AWSTest("sqs/dead_letter_queue_redrive_after_max_receive_count"),
+			maxReceiveCount: 1,
+			bug:             BugDeadLetters,
+		},
 		{name: "MovesAfterTwoReceives", evidence: AWSTest("sqs/dlq_redrive"), maxReceiveCount: 2},
-		{name: "MovesAfterThreeReceives", evidence: AWSTest("sqs/dlq_move_withheld_until_the_maxreceivecount_th_delivery"), maxReceiveCount: 3},
+		{
+			name:            "MovesAfterThreeReceives",
+			evidence:        AWSTest("sqs/dlq_move_withheld_until_the_maxreceivecount_th_delivery"),
+			maxReceiveCount: 3,
+		},
 	} {
 		s.BugReport(tt.bug).Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			dlq := e.CreateQueue(t, nil)
@@ -181,9 +192,21 @@ func TestDeadLetterThreshold(t *testing.T) {
 		evidence Evidence
 		messages int
 	}{
-		{name: "Moves2MessagesIn4ShortPolls", evidence: LocalStackRecording("sqs/test_sqs_move_task.py", "test_basic_move_task_workflow"), messages: 2},
-		{name: "Moves4MessagesIn8ShortPolls", evidence: LocalStackRecording("sqs/test_sqs_move_task.py", "test_move_task_with_throughput_limit"), messages: 4},
-		{name: "Moves10MessagesIn20ShortPolls", evidence: LocalStackRecording("sqs/test_sqs_move_task.py", "test_move_task_delete_destination_queue_while_running"), messages: 10},
+		{
+			name:     "Moves2MessagesIn4ShortPolls",
+			evidence: LocalStackRecording("sqs/test_sqs_move_task.py", "test_basic_move_task_workflow"),
+			messages: 2,
+		},
+		{
+			name:     "Moves4MessagesIn8ShortPolls",
+			evidence: LocalStackRecording("sqs/test_sqs_move_task.py", "test_move_task_with_throughput_limit"),
+			messages: 4,
+		},
+		{
+			name:     "Moves10MessagesIn20ShortPolls",
+			evidence: LocalStackRecording("sqs/test_sqs_move_task.py", "test_move_task_delete_destination_queue_while_running"),
+			messages: 10,
+		},
 	} {
 		s.Local(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			dlq := e.CreateQueue(t, nil)

@@ -165,11 +165,14 @@ func TestQueueDelay(t *testing.T) {
 		e.Send(t, queue, "default")
 		sendWithZeroDelay(t, e, queue, "zero")
 		sendDelayed(t, e, queue, "three", 3)
-		response := e.RawSQS(t, "SendMessageBatch", request.Args{"QueueUrl": queue.URL, "Entries": request.List{
-			request.Args{"Id": "a", "MessageBody": "zero in batch", "DelaySeconds": 0},
-			request.Args{"Id": "b", "MessageBody": "four in batch", "DelaySeconds": 4},
-			request.Args{"Id": "c", "MessageBody": "default in batch"},
-		}})
+		response := e.RawSQS(t, "SendMessageBatch", request.Args{
+			"QueueUrl": queue.URL,
+			"Entries": request.List{
+				request.Args{"Id": "a", "MessageBody": "zero in batch", "DelaySeconds": 0},
+				request.Args{"Id": "b", "MessageBody": "four in batch", "DelaySeconds": 4},
+				request.Args{"Id": "c", "MessageBody": "default in batch"},
+			},
+		})
 		e.WantSuccess(t, response.Err())
 
 		e.WantCounts(t, queue, Counts{Visible: 2, Delayed: 4})
@@ -235,9 +238,12 @@ func TestFIFODelay(t *testing.T) {
 
 		sendWithZeroDelay(t, e, queue, "1")
 
-		response := e.RawSQS(t, "SendMessageBatch", request.Args{"QueueUrl": queue.URL, "Entries": request.List{
-			request.Args{"Id": "a", "MessageBody": "2", "MessageGroupId": "g", "MessageDeduplicationId": "2", "DelaySeconds": 0},
-		}})
+		response := e.RawSQS(t, "SendMessageBatch", request.Args{
+			"QueueUrl": queue.URL,
+			"Entries": request.List{
+				request.Args{"Id": "a", "MessageBody": "2", "MessageGroupId": "g", "MessageDeduplicationId": "2", "DelaySeconds": 0},
+			},
+		})
 		e.WantSuccess(t, response.Err())
 		e.WantMessages(t, queue, "1", "2")
 	})

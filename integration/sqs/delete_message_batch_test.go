@@ -46,11 +46,14 @@ func TestDeleteMessageBatch(t *testing.T) {
 		sendInBatches(t, e, queue, "deleted", "kept")
 		message := e.WantMessages(t, queue, "deleted", "kept")[0]
 
-		out, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.DeleteMessageBatchRequestEntry{
-			{Id: new("a"), ReceiptHandle: message.ReceiptHandle},
-			{Id: new("b"), ReceiptHandle: message.ReceiptHandle},
-			{Id: new("invalid"), ReceiptHandle: new(handleWithHyphens)},
-		}})
+		out, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.DeleteMessageBatchRequestEntry{
+				{Id: new("a"), ReceiptHandle: message.ReceiptHandle},
+				{Id: new("b"), ReceiptHandle: message.ReceiptHandle},
+				{Id: new("invalid"), ReceiptHandle: new(handleWithHyphens)},
+			},
+		})
 		e.WantSuccess(t, err)
 		wantBatchResult(t, e, out, []string{"a", "b"}, entryFailure{id: "invalid", err: undecodableHandle})
 
@@ -66,9 +69,12 @@ func TestDeleteMessageBatch(t *testing.T) {
 		e.Release(t, queue, first)
 		second := e.ReceiveOne(t, queue)
 
-		out, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.DeleteMessageBatchRequestEntry{
-			{Id: new("a"), ReceiptHandle: first.ReceiptHandle},
-		}})
+		out, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.DeleteMessageBatchRequestEntry{
+				{Id: new("a"), ReceiptHandle: first.ReceiptHandle},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantBatchResult(t, e, out, []string{"a"})
@@ -98,9 +104,12 @@ func TestDeleteMessageBatch(t *testing.T) {
 		queue := e.CreateQueue(t, nil)
 		message := putInFlight(t, e, queue)
 
-		_, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.DeleteMessageBatchRequestEntry{
-			{Id: new("a"), ReceiptHandle: message.ReceiptHandle},
-		}})
+		_, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.DeleteMessageBatchRequestEntry{
+				{Id: new("a"), ReceiptHandle: message.ReceiptHandle},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantExactResponse(t, e, "DeleteMessageBatch",
@@ -111,9 +120,12 @@ func TestDeleteMessageBatch(t *testing.T) {
 	s.Local("ResponseOmitsEmptyListOfSuccesses", Inferred, func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 
-		_, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.DeleteMessageBatchRequestEntry{
-			{Id: new("a"), ReceiptHandle: new("x")},
-		}})
+		_, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.DeleteMessageBatchRequestEntry{
+				{Id: new("a"), ReceiptHandle: new("x")},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantExactResponse(t, e, "DeleteMessageBatch",
@@ -140,7 +152,13 @@ func TestDeleteMessageBatchInvalidEntry(t *testing.T) {
 			handle:   new(handleWithHyphens),
 			want:     undecodableHandle,
 		},
-		{name: "MalformedHandleFailsAlone", evidence: Inferred, handle: new("garbage"), want: malformedHandle("garbage"), bug: BugBatches},
+		{
+			name:     "MalformedHandleFailsAlone",
+			evidence: Inferred,
+			handle:   new("garbage"),
+			want:     malformedHandle("garbage"),
+			bug:      BugBatches,
+		},
 		{name: "MissingHandleFailsAlone", evidence: Inferred, want: missingParameter("ReceiptHandle")},
 		{name: "EmptyHandleFailsAlone", evidence: Inferred, handle: new(""), want: missingParameter("ReceiptHandle")},
 	} {
@@ -171,11 +189,14 @@ func TestDeleteMessageBatchInvalidEntry(t *testing.T) {
 		other := e.CreateQueue(t, Attributes{"VisibilityTimeout": "600"})
 		foreign := putInFlight(t, e, other)
 
-		out, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.DeleteMessageBatchRequestEntry{
-			{Id: new("msg-id-1"), ReceiptHandle: messages[0].ReceiptHandle},
-			{Id: new("foreign"), ReceiptHandle: foreign.ReceiptHandle},
-			{Id: new("_"), ReceiptHandle: messages[1].ReceiptHandle},
-		}})
+		out, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.DeleteMessageBatchRequestEntry{
+				{Id: new("msg-id-1"), ReceiptHandle: messages[0].ReceiptHandle},
+				{Id: new("foreign"), ReceiptHandle: foreign.ReceiptHandle},
+				{Id: new("_"), ReceiptHandle: messages[1].ReceiptHandle},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantBatchResult(t, e, out, []string{"msg-id-1", "_"}, entryFailure{id: "foreign", err: handleOfOtherQueue(foreign)})
@@ -188,9 +209,12 @@ func TestDeleteMessageBatchInvalidEntry(t *testing.T) {
 		message := putInFlight(t, e, queue)
 		time.Sleep(2 * time.Second)
 
-		out, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.DeleteMessageBatchRequestEntry{
-			{Id: new("a"), ReceiptHandle: message.ReceiptHandle},
-		}})
+		out, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.DeleteMessageBatchRequestEntry{
+				{Id: new("a"), ReceiptHandle: message.ReceiptHandle},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantBatchResult(t, e, out, nil, entryFailure{id: "a", err: expiredHandle(message)})

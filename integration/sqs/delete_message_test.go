@@ -56,9 +56,12 @@ func TestDeleteMessage(t *testing.T) {
 			e.WantSuccess(t, err)
 		}
 
-		out, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.DeleteMessageBatchRequestEntry{
-			{Id: new("a"), ReceiptHandle: message.ReceiptHandle},
-		}})
+		out, err := e.SQS.DeleteMessageBatch(t.Context(), &sqs.DeleteMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.DeleteMessageBatchRequestEntry{
+				{Id: new("a"), ReceiptHandle: message.ReceiptHandle},
+			},
+		})
 		e.WantSuccess(t, err)
 		wantBatchResult(t, e, out, []string{"a"})
 		e.WantCounts(t, queue, Counts{})
@@ -251,7 +254,12 @@ func TestDeleteMessageValidation(t *testing.T) {
 			handle:   new(handleWithHyphens),
 			want:     undecodableHandle,
 		},
-		{name: "RejectsHandleOver1024Characters", evidence: Inferred, handle: new(strings.Repeat("h", 1025)), want: Error{Code: ReceiptHandleIsInvalid}},
+		{
+			name:     "RejectsHandleOver1024Characters",
+			evidence: Inferred,
+			handle:   new(strings.Repeat("h", 1025)),
+			want:     Error{Code: ReceiptHandleIsInvalid},
+		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			queue := createStandardOrFIFO(t, e, tt.fifo, Attributes{"VisibilityTimeout": "600"})

@@ -119,7 +119,11 @@ func TestQueueLifecycle(t *testing.T) {
 	fifo := AWSTest("sqs/fifo_queue_moves_an_exact_multibyte_message_and_the_deleted_fifo_queue_is_gone")
 	s.Portable("FIFOQueueDeliversMessageUntilDeleted", fifo, func(t *testing.T, e *Env) {
 		queue := e.CreateFIFOQueue(t, Attributes{"ContentBasedDeduplication": "false"})
-		input := sqs.SendMessageInput{MessageBody: new(strings.Repeat(everyCharacterRange, 100)), MessageGroupId: new("g"), MessageDeduplicationId: new("d")}
+		input := sqs.SendMessageInput{
+			MessageBody:            new(strings.Repeat(everyCharacterRange, 100)),
+			MessageGroupId:         new("g"),
+			MessageDeduplicationId: new("d"),
+		}
 
 		sent := e.SendWith(t, queue, input)
 		received := e.ReceiveWith(t, queue, 1, sqs.ReceiveMessageInput{

@@ -215,10 +215,16 @@ func TestAttributeDigest(t *testing.T) {
 
 		for _, first := range []byte{0, 0xff} {
 			attributes := messageAttributes{
-				"s": textAttribute("String", "v"), "l": textAttribute("String.url", "v"), "n": textAttribute("Number", "3"), "b": binaryAttribute("Binary", first, 1),
+				"s": textAttribute("String", "v"),
+				"l": textAttribute("String.url", "v"),
+				"n": textAttribute("Number", "3"),
+				"b": binaryAttribute("Binary", first, 1),
 			}
 			sent := e.SendWith(t, queue, sqs.SendMessageInput{
-				MessageBody: new("b"), MessageGroupId: new("g"), MessageDeduplicationId: new(e.NewName()), MessageAttributes: attributes,
+				MessageBody:            new("b"),
+				MessageGroupId:         new("g"),
+				MessageDeduplicationId: new(e.NewName()),
+				MessageAttributes:      attributes,
 			})
 			WantEqual(t, "MD5OfMessageAttributes", sent.MD5OfMessageAttributes, attributeDigest(attributes))
 
@@ -245,7 +251,10 @@ func TestAttributeDigest(t *testing.T) {
 		queue := e.CreateFIFOQueue(t, nil)
 		attributes := messageAttributes{"k": textAttribute("String", "v")}
 		original := e.SendWith(t, queue, sqs.SendMessageInput{
-			MessageBody: new("hi"), MessageGroupId: new("g"), MessageDeduplicationId: new("d"), MessageAttributes: attributes,
+			MessageBody:            new("hi"),
+			MessageGroupId:         new("g"),
+			MessageDeduplicationId: new("d"),
+			MessageAttributes:      attributes,
 		})
 		WantEqual(t, "the original's MD5OfMessageAttributes", original.MD5OfMessageAttributes, attributeDigest(attributes))
 
@@ -255,9 +264,12 @@ func TestAttributeDigest(t *testing.T) {
 		WantEqual(t, "the duplicate's MD5OfMessageBody", duplicate.MD5OfMessageBody, new(md5Hex("other")))
 		WantEqual(t, "the duplicate's MD5OfMessageAttributes", duplicate.MD5OfMessageAttributes, nil)
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("a"), MessageBody: new("other"), MessageGroupId: new("g"), MessageDeduplicationId: new("d")},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("a"), MessageBody: new("other"), MessageGroupId: new("g"), MessageDeduplicationId: new("d")},
+			},
+		})
 		e.WantSuccess(t, err)
 		WantEqual(t, "the duplicate in a batch", out.Successful, []types.SendMessageBatchResultEntry{
 			{Id: new("a"), MessageId: original.MessageId, SequenceNumber: original.SequenceNumber, MD5OfMessageBody: new(md5Hex("other"))},
@@ -278,7 +290,9 @@ func TestSystemAttributeDigest(t *testing.T) {
 		queue := e.CreateQueue(t, nil)
 
 		sent := e.SendWith(t, queue, sqs.SendMessageInput{
-			MessageBody: new("b"), MessageAttributes: attributes, MessageSystemAttributes: traceAttribute(validTraceHeader),
+			MessageBody:             new("b"),
+			MessageAttributes:       attributes,
+			MessageSystemAttributes: traceAttribute(validTraceHeader),
 		})
 		WantEqual(t, "MD5OfMessageSystemAttributes", aws.ToString(sent.MD5OfMessageSystemAttributes), traceDigest)
 		WantEqual(t, "MD5OfMessageAttributes", sent.MD5OfMessageAttributes, attributeDigest(attributes))
@@ -291,17 +305,28 @@ func TestSystemAttributeDigest(t *testing.T) {
 	s.Action("SendMessageBatch").Portable("BelongsToItsBatchEntry", SQSReference("SendMessageBatchResultEntry"), func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("a"), MessageBody: new("a"), MessageAttributes: attributes, MessageSystemAttributes: traceAttribute(validTraceHeader)},
-			{Id: new("b"), MessageBody: new("b"), MessageAttributes: attributes},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{
+					Id:                      new("a"),
+					MessageBody:             new("a"),
+					MessageAttributes:       attributes,
+					MessageSystemAttributes: traceAttribute(validTraceHeader),
+				},
+				{Id: new("b"), MessageBody: new("b"), MessageAttributes: attributes},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		var want []types.SendMessageBatchResultEntry
 		for _, message := range e.WantMessages(t, queue, "a", "b") {
 			WantEqual(t, "the received MD5OfMessageAttributes", message.MD5OfMessageAttributes, attributeDigest(attributes))
 			want = append(want, types.SendMessageBatchResultEntry{
-				Id: message.Body, MessageId: message.MessageId, MD5OfMessageBody: message.MD5OfBody, MD5OfMessageAttributes: attributeDigest(attributes),
+				Id:                     message.Body,
+				MessageId:              message.MessageId,
+				MD5OfMessageBody:       message.MD5OfBody,
+				MD5OfMessageAttributes: attributeDigest(attributes),
 			})
 		}
 		want[0].MD5OfMessageSystemAttributes = new(traceDigest)

@@ -30,22 +30,40 @@ func TestEncryptionAttributes(t *testing.T) {
 
 	runQueueAttributeCases(s, []queueAttributeCase{
 		{
-			name: "KeyDisablesManagedEncryption", onSet: setAndReset.And(setQueueAttributesPage),
-			given: Attributes{kmsKey: "testKeyId"}, want: Attributes{kmsKey: "testKeyId", reusePeriod: "300", managedSSE: "false"},
+			name:  "KeyDisablesManagedEncryption",
+			onSet: setAndReset.And(setQueueAttributesPage),
+			given: Attributes{kmsKey: "testKeyId"},
+			want:  Attributes{kmsKey: "testKeyId", reusePeriod: "300", managedSSE: "false"},
 		},
 		{
-			name: "StoresKeyAndReusePeriod", onSet: setAndReset,
-			given: Attributes{kmsKey: "k", reusePeriod: "6000"}, want: Attributes{kmsKey: "k", reusePeriod: "6000", managedSSE: "false"},
+			name:  "StoresKeyAndReusePeriod",
+			onSet: setAndReset,
+			given: Attributes{kmsKey: "k", reusePeriod: "6000"},
+			want:  Attributes{kmsKey: "k", reusePeriod: "6000", managedSSE: "false"},
 		},
-		{name: "AcceptsKeyWithoutManagedEncryption", onSet: localStackTest("test_sse_queue_attributes"), given: Attributes{kmsKey: "k", managedSSE: "false"}},
-		{name: "HidesReusePeriodWithoutKey", given: Attributes{reusePeriod: "60"}, want: Attributes{reusePeriod: Absent, managedSSE: "true"}},
+		{
+			name:  "AcceptsKeyWithoutManagedEncryption",
+			onSet: localStackTest("test_sse_queue_attributes"),
+			given: Attributes{kmsKey: "k", managedSSE: "false"},
+		},
+		{
+			name:  "HidesReusePeriodWithoutKey",
+			given: Attributes{reusePeriod: "60"},
+			want:  Attributes{reusePeriod: Absent, managedSSE: "true"},
+		},
 		{name: "AcceptsKeyARN", local: true, given: Attributes{kmsKey: "arn:aws:kms:us-east-1:111111111111:key/x"}},
 		{
-			name: "RejectsKeyWithManagedEncryption", onSet: localStackTest("test_sse_kms_and_sqs_are_mutually_exclusive"),
-			given: Attributes{kmsKey: "k", managedSSE: "true"}, wantErr: twoKinds,
+			name:    "RejectsKeyWithManagedEncryption",
+			onSet:   localStackTest("test_sse_kms_and_sqs_are_mutually_exclusive"),
+			given:   Attributes{kmsKey: "k", managedSSE: "true"},
+			wantErr: twoKinds,
 		},
 		{name: "RejectsShortReusePeriodWithoutKey", given: Attributes{reusePeriod: "59"}, wantErr: invalidQueueAttribute(reusePeriod)},
-		{name: "RejectsLongReusePeriodWithoutKey", given: Attributes{reusePeriod: "86401"}, wantErr: invalidQueueAttribute(reusePeriod)},
+		{
+			name:    "RejectsLongReusePeriodWithoutKey",
+			given:   Attributes{reusePeriod: "86401"},
+			wantErr: invalidQueueAttribute(reusePeriod),
+		},
 	})
 
 	for _, tt := range []struct {
@@ -56,24 +74,39 @@ func TestEncryptionAttributes(t *testing.T) {
 		want     Attributes
 	}{
 		{
-			name: "RemovingKeyLeavesManagedEncryptionOff", evidence: setAndReset,
-			created: Attributes{kmsKey: "k", reusePeriod: "6000"}, changed: Attributes{kmsKey: "", reusePeriod: "300"}, want: Attributes{managedSSE: "false"},
+			name:     "RemovingKeyLeavesManagedEncryptionOff",
+			evidence: setAndReset,
+			created:  Attributes{kmsKey: "k", reusePeriod: "6000"},
+			changed:  Attributes{kmsKey: "", reusePeriod: "300"},
+			want:     Attributes{managedSSE: "false"},
 		},
 		{
-			name: "ManagedEncryptionRemovesKey", evidence: AWSTest("sqs/sse_sqs_is_the_default_and_exclusive_with_sse_kms"),
-			created: Attributes{kmsKey: "k"}, changed: Attributes{managedSSE: "true"}, want: Attributes{managedSSE: "true"},
+			name:     "ManagedEncryptionRemovesKey",
+			evidence: AWSTest("sqs/sse_sqs_is_the_default_and_exclusive_with_sse_kms"),
+			created:  Attributes{kmsKey: "k"},
+			changed:  Attributes{managedSSE: "true"},
+			want:     Attributes{managedSSE: "true"},
 		},
 		{
-			name: "RemovingKeyHidesReusePeriod", evidence: AWSTest("sqs/clearing_kms_master_key_id_does_not_restore_sse_sqs"),
-			created: Attributes{kmsKey: "k"}, changed: Attributes{kmsKey: ""}, want: Attributes{managedSSE: "false"},
+			name:     "RemovingKeyHidesReusePeriod",
+			evidence: AWSTest("sqs/clearing_kms_master_key_id_does_not_restore_sse_sqs"),
+			created:  Attributes{kmsKey: "k"},
+			changed:  Attributes{kmsKey: ""},
+			want:     Attributes{managedSSE: "false"},
 		},
 		{
-			name: "KeyRevealsEarlierReusePeriod", evidence: Inferred,
-			created: Attributes{reusePeriod: "60"}, changed: Attributes{kmsKey: "k"}, want: Attributes{kmsKey: "k", reusePeriod: "60", managedSSE: "false"},
+			name:     "KeyRevealsEarlierReusePeriod",
+			evidence: Inferred,
+			created:  Attributes{reusePeriod: "60"},
+			changed:  Attributes{kmsKey: "k"},
+			want:     Attributes{kmsKey: "k", reusePeriod: "60", managedSSE: "false"},
 		},
 		{
-			name: "EnablesManagedEncryption", evidence: pailRecording("sqs-boolean-attributes").And(localStackTest("test_sse_queue_attributes")),
-			created: Attributes{managedSSE: "false"}, changed: Attributes{managedSSE: "true"}, want: Attributes{managedSSE: "true"},
+			name:     "EnablesManagedEncryption",
+			evidence: pailRecording("sqs-boolean-attributes").And(localStackTest("test_sse_queue_attributes")),
+			created:  Attributes{managedSSE: "false"},
+			changed:  Attributes{managedSSE: "true"},
+			want:     Attributes{managedSSE: "true"},
 		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
@@ -119,10 +152,13 @@ func TestManagedEncryption(t *testing.T) {
 	for i := range everyByte {
 		everyByte[i] = byte(i)
 	}
-	input := sqs.SendMessageInput{MessageBody: new(everyCharacterRange), MessageAttributes: map[string]types.MessageAttributeValue{
-		"text":  {DataType: new("String"), StringValue: new("é 世\ufffd 🚀\U0010fffd")},
-		"bytes": {DataType: new("Binary"), BinaryValue: everyByte},
-	}}
+	input := sqs.SendMessageInput{
+		MessageBody: new(everyCharacterRange),
+		MessageAttributes: map[string]types.MessageAttributeValue{
+			"text":  {DataType: new("String"), StringValue: new("é 世\ufffd 🚀\U0010fffd")},
+			"bytes": {DataType: new("Binary"), BinaryValue: everyByte},
+		},
+	}
 
 	wantRoundTrip := func(t *testing.T, e *Env, enabled string) {
 		t.Helper()

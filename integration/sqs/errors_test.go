@@ -81,44 +81,69 @@ func TestModeledErrors(t *testing.T) {
 
 	runErrorKindCases(s, []errorKindCase{
 		{
-			name: "ReturnsQueueNameExists", evidence: createQueuePage, call: createAgain(Attributes{"DelaySeconds": "1"}),
-			want: attributeDiffers("DelaySeconds"), wantType: &types.QueueNameExists{},
+			name:     "ReturnsQueueNameExists",
+			evidence: createQueuePage,
+			call:     createAgain(Attributes{"DelaySeconds": "1"}),
+			want:     attributeDiffers("DelaySeconds"),
+			wantType: &types.QueueNameExists{},
 		},
 		{
-			name: "ReturnsInvalidAttributeName", evidence: createQueuePage, call: createAgain(Attributes{"Bogus": "1"}),
-			want: unknownQueueAttribute("Bogus"), wantType: &types.InvalidAttributeName{},
+			name:     "ReturnsInvalidAttributeName",
+			evidence: createQueuePage,
+			call:     createAgain(Attributes{"Bogus": "1"}),
+			want:     unknownQueueAttribute("Bogus"),
+			wantType: &types.InvalidAttributeName{},
 		},
 		{
-			name: "ReturnsInvalidAttributeValue", evidence: createQueuePage, call: createAgain(Attributes{"DelaySeconds": "x"}),
-			want: invalidQueueAttribute("DelaySeconds"), wantType: &types.InvalidAttributeValue{},
+			name:     "ReturnsInvalidAttributeValue",
+			evidence: createQueuePage,
+			call:     createAgain(Attributes{"DelaySeconds": "x"}),
+			want:     invalidQueueAttribute("DelaySeconds"),
+			wantType: &types.InvalidAttributeValue{},
 		},
 		{
-			name: "ReturnsEmptyBatchRequest", evidence: batchPage, call: sendBatch(entries()), wantType: &types.EmptyBatchRequest{},
-			want: Error{Code: EmptyBatchRequest, Text: "There should be at least one SendMessageBatchRequestEntry in the request."},
+			name:     "ReturnsEmptyBatchRequest",
+			evidence: batchPage,
+			call:     sendBatch(entries()),
+			wantType: &types.EmptyBatchRequest{},
+			want:     Error{Code: EmptyBatchRequest, Text: "There should be at least one SendMessageBatchRequestEntry in the request."},
 		},
 		{
-			name: "ReturnsTooManyEntriesInBatchRequest", evidence: batchPage, call: sendBatch(entries(strings.Split("abcdefghijk", "")...)),
-			want: elevenEntries, wantType: &types.TooManyEntriesInBatchRequest{},
+			name:     "ReturnsTooManyEntriesInBatchRequest",
+			evidence: batchPage,
+			call:     sendBatch(entries(strings.Split("abcdefghijk", "")...)),
+			want:     elevenEntries,
+			wantType: &types.TooManyEntriesInBatchRequest{},
 		},
 		{
-			name: "ReturnsBatchEntryIdsNotDistinct", evidence: batchPage, call: sendBatch(entries("1", "1")),
-			want: Error{Code: BatchEntryIDsNotDistinct, Text: "Id 1 repeated."}, wantType: &types.BatchEntryIdsNotDistinct{},
+			name:     "ReturnsBatchEntryIdsNotDistinct",
+			evidence: batchPage,
+			call:     sendBatch(entries("1", "1")),
+			want:     Error{Code: BatchEntryIDsNotDistinct, Text: "Id 1 repeated."},
+			wantType: &types.BatchEntryIdsNotDistinct{},
 		},
 		{
-			name: "ReturnsInvalidBatchEntryId", evidence: batchPage.And(SQSReference("SendMessageBatchRequestEntry")), call: sendBatch(entries("a!")),
-			want: Error{Code: InvalidBatchEntryID}, wantType: &types.InvalidBatchEntryId{},
+			name:     "ReturnsInvalidBatchEntryId",
+			evidence: batchPage.And(SQSReference("SendMessageBatchRequestEntry")),
+			call:     sendBatch(entries("a!")),
+			want:     Error{Code: InvalidBatchEntryID},
+			wantType: &types.InvalidBatchEntryId{},
 		},
 		{
-			name: "ReturnsBatchRequestTooLong", evidence: batchPage,
-			call: sendBatch(append(entries("a"), entry{Id: new("b"), MessageBody: new(strings.Repeat("x", 1<<20))})),
-			want: Error{Code: BatchRequestTooLong}, wantType: &types.BatchRequestTooLong{},
+			name:     "ReturnsBatchRequestTooLong",
+			evidence: batchPage,
+			call:     sendBatch(append(entries("a"), entry{Id: new("b"), MessageBody: new(strings.Repeat("x", 1<<20))})),
+			want:     Error{Code: BatchRequestTooLong},
+			wantType: &types.BatchRequestTooLong{},
 		},
 		{
-			name: "ReturnsInvalidMessageContents", evidence: SQSReference("SendMessage"),
+			name:     "ReturnsInvalidMessageContents",
+			evidence: SQSReference("SendMessage"),
 			call: func(t *testing.T, e *Env, queue Queue) error {
 				return errorOf(e.SQS.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: &queue.URL, MessageBody: new("a\x08b")}))
 			},
-			want: invalidBodyCharacter("#x8"), wantType: &types.InvalidMessageContents{},
+			want:     invalidBodyCharacter("#x8"),
+			wantType: &types.InvalidMessageContents{},
 		},
 	})
 
@@ -165,48 +190,68 @@ func TestErrorCodes(t *testing.T) {
 
 	runErrorKindCases(s, []errorKindCase{
 		{name: "EntryIDIsCheckedBeforeHandle", evidence: Inferred, call: deleteBatch("a!"), want: Error{Code: InvalidBatchEntryID}},
-		{name: "EntryCountIsCheckedBeforeHandles", evidence: queryErrors, call: deleteBatch(strings.Split("abcdefghijk", "")...), want: elevenEntries},
 		{
-			name: "MissingBodyIsMissingParameter", evidence: localStackTest("test_valid_action_with_missing_parameter_raises_exception"),
-			call: send(sqs.SendMessageInput{}), want: missingParameter("MessageBody"),
+			name:     "EntryCountIsCheckedBeforeHandles",
+			evidence: queryErrors,
+			call:     deleteBatch(strings.Split("abcdefghijk", "")...),
+			want:     elevenEntries,
 		},
 		{
-			name: "LongDelayIsInvalidParameterValue", evidence: queryErrors, call: send(sqs.SendMessageInput{MessageBody: new("b"), DelaySeconds: 901}),
-			want: Error{Code: InvalidParameterValue, Text: "Value 901 for parameter DelaySeconds is invalid. Reason: DelaySeconds must be >= 0 and <= 900."},
+			name:     "MissingBodyIsMissingParameter",
+			evidence: localStackTest("test_valid_action_with_missing_parameter_raises_exception"),
+			call:     send(sqs.SendMessageInput{}),
+			want:     missingParameter("MessageBody"),
 		},
 		{
-			name: "ListAttributeIsUnsupportedOperation", evidence: Inferred,
-			call: send(sqs.SendMessageInput{MessageBody: new("b"), MessageAttributes: messageAttributes{"a": {DataType: new("String"), StringListValues: []string{"x"}}}}),
-			want: Error{Code: UnsupportedOperation, InferredText: "Message attribute list values in SendMessage operation are not supported."},
+			name:     "LongDelayIsInvalidParameterValue",
+			evidence: queryErrors,
+			call:     send(sqs.SendMessageInput{MessageBody: new("b"), DelaySeconds: 901}),
+			want:     Error{Code: InvalidParameterValue, Text: "Value 901 for parameter DelaySeconds is invalid. Reason: DelaySeconds must be >= 0 and <= 900."},
 		},
 		{
-			name: "LongWaitIsInvalidParameterValue", evidence: recorded, want: Error{Code: InvalidParameterValue},
+			name:     "ListAttributeIsUnsupportedOperation",
+			evidence: Inferred,
+			call:     send(sqs.SendMessageInput{MessageBody: new("b"), MessageAttributes: messageAttributes{"a": {DataType: new("String"), StringListValues: []string{"x"}}}}),
+			want:     Error{Code: UnsupportedOperation, InferredText: "Message attribute list values in SendMessage operation are not supported."},
+		},
+		{
+			name:     "LongWaitIsInvalidParameterValue",
+			evidence: recorded,
+			want:     Error{Code: InvalidParameterValue},
 			call: func(t *testing.T, e *Env, queue Queue) error {
 				return errorOf(e.SQS.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: &queue.URL, WaitTimeSeconds: 21}))
 			},
 		},
 		{
-			name: "LongTimeoutIsInvalidAttributeValue", evidence: recorded.And(AWSTest("sqs/visibility_timeout_out_of_range_rejected")),
+			name:     "LongTimeoutIsInvalidAttributeValue",
+			evidence: recorded.And(AWSTest("sqs/visibility_timeout_out_of_range_rejected")),
 			call: func(t *testing.T, e *Env, queue Queue) error {
 				return errorOf(e.SQS.SetQueueAttributes(t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: &queue.URL, Attributes: Attributes{"VisibilityTimeout": "99999"}}))
 			},
 			want: invalidQueueAttribute("VisibilityTimeout"),
 		},
 		{
-			name: "UnknownSourceIsResourceNotFound", evidence: SQSReference("ListMessageMoveTasks"),
+			name:     "UnknownSourceIsResourceNotFound",
+			evidence: SQSReference("ListMessageMoveTasks"),
 			call: func(t *testing.T, e *Env, _ Queue) error {
 				return errorOf(e.SQS.ListMessageMoveTasks(t.Context(), &sqs.ListMessageMoveTasksInput{SourceArn: new(e.MissingQueue().ARN)}))
 			},
 			want: Error{Code: ResourceNotFoundException, InferredText: "The resource that you specified for the SourceArn parameter doesn't exist."},
 		},
 		{
-			name: "EightWildcardsAreOverLimit", evidence: Inferred, local: true, want: tooManyActions,
+			name:     "EightWildcardsAreOverLimit",
+			evidence: Inferred,
+			local:    true,
+			want:     tooManyActions,
 			call: func(t *testing.T, e *Env, queue Queue) error {
 				return addPermission(t, e, queue, ownPermission(e, "l", slices.Repeat([]string{"*"}, 8)...))
 			},
 		},
 		{
-			name: "UnknownActionIsInvalidAction", evidence: recorded.And(queryErrors), local: true, want: Error{Code: InvalidAction},
+			name:     "UnknownActionIsInvalidAction",
+			evidence: recorded.And(queryErrors),
+			local:    true,
+			want:     Error{Code: InvalidAction},
 			call: func(t *testing.T, e *Env, queue Queue) error {
 				return e.RawSQS(t, "FooBar", request.Args{"QueueUrl": queue.URL}).Err()
 			},

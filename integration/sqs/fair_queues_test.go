@@ -167,7 +167,10 @@ func TestFairQueueGroupIDs(t *testing.T) {
 		queue := e.CreateQueue(t, nil)
 
 		_, err := e.SQS.SendMessage(t.Context(), &sqs.SendMessageInput{
-			QueueUrl: &queue.URL, MessageBody: new("rejected"), MessageGroupId: new("g"), MessageDeduplicationId: new("d"),
+			QueueUrl:               &queue.URL,
+			MessageBody:            new("rejected"),
+			MessageGroupId:         new("g"),
+			MessageDeduplicationId: new("d"),
 		})
 		e.WantError(t, err, invalidParameter("MessageDeduplicationId", "d", reasonWrongQueueType))
 

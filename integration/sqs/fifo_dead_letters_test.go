@@ -61,7 +61,9 @@ func TestFIFODeadLetters(t *testing.T) {
 		for i, message := range e.WantMessages(t, dlq, "same", "same") {
 			WantEqual(t, "MessageId", message.MessageId, failed[i].MessageId)
 			wantSystemAttributes(t, message, Attributes{
-				"MessageGroupId": "g", "MessageDeduplicationId": aws.ToString(message.MessageId), "DeadLetterQueueSourceArn": source.ARN,
+				"MessageGroupId":           "g",
+				"MessageDeduplicationId":   aws.ToString(message.MessageId),
+				"DeadLetterQueueSourceArn": source.ARN,
 			})
 		}
 	})

@@ -32,7 +32,11 @@ func TestDeduplicationScope(t *testing.T) {
 		attributes Attributes
 	}{
 		{name: "CoversOneGroupInHighThroughputMode", evidence: bothScopes, attributes: highThroughputMode},
-		{name: "CoversOneGroupWithoutHighThroughput", evidence: SQSReference("CreateQueue"), attributes: Attributes{"DeduplicationScope": "messageGroup"}},
+		{
+			name:       "CoversOneGroupWithoutHighThroughput",
+			evidence:   SQSReference("CreateQueue"),
+			attributes: Attributes{"DeduplicationScope": "messageGroup"},
+		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			queue := e.CreateFIFOQueue(t, tt.attributes)
@@ -50,7 +54,9 @@ func TestDeduplicationScope(t *testing.T) {
 
 	s.Portable("AppliesToContent", LocalStackRecording("sqs/test_sqs.py", "test_sqs_fifo_message_group_scope_no_throughput_setting").And(bothScopes), func(t *testing.T, e *Env) {
 		queue := e.CreateFIFOQueue(t, Attributes{
-			"DeduplicationScope": "messageGroup", "FifoThroughputLimit": "perMessageGroupId", "ContentBasedDeduplication": "true",
+			"DeduplicationScope":        "messageGroup",
+			"FifoThroughputLimit":       "perMessageGroupId",
+			"ContentBasedDeduplication": "true",
 		})
 		first := sendByContent(t, e, queue, "b", "g")
 
@@ -88,7 +94,8 @@ func TestDeduplicationScopeChange(t *testing.T) {
 		e.WantError(t, err, needsGroupScope)
 
 		out, err := e.SQS.GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{
-			QueueUrl: &queue.URL, AttributeNames: []types.QueueAttributeName{"DeduplicationScope", "FifoThroughputLimit"},
+			QueueUrl:       &queue.URL,
+			AttributeNames: []types.QueueAttributeName{"DeduplicationScope", "FifoThroughputLimit"},
 		})
 		e.WantSuccess(t, err)
 		WantEqual(t, "the queue's attributes", out.Attributes, highThroughputMode)
@@ -128,7 +135,13 @@ func TestDeduplicationScopeChange(t *testing.T) {
 		to        string
 		wantPerID int
 	}{
-		{name: "QueueScopeLastsBrieflyAfterChange", evidence: LocalStackRecording("sqs/test_sqs.py", "test_fifo_change_to_high_throughput_after_creation"), from: "queue", to: "messageGroup", wantPerID: 1},
+		{
+			name:      "QueueScopeLastsBrieflyAfterChange",
+			evidence:  LocalStackRecording("sqs/test_sqs.py", "test_fifo_change_to_high_throughput_after_creation"),
+			from:      "queue",
+			to:        "messageGroup",
+			wantPerID: 1,
+		},
 		{name: "GroupScopeLastsBrieflyAfterChange", evidence: Inferred, from: "messageGroup", to: "queue", wantPerID: 2},
 	} {
 		s.SimulatedTime().AlsoOnBinary().Local(tt.name, tt.evidence, func(t *testing.T, e *Env) {

@@ -72,13 +72,26 @@ func TestDeduplicationByID(t *testing.T) {
 		attributes      Attributes
 		deduplicationID *string
 	}{
-		{name: "DuplicateIDKeepsFirstAttributes", evidence: AWSTest("sqs/fifo_dedup_replay_pins_original_payload_then_fresh_id_advances"), deduplicationID: new("d")},
-		{name: "DuplicateContentKeepsFirstAttributes", evidence: AWSTest("sqs/fifo_content_based_dedup_ignores_attributes"), attributes: contentBased},
+		{
+			name:            "DuplicateIDKeepsFirstAttributes",
+			evidence:        AWSTest("sqs/fifo_dedup_replay_pins_original_payload_then_fresh_id_advances"),
+			deduplicationID: new("d"),
+		},
+		{
+			name:       "DuplicateContentKeepsFirstAttributes",
+			evidence:   AWSTest("sqs/fifo_content_based_dedup_ignores_attributes"),
+			attributes: contentBased,
+		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			queue := e.CreateFIFOQueue(t, tt.attributes)
 			blue := messageAttributes{"color": textAttribute("String", "blue")}
-			in := sqs.SendMessageInput{MessageBody: new("b"), MessageGroupId: new("g"), MessageDeduplicationId: tt.deduplicationID, MessageAttributes: blue}
+			in := sqs.SendMessageInput{
+				MessageBody:            new("b"),
+				MessageGroupId:         new("g"),
+				MessageDeduplicationId: tt.deduplicationID,
+				MessageAttributes:      blue,
+			}
 			first := e.SendWith(t, queue, in)
 
 			in.MessageAttributes = messageAttributes{
@@ -182,7 +195,8 @@ func TestDeduplicationByContent(t *testing.T) {
 		first := sendByContent(t, e, queue, "same", "g")
 
 		again := e.SendWith(t, queue, sqs.SendMessageInput{
-			MessageBody: new("same"), MessageGroupId: new("h"),
+			MessageBody:       new("same"),
+			MessageGroupId:    new("h"),
 			MessageAttributes: messageAttributes{"k": textAttribute("String", "v")},
 		})
 

@@ -151,8 +151,16 @@ func TestFIFOOrderBetweenGroups(t *testing.T) {
 		evidence Evidence
 		seconds  int32
 	}{
-		{name: "MovesReleasedGroupToBack", evidence: LocalStackRecording("sqs/test_sqs.py", "test_fifo_message_group_visibility_after_terminate_visibility_timeout"), seconds: 0},
-		{name: "MovesGroupToBackAfterShortenedTimeout", evidence: LocalStackRecording("sqs/test_sqs.py", "test_fifo_message_group_visibility_after_change_message_visibility"), seconds: 1},
+		{
+			name:     "MovesReleasedGroupToBack",
+			evidence: LocalStackRecording("sqs/test_sqs.py", "test_fifo_message_group_visibility_after_terminate_visibility_timeout"),
+			seconds:  0,
+		},
+		{
+			name:     "MovesGroupToBackAfterShortenedTimeout",
+			evidence: LocalStackRecording("sqs/test_sqs.py", "test_fifo_message_group_visibility_after_change_message_visibility"),
+			seconds:  1,
+		},
 	} {
 		s.SimulatedTime().Local(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			queue := e.CreateFIFOQueue(t, hideForAnHour)

@@ -116,7 +116,10 @@ func TestFIFOSendAfterRejection(t *testing.T) {
 			sendInGroups(t, e, queue, "a-1", "b-1", "a-2")
 
 			_, err := e.SQS.SendMessage(t.Context(), &sqs.SendMessageInput{
-				QueueUrl: &queue.URL, MessageBody: new("rejected"), MessageGroupId: tt.group, MessageDeduplicationId: tt.deduplicationID,
+				QueueUrl:               &queue.URL,
+				MessageBody:            new("rejected"),
+				MessageGroupId:         tt.group,
+				MessageDeduplicationId: tt.deduplicationID,
 			})
 			e.WantError(t, err, tt.want)
 			e.WantCounts(t, queue, Counts{Visible: 3})

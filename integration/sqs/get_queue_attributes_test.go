@@ -35,22 +35,52 @@ func TestGetQueueAttributesSelection(t *testing.T) {
 		{name: "ReturnsNothingWithoutNames", evidence: SQSReference("GetQueueAttributes"), bug: BugAttributeSelection},
 		{name: "ReturnsNothingForEmptyList", evidence: emptyCollections, requested: names{}},
 		{
-			name: "OmitsUnsetAttributes", evidence: Inferred,
+			name:      "OmitsUnsetAttributes",
+			evidence:  Inferred,
 			requested: names{"Policy", "RedrivePolicy", "RedriveAllowPolicy", "KmsMasterKeyId", "KmsDataKeyReusePeriodSeconds"},
 		},
 		{
-			name: "OmitsFIFOAttributesOfStandardQueue", evidence: Inferred,
+			name:      "OmitsFIFOAttributesOfStandardQueue",
+			evidence:  Inferred,
 			requested: names{"FifoQueue", "ContentBasedDeduplication", "DeduplicationScope", "FifoThroughputLimit"},
 		},
-		{name: "ReturnsOneAttribute", evidence: localStackTest("test_get_queue_attributes_with_query_args"), requested: names{"QueueArn"}, want: []string{"QueueArn"}},
 		{
-			name: "ReturnsTwoAttributes", evidence: AWSTest("sqs/concurrent_create_queue_same_name_converges_to_one_queue"),
-			requested: names{"DelaySeconds", "VisibilityTimeout"}, want: []string{"DelaySeconds", "VisibilityTimeout"},
+			name:      "ReturnsOneAttribute",
+			evidence:  localStackTest("test_get_queue_attributes_with_query_args"),
+			requested: names{"QueueArn"},
+			want:      []string{"QueueArn"},
 		},
-		{name: "IgnoresRepeatedName", evidence: Inferred, requested: names{"DelaySeconds", "DelaySeconds"}, want: []string{"DelaySeconds"}},
-		{name: "OmitsOnlyUnsetAttribute", evidence: Inferred, requested: names{"Policy", "DelaySeconds"}, want: []string{"DelaySeconds"}},
-		{name: "ReturnsAll", evidence: localStackTest("test_set_queue_attributes_default_values"), requested: names{"All"}, want: standardQueueAttributes},
-		{name: "ReturnsAllBesideOtherName", evidence: Inferred, bug: BugDecoding, requested: names{"All", "QueueArn"}, want: standardQueueAttributes},
+		{
+			name:      "ReturnsTwoAttributes",
+			evidence:  AWSTest("sqs/concurrent_create_queue_same_name_converges_to_one_queue"),
+			requested: names{"DelaySeconds", "VisibilityTimeout"},
+			want:      []string{"DelaySeconds", "VisibilityTimeout"},
+		},
+		{
+			name:      "IgnoresRepeatedName",
+			evidence:  Inferred,
+			requested: names{"DelaySeconds", "DelaySeconds"},
+			want:      []string{"DelaySeconds"},
+		},
+		{
+			name:      "OmitsOnlyUnsetAttribute",
+			evidence:  Inferred,
+			requested: names{"Policy", "DelaySeconds"},
+			want:      []string{"DelaySeconds"},
+		},
+		{
+			name:      "ReturnsAll",
+			evidence:  localStackTest("test_set_queue_attributes_default_values"),
+			requested: names{"All"},
+			want:      standardQueueAttributes,
+		},
+		{
+			name:      "ReturnsAllBesideOtherName",
+			evidence:  Inferred,
+			bug:       BugDecoding,
+			requested: names{"All", "QueueArn"},
+			want:      standardQueueAttributes,
+		},
 	} {
 		s.BugReport(tt.bug).Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			queue := e.CreateQueue(t, nil)
@@ -72,9 +102,10 @@ func TestGetQueueAttributesSelection(t *testing.T) {
 		wantUnknown string
 	}{
 		{
-			name:      "RejectsUnknownName",
-			evidence:  AWSTest("sqs/get_queue_attributes_invalid_attribute_name", "sqs/get_queue_attributes_invalid_attribute_name_rejected"),
-			requested: names{"Foobar"}, wantUnknown: "Foobar",
+			name:        "RejectsUnknownName",
+			evidence:    AWSTest("sqs/get_queue_attributes_invalid_attribute_name", "sqs/get_queue_attributes_invalid_attribute_name_rejected"),
+			requested:   names{"Foobar"},
+			wantUnknown: "Foobar",
 		},
 		{name: "RejectsLowerCaseAll", evidence: Inferred, requested: names{"all"}, wantUnknown: "all"},
 		{name: "RejectsUnknownNameBesideAll", evidence: Inferred, requested: names{"All", "Foobar"}, wantUnknown: "Foobar"},
@@ -118,7 +149,10 @@ func TestGetQueueAttributesValues(t *testing.T) {
 	fifoDefaults := localStackTest("test_fifo_set_content_based_deduplication_strategy")
 	s.SimulatedTime().BugReport(BugQueueAttributes).Portable("ReturnsDefaultsOfFIFOQueue", fifoDefaults, func(t *testing.T, e *Env) {
 		wantDefaultAttributes(t, e, e.CreateFIFOQueue(t, nil), Attributes{
-			"FifoQueue": "true", "ContentBasedDeduplication": "false", "DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue",
+			"FifoQueue":                 "true",
+			"ContentBasedDeduplication": "false",
+			"DeduplicationScope":        "queue",
+			"FifoThroughputLimit":       "perQueue",
 		})
 	})
 
@@ -146,9 +180,15 @@ func TestGetQueueAttributesValues(t *testing.T) {
 
 	s.BugReport(BugQueueAttributes).Portable("ReturnsEveryKindOfAttribute", Inferred, func(t *testing.T, e *Env) {
 		standard := Attributes{
-			"VisibilityTimeout": "69", "DelaySeconds": "5", "ReceiveMessageWaitTimeSeconds": "1", "MessageRetentionPeriod": "604800", "MaximumMessageSize": "2048",
-			"KmsMasterKeyId": "k", "KmsDataKeyReusePeriodSeconds": "60",
-			"RedrivePolicy": RedrivePolicy(e.CreateQueue(t, nil), 7), "RedriveAllowPolicy": `{"redrivePermission":"denyAll"}`,
+			"VisibilityTimeout":             "69",
+			"DelaySeconds":                  "5",
+			"ReceiveMessageWaitTimeSeconds": "1",
+			"MessageRetentionPeriod":        "604800",
+			"MaximumMessageSize":            "2048",
+			"KmsMasterKeyId":                "k",
+			"KmsDataKeyReusePeriodSeconds":  "60",
+			"RedrivePolicy":                 RedrivePolicy(e.CreateQueue(t, nil), 7),
+			"RedriveAllowPolicy":            `{"redrivePermission":"denyAll"}`,
 		}
 		e.WantQueueAttributes(t, e.CreateQueue(t, standard), standard)
 
@@ -172,9 +212,16 @@ func wantDefaultAttributes(t *testing.T, e *Env, queue Queue, extra Attributes) 
 	got := e.QueueAttributes(t, queue)
 
 	want := Attributes{
-		"ApproximateNumberOfMessages": "0", "ApproximateNumberOfMessagesDelayed": "0", "ApproximateNumberOfMessagesNotVisible": "0",
-		"DelaySeconds": "0", "MaximumMessageSize": "1048576", "MessageRetentionPeriod": "345600", "ReceiveMessageWaitTimeSeconds": "0",
-		"QueueArn": e.ARN("sqs", queue.Name), "SqsManagedSseEnabled": "true", "VisibilityTimeout": "30",
+		"ApproximateNumberOfMessages":           "0",
+		"ApproximateNumberOfMessagesDelayed":    "0",
+		"ApproximateNumberOfMessagesNotVisible": "0",
+		"DelaySeconds":                          "0",
+		"MaximumMessageSize":                    "1048576",
+		"MessageRetentionPeriod":                "345600",
+		"ReceiveMessageWaitTimeSeconds":         "0",
+		"QueueArn":                              e.ARN("sqs", queue.Name),
+		"SqsManagedSseEnabled":                  "true",
+		"VisibilityTimeout":                     "30",
 	}
 	maps.Copy(want, extra)
 

@@ -122,7 +122,9 @@ func wantNext(t *testing.T, e *Env, queue Queue, bodies ...string) []types.Messa
 func receiveUpTo(t *testing.T, e *Env, queue Queue, limit, waitSeconds int32) []types.Message {
 	t.Helper()
 	out, err := e.SQS.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{
-		QueueUrl: &queue.URL, MaxNumberOfMessages: limit, WaitTimeSeconds: waitSeconds,
+		QueueUrl:                    &queue.URL,
+		MaxNumberOfMessages:         limit,
+		WaitTimeSeconds:             waitSeconds,
 		MessageSystemAttributeNames: []types.MessageSystemAttributeName{"All"},
 	})
 	e.WantSuccess(t, err)

@@ -133,7 +133,9 @@ func wantLongPollToTake(t *testing.T, e *Env, queue Queue, want time.Duration) t
 
 	start := time.Now()
 	messages := e.ReceiveWith(t, queue, 1, sqs.ReceiveMessageInput{
-		WaitTimeSeconds: 20, MaxNumberOfMessages: 10, MessageSystemAttributeNames: systemAttributeNames{"All"},
+		WaitTimeSeconds:             20,
+		MaxNumberOfMessages:         10,
+		MessageSystemAttributeNames: systemAttributeNames{"All"},
 	})
 	e.WantElapsed(t, start, want)
 	return messages[0]

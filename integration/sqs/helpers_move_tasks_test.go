@@ -109,8 +109,11 @@ func wantMoved(t *testing.T, e *Env, dlq Queue, n int64, in sqs.StartMessageMove
 	}
 
 	wantMoveTask(t, e, dlq, moveTask{
-		Status: new("COMPLETED"), DestinationArn: in.DestinationArn, MaxNumberOfMessagesPerSecond: in.MaxNumberOfMessagesPerSecond,
-		ApproximateNumberOfMessagesMoved: n, ApproximateNumberOfMessagesToMove: &n,
+		Status:                            new("COMPLETED"),
+		DestinationArn:                    in.DestinationArn,
+		MaxNumberOfMessagesPerSecond:      in.MaxNumberOfMessagesPerSecond,
+		ApproximateNumberOfMessagesMoved:  n,
+		ApproximateNumberOfMessagesToMove: &n,
 	})
 }
 

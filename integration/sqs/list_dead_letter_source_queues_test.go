@@ -66,8 +66,20 @@ func TestListDeadLetterSourceQueues(t *testing.T) {
 		maxResults int32
 		wantSizes  []int
 	}{
-		{name: "ReturnsNoTokenAfterFullLastPage", evidence: AWSTest("sqs/list_dead_letter_source_queues_paginates"), sources: 3, maxResults: 1, wantSizes: []int{1, 1, 1}},
-		{name: "AcceptsMaxResultsOf1000", evidence: AWSTest("sqs/list_dead_letter_source_queues_paginates"), sources: 3, maxResults: 1000, wantSizes: []int{3}},
+		{
+			name:       "ReturnsNoTokenAfterFullLastPage",
+			evidence:   AWSTest("sqs/list_dead_letter_source_queues_paginates"),
+			sources:    3,
+			maxResults: 1,
+			wantSizes:  []int{1, 1, 1},
+		},
+		{
+			name:       "AcceptsMaxResultsOf1000",
+			evidence:   AWSTest("sqs/list_dead_letter_source_queues_paginates"),
+			sources:    3,
+			maxResults: 1000,
+			wantSizes:  []int{3},
+		},
 		{name: "ReturnsRemainderInLastPage", evidence: SQSReference(action), sources: 5, maxResults: 2, wantSizes: []int{2, 2, 1}},
 	} {
 		s.AlsoOnBinary().Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
@@ -150,7 +162,13 @@ func TestListDeadLetterSourceQueues(t *testing.T) {
 	}{
 		{name: "RejectsMaxResultsOver1000", evidence: SQSReference(action), maxResults: 1001, wantText: outOfRange},
 		{name: "RejectsNegativeMaxResults", evidence: SQSReference(action), maxResults: -1, wantText: outOfRange},
-		{name: "RejectsUnknownToken", evidence: Inferred, maxResults: 1, token: new("garbage"), wantText: "Invalid or expired next token."},
+		{
+			name:       "RejectsUnknownToken",
+			evidence:   Inferred,
+			maxResults: 1,
+			token:      new("garbage"),
+			wantText:   "Invalid or expired next token.",
+		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			dlq := e.CreateQueue(t, nil)

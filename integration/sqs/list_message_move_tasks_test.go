@@ -34,9 +34,14 @@ func TestListMessageMoveTasks(t *testing.T) {
 		destination := e.CreateQueue(t, nil)
 		handle := startMoveTask(t, e, sqs.StartMessageMoveTaskInput{SourceArn: &dlq.ARN, DestinationArn: &destination.ARN, MaxNumberOfMessagesPerSecond: onePerSecond})
 		want := moveTask{
-			TaskHandle: &handle, Status: new("RUNNING"), StartedTimestamp: time.Now().UnixMilli(),
-			SourceArn: &dlq.ARN, DestinationArn: &destination.ARN, MaxNumberOfMessagesPerSecond: onePerSecond,
-			ApproximateNumberOfMessagesMoved: 1, ApproximateNumberOfMessagesToMove: new(int64(4)),
+			TaskHandle:                        &handle,
+			Status:                            new("RUNNING"),
+			StartedTimestamp:                  time.Now().UnixMilli(),
+			SourceArn:                         &dlq.ARN,
+			DestinationArn:                    &destination.ARN,
+			MaxNumberOfMessagesPerSecond:      onePerSecond,
+			ApproximateNumberOfMessagesMoved:  1,
+			ApproximateNumberOfMessagesToMove: new(int64(4)),
 		}
 		WantEqual(t, "TaskHandle", listMoveTasks(t, e, dlq)[0].TaskHandle, &handle)
 

@@ -198,7 +198,13 @@ func TestListQueuesPagination(t *testing.T) {
 	}{
 		{name: "RejectsMaxResultsOver1000", evidence: badInput, maxResults: 1001, wantText: outOfRange},
 		{name: "RejectsNegativeMaxResults", evidence: SQSReference("ListQueues"), maxResults: -1, wantText: outOfRange},
-		{name: "RejectsForgedToken", evidence: badInput, maxResults: 1, token: new("garbage"), wantText: "Invalid or expired next token."},
+		{
+			name:       "RejectsForgedToken",
+			evidence:   badInput,
+			maxResults: 1,
+			token:      new("garbage"),
+			wantText:   "Invalid or expired next token.",
+		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			e.CreateQueue(t, nil)

@@ -82,7 +82,12 @@ func TestPollDuration(t *testing.T) {
 	}{
 		{name: "ShortPollReturnsAtOnce", evidence: AWSTest("sqs/short_poll_returns_immediately"), queueWait: "0", requestWait: 0},
 		{name: "LongPollWaitsOnEmptyQueue", evidence: AWSTest("sqs/long_poll_blocks_on_empty"), queueWait: "0", requestWait: 2},
-		{name: "ZeroOverridesQueue", evidence: AWSTest("sqs/receive_wait_time_zero_overrides_queue_default"), queueWait: "20", requestWait: 0},
+		{
+			name:        "ZeroOverridesQueue",
+			evidence:    AWSTest("sqs/receive_wait_time_zero_overrides_queue_default"),
+			queueWait:   "20",
+			requestWait: 0,
+		},
 		{name: "ShorterWaitOverridesQueue", evidence: SQSReference("ReceiveMessage"), queueWait: "3", requestWait: 1},
 		{name: "LongestWaitOverridesQueue", evidence: SQSReference("ReceiveMessage"), queueWait: "3", requestWait: 20},
 	} {

@@ -138,7 +138,12 @@ func TestMessageAttributeValidation(t *testing.T) {
 			evidence: metadataGuide,
 			text:     "The message (user) attribute 'a' must contain a non-empty message attribute value.",
 		},
-		{name: "RejectsMissingType", evidence: metadataGuide, value: types.MessageAttributeValue{StringValue: new("x")}, text: textNoType},
+		{
+			name:     "RejectsMissingType",
+			evidence: metadataGuide,
+			value:    types.MessageAttributeValue{StringValue: new("x")},
+			text:     textNoType,
+		},
 		{name: "RejectsEmptyType", evidence: metadataGuide, value: textAttribute("", "x"), text: textNoType},
 		{name: "RejectsUnknownType", evidence: typeRules, value: textAttribute("Text", "x"), text: textUnknownAttributeType},
 		{name: "RejectsLowercaseType", evidence: metadataGuide, value: textAttribute("string", "x"), text: textUnknownAttributeType},
@@ -150,7 +155,12 @@ func TestMessageAttributeValidation(t *testing.T) {
 			value:    textAttribute("Number."+strings.Repeat("x", 250), "1"),
 			text:     textLongType,
 		},
-		{name: "RejectsLabelOf256Bytes", evidence: metadataGuide, value: textAttribute("Number."+strings.Repeat("x", 256), "1"), text: textLongType},
+		{
+			name:     "RejectsLabelOf256Bytes",
+			evidence: metadataGuide,
+			value:    textAttribute("Number."+strings.Repeat("x", 256), "1"),
+			text:     textLongType,
+		},
 		{
 			name:     "RejectsEmptyString",
 			evidence: AWSTest("sqs/empty_vs_absent_message_attribute_preserved"),
@@ -188,16 +198,36 @@ func TestMessageAttributeValidation(t *testing.T) {
 			value:    types.MessageAttributeValue{DataType: new("String"), StringValue: new("x"), BinaryValue: []byte{0}},
 			text:     "Message (user) attribute 'a' must have a single value.",
 		},
-		{name: "RejectsBytesForString", evidence: fieldRules, value: binaryAttribute("String", 0), text: textWrongField("String", "String")},
-		{name: "RejectsBytesForNumber", evidence: fieldRules, value: binaryAttribute("Number", '1'), text: textWrongField("Number", "String")},
-		{name: "RejectsTextForBinary", evidence: fieldRules, value: textAttribute("Binary", "x"), text: textWrongField("Binary", "Binary")},
+		{
+			name:     "RejectsBytesForString",
+			evidence: fieldRules,
+			value:    binaryAttribute("String", 0),
+			text:     textWrongField("String", "String"),
+		},
+		{
+			name:     "RejectsBytesForNumber",
+			evidence: fieldRules,
+			value:    binaryAttribute("Number", '1'),
+			text:     textWrongField("Number", "String"),
+		},
+		{
+			name:     "RejectsTextForBinary",
+			evidence: fieldRules,
+			value:    textAttribute("Binary", "x"),
+			text:     textWrongField("Binary", "Binary"),
+		},
 		{
 			name:     "RejectsBytesForLabeledString",
 			evidence: labelRules,
 			value:    binaryAttribute("String.json", 'x'),
 			text:     textWrongField("String", "String"),
 		},
-		{name: "RejectsTextForLabeledBinary", evidence: labelRules, value: textAttribute("Binary.png", "x"), text: textWrongField("Binary", "Binary")},
+		{
+			name:     "RejectsTextForLabeledBinary",
+			evidence: labelRules,
+			value:    textAttribute("Binary.png", "x"),
+			text:     textWrongField("Binary", "Binary"),
+		},
 		{
 			name:     "RejectsControlCharactersInValue",
 			evidence: LocalStackRecording("sqs/test_sqs.py", "test_invalid_string_attributes_cause_invalid_parameter_value_error"),
@@ -252,7 +282,9 @@ func TestNumberAttributes(t *testing.T) {
 			queue := e.CreateQueue(t, nil)
 
 			_, err := e.SQS.SendMessage(t.Context(), &sqs.SendMessageInput{
-				QueueUrl: &queue.URL, MessageBody: new("b"), MessageAttributes: messageAttributes{"a": textAttribute("Number", tt.number)},
+				QueueUrl:          &queue.URL,
+				MessageBody:       new("b"),
+				MessageAttributes: messageAttributes{"a": textAttribute("Number", tt.number)},
 			})
 			e.WantSuccess(t, err)
 		})

@@ -48,7 +48,11 @@ func TestMessageAttributeValues(t *testing.T) {
 		value    types.MessageAttributeValue
 	}{
 		{name: "KeepsString", evidence: AWSTest("sqs/message_attributes_roundtrip"), value: textAttribute("String", "v")},
-		{name: "KeepsUnicodeString", evidence: AWSTest("sqs/message_attributes_roundtrip"), value: textAttribute("String", "a ñ € 語 🚀")},
+		{
+			name:     "KeepsUnicodeString",
+			evidence: AWSTest("sqs/message_attributes_roundtrip"),
+			value:    textAttribute("String", "a ñ € 語 🚀"),
+		},
 		{
 			name:     "KeepsStringWithLabel",
 			evidence: AWSTest("sqs/custom_type_message_attribute_value_errors_use_different_type_names"),
@@ -70,7 +74,11 @@ func TestMessageAttributeValues(t *testing.T) {
 			value:    textAttribute("Number", "230.000000000000000001"),
 		},
 		{name: "KeepsBinary", evidence: AWSTest("sqs/binary_message_attribute"), value: binaryAttribute("Binary", 0, 0xff, 0x10, 0x80)},
-		{name: "KeepsEveryByteValue", evidence: AWSTest("sqs/binary_message_attribute"), value: binaryAttribute("Binary", everyByte...)},
+		{
+			name:     "KeepsEveryByteValue",
+			evidence: AWSTest("sqs/binary_message_attribute"),
+			value:    binaryAttribute("Binary", everyByte...),
+		},
 		{name: "KeepsBinaryWithLabel", evidence: validValues, value: binaryAttribute("Binary.png", 0x89, 'P', 'N', 'G', '\r', '\n')},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
@@ -145,14 +153,25 @@ func TestSeveralMessageAttributes(t *testing.T) {
 			evidence:   AWSTest("sqs/message_attribute_names_differing_only_in_case_are_distinct"),
 			attributes: messageAttributes{"id": textAttribute("String", "1"), "Id": textAttribute("String", "2"), "ID": textAttribute("String", "3")},
 		},
-		{name: "KeepsTenAttributes", evidence: AWSTest("sqs/more_than_ten_message_attributes_rejected"), attributes: numberedAttributes(10)},
+		{
+			name:       "KeepsTenAttributes",
+			evidence:   AWSTest("sqs/more_than_ten_message_attributes_rejected"),
+			attributes: numberedAttributes(10),
+		},
 		{
 			name:     "KeepsTenAttributesOfMixedTypes",
 			evidence: Inferred,
 			attributes: messageAttributes{
-				"A.b-c_1": textAttribute("String", "1"), "a2": textAttribute("Number", "2"), "a3": binaryAttribute("Binary", 3),
-				"a4": textAttribute("String.x", "4"), "a5": textAttribute("Number.int", "5"), "a6": binaryAttribute("Binary.y", 6),
-				"a7": textAttribute("String", " "), "a8": textAttribute("Number", "-8.8"), "Z": textAttribute("String", "9"), "a": textAttribute("String", "10"),
+				"A.b-c_1": textAttribute("String", "1"),
+				"a2":      textAttribute("Number", "2"),
+				"a3":      binaryAttribute("Binary", 3),
+				"a4":      textAttribute("String.x", "4"),
+				"a5":      textAttribute("Number.int", "5"),
+				"a6":      binaryAttribute("Binary.y", 6),
+				"a7":      textAttribute("String", " "),
+				"a8":      textAttribute("Number", "-8.8"),
+				"Z":       textAttribute("String", "9"),
+				"a":       textAttribute("String", "10"),
 			},
 			bug: BugMessageAttributes,
 		},

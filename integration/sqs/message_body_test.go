@@ -95,7 +95,11 @@ func TestMessageBody(t *testing.T) {
 		{name: "KeepsEndOfCDATA", evidence: allowedCharacters, body: "]]>"},
 		{name: "KeepsCDATADelimiters", evidence: allowedCharacters, body: "]]><![CDATA["},
 		{name: "KeepsXMLDocument", evidence: allowedCharacters, body: `<?xml version="1.0"?><x y="1">&amp;&#13;</x>`},
-		{name: "KeepsXMLEncodingDeclaration", evidence: allowedCharacters, body: `<?xml version="1.0" encoding="UTF-8"?><a b="c">&amp;</a>`},
+		{
+			name:     "KeepsXMLEncodingDeclaration",
+			evidence: allowedCharacters,
+			body:     `<?xml version="1.0" encoding="UTF-8"?><a b="c">&amp;</a>`,
+		},
 		{name: "KeepsHTMLEntities", evidence: allowedCharacters, body: "&lt;&#xD;&nbsp;<script>"},
 		{name: "KeepsJSONDocument", evidence: allowedCharacters, body: `{"a":[1,2,"\u00e9"],"b":"c\\d\/"}`},
 		{name: "KeepsTruncatedJSON", evidence: allowedCharacters, body: `{"a":`},
@@ -209,10 +213,13 @@ func TestMessageBodyEscapes(t *testing.T) {
 	s.Action("SendMessageBatch").Only(JSON).Portable("LoneSurrogateFailsAlone", Inferred, func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 
-		response := e.RawSQS(t, "SendMessageBatch", request.Args{"QueueUrl": queue.URL, "Entries": []request.Args{
-			{"Id": "invalid", "MessageBody": json.RawMessage(`"\ud800"`)},
-			{"Id": "valid", "MessageBody": "b"},
-		}})
+		response := e.RawSQS(t, "SendMessageBatch", request.Args{
+			"QueueUrl": queue.URL,
+			"Entries": []request.Args{
+				{"Id": "invalid", "MessageBody": json.RawMessage(`"\ud800"`)},
+				{"Id": "valid", "MessageBody": "b"},
+			},
+		})
 		e.WantSuccess(t, response.Err())
 
 		var out sqs.SendMessageBatchOutput

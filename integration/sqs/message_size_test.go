@@ -42,7 +42,11 @@ func TestMessageSize(t *testing.T) {
 			input:    sqs.SendMessageInput{MessageBody: new(bodyOfSize(1024))},
 			bug:      BugLimits,
 		},
-		{name: "CountsBytesOfTwoByteCharacters", evidence: countsBytes, input: sqs.SendMessageInput{MessageBody: new(strings.Repeat("é", 512))}},
+		{
+			name:     "CountsBytesOfTwoByteCharacters",
+			evidence: countsBytes,
+			input:    sqs.SendMessageInput{MessageBody: new(strings.Repeat("é", 512))},
+		},
 		{
 			name:     "CountsBytesOfFourByteCharacters",
 			evidence: SQSReference("SetQueueAttributes"),
@@ -77,7 +81,11 @@ func TestMessageSize(t *testing.T) {
 			name:     "ExcludesDeduplicationID",
 			evidence: Inferred,
 			fifo:     true,
-			input:    sqs.SendMessageInput{MessageBody: new(bodyOfSize(1024)), MessageGroupId: new("g"), MessageDeduplicationId: new(strings.Repeat("d", 128))},
+			input: sqs.SendMessageInput{
+				MessageBody:            new(bodyOfSize(1024)),
+				MessageGroupId:         new("g"),
+				MessageDeduplicationId: new(strings.Repeat("d", 128)),
+			},
 		},
 	} {
 		s.AlsoOnBinary().BugReport(tt.bug).Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
@@ -251,7 +259,12 @@ func TestBatchSize(t *testing.T) {
 			queueLimit: mebibyte,
 			bodies:     []string{bodyOfSize(mebibyte / 3), bodyOfSize(mebibyte / 3)},
 		},
-		{name: "AcceptsTotalOfTwiceTheQueueLimit", evidence: queueLimit, queueLimit: 1024, bodies: []string{bodyOfSize(1024), bodyOfSize(1024)}},
+		{
+			name:       "AcceptsTotalOfTwiceTheQueueLimit",
+			evidence:   queueLimit,
+			queueLimit: 1024,
+			bodies:     []string{bodyOfSize(1024), bodyOfSize(1024)},
+		},
 		{
 			name:       "AcceptsTotalOneByteOverQueueLimit",
 			evidence:   LocalStackRecording("sqs/test_sqs.py", "test_send_message_batch_with_oversized_contents_with_updated_maximum_message_size"),
@@ -262,10 +275,13 @@ func TestBatchSize(t *testing.T) {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			queue := e.CreateQueue(t, Attributes{"MaximumMessageSize": strconv.Itoa(tt.queueLimit)})
 
-			out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-				{Id: new("a"), MessageBody: &tt.bodies[0]},
-				{Id: new("b"), MessageBody: &tt.bodies[1]},
-			}})
+			out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+				QueueUrl: &queue.URL,
+				Entries: []types.SendMessageBatchRequestEntry{
+					{Id: new("a"), MessageBody: &tt.bodies[0]},
+					{Id: new("b"), MessageBody: &tt.bodies[1]},
+				},
+			})
 			e.WantSuccess(t, err)
 
 			wantBatchResult(t, e, out, []string{"a", "b"})
@@ -276,9 +292,12 @@ func TestBatchSize(t *testing.T) {
 	s.Portable("AcceptsAttributeOf512KiB", AWSTest("sqs/batch_total_size_counts_message_attributes_not_only_bodies"), func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("a"), MessageBody: new("b"), MessageAttributes: messageAttributes{"a": textAttribute("String", half)}},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("a"), MessageBody: new("b"), MessageAttributes: messageAttributes{"a": textAttribute("String", half)}},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantBatchResult(t, e, out, []string{"a"})
@@ -288,10 +307,13 @@ func TestBatchSize(t *testing.T) {
 	s.Portable("EntryOverQueueLimitFailsAlone", queueLimit, func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, Attributes{"MaximumMessageSize": "1024"})
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("a"), MessageBody: new(bodyOfSize(1024))},
-			{Id: new("b"), MessageBody: new(bodyOfSize(1025))},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("a"), MessageBody: new(bodyOfSize(1024))},
+				{Id: new("b"), MessageBody: new(bodyOfSize(1025))},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		tooLong := Error{Code: InvalidParameterValue, Text: "One or more parameters cannot be validated. Reason: Message must be shorter than 1024 bytes."}

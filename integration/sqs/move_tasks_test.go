@@ -40,8 +40,10 @@ func TestMoveTaskDestinations(t *testing.T) {
 		startMoveTask(t, e, sqs.StartMessageMoveTaskInput{SourceArn: &dlq.ARN, DestinationArn: &source.ARN})
 
 		wantMoveTask(t, e, dlq, moveTask{
-			Status: new("COMPLETED"), DestinationArn: &source.ARN,
-			ApproximateNumberOfMessagesMoved: 2, ApproximateNumberOfMessagesToMove: new(int64(2)),
+			Status:                            new("COMPLETED"),
+			DestinationArn:                    &source.ARN,
+			ApproximateNumberOfMessagesMoved:  2,
+			ApproximateNumberOfMessagesToMove: new(int64(2)),
 		})
 		e.WantCounts(t, dlq, Counts{})
 		e.WantMessages(t, source, "1", "2")
@@ -102,8 +104,10 @@ func TestMoveTaskDestinations(t *testing.T) {
 		startMoveTask(t, e, sqs.StartMessageMoveTaskInput{SourceArn: &dlq.ARN})
 
 		wantMoveTask(t, e, dlq, moveTask{
-			Status: new("FAILED"), FailureReason: new("CouldNotDetermineMessageSource"),
-			ApproximateNumberOfMessagesMoved: 4, ApproximateNumberOfMessagesToMove: new(int64(5)),
+			Status:                            new("FAILED"),
+			FailureReason:                     new("CouldNotDetermineMessageSource"),
+			ApproximateNumberOfMessagesMoved:  4,
+			ApproximateNumberOfMessagesToMove: new(int64(5)),
 		})
 		e.WantMessages(t, a, "a-1", "a-2")
 		e.WantMessages(t, b, "b-1", "b-2")
@@ -123,8 +127,12 @@ func TestMoveTaskDestinations(t *testing.T) {
 
 		WantEqual(t, "Status", listMoveTasks(t, e, dlq)[0].Status, new("FAILED"))
 		wantMoveTask(t, e, dlq, moveTask{
-			Status: new("FAILED"), FailureReason: new(NonExistentQueue), DestinationArn: &destination.ARN, MaxNumberOfMessagesPerSecond: onePerSecond,
-			ApproximateNumberOfMessagesMoved: 2, ApproximateNumberOfMessagesToMove: new(int64(4)),
+			Status:                            new("FAILED"),
+			FailureReason:                     new(NonExistentQueue),
+			DestinationArn:                    &destination.ARN,
+			MaxNumberOfMessagesPerSecond:      onePerSecond,
+			ApproximateNumberOfMessagesMoved:  2,
+			ApproximateNumberOfMessagesToMove: new(int64(4)),
 		})
 		e.WantMessages(t, dlq, "3", "4")
 	})
@@ -327,8 +335,10 @@ func TestMoveTaskFIFO(t *testing.T) {
 
 		e.Release(t, dlq, held...)
 		wantMoveTask(t, e, dlq, moveTask{
-			Status: new("COMPLETED"), DestinationArn: &destination.ARN,
-			ApproximateNumberOfMessagesMoved: 4, ApproximateNumberOfMessagesToMove: new(int64(4)),
+			Status:                            new("COMPLETED"),
+			DestinationArn:                    &destination.ARN,
+			ApproximateNumberOfMessagesMoved:  4,
+			ApproximateNumberOfMessagesToMove: new(int64(4)),
 		})
 		e.WantCounts(t, dlq, Counts{})
 		e.WantMessages(t, destination, "b-1", "b-2", "a-1", "a-2")

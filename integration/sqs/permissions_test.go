@@ -87,9 +87,15 @@ func TestAddPermission(t *testing.T) {
 	}
 
 	for action, evidence := range map[string]Evidence{
-		"*": wildcard, "SendMessage": wildcard, "ReceiveMessage": permissionLifecycle,
-		"ChangeMessageVisibility": sevenActions, "DeleteMessage": sevenActions, "GetQueueAttributes": sevenActions,
-		"GetQueueUrl": sevenActions, "PurgeQueue": sevenActions, "ListDeadLetterSourceQueues": Inferred,
+		"*":                          wildcard,
+		"SendMessage":                wildcard,
+		"ReceiveMessage":             permissionLifecycle,
+		"ChangeMessageVisibility":    sevenActions,
+		"DeleteMessage":              sevenActions,
+		"GetQueueAttributes":         sevenActions,
+		"GetQueueUrl":                sevenActions,
+		"PurgeQueue":                 sevenActions,
+		"ListDeadLetterSourceQueues": Inferred,
 	} {
 		s.Local("Grants"+strings.Replace(action, "*", "Everything", 1), evidence, func(t *testing.T, e *Env) {
 			wantGranted(t, e, permission{label: "l", accounts: []string{"111111111111"}, actions: []string{action}})
@@ -191,35 +197,73 @@ func TestAddPermissionValidation(t *testing.T) {
 	}
 	tests := []rejection{
 		{name: "RejectsMissingLabel", evidence: Inferred, accounts: accounts, actions: actions, want: missing("Label")},
-		{name: "RejectsSpaceInLabel", evidence: page, label: new("a b"), accounts: accounts, actions: actions, want: Error{Code: InvalidParameterValue}},
 		{
-			name: "RejectsLabelOver80Characters", evidence: page,
-			label: new(strings.Repeat("l", 81)), accounts: accounts, actions: actions, want: Error{Code: InvalidParameterValue},
+			name:     "RejectsSpaceInLabel",
+			evidence: page,
+			label:    new("a b"),
+			accounts: accounts,
+			actions:  actions,
+			want:     Error{Code: InvalidParameterValue},
+		},
+		{
+			name:     "RejectsLabelOver80Characters",
+			evidence: page,
+			label:    new(strings.Repeat("l", 81)),
+			accounts: accounts,
+			actions:  actions,
+			want:     Error{Code: InvalidParameterValue},
 		},
 
 		{name: "RejectsMissingAccounts", evidence: Inferred, label: label, actions: actions, want: missing("AWSAccountIds")},
 		{
-			name: "RejectsAccountOf11Digits", evidence: Inferred, label: label, accounts: []string{"11111111111"}, actions: actions,
-			want: Error{Code: InvalidParameterValue, InferredText: "Value [11111111111] for parameter PrincipalId is invalid. Reason: Unable to verify."},
+			name:     "RejectsAccountOf11Digits",
+			evidence: Inferred,
+			label:    label,
+			accounts: []string{"11111111111"},
+			actions:  actions,
+			want:     Error{Code: InvalidParameterValue, InferredText: "Value [11111111111] for parameter PrincipalId is invalid. Reason: Unable to verify."},
 		},
 
 		{name: "RejectsMissingActions", evidence: Inferred, label: label, accounts: accounts, want: missing("ActionName")},
-		{name: "RejectsEmptyActions", evidence: Inferred, label: label, accounts: accounts, actions: []string{}, want: missing("ActionName")},
 		{
-			name: "RejectsUnknownAction", evidence: AWSTest("sqs/add_permission_invalid_action_rejected", "sqs/op_tag_and_permission_validation_rejected"),
-			label: label, accounts: accounts, actions: []string{"Bogus"}, want: invalidAction("Bogus", notAnAction),
+			name:     "RejectsEmptyActions",
+			evidence: Inferred,
+			label:    label,
+			accounts: accounts,
+			actions:  []string{},
+			want:     missing("ActionName"),
 		},
 		{
-			name: "RejectsBatchAction", evidence: Inferred,
-			label: label, accounts: accounts, actions: []string{"SendMessageBatch"}, want: invalidAction("SendMessageBatch", notAnAction),
+			name:     "RejectsUnknownAction",
+			evidence: AWSTest("sqs/add_permission_invalid_action_rejected", "sqs/op_tag_and_permission_validation_rejected"),
+			label:    label,
+			accounts: accounts,
+			actions:  []string{"Bogus"},
+			want:     invalidAction("Bogus", notAnAction),
 		},
 		{
-			name: "CountsActionsBeforeCheckingThem", evidence: AWSTest("sqs/add_permission_more_than_seven_actions_in_a_statement_rejected"),
-			label: label, accounts: accounts, actions: slices.Concat(sevenGrantableActions, []string{"DeleteQueue"}), want: tooManyActions,
+			name:     "RejectsBatchAction",
+			evidence: Inferred,
+			label:    label,
+			accounts: accounts,
+			actions:  []string{"SendMessageBatch"},
+			want:     invalidAction("SendMessageBatch", notAnAction),
 		},
 		{
-			name: "CountsRepeatedActions", evidence: Inferred,
-			label: label, accounts: accounts, actions: slices.Repeat(actions, 8), want: tooManyActions,
+			name:     "CountsActionsBeforeCheckingThem",
+			evidence: AWSTest("sqs/add_permission_more_than_seven_actions_in_a_statement_rejected"),
+			label:    label,
+			accounts: accounts,
+			actions:  slices.Concat(sevenGrantableActions, []string{"DeleteQueue"}),
+			want:     tooManyActions,
+		},
+		{
+			name:     "CountsRepeatedActions",
+			evidence: Inferred,
+			label:    label,
+			accounts: accounts,
+			actions:  slices.Repeat(actions, 8),
+			want:     tooManyActions,
 		},
 	}
 
@@ -228,8 +272,12 @@ func TestAddPermissionValidation(t *testing.T) {
 		"RemovePermission", "SetQueueAttributes", "StartMessageMoveTask", "TagQueue", "UntagQueue",
 	} {
 		tests = append(tests, rejection{
-			name: "DoesNotGrant" + action, evidence: Inferred,
-			label: label, accounts: accounts, actions: []string{action}, want: invalidAction(action, "Only the queue owner is allowed to invoke this action."),
+			name:     "DoesNotGrant" + action,
+			evidence: Inferred,
+			label:    label,
+			accounts: accounts,
+			actions:  []string{action},
+			want:     invalidAction(action, "Only the queue owner is allowed to invoke this action."),
 		})
 	}
 
@@ -281,7 +329,11 @@ func TestRemovePermission(t *testing.T) {
 	s.Local("KeepsOtherStatements", AWSTest("sqs/add_permission_over_limit_rejected").And(permissionLifecycle), func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 		one := permission{label: "one", accounts: []string{"111111111111"}, actions: []string{"ReceiveMessage"}}
-		two := permission{label: "two", accounts: []string{"111111111111", "222222222222"}, actions: []string{"SendMessage", "DeleteMessage"}}
+		two := permission{
+			label:    "two",
+			accounts: []string{"111111111111", "222222222222"},
+			actions:  []string{"SendMessage", "DeleteMessage"},
+		}
 		e.WantSuccess(t, addPermission(t, e, queue, one))
 		e.WantSuccess(t, addPermission(t, e, queue, two))
 		wantPermissions(t, e, queue, one, two)

@@ -67,14 +67,41 @@ func TestJSONTypeErrors(t *testing.T) {
 		{name: "RejectsListForInteger", action: "ReceiveMessage", members: `"MaxNumberOfMessages":[1]`, wantText: unexpectedList},
 		{name: "RejectsEmptyListForInteger", action: "ReceiveMessage", members: `"WaitTimeSeconds":[]`, wantText: unexpectedList},
 		{name: "RejectsObjectForInteger", action: "ReceiveMessage", members: `"MaxNumberOfMessages":{}`, wantText: unexpectedObject},
-		{name: "RejectsWordForInteger", action: "ReceiveMessage", members: `"MaxNumberOfMessages":"abc"`, wantText: "STRING_VALUE" + notAnInteger},
-		{name: "RejectsTrueForInteger", action: "ReceiveMessage", members: `"MaxNumberOfMessages":true`, wantText: "TRUE_VALUE" + notAnInteger},
-		{name: "RejectsFalseForInteger", action: "ReceiveMessage", members: `"MaxNumberOfMessages":false`, wantText: "FALSE_VALUE" + notAnInteger},
-		{name: "RejectsNumberForStringValue", action: "SendMessage", members: bodyWithAttribute(`{"DataType":"Number","StringValue":1}`), wantText: unexpectedNumber},
-		{name: "RejectsNumberForDataType", action: "SendMessage", members: bodyWithAttribute(`{"DataType":1,"StringValue":"1"}`), wantText: unexpectedNumber},
+		{
+			name:     "RejectsWordForInteger",
+			action:   "ReceiveMessage",
+			members:  `"MaxNumberOfMessages":"abc"`,
+			wantText: "STRING_VALUE" + notAnInteger,
+		},
+		{
+			name:     "RejectsTrueForInteger",
+			action:   "ReceiveMessage",
+			members:  `"MaxNumberOfMessages":true`,
+			wantText: "TRUE_VALUE" + notAnInteger,
+		},
+		{
+			name:     "RejectsFalseForInteger",
+			action:   "ReceiveMessage",
+			members:  `"MaxNumberOfMessages":false`,
+			wantText: "FALSE_VALUE" + notAnInteger,
+		},
+		{
+			name:     "RejectsNumberForStringValue",
+			action:   "SendMessage",
+			members:  bodyWithAttribute(`{"DataType":"Number","StringValue":1}`),
+			wantText: unexpectedNumber,
+		},
+		{
+			name:     "RejectsNumberForDataType",
+			action:   "SendMessage",
+			members:  bodyWithAttribute(`{"DataType":1,"StringValue":"1"}`),
+			wantText: unexpectedNumber,
+		},
 		{name: "RejectsInvalidBase64", action: "SendMessage", members: bodyWithAttribute(`{"DataType":"Binary","BinaryValue":"!"}`)},
 		{
-			name: "RejectsListInMapOfStrings", action: "SetQueueAttributes", members: `"Attributes":{"DelaySeconds":["1"]}`,
+			name:     "RejectsListInMapOfStrings",
+			action:   "SetQueueAttributes",
+			members:  `"Attributes":{"DelaySeconds":["1"]}`,
 			wantText: "Unrecognized collection type class java.lang.String",
 		},
 	} {
@@ -124,11 +151,23 @@ func TestJSONTypeErrors(t *testing.T) {
 		{name: "TagQueueRejectsNullTag", action: "TagQueue", members: `"Tags":{"b":"1","a":null}`},
 		{name: "CreateQueueRejectsNullTag", action: "CreateQueue", members: `"tags":{"a":null}`},
 		{name: "CreateQueueRejectsNullAttribute", action: "CreateQueue", members: `"Attributes":{"DelaySeconds":null}`},
-		{name: "SetQueueAttributesRejectsNullAttribute", action: "SetQueueAttributes", members: `"Attributes":{"DelaySeconds":"7","VisibilityTimeout":null}`},
+		{
+			name:    "SetQueueAttributesRejectsNullAttribute",
+			action:  "SetQueueAttributes",
+			members: `"Attributes":{"DelaySeconds":"7","VisibilityTimeout":null}`,
+		},
 		{name: "SendMessageRejectsNullAttribute", action: "SendMessage", members: bodyWithAttribute("null")},
-		{name: "SendMessageRejectsNullSystemAttribute", action: "SendMessage", members: `"MessageBody":"b","MessageSystemAttributes":{"AWSTraceHeader":null}`},
+		{
+			name:    "SendMessageRejectsNullSystemAttribute",
+			action:  "SendMessage",
+			members: `"MessageBody":"b","MessageSystemAttributes":{"AWSTraceHeader":null}`,
+		},
 		{name: "BatchRejectsNullEntry", action: "SendMessageBatch", members: `"Entries":[{"Id":"a","MessageBody":"b"},null]`},
-		{name: "BatchRejectsNullAttribute", action: "SendMessageBatch", members: `"Entries":[{"Id":"a",` + bodyWithAttribute("null") + `}]`},
+		{
+			name:    "BatchRejectsNullAttribute",
+			action:  "SendMessageBatch",
+			members: `"Entries":[{"Id":"a",` + bodyWithAttribute("null") + `}]`,
+		},
 	} {
 		s.Action(tt.action).Portable(tt.name, Inferred, func(t *testing.T, e *Env) {
 			queue := e.CreateQueue(t, nil)
@@ -246,10 +285,19 @@ func TestJSONRequestHeaders(t *testing.T) {
 		contentType string
 		onQueuePath bool
 	}{
-		{name: "AcceptsVersion10", evidence: rawJSONPost.And(SQSReference("GetQueueAttributes")), contentType: "application/x-amz-json-1.0"},
+		{
+			name:        "AcceptsVersion10",
+			evidence:    rawJSONPost.And(SQSReference("GetQueueAttributes")),
+			contentType: "application/x-amz-json-1.0",
+		},
 		{name: "AcceptsVersion11", evidence: Inferred, contentType: "application/x-amz-json-1.1"},
 		{name: "AcceptsCharset", evidence: Inferred, contentType: "application/x-amz-json-1.0; charset=utf-8"},
-		{name: "AcceptsQueuePath", evidence: localStackTest("test_send_message_via_queue_url_with_json_protocol"), contentType: "application/x-amz-json-1.0", onQueuePath: true},
+		{
+			name:        "AcceptsQueuePath",
+			evidence:    localStackTest("test_send_message_via_queue_url_with_json_protocol"),
+			contentType: "application/x-amz-json-1.0",
+			onQueuePath: true,
+		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			queue := e.CreateQueue(t, nil)

@@ -58,7 +58,13 @@ func TestQueryRouting(t *testing.T) {
 		body        string
 	}{
 		{name: "GetOnQueuePathNeedsAction", evidence: withoutAction, method: http.MethodGet, onQueuePath: true},
-		{name: "GetWithVersionNeedsAction", evidence: Inferred, method: http.MethodGet, onQueuePath: true, query: "?Version=2012-11-05"},
+		{
+			name:        "GetWithVersionNeedsAction",
+			evidence:    Inferred,
+			method:      http.MethodGet,
+			onQueuePath: true,
+			query:       "?Version=2012-11-05",
+		},
 		{name: "GetAtRootNeedsAction", evidence: Inferred, method: http.MethodGet},
 		{name: "PostNeedsAction", evidence: Inferred, method: http.MethodPost, body: "QueueUrl=q"},
 	} {
@@ -170,13 +176,33 @@ func TestQueryLists(t *testing.T) {
 		form     string
 		want     []string
 	}{
-		{name: "AcceptsIndex", evidence: localStackTest("test_get_queue_attributes_with_query_args"), form: "AttributeName.1=QueueArn", want: []string{"QueueArn"}},
+		{
+			name:     "AcceptsIndex",
+			evidence: localStackTest("test_get_queue_attributes_with_query_args"),
+			form:     "AttributeName.1=QueueArn",
+			want:     []string{"QueueArn"},
+		},
 		{name: "AcceptsItemWithoutIndex", evidence: Inferred, form: "AttributeName=QueueArn", want: []string{"QueueArn"}},
 		{name: "IndexCanStartAtTwo", evidence: Inferred, form: "AttributeName.2=QueueArn", want: []string{"QueueArn"}},
-		{name: "IndexesCanHaveGap", evidence: Inferred, form: "AttributeName.1=QueueArn&AttributeName.3=DelaySeconds", want: []string{"QueueArn", "DelaySeconds"}},
-		{name: "IndexesCanDescend", evidence: Inferred, form: "AttributeName.10=QueueArn&AttributeName.9=DelaySeconds", want: []string{"QueueArn", "DelaySeconds"}},
+		{
+			name:     "IndexesCanHaveGap",
+			evidence: Inferred,
+			form:     "AttributeName.1=QueueArn&AttributeName.3=DelaySeconds",
+			want:     []string{"QueueArn", "DelaySeconds"},
+		},
+		{
+			name:     "IndexesCanDescend",
+			evidence: Inferred,
+			form:     "AttributeName.10=QueueArn&AttributeName.9=DelaySeconds",
+			want:     []string{"QueueArn", "DelaySeconds"},
+		},
 		{name: "AcceptsEmptyListOfBotocore", evidence: Inferred, form: "AttributeNames="},
-		{name: "IgnoresUnknownParameters", evidence: Inferred, form: "AttributeName.1=DelaySeconds&Unknown.1=x&Foo=", want: []string{"DelaySeconds"}},
+		{
+			name:     "IgnoresUnknownParameters",
+			evidence: Inferred,
+			form:     "AttributeName.1=DelaySeconds&Unknown.1=x&Foo=",
+			want:     []string{"DelaySeconds"},
+		},
 	} {
 		s.Action("GetQueueAttributes").Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			response := postForm(t, e, queueForm("GetQueueAttributes", e.CreateQueue(t, nil), tt.form))

@@ -51,11 +51,14 @@ func TestProtocolsShareState(t *testing.T) {
 			"Toolbox – reset", "héllo – 世界 🚀", "\u007f\u0080\u009f", "\u007f\u0080\u009f Ã", "\ufeffx", "\ufffd",
 			"\ud7ff\ue000\ufffd\U00010000\U0010ffff", "a\u2028b\u2029c\u0085d", "e\u0301 \u200d\U0001F468\u200d\U0001F469",
 		} {
-			input := sqs.SendMessageInput{MessageBody: &text, MessageAttributes: messageAttributes{
-				"text":   textAttribute("String.x", text),
-				"number": textAttribute("Number", "230.000000000000000001"),
-				"bytes":  binaryAttribute("Binary", 0, 1, 2, 0xff, '\r', '\n'),
-			}}
+			input := sqs.SendMessageInput{
+				MessageBody: &text,
+				MessageAttributes: messageAttributes{
+					"text":   textAttribute("String.x", text),
+					"number": textAttribute("Number", "230.000000000000000001"),
+					"bytes":  binaryAttribute("Binary", 0, 1, 2, 0xff, '\r', '\n'),
+				},
+			}
 
 			sent := e.SendWith(t, queue, input)
 			received := other.ReceiveOne(t, queue)

@@ -129,24 +129,34 @@ func TestIntegerQueueAttributes(t *testing.T) {
 		observedOnSet    map[string]Evidence
 	}{
 		{
-			attribute: "DelaySeconds", min: 0, max: 900,
+			attribute:        "DelaySeconds",
+			min:              0,
+			max:              900,
 			observedOnCreate: map[string]Evidence{"901": delayBounds},
 			observedOnSet:    map[string]Evidence{"-1": delayBounds, "0": delayBounds, "900": delayBounds, "901": delayBounds, "abc": delayBounds},
 		},
 		{
-			attribute: "MaximumMessageSize", min: 1024, max: 1048576,
+			attribute:     "MaximumMessageSize",
+			min:           1024,
+			max:           1048576,
 			observedOnSet: map[string]Evidence{"1023": bounds, "1024": bounds, "1048576": bounds, "1048577": bounds},
 		},
 		{
-			attribute: "MessageRetentionPeriod", min: 60, max: 1209600,
+			attribute:     "MessageRetentionPeriod",
+			min:           60,
+			max:           1209600,
 			observedOnSet: map[string]Evidence{"59": bounds, "60": bounds, "1209600": bounds, "1209601": bounds},
 		},
 		{
-			attribute: "ReceiveMessageWaitTimeSeconds", min: 0, max: 20,
+			attribute:     "ReceiveMessageWaitTimeSeconds",
+			min:           0,
+			max:           20,
 			observedOnSet: map[string]Evidence{"0": bounds, "20": bounds, "21": bounds},
 		},
 		{
-			attribute: "VisibilityTimeout", min: 0, max: 43200,
+			attribute:        "VisibilityTimeout",
+			min:              0,
+			max:              43200,
 			observedOnCreate: map[string]Evidence{"43200": createsNothing, "43201": createsNothing},
 			observedOnSet:    map[string]Evidence{"43201": AWSTest("sqs/visibility_timeout_out_of_range_rejected")},
 		},
@@ -193,9 +203,14 @@ func TestIntegerQueueAttributes(t *testing.T) {
 		{name: "DropsLeadingZeros", given: Attributes{"DelaySeconds": "007"}, want: Attributes{"DelaySeconds": "7"}},
 		{
 			name:     "StoresSeveralAttributes",
-			onCreate: AWSTest("sqs/get_queue_attributes_returns_each_attribute_create_queue_set"), onSet: setQueueAttributesPage,
+			onCreate: AWSTest("sqs/get_queue_attributes_returns_each_attribute_create_queue_set"),
+			onSet:    setQueueAttributesPage,
 			given: Attributes{
-				"VisibilityTimeout": "69", "DelaySeconds": "5", "ReceiveMessageWaitTimeSeconds": "1", "MessageRetentionPeriod": "604800", "MaximumMessageSize": "2048",
+				"VisibilityTimeout":             "69",
+				"DelaySeconds":                  "5",
+				"ReceiveMessageWaitTimeSeconds": "1",
+				"MessageRetentionPeriod":        "604800",
+				"MaximumMessageSize":            "2048",
 			},
 		},
 	})
@@ -206,32 +221,48 @@ func TestQueueAttributeNames(t *testing.T) {
 
 	runQueueAttributeCases(s, []queueAttributeCase{
 		{
-			name: "RejectsUnknownName", onCreate: createQueuePage, onSet: AWSTest("sqs/set_queue_attributes_invalid_attribute_name"),
-			given: Attributes{"Bogus": "1"}, wantErr: unknownQueueAttribute("Bogus"),
+			name:     "RejectsUnknownName",
+			onCreate: createQueuePage,
+			onSet:    AWSTest("sqs/set_queue_attributes_invalid_attribute_name"),
+			given:    Attributes{"Bogus": "1"},
+			wantErr:  unknownQueueAttribute("Bogus"),
 		},
 		{name: "RejectsLowerCaseName", given: Attributes{"delayseconds": "1"}, wantErr: unknownQueueAttribute("delayseconds")},
 		{name: "RejectsAll", given: Attributes{"All": "1"}, wantErr: Error{Code: InvalidAttributeName}},
 		{
 			name:     "RejectsQueueArn",
-			onCreate: AWSTest("sqs/create_queue_with_a_read_only_attribute_rejected"), onSet: AWSTest("sqs/immutable_queue_arn_mutation_rejected"),
+			onCreate: AWSTest("sqs/create_queue_with_a_read_only_attribute_rejected"),
+			onSet:    AWSTest("sqs/immutable_queue_arn_mutation_rejected"),
 			prepare: func(_ *testing.T, e *Env, c *queueAttributeCase) {
 				c.given = Attributes{"QueueArn": e.MissingQueue().ARN}
 			},
 			wantErr: unknownQueueAttribute("QueueArn"),
 		},
-		{name: "RejectsCreatedTimestamp", given: Attributes{"CreatedTimestamp": "1"}, wantErr: unknownQueueAttribute("CreatedTimestamp")},
-		{name: "RejectsLastModifiedTimestamp", given: Attributes{"LastModifiedTimestamp": "1"}, wantErr: unknownQueueAttribute("LastModifiedTimestamp")},
 		{
-			name: "RejectsVisibleCount", onSet: AWSTest("sqs/set_queue_attributes_readonly_attribute_rejected"),
-			given: Attributes{"ApproximateNumberOfMessages": "0"}, wantErr: unknownQueueAttribute("ApproximateNumberOfMessages"),
+			name:    "RejectsCreatedTimestamp",
+			given:   Attributes{"CreatedTimestamp": "1"},
+			wantErr: unknownQueueAttribute("CreatedTimestamp"),
 		},
 		{
-			name:  "RejectsDelayedCount",
-			given: Attributes{"ApproximateNumberOfMessagesDelayed": "0"}, wantErr: unknownQueueAttribute("ApproximateNumberOfMessagesDelayed"),
+			name:    "RejectsLastModifiedTimestamp",
+			given:   Attributes{"LastModifiedTimestamp": "1"},
+			wantErr: unknownQueueAttribute("LastModifiedTimestamp"),
 		},
 		{
-			name:  "RejectsInFlightCount",
-			given: Attributes{"ApproximateNumberOfMessagesNotVisible": "0"}, wantErr: unknownQueueAttribute("ApproximateNumberOfMessagesNotVisible"),
+			name:    "RejectsVisibleCount",
+			onSet:   AWSTest("sqs/set_queue_attributes_readonly_attribute_rejected"),
+			given:   Attributes{"ApproximateNumberOfMessages": "0"},
+			wantErr: unknownQueueAttribute("ApproximateNumberOfMessages"),
+		},
+		{
+			name:    "RejectsDelayedCount",
+			given:   Attributes{"ApproximateNumberOfMessagesDelayed": "0"},
+			wantErr: unknownQueueAttribute("ApproximateNumberOfMessagesDelayed"),
+		},
+		{
+			name:    "RejectsInFlightCount",
+			given:   Attributes{"ApproximateNumberOfMessagesNotVisible": "0"},
+			wantErr: unknownQueueAttribute("ApproximateNumberOfMessagesNotVisible"),
 		},
 	})
 }
@@ -241,26 +272,37 @@ func TestFIFOAttributesOfStandardQueue(t *testing.T) {
 	recorded := localStackTest("test_create_standard_queue_with_fifo_attribute_raises_error")
 
 	runQueueAttributeCases(s.BugReport(BugQueueAttributes), []queueAttributeCase{{
-		name: "RejectsFifoQueueFalse", onCreate: recorded, onSet: localStackTest("test_set_unsupported_attribute_standard"),
-		given: Attributes{"FifoQueue": "false"}, wantErr: unknownQueueAttribute("FifoQueue"),
+		name:     "RejectsFifoQueueFalse",
+		onCreate: recorded,
+		onSet:    localStackTest("test_set_unsupported_attribute_standard"),
+		given:    Attributes{"FifoQueue": "false"},
+		wantErr:  unknownQueueAttribute("FifoQueue"),
 	}})
 
 	runQueueAttributeCases(s, []queueAttributeCase{
 		{
-			name: "RejectsDeduplicationFalse", onCreate: recorded,
-			given: Attributes{"ContentBasedDeduplication": "false"}, wantErr: unknownQueueAttribute("ContentBasedDeduplication"),
+			name:     "RejectsDeduplicationFalse",
+			onCreate: recorded,
+			given:    Attributes{"ContentBasedDeduplication": "false"},
+			wantErr:  unknownQueueAttribute("ContentBasedDeduplication"),
 		},
 		{
-			name: "RejectsDeduplicationTrue", onSet: AWSTest("sqs/op_fifo_attributes_on_standard_queue_rejected"),
-			given: Attributes{"ContentBasedDeduplication": "true"}, wantErr: unknownQueueAttribute("ContentBasedDeduplication"),
+			name:    "RejectsDeduplicationTrue",
+			onSet:   AWSTest("sqs/op_fifo_attributes_on_standard_queue_rejected"),
+			given:   Attributes{"ContentBasedDeduplication": "true"},
+			wantErr: unknownQueueAttribute("ContentBasedDeduplication"),
 		},
 		{
-			name: "RejectsDeduplicationScope", onCreate: recorded, given: Attributes{"DeduplicationScope": "queue"},
-			wantErr: Error{Code: InvalidAttributeName, Text: "You can specify the DeduplicationScope only when FifoQueue is set to true."},
+			name:     "RejectsDeduplicationScope",
+			onCreate: recorded,
+			given:    Attributes{"DeduplicationScope": "queue"},
+			wantErr:  Error{Code: InvalidAttributeName, Text: "You can specify the DeduplicationScope only when FifoQueue is set to true."},
 		},
 		{
-			name: "RejectsThroughputLimit", onCreate: recorded, given: Attributes{"FifoThroughputLimit": "perQueue"},
-			wantErr: Error{Code: InvalidAttributeName, Text: "You can specify the FifoThroughputLimit only when FifoQueue is set to true."},
+			name:     "RejectsThroughputLimit",
+			onCreate: recorded,
+			given:    Attributes{"FifoThroughputLimit": "perQueue"},
+			wantErr:  Error{Code: InvalidAttributeName, Text: "You can specify the FifoThroughputLimit only when FifoQueue is set to true."},
 		},
 	})
 }
@@ -272,25 +314,53 @@ func TestBooleanQueueAttributes(t *testing.T) {
 	runQueueAttributeCases(s, []queueAttributeCase{
 		{name: "StoresFalse", onCreate: managedEncryption, onSet: recorded, given: Attributes{"SqsManagedSseEnabled": "false"}},
 		{
-			name: "NormalizesCapitalizedFalse", onCreate: recorded, onSet: recorded,
-			given: Attributes{"SqsManagedSseEnabled": "False"}, want: Attributes{"SqsManagedSseEnabled": "false"},
+			name:     "NormalizesCapitalizedFalse",
+			onCreate: recorded,
+			onSet:    recorded,
+			given:    Attributes{"SqsManagedSseEnabled": "False"},
+			want:     Attributes{"SqsManagedSseEnabled": "false"},
 		},
 		{
-			name: "NormalizesCapitalizedTrue", onCreate: recorded, onSet: recorded, fifo: true,
-			given: Attributes{"ContentBasedDeduplication": "True"}, want: Attributes{"ContentBasedDeduplication": "true"},
+			name:     "NormalizesCapitalizedTrue",
+			onCreate: recorded,
+			onSet:    recorded,
+			fifo:     true,
+			given:    Attributes{"ContentBasedDeduplication": "True"},
+			want:     Attributes{"ContentBasedDeduplication": "true"},
 		},
 		{
-			name: "AcceptsAnyCapitalization", onSet: recorded, fifo: true,
+			name:  "AcceptsAnyCapitalization",
+			onSet: recorded,
+			fifo:  true,
 			given: Attributes{"ContentBasedDeduplication": "fAlSe", "SqsManagedSseEnabled": "FALSE"},
 			want:  Attributes{"ContentBasedDeduplication": "false", "SqsManagedSseEnabled": "false"},
 		},
-		{name: "RejectsNumber", onSet: recorded, fifo: true, given: Attributes{"ContentBasedDeduplication": "1"}, wantErr: Error{Code: InvalidAttributeValue}},
-		{name: "RejectsLeadingSpace", onSet: recorded, fifo: true, given: Attributes{"ContentBasedDeduplication": " true"}, wantErr: Error{Code: InvalidAttributeValue}},
-		{name: "RejectsYes", given: Attributes{"SqsManagedSseEnabled": "yes"}, wantErr: invalidQueueAttribute("SqsManagedSseEnabled")},
-		{name: "RejectsEmptyValue", given: Attributes{"SqsManagedSseEnabled": ""}, wantErr: invalidQueueAttribute("SqsManagedSseEnabled")},
 		{
-			name: "RejectsOtherWord", onCreate: createQueuePage, fifo: true,
-			given: Attributes{"ContentBasedDeduplication": "maybe"}, wantErr: invalidQueueAttribute("ContentBasedDeduplication"),
+			name:    "RejectsNumber",
+			onSet:   recorded,
+			fifo:    true,
+			given:   Attributes{"ContentBasedDeduplication": "1"},
+			wantErr: Error{Code: InvalidAttributeValue},
+		},
+		{
+			name:    "RejectsLeadingSpace",
+			onSet:   recorded,
+			fifo:    true,
+			given:   Attributes{"ContentBasedDeduplication": " true"},
+			wantErr: Error{Code: InvalidAttributeValue},
+		},
+		{name: "RejectsYes", given: Attributes{"SqsManagedSseEnabled": "yes"}, wantErr: invalidQueueAttribute("SqsManagedSseEnabled")},
+		{
+			name:    "RejectsEmptyValue",
+			given:   Attributes{"SqsManagedSseEnabled": ""},
+			wantErr: invalidQueueAttribute("SqsManagedSseEnabled"),
+		},
+		{
+			name:     "RejectsOtherWord",
+			onCreate: createQueuePage,
+			fifo:     true,
+			given:    Attributes{"ContentBasedDeduplication": "maybe"},
+			wantErr:  invalidQueueAttribute("ContentBasedDeduplication"),
 		},
 	})
 }
@@ -306,10 +376,22 @@ func TestHighThroughputAttributes(t *testing.T) {
 	cases := []queueAttributeCase{
 		{name: "AcceptsGroupScopeWithGroupLimit", given: highThroughput},
 		{name: "AcceptsGroupScopeWithQueueLimit", given: Attributes{"DeduplicationScope": "messageGroup", "FifoThroughputLimit": "perQueue"}},
-		{name: "RejectsUnknownScope", given: Attributes{"DeduplicationScope": "group"}, wantErr: invalidQueueAttribute("DeduplicationScope")},
-		{name: "RejectsUnknownLimit", given: Attributes{"FifoThroughputLimit": "perGroup"}, wantErr: invalidQueueAttribute("FifoThroughputLimit")},
+		{
+			name:    "RejectsUnknownScope",
+			given:   Attributes{"DeduplicationScope": "group"},
+			wantErr: invalidQueueAttribute("DeduplicationScope"),
+		},
+		{
+			name:    "RejectsUnknownLimit",
+			given:   Attributes{"FifoThroughputLimit": "perGroup"},
+			wantErr: invalidQueueAttribute("FifoThroughputLimit"),
+		},
 		{name: "RejectsGroupLimitWithDefaultScope", given: Attributes{"FifoThroughputLimit": "perMessageGroupId"}, wantErr: wrongScope},
-		{name: "RejectsGroupLimitWithQueueScope", given: Attributes{"FifoThroughputLimit": "perMessageGroupId", "DeduplicationScope": "queue"}, wantErr: wrongScope},
+		{
+			name:    "RejectsGroupLimitWithQueueScope",
+			given:   Attributes{"FifoThroughputLimit": "perMessageGroupId", "DeduplicationScope": "queue"},
+			wantErr: wrongScope,
+		},
 	}
 	for i := range cases {
 		cases[i].fifo, cases[i].onCreate, cases[i].onSet = true, createQueuePage, setQueueAttributesPage

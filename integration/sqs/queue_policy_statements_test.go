@@ -18,7 +18,13 @@ func TestQueuePolicyActionNames(t *testing.T) {
 	}
 	rejects := func(name, action string) queueAttributeCase {
 		text := "Value " + action + " for parameter ActionName is invalid. Reason: Please refer to the appropriate WSDL for a list of valid actions."
-		return queueAttributeCase{name: name, onSet: actionNames, local: true, given: allowing(action), wantErr: Error{Code: InvalidParameterValue, Text: text}}
+		return queueAttributeCase{
+			name:    name,
+			onSet:   actionNames,
+			local:   true,
+			given:   allowing(action),
+			wantErr: Error{Code: InvalidParameterValue, Text: text},
+		}
 	}
 
 	runQueueAttributeCases(s, []queueAttributeCase{
@@ -63,7 +69,12 @@ func TestQueuePolicyStatementLimits(t *testing.T) {
 		for i := range n {
 			keys = append(keys, fmt.Sprintf(`"aws:PrincipalTag/k%d":%q`, i, value))
 		}
-		return Allow(Statement{Principal: account + "root", Actions: sendOnly, Resource: "*", Condition: `{"StringEquals":{` + strings.Join(keys, ",") + `}}`})
+		return Allow(Statement{
+			Principal: account + "root",
+			Actions:   sendOnly,
+			Resource:  "*",
+			Condition: `{"StringEquals":{` + strings.Join(keys, ",") + `}}`,
+		})
 	}
 	withUsers := func(n int) string {
 		users := strings.Join(series(account+"user/u", n), `","`)
@@ -80,13 +91,19 @@ func TestQueuePolicyStatementLimits(t *testing.T) {
 		{name: "Accepts10Conditions", policy: withConditions(10, "v")},
 		{name: "Accepts50Principals", policy: withUsers(50)},
 		{name: "Rejects8Actions", policy: withActions(8), wantErr: Error{Code: OverLimit, Text: "8 actions" + found + "7"}},
-		{name: "Rejects11Conditions", policy: withConditions(11, "v"), wantErr: Error{Code: OverLimit, Text: "11 conditions" + found + "10"}},
 		{
-			name: "Rejects51Principals", policy: withUsers(51),
+			name:    "Rejects11Conditions",
+			policy:  withConditions(11, "v"),
+			wantErr: Error{Code: OverLimit, Text: "11 conditions" + found + "10"},
+		},
+		{
+			name:    "Rejects51Principals",
+			policy:  withUsers(51),
 			wantErr: Error{Code: InvalidAttributeValue, Text: "Invalid value for the parameter 51 principals" + found + "50."},
 		},
 		{
-			name: "RejectsConditionThatExceedsPolicySize", policy: withConditions(1, strings.Repeat("x", 8000)),
+			name:    "RejectsConditionThatExceedsPolicySize",
+			policy:  withConditions(1, strings.Repeat("x", 8000)),
 			wantErr: Error{Code: OverLimit, Text: "Submitted policy is over max allowed size."},
 		},
 	} {

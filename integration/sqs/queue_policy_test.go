@@ -55,33 +55,75 @@ func TestQueuePolicySyntax(t *testing.T) {
 	const fromAccount = `"Action":"sqs:*","Resource":"*","Condition":{"StringEquals":{"aws:SourceAccount":"111111111111"}}`
 
 	runQueueAttributeCases(s, []queueAttributeCase{
-		{name: "StoresEveryElement", local: true, given: policy(`{"Version":"2012-10-17","Id":"i","Statement":[` + allowTopicStatement + `]}`)},
-		{name: "AcceptsVersionOf2008", local: true, given: policy(`{"Version":"2008-10-17","Statement":[{"Effect":"Deny",` + anyoneAnything + `}]}`)},
 		{
-			name: "AcceptsNegatedElements", local: true,
+			name:  "StoresEveryElement",
+			local: true,
+			given: policy(`{"Version":"2012-10-17","Id":"i","Statement":[` + allowTopicStatement + `]}`),
+		},
+		{
+			name:  "AcceptsVersionOf2008",
+			local: true,
+			given: policy(`{"Version":"2008-10-17","Statement":[{"Effect":"Deny",` + anyoneAnything + `}]}`),
+		},
+		{
+			name:  "AcceptsNegatedElements",
+			local: true,
 			given: statement(`"Effect":"Deny","NotPrincipal":{"AWS":"111111111111"},"NotAction":"SQS:SendMessage","NotResource":"x"`),
 			want:  statement(`"Effect":"Deny","NotPrincipal":{"AWS":"arn:aws:iam::111111111111:root"},"NotAction":"SQS:SendMessage","NotResource":"x"`),
 		},
 		{
-			name: "ExpandsAccountIDsOnlyInPrincipal", local: true,
+			name:  "ExpandsAccountIDsOnlyInPrincipal",
+			local: true,
 			given: statement(`"Effect":"Allow","Principal":{"AWS":["111111111111","222222222222"]},` + fromAccount),
 			want:  statement(`"Effect":"Allow","Principal":{"AWS":["arn:aws:iam::111111111111:root","arn:aws:iam::222222222222:root"]},` + fromAccount),
 		},
 		{name: "Accepts20Statements", onCreate: quotas, onSet: quotas, local: true, given: policy(policyOfStatements(20))},
 		{
-			name: "AcceptsLeadingSpaceAndMalformedARNs", local: true,
+			name:  "AcceptsLeadingSpaceAndMalformedARNs",
+			local: true,
 			given: policy(` {"Statement":[{"Effect":"Allow","Principal":{"AWS":"*"},"Action":"sqs:SendMessage","Resource":"x","Condition":{"ArnLike":{"k":"v"}}}]}`),
 		},
 
-		{name: "RejectsMalformedJSON", onSet: AWSTest("sqs/set_queue_attributes_invalid_policy_json_rejected"), given: policy("{not json"), wantErr: invalid},
-		{name: "RejectsPlainText", onCreate: createQueuePage, onSet: setQueueAttributesPage, given: policy("not json"), wantErr: invalid},
+		{
+			name:    "RejectsMalformedJSON",
+			onSet:   AWSTest("sqs/set_queue_attributes_invalid_policy_json_rejected"),
+			given:   policy("{not json"),
+			wantErr: invalid,
+		},
+		{
+			name:     "RejectsPlainText",
+			onCreate: createQueuePage,
+			onSet:    setQueueAttributesPage,
+			given:    policy("not json"),
+			wantErr:  invalid,
+		},
 		{name: "RejectsArray", given: policy("[]"), wantErr: invalid},
 		{name: "RejectsMissingStatement", given: policy("{}"), wantErr: invalid},
-		{name: "RejectsUnknownVersion", local: true, given: policy(`{"Version":"2020-01-01","Statement":[{"Effect":"Allow",` + anyoneAnything + `}]}`), wantErr: invalid},
-		{name: "RejectsUnknownKey", local: true, given: policy(`{"Bogus":1,"Statement":[{"Effect":"Allow",` + anyoneAnything + `}]}`), wantErr: invalid},
+		{
+			name:    "RejectsUnknownVersion",
+			local:   true,
+			given:   policy(`{"Version":"2020-01-01","Statement":[{"Effect":"Allow",` + anyoneAnything + `}]}`),
+			wantErr: invalid,
+		},
+		{
+			name:    "RejectsUnknownKey",
+			local:   true,
+			given:   policy(`{"Bogus":1,"Statement":[{"Effect":"Allow",` + anyoneAnything + `}]}`),
+			wantErr: invalid,
+		},
 		{name: "RejectsUnknownEffect", local: true, given: statement(`"Effect":"Maybe",` + anyoneAnything), wantErr: invalid},
-		{name: "RejectsUnknownKeyInStatement", local: true, given: statement(`"Effect":"Allow","Bogus":1,` + anyoneAnything), wantErr: invalid},
-		{name: "RejectsActionOfOtherService", local: true, given: statement(`"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"*"`), wantErr: invalid},
+		{
+			name:    "RejectsUnknownKeyInStatement",
+			local:   true,
+			given:   statement(`"Effect":"Allow","Bogus":1,` + anyoneAnything),
+			wantErr: invalid,
+		},
+		{
+			name:    "RejectsActionOfOtherService",
+			local:   true,
+			given:   statement(`"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"*"`),
+			wantErr: invalid,
+		},
 	})
 
 	// AWS documents these limits, but not that the two actions report them with different codes.
@@ -95,7 +137,11 @@ func TestQueuePolicySyntax(t *testing.T) {
 			policy:   `{"Id":"` + strings.Repeat("x", 8192) + `","Statement":[{"Effect":"Allow",` + anyoneAnything + `}]}`,
 			wantText: "Submitted policy is over max allowed size.",
 		},
-		{name: "Rejects22Statements", policy: policyOfStatements(22), wantText: "22 statements were found in the submitted policy, max allowed is 20"},
+		{
+			name:     "Rejects22Statements",
+			policy:   policyOfStatements(22),
+			wantText: "22 statements were found in the submitted policy, max allowed is 20",
+		},
 	} {
 		create := queueAttributeCase{given: policy(tt.policy), wantErr: Error{Code: InvalidParameterValue, InferredText: tt.wantText}}
 		s.Action("CreateQueue").Local(tt.name+"OnCreate", Inferred, create.checkCreate)
@@ -190,7 +236,8 @@ func TestQueuePolicyEnforcement(t *testing.T) {
 		setPolicy(allow + "," + deny)
 		_, err := e.SQS.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: &queue.URL, MessageBody: new("denied")})
 		e.WantError(t, err, Error{
-			Code: "AccessDenied", Status: http.StatusForbidden,
+			Code:   "AccessDenied",
+			Status: http.StatusForbidden,
 			Text: "User: arn:aws:iam::" + e.Account + ":user/ann is not authorized to perform: sqs:sendmessage on resource: " + queue.ARN +
 				" with an explicit deny in a resource-based policy",
 		})

@@ -59,7 +59,11 @@ func TestRedrivePolicyAttribute(t *testing.T) {
 		{name: "RejectsString", given: Attributes{"RedrivePolicy": `"x"`}, wantErr: notAMap},
 		{name: "RejectsEmptyObject", prepare: rejectedAsIs("{}", mandatory+"maxReceiveCount.")},
 		{name: "RejectsMissingCount", onSet: incomplete, prepare: rejected(`{"deadLetterTargetArn":%q}`, mandatory+"maxReceiveCount.")},
-		{name: "RejectsMissingTarget", onSet: validity, prepare: rejectedAsIs(`{"maxReceiveCount":1}`, mandatory+"deadLetterTargetArn.")},
+		{
+			name:    "RejectsMissingTarget",
+			onSet:   validity,
+			prepare: rejectedAsIs(`{"maxReceiveCount":1}`, mandatory+"deadLetterTargetArn."),
+		},
 		{
 			name:    "RejectsUnknownKey",
 			prepare: rejected(`{"deadLetterTargetArn":%q,"maxReceiveCount":1,"more":1}`, "Only following attributes are supported: [maxReceiveCount, deadLetterTargetArn]."),
@@ -120,14 +124,16 @@ func TestRedrivePolicyTarget(t *testing.T) {
 			wantReason: "Dead letter target does not exist.",
 		},
 		{
-			name: "RejectsOtherRegion", local: true,
+			name:  "RejectsOtherRegion",
+			local: true,
 			targetARN: func(t *testing.T, e *Env) string {
 				return "arn:aws:sqs:eu-west-1:" + e.Account + ":" + e.CreateQueue(t, nil).Name
 			},
 			wantReason: "Dead-letter target must be in same region as the source.",
 		},
 		{
-			name: "RejectsOtherAccount", local: true,
+			name:  "RejectsOtherAccount",
+			local: true,
 			targetARN: func(t *testing.T, e *Env) string {
 				return "arn:aws:sqs:us-east-1:999999999999:" + e.CreateQueue(t, nil).Name
 			},
@@ -139,13 +145,18 @@ func TestRedrivePolicyTarget(t *testing.T) {
 			wantReason: otherType,
 		},
 		{
-			name: "RejectsStandardTargetForFIFOQueue", fifo: true,
+			name:       "RejectsStandardTargetForFIFOQueue",
+			fifo:       true,
 			targetARN:  func(t *testing.T, e *Env) string { return e.CreateQueue(t, nil).ARN },
 			wantReason: otherType,
 		},
 	} {
 		runQueueAttributeCases(s, []queueAttributeCase{{
-			name: tt.name, onCreate: tt.onCreate, onSet: tt.onSet, fifo: tt.fifo, local: tt.local,
+			name:     tt.name,
+			onCreate: tt.onCreate,
+			onSet:    tt.onSet,
+			fifo:     tt.fifo,
+			local:    tt.local,
 			prepare: func(t *testing.T, e *Env, c *queueAttributeCase) {
 				c.rejectRedrivePolicy(RedrivePolicy(Queue{ARN: tt.targetARN(t, e)}, 1), tt.wantReason)
 			},
@@ -231,10 +242,22 @@ func TestRedriveAllowPolicyAttribute(t *testing.T) {
 
 	const withoutSources = `{"redrivePermission":"byQueue"}`
 	runQueueAttributeCases(s, []queueAttributeCase{
-		{name: "StoresAllowAll", onCreate: createQueuePage, onSet: setQueueAttributesPage, given: policy(`{"redrivePermission":"allowAll"}`)},
-		{name: "StoresDenyAll", onCreate: createQueuePage, onSet: setQueueAttributesPage, given: policy(`{"redrivePermission":"denyAll"}`)},
 		{
-			name: "StoresByQueue", onCreate: createQueuePage, onSet: setQueueAttributesPage,
+			name:     "StoresAllowAll",
+			onCreate: createQueuePage,
+			onSet:    setQueueAttributesPage,
+			given:    policy(`{"redrivePermission":"allowAll"}`),
+		},
+		{
+			name:     "StoresDenyAll",
+			onCreate: createQueuePage,
+			onSet:    setQueueAttributesPage,
+			given:    policy(`{"redrivePermission":"denyAll"}`),
+		},
+		{
+			name:     "StoresByQueue",
+			onCreate: createQueuePage,
+			onSet:    setQueueAttributesPage,
 			prepare: func(t *testing.T, e *Env, c *queueAttributeCase) {
 				c.given = policy(allowPolicyWithSources("byQueue", e.CreateQueue(t, nil).ARN))
 			},
@@ -248,10 +271,16 @@ func TestRedriveAllowPolicyAttribute(t *testing.T) {
 
 		{name: "RejectsSourcesWithDenyAll", prepare: withSources("denyAll", 1, needsByQueue)},
 		{name: "RejectsSourcesWithAllowAll", onSet: validation, prepare: withSources("allowAll", 1, needsByQueue)},
-		{name: "RejectsByQueueWithoutSources", onSet: validation, given: policy(withoutSources), wantErr: invalid(withoutSources, needsSources)},
+		{
+			name:    "RejectsByQueueWithoutSources",
+			onSet:   validation,
+			given:   policy(withoutSources),
+			wantErr: invalid(withoutSources, needsSources),
+		},
 		{name: "RejectsByQueueWithEmptySources", prepare: withSources("byQueue", 0, needsSources)},
 		{
-			name: "RejectsElevenSources", onSet: validation,
+			name:    "RejectsElevenSources",
+			onSet:   validation,
 			prepare: withSources("byQueue", 11, "The maximum number of source queue ARNs you can specify is 10."),
 		},
 	})

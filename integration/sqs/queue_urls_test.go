@@ -37,7 +37,12 @@ func TestQueueURLForms(t *testing.T) {
 		{name: "IgnoresRegionInHost", evidence: Inferred, start: "https://sqs.eu-west-1.amazonaws.com/"},
 		{name: "AcceptsLegacyHost", evidence: Inferred, start: "https://queue.amazonaws.com/"},
 		{name: "AcceptsLegacyHostWithRegion", evidence: Inferred, start: "https://us-east-1.queue.amazonaws.com/"},
-		{name: "AcceptsLocalStackURL", evidence: Inferred, local: true, start: "http://sqs.us-east-1.localhost.localstack.cloud:4566/queue/us-east-1/"},
+		{
+			name:     "AcceptsLocalStackURL",
+			evidence: Inferred,
+			local:    true,
+			start:    "http://sqs.us-east-1.localhost.localstack.cloud:4566/queue/us-east-1/",
+		},
 		{name: "AcceptsElasticMQURL", evidence: Inferred, local: true, start: "http://127.0.0.1:9324/queue/", noAccount: true},
 		{name: "AcceptsURLWithoutAccount", evidence: Inferred, local: true, start: "http://127.0.0.1:9324/", noAccount: true},
 	} {

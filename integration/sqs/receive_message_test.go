@@ -34,9 +34,19 @@ func TestReceiveMessage(t *testing.T) {
 		limit    int
 	}{
 		{name: "ReturnsAtMostThreeOfFive", evidence: AWSTest("sqs/receive_max_messages"), messages: 5, limit: 3},
-		{name: "ReturnsAtMostFiveOfFifteen", evidence: AWSTest("sqs/receive_message_respects_max_number_of_messages_cap"), messages: 15, limit: 5},
+		{
+			name:     "ReturnsAtMostFiveOfFifteen",
+			evidence: AWSTest("sqs/receive_message_respects_max_number_of_messages_cap"),
+			messages: 15,
+			limit:    5,
+		},
 		{name: "ReturnsAtMostTenOfEleven", evidence: SQSReference("ReceiveMessage"), messages: 11, limit: 10},
-		{name: "DrainsBacklogOf1001Messages", evidence: AWSTest("sqs/standard_queue_holds_more_than_one_thousand_messages"), messages: 1001, limit: 10},
+		{
+			name:     "DrainsBacklogOf1001Messages",
+			evidence: AWSTest("sqs/standard_queue_holds_more_than_one_thousand_messages"),
+			messages: 1001,
+			limit:    10,
+		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			queue := e.CreateQueue(t, Attributes{"VisibilityTimeout": "600"})
@@ -127,7 +137,11 @@ func TestReceiveMessageValidation(t *testing.T) {
 			evidence: AWSTest("sqs/visibility_extension_capped_at_twelve_hours_from_receive_rejected"),
 			input:    sqs.ReceiveMessageInput{VisibilityTimeout: 43200},
 		},
-		{name: "AcceptsWaitOf20Seconds", evidence: SQSGuide("sqs-short-and-long-polling"), input: sqs.ReceiveMessageInput{WaitTimeSeconds: 20}},
+		{
+			name:     "AcceptsWaitOf20Seconds",
+			evidence: SQSGuide("sqs-short-and-long-polling"),
+			input:    sqs.ReceiveMessageInput{WaitTimeSeconds: 20},
+		},
 		{
 			name:     "AcceptsPunctuationInAttemptID",
 			evidence: SQSReference("ReceiveMessage"),

@@ -25,7 +25,8 @@ func TestResponseValues(t *testing.T) {
 
 		e.SetQueueAttributes(t, queue, Attributes{"DelaySeconds": "1"})
 		out, err := e.SQS.GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{
-			QueueUrl: &queue.URL, AttributeNames: []types.QueueAttributeName{"CreatedTimestamp", "LastModifiedTimestamp"},
+			QueueUrl:       &queue.URL,
+			AttributeNames: []types.QueueAttributeName{"CreatedTimestamp", "LastModifiedTimestamp"},
 		})
 		e.WantSuccess(t, err)
 		WantEqual(t, "the timestamps", out.Attributes, Attributes{"CreatedTimestamp": "946684800", "LastModifiedTimestamp": "946684802"})
@@ -63,8 +64,14 @@ func TestResponseValues(t *testing.T) {
 
 	s.Local("QueueARNHasPartitionOfRegion", Inferred, func(t *testing.T, e *Env) {
 		for region, partition := range map[string]string{
-			"eu-west-1": "aws", "cn-north-1": "aws-cn", "us-gov-west-1": "aws-us-gov", "eusc-de-east-1": "aws-eusc",
-			"us-iso-east-1": "aws-iso", "us-isob-east-1": "aws-iso-b", "us-isof-east-1": "aws-iso-f", "eu-isoe-west-1": "aws-iso-e",
+			"eu-west-1":      "aws",
+			"cn-north-1":     "aws-cn",
+			"us-gov-west-1":  "aws-us-gov",
+			"eusc-de-east-1": "aws-eusc",
+			"us-iso-east-1":  "aws-iso",
+			"us-isob-east-1": "aws-iso-b",
+			"us-isof-east-1": "aws-iso-f",
+			"eu-isoe-west-1": "aws-iso-e",
 		} {
 			caller := e.As(t, e.Account, region)
 			queue := caller.CreateNamedQueue(t, "q", nil)
@@ -80,7 +87,8 @@ func TestResponseValues(t *testing.T) {
 		wantResponseWithout(t, e, "Policy", "KmsMasterKeyId", "None", "null")
 
 		_, err := e.SQS.GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{
-			QueueUrl: &queue.URL, AttributeNames: []types.QueueAttributeName{"Policy", "RedrivePolicy", "RedriveAllowPolicy", "KmsMasterKeyId"},
+			QueueUrl:       &queue.URL,
+			AttributeNames: []types.QueueAttributeName{"Policy", "RedrivePolicy", "RedriveAllowPolicy", "KmsMasterKeyId"},
 		})
 		e.WantSuccess(t, err)
 		wantExactResponse(t, e, "GetQueueAttributes", "{}", "<GetQueueAttributesResult/>")

@@ -131,8 +131,21 @@ func TestRetentionOfDeadLetters(t *testing.T) {
 	}{
 		{name: "StandardMessageKeepsItsAge", evidence: guide, retention: 4 * day, ageAtMove: day, wantLeft: 3 * day},
 		{name: "FIFOMessageStartsAnew", evidence: guide, fifo: true, retention: 4 * day, ageAtMove: day, wantLeft: 4 * day},
-		{name: "StandardMessageKeepsItsAgeUnderShorterPeriod", evidence: observed, retention: 100 * time.Second, ageAtMove: 80 * time.Second, wantLeft: 20 * time.Second},
-		{name: "FIFOMessageGetsAllOfShorterPeriod", evidence: observed, fifo: true, retention: time.Minute, ageAtMove: 40 * time.Second, wantLeft: time.Minute},
+		{
+			name:      "StandardMessageKeepsItsAgeUnderShorterPeriod",
+			evidence:  observed,
+			retention: 100 * time.Second,
+			ageAtMove: 80 * time.Second,
+			wantLeft:  20 * time.Second,
+		},
+		{
+			name:      "FIFOMessageGetsAllOfShorterPeriod",
+			evidence:  observed,
+			fifo:      true,
+			retention: time.Minute,
+			ageAtMove: 40 * time.Second,
+			wantLeft:  time.Minute,
+		},
 	} {
 		s.Local(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			dlq := createStandardOrFIFO(t, e, tt.fifo, Attributes{"MessageRetentionPeriod": strconv.Itoa(int(tt.retention.Seconds()))})

@@ -107,11 +107,14 @@ func TestSendMessageBatchInvalidEntry(t *testing.T) {
 
 			invalid := tt.entry
 			invalid.Id = new("invalid")
-			out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-				{Id: new("first"), MessageBody: new("1"), MessageAttributes: attributes},
-				invalid,
-				{Id: new("last"), MessageBody: new("3")},
-			}})
+			out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+				QueueUrl: &queue.URL,
+				Entries: []types.SendMessageBatchRequestEntry{
+					{Id: new("first"), MessageBody: new("1"), MessageAttributes: attributes},
+					invalid,
+					{Id: new("last"), MessageBody: new("3")},
+				},
+			})
 			e.WantSuccess(t, err)
 			wantBatchResult(t, e, out, []string{"first", "last"}, entryFailure{id: "invalid", err: tt.want})
 
@@ -136,9 +139,15 @@ func TestSendMessageBatchPartialFailure(t *testing.T) {
 		ids := []string{"A_a", "B-b", "Cc", "Dd", "Ee", "Ff", "Gg", "Hh", "Ii"}
 		var valid []types.SendMessageBatchRequestEntry
 		for i, id := range ids {
-			valid = append(valid, types.SendMessageBatchRequestEntry{Id: &id, MessageBody: &id, MessageAttributes: messageAttributes{
-				"s": textAttribute("String", id), "n": textAttribute("Number", strconv.Itoa(i)), "b": binaryAttribute("Binary", byte(i)),
-			}})
+			valid = append(valid, types.SendMessageBatchRequestEntry{
+				Id:          &id,
+				MessageBody: &id,
+				MessageAttributes: messageAttributes{
+					"s": textAttribute("String", id),
+					"n": textAttribute("Number", strconv.Itoa(i)),
+					"b": binaryAttribute("Binary", byte(i)),
+				},
+			})
 		}
 		entries := slices.Insert(slices.Clone(valid), 4, types.SendMessageBatchRequestEntry{Id: new("empty"), MessageBody: new(""), MessageAttributes: numberedAttributes(3)})
 
@@ -150,8 +159,10 @@ func TestSendMessageBatchPartialFailure(t *testing.T) {
 		for i, message := range e.WantMessages(t, queue, ids...) {
 			WantEqual(t, "the attributes of "+ids[i], message.MessageAttributes, valid[i].MessageAttributes)
 			want = append(want, types.SendMessageBatchResultEntry{
-				Id: &ids[i], MessageId: message.MessageId,
-				MD5OfMessageBody: new(md5Hex(ids[i])), MD5OfMessageAttributes: attributeDigest(valid[i].MessageAttributes),
+				Id:                     &ids[i],
+				MessageId:              message.MessageId,
+				MD5OfMessageBody:       new(md5Hex(ids[i])),
+				MD5OfMessageAttributes: attributeDigest(valid[i].MessageAttributes),
 			})
 			e.Delete(t, queue, message)
 		}
@@ -164,11 +175,14 @@ func TestSendMessageBatchPartialFailure(t *testing.T) {
 	), func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 
-		_, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("a"), MessageBody: new("b")},
-			{Id: new("empty"), MessageBody: new("")},
-			{Id: new("a"), MessageBody: new("b")},
-		}})
+		_, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("a"), MessageBody: new("b")},
+				{Id: new("empty"), MessageBody: new("")},
+				{Id: new("a"), MessageBody: new("b")},
+			},
+		})
 
 		e.WantError(t, err, Error{Code: BatchEntryIDsNotDistinct, Text: "Id a repeated."})
 		e.WantNoMessage(t, queue)
@@ -178,10 +192,13 @@ func TestSendMessageBatchPartialFailure(t *testing.T) {
 	s.Portable("SucceedsEvenIfEveryEntryFails", AWSTest("sqs/message_attribute_value_in_the_wrong_field_for_its_data_type_rejected"), func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("a"), MessageBody: new("b"), MessageAttributes: messageAttributes{"a": textAttribute("Binary", "x")}},
-			{Id: new("b"), MessageBody: new("b"), MessageAttributes: messageAttributes{"a": binaryAttribute("String", 'x')}},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("a"), MessageBody: new("b"), MessageAttributes: messageAttributes{"a": textAttribute("Binary", "x")}},
+				{Id: new("b"), MessageBody: new("b"), MessageAttributes: messageAttributes{"a": binaryAttribute("String", 'x')}},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantBatchResult(t, e, out, nil,
@@ -193,10 +210,13 @@ func TestSendMessageBatchPartialFailure(t *testing.T) {
 	s.Portable("OmitsEmptyListOfSuccesses", Inferred, func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("a"), MessageBody: new("")},
-			{Id: new("b"), MessageBody: new("")},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("a"), MessageBody: new("")},
+				{Id: new("b"), MessageBody: new("")},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantBatchResult(t, e, out, nil, entryFailure{id: "a", err: emptyEntryBody(1)}, entryFailure{id: "b", err: emptyEntryBody(2)})
@@ -206,13 +226,16 @@ func TestSendMessageBatchPartialFailure(t *testing.T) {
 	s.Local("ListsResultsInRequestOrder", Inferred, func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("1"), MessageBody: new("b")},
-			{Id: new("2"), MessageBody: new("")},
-			{Id: new("3"), MessageBody: new("b")},
-			{Id: new("4"), MessageBody: new("")},
-			{Id: new("0"), MessageBody: new("b")},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("1"), MessageBody: new("b")},
+				{Id: new("2"), MessageBody: new("")},
+				{Id: new("3"), MessageBody: new("b")},
+				{Id: new("4"), MessageBody: new("")},
+				{Id: new("0"), MessageBody: new("b")},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantBatchResult(t, e, out, []string{"1", "3", "0"}, entryFailure{id: "2", err: emptyEntryBody(2)}, entryFailure{id: "4", err: emptyEntryBody(4)})
@@ -222,10 +245,13 @@ func TestSendMessageBatchPartialFailure(t *testing.T) {
 		queue := e.CreateQueue(t, nil)
 		e.Send(t, queue, " ")
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("empty"), MessageBody: new("")},
-			{Id: new("tab"), MessageBody: new("\t")},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("empty"), MessageBody: new("")},
+				{Id: new("tab"), MessageBody: new("\t")},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantBatchResult(t, e, out, []string{"tab"}, entryFailure{id: "empty", err: emptyEntryBody(1)})
@@ -235,17 +261,20 @@ func TestSendMessageBatchPartialFailure(t *testing.T) {
 	s.AlsoOnBinary().BugReport(BugBatches).Portable("ReportsEachFailureSeparately", Inferred, func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, Attributes{"MaximumMessageSize": "1024", "VisibilityTimeout": "600"})
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("first"), MessageBody: new("1")},
-			{Id: new("empty-value"), MessageBody: new("b"), MessageAttributes: messageAttributes{"a": textAttribute("String", "")}},
-			{Id: new("long-delay"), MessageBody: new("b"), DelaySeconds: 901},
-			{Id: new("too-large"), MessageBody: new(bodyOfSize(1025))},
-			{Id: new("unknown-type"), MessageBody: new("b"), MessageAttributes: messageAttributes{"a": textAttribute("Text", "v")}},
-			{Id: new("control-character"), MessageBody: new("a\x01b")},
-			{Id: new("empty-body"), MessageBody: new("")},
-			{Id: new("deduplicated"), MessageBody: new("b"), MessageDeduplicationId: new("d")},
-			{Id: new("last"), MessageBody: new("2")},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("first"), MessageBody: new("1")},
+				{Id: new("empty-value"), MessageBody: new("b"), MessageAttributes: messageAttributes{"a": textAttribute("String", "")}},
+				{Id: new("long-delay"), MessageBody: new("b"), DelaySeconds: 901},
+				{Id: new("too-large"), MessageBody: new(bodyOfSize(1025))},
+				{Id: new("unknown-type"), MessageBody: new("b"), MessageAttributes: messageAttributes{"a": textAttribute("Text", "v")}},
+				{Id: new("control-character"), MessageBody: new("a\x01b")},
+				{Id: new("empty-body"), MessageBody: new("")},
+				{Id: new("deduplicated"), MessageBody: new("b"), MessageDeduplicationId: new("d")},
+				{Id: new("last"), MessageBody: new("2")},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		invalid := Error{Code: InvalidParameterValue}

@@ -50,9 +50,12 @@ func TestSendMessageBatch(t *testing.T) {
 	s.Portable("AcceptsGroupOnStandardQueue", SQSReference("SendMessageBatchRequestEntry"), func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("a"), MessageBody: new("b"), MessageGroupId: new("g")},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("a"), MessageBody: new("b"), MessageGroupId: new("g")},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantBatchResult(t, e, out, []string{"a"})
@@ -62,11 +65,14 @@ func TestSendMessageBatch(t *testing.T) {
 		queue := e.CreateQueue(t, Attributes{"DelaySeconds": "10"})
 
 		// The SDK omits a delay of zero.
-		response := e.RawSQS(t, "SendMessageBatch", request.Args{"QueueUrl": queue.URL, "Entries": []request.Args{
-			{"Id": "a", "MessageBody": "b", "DelaySeconds": 0},
-			{"Id": "b", "MessageBody": "b", "DelaySeconds": 4},
-			{"Id": "c", "MessageBody": "b"},
-		}})
+		response := e.RawSQS(t, "SendMessageBatch", request.Args{
+			"QueueUrl": queue.URL,
+			"Entries": []request.Args{
+				{"Id": "a", "MessageBody": "b", "DelaySeconds": 0},
+				{"Id": "b", "MessageBody": "b", "DelaySeconds": 4},
+				{"Id": "c", "MessageBody": "b"},
+			},
+		})
 		e.WantSuccess(t, response.Err())
 
 		e.WantCounts(t, queue, Counts{Visible: 1, Delayed: 2})
@@ -75,9 +81,12 @@ func TestSendMessageBatch(t *testing.T) {
 	s.Local("ResponseHasExactFormat", Inferred, func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("a"), MessageBody: new("b")},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("a"), MessageBody: new("b")},
+			},
+		})
 		e.WantSuccess(t, err)
 		wantBatchResult(t, e, out, []string{"a"})
 
@@ -102,11 +111,14 @@ func TestSendMessageBatchToFIFOQueue(t *testing.T) {
 	s.Portable("KeepsOrderOfEntries", SQSReference("SendMessageBatch"), func(t *testing.T, e *Env) {
 		queue := e.CreateFIFOQueue(t, Attributes{"ContentBasedDeduplication": "true"})
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("3"), MessageBody: new("3"), MessageGroupId: new("g")},
-			{Id: new("1"), MessageBody: new("1"), MessageGroupId: new("g")},
-			{Id: new("2"), MessageBody: new("2"), MessageGroupId: new("g")},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("3"), MessageBody: new("3"), MessageGroupId: new("g")},
+				{Id: new("1"), MessageBody: new("1"), MessageGroupId: new("g")},
+				{Id: new("2"), MessageBody: new("2"), MessageGroupId: new("g")},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantBatchResult(t, e, out, []string{"3", "1", "2"})
@@ -116,10 +128,13 @@ func TestSendMessageBatchToFIFOQueue(t *testing.T) {
 	s.Portable("DeduplicatesWithinBatch", AWSTest("sqs/fifo_send_message_batch_shared_dedup_id_first_entry_wins"), func(t *testing.T, e *Env) {
 		queue := e.CreateFIFOQueue(t, nil)
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("a"), MessageBody: new("1"), MessageGroupId: new("g"), MessageDeduplicationId: new("d")},
-			{Id: new("b"), MessageBody: new("2"), MessageGroupId: new("g"), MessageDeduplicationId: new("d")},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("a"), MessageBody: new("1"), MessageGroupId: new("g"), MessageDeduplicationId: new("d")},
+				{Id: new("b"), MessageBody: new("2"), MessageGroupId: new("g"), MessageDeduplicationId: new("d")},
+			},
+		})
 		e.WantSuccess(t, err)
 
 		wantBatchResult(t, e, out, []string{"a", "b"})
@@ -170,8 +185,10 @@ func TestSendMessageBatchToFIFOQueue(t *testing.T) {
 			name:     "InvalidAttributeFailsWholeBatch",
 			evidence: Inferred,
 			entry: types.SendMessageBatchRequestEntry{
-				MessageBody: new("b"), MessageGroupId: new("g"), MessageDeduplicationId: new("d"),
-				MessageAttributes: messageAttributes{"x": textAttribute("Text", "v")},
+				MessageBody:            new("b"),
+				MessageGroupId:         new("g"),
+				MessageDeduplicationId: new("d"),
+				MessageAttributes:      messageAttributes{"x": textAttribute("Text", "v")},
 			},
 		},
 	} {
@@ -181,10 +198,13 @@ func TestSendMessageBatchToFIFOQueue(t *testing.T) {
 
 			invalid := tt.entry
 			invalid.Id = new("invalid")
-			_, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-				{Id: new("valid"), MessageBody: new("b"), MessageGroupId: new("g"), MessageDeduplicationId: new("x")},
-				invalid,
-			}})
+			_, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+				QueueUrl: &queue.URL,
+				Entries: []types.SendMessageBatchRequestEntry{
+					{Id: new("valid"), MessageBody: new("b"), MessageGroupId: new("g"), MessageDeduplicationId: new("x")},
+					invalid,
+				},
+			})
 
 			e.WantError(t, err, Error{Code: InvalidParameterValue, Text: tt.text})
 			e.WantUnchanged(t, before)

@@ -74,7 +74,8 @@ func TestSendMessage(t *testing.T) {
 
 		for range 2 {
 			message := e.ReceiveWith(t, queue, 1, sqs.ReceiveMessageInput{
-				MaxNumberOfMessages: 1, MessageSystemAttributeNames: systemAttributeNames{"All"},
+				MaxNumberOfMessages:         1,
+				MessageSystemAttributeNames: systemAttributeNames{"All"},
 			})[0]
 			WantEqual(t, "MessageGroupId", message.Attributes["MessageGroupId"], "tenant-1")
 			WantEqual(t, "SequenceNumber", message.Attributes["SequenceNumber"], "")
@@ -168,7 +169,10 @@ func TestSendMessageToFIFOQueue(t *testing.T) {
 			queue := e.CreateFIFOQueue(t, nil)
 
 			_, err := e.SQS.SendMessage(t.Context(), &sqs.SendMessageInput{
-				QueueUrl: &queue.URL, MessageBody: new("b"), MessageGroupId: &tt.group, MessageDeduplicationId: &tt.deduplicationID,
+				QueueUrl:               &queue.URL,
+				MessageBody:            new("b"),
+				MessageGroupId:         &tt.group,
+				MessageDeduplicationId: &tt.deduplicationID,
 			})
 			e.WantSuccess(t, err)
 		})
@@ -193,7 +197,11 @@ func TestSendMessageToFIFOQueue(t *testing.T) {
 
 		// The SDK omits a delay of zero.
 		response := e.RawSQS(t, "SendMessage", request.Args{
-			"QueueUrl": queue.URL, "MessageBody": "b", "MessageGroupId": "g", "MessageDeduplicationId": "d", "DelaySeconds": 0,
+			"QueueUrl":               queue.URL,
+			"MessageBody":            "b",
+			"MessageGroupId":         "g",
+			"MessageDeduplicationId": "d",
+			"DelaySeconds":           0,
 		})
 		e.WantSuccess(t, response.Err())
 

@@ -106,20 +106,37 @@ func TestSetQueueAttributesValidation(t *testing.T) {
 		{name: "RejectsMissingAttributes", evidence: Inferred, want: missingName},
 		{name: "RejectsEmptyAttributes", evidence: emptyCollections, given: Attributes{}, want: missingName},
 		{
-			name: "RejectsChangeToFIFO", evidence: AWSTest("sqs/op_fifo_attributes_on_standard_queue_rejected"),
-			given: Attributes{"FifoQueue": "true"}, want: unknownQueueAttribute("FifoQueue"),
+			name:     "RejectsChangeToFIFO",
+			evidence: AWSTest("sqs/op_fifo_attributes_on_standard_queue_rejected"),
+			given:    Attributes{"FifoQueue": "true"},
+			want:     unknownQueueAttribute("FifoQueue"),
 		},
 		{
-			name: "RejectsChangeToStandard", evidence: localStackTest("test_set_unsupported_attribute_fifo"), fifo: true,
-			given: Attributes{"FifoQueue": "false"},
-			want:  Error{Code: InvalidAttributeValue, Text: "Invalid value for the parameter FifoQueue. Reason: Modifying queue type is not supported."},
+			name:     "RejectsChangeToStandard",
+			evidence: localStackTest("test_set_unsupported_attribute_fifo"),
+			fifo:     true,
+			given:    Attributes{"FifoQueue": "false"},
+			want:     Error{Code: InvalidAttributeValue, Text: "Invalid value for the parameter FifoQueue. Reason: Modifying queue type is not supported."},
 		},
-		{name: "RejectsUnknownNameOnFIFOQueue", evidence: setQueueAttributesPage, fifo: true, given: Attributes{"Bogus": "1"}, want: unknownQueueAttribute("Bogus")},
 		{
-			name: "InvalidValuePreventsOtherChange", evidence: atomic.And(AWSTest("sqs/visibility_timeout_out_of_range_rejected")),
-			given: Attributes{"DelaySeconds": "7", "VisibilityTimeout": "43201"}, want: invalidQueueAttribute("VisibilityTimeout"),
+			name:     "RejectsUnknownNameOnFIFOQueue",
+			evidence: setQueueAttributesPage,
+			fifo:     true,
+			given:    Attributes{"Bogus": "1"},
+			want:     unknownQueueAttribute("Bogus"),
 		},
-		{name: "UnknownNamePreventsOtherChange", evidence: Inferred, given: Attributes{"DelaySeconds": "7", "Bogus": "1"}, want: unknownQueueAttribute("Bogus")},
+		{
+			name:     "InvalidValuePreventsOtherChange",
+			evidence: atomic.And(AWSTest("sqs/visibility_timeout_out_of_range_rejected")),
+			given:    Attributes{"DelaySeconds": "7", "VisibilityTimeout": "43201"},
+			want:     invalidQueueAttribute("VisibilityTimeout"),
+		},
+		{
+			name:     "UnknownNamePreventsOtherChange",
+			evidence: Inferred,
+			given:    Attributes{"DelaySeconds": "7", "Bogus": "1"},
+			want:     unknownQueueAttribute("Bogus"),
+		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
 			queue := e.CreateNamedQueue(t, newQueueName(e, tt.fifo), withQueueType(nil, tt.fifo))
@@ -148,17 +165,28 @@ func TestSetQueueAttributesValidation(t *testing.T) {
 	s.BugReport(BugQueueAttributes).Local("InvalidValuePreventsRemovalOfPolicy", Inferred, func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 		first := Attributes{
-			"DelaySeconds": "1", "MaximumMessageSize": "2048", "MessageRetentionPeriod": "70", "ReceiveMessageWaitTimeSeconds": "2", "VisibilityTimeout": "3",
-			"Policy": allowEveryone,
+			"DelaySeconds":                  "1",
+			"MaximumMessageSize":            "2048",
+			"MessageRetentionPeriod":        "70",
+			"ReceiveMessageWaitTimeSeconds": "2",
+			"VisibilityTimeout":             "3",
+			"Policy":                        allowEveryone,
 		}
 		e.SetQueueAttributes(t, queue, first)
 		wantEquivalentAttributes(t, e, queue, first)
 		before := e.Snapshot(t)
 
-		_, err := e.SQS.SetQueueAttributes(t.Context(), &sqs.SetQueueAttributesInput{QueueUrl: &queue.URL, Attributes: Attributes{
-			"DelaySeconds": "901", "MaximumMessageSize": "4096", "MessageRetentionPeriod": "90", "ReceiveMessageWaitTimeSeconds": "4", "VisibilityTimeout": "9",
-			"Policy": "",
-		}})
+		_, err := e.SQS.SetQueueAttributes(t.Context(), &sqs.SetQueueAttributesInput{
+			QueueUrl: &queue.URL,
+			Attributes: Attributes{
+				"DelaySeconds":                  "901",
+				"MaximumMessageSize":            "4096",
+				"MessageRetentionPeriod":        "90",
+				"ReceiveMessageWaitTimeSeconds": "4",
+				"VisibilityTimeout":             "9",
+				"Policy":                        "",
+			},
+		})
 
 		e.WantError(t, err, invalidQueueAttribute("DelaySeconds"))
 		e.WantUnchanged(t, before)

@@ -33,20 +33,41 @@ func TestUnverifiedSignatures(t *testing.T) {
 		{name: "MalformedCredentialUsesDefaults", header: http.Header{"Authorization": {"AWS4-HMAC-SHA256 Credential=bogus"}}},
 		{name: "BearerTokenUsesDefaults", header: http.Header{"Authorization": {"Bearer x"}}},
 		{
-			name:   "ScopeSelectsAccountAndRegion",
-			header: http.Header{"Authorization": {fakeAuthorization(account, "eu-central-1", "sqs")}}, wantAccount: account, wantRegion: "eu-central-1",
+			name:        "ScopeSelectsAccountAndRegion",
+			header:      http.Header{"Authorization": {fakeAuthorization(account, "eu-central-1", "sqs")}},
+			wantAccount: account,
+			wantRegion:  "eu-central-1",
 		},
 		{
-			name:   "AcceptsCommasWithoutSpaces",
-			header: http.Header{"Authorization": {withoutSpaceAfterCommas(fakeAuthorization(account, "eu-west-1", "sqs"))}}, wantAccount: account, wantRegion: "eu-west-1",
+			name:        "AcceptsCommasWithoutSpaces",
+			header:      http.Header{"Authorization": {withoutSpaceAfterCommas(fakeAuthorization(account, "eu-west-1", "sqs"))}},
+			wantAccount: account,
+			wantRegion:  "eu-west-1",
 		},
-		{name: "EmptyRegionUsesDefaultRegion", header: http.Header{"Authorization": {fakeAuthorization(account, "", "sqs")}}, wantAccount: account},
-		{name: "IgnoresServiceInScope", header: http.Header{"Authorization": {fakeAuthorization(account, "us-east-1", "s3")}}, wantAccount: account},
-		{name: "IgnoresSessionToken", header: http.Header{"Authorization": {usual}, "X-Amz-Security-Token": {"IQoJb3JpZ2luX2VjEXAMPLE=="}}, wantAccount: account},
-		{name: "IgnoresPayloadHash", header: http.Header{"Authorization": {usual}, "X-Amz-Content-Sha256": {"UNSIGNED-PAYLOAD"}}, wantAccount: account},
 		{
-			name:   "IgnoresOldDate",
-			header: http.Header{"Authorization": {strings.Replace(usual, "20260101", "20150619", 1)}, "X-Amz-Date": {"20150619T100249Z"}}, wantAccount: account,
+			name:        "EmptyRegionUsesDefaultRegion",
+			header:      http.Header{"Authorization": {fakeAuthorization(account, "", "sqs")}},
+			wantAccount: account,
+		},
+		{
+			name:        "IgnoresServiceInScope",
+			header:      http.Header{"Authorization": {fakeAuthorization(account, "us-east-1", "s3")}},
+			wantAccount: account,
+		},
+		{
+			name:        "IgnoresSessionToken",
+			header:      http.Header{"Authorization": {usual}, "X-Amz-Security-Token": {"IQoJb3JpZ2luX2VjEXAMPLE=="}},
+			wantAccount: account,
+		},
+		{
+			name:        "IgnoresPayloadHash",
+			header:      http.Header{"Authorization": {usual}, "X-Amz-Content-Sha256": {"UNSIGNED-PAYLOAD"}},
+			wantAccount: account,
+		},
+		{
+			name:        "IgnoresOldDate",
+			header:      http.Header{"Authorization": {strings.Replace(usual, "20260101", "20150619", 1)}, "X-Amz-Date": {"20150619T100249Z"}},
+			wantAccount: account,
 		},
 	} {
 		s.Run(tt.name, func(t *testing.T, e *Env) {
@@ -64,9 +85,16 @@ func TestUnverifiedSignatures(t *testing.T) {
 		mumbai := e.As(t, e.Account, "ap-south-1")
 		queue := mumbai.CreateQueue(t, nil)
 		query := url.Values{
-			"Action": {"SendMessage"}, "MessageBody": {"b"}, "Version": {"2012-11-05"}, "X-Amz-Algorithm": {"AWS4-HMAC-SHA256"},
-			"X-Amz-Credential": {e.Account + "/20260101/ap-south-1/sqs/aws4_request"}, "X-Amz-Date": {"20260101T000000Z"},
-			"X-Amz-Expires": {"900"}, "X-Amz-SignedHeaders": {"host"}, "X-Amz-Signature": {"00"}, "X-Amz-Security-Token": {"token"},
+			"Action":               {"SendMessage"},
+			"MessageBody":          {"b"},
+			"Version":              {"2012-11-05"},
+			"X-Amz-Algorithm":      {"AWS4-HMAC-SHA256"},
+			"X-Amz-Credential":     {e.Account + "/20260101/ap-south-1/sqs/aws4_request"},
+			"X-Amz-Date":           {"20260101T000000Z"},
+			"X-Amz-Expires":        {"900"},
+			"X-Amz-SignedHeaders":  {"host"},
+			"X-Amz-Signature":      {"00"},
+			"X-Amz-Security-Token": {"token"},
 		}
 
 		response := e.RawHTTP(t, http.MethodGet, queuePath(e, queue)+"?"+query.Encode(), http.Header{"Authorization": nil}, "")

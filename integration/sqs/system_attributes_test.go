@@ -48,10 +48,13 @@ func TestTraceHeader(t *testing.T) {
 	s.Action("SendMessageBatch").Portable("IsDeliveredWithItsBatchEntry", onlyTraceHeader, func(t *testing.T, e *Env) {
 		queue := e.CreateQueue(t, nil)
 
-		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{QueueUrl: &queue.URL, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: new("a"), MessageBody: new("traced"), MessageSystemAttributes: traceAttribute(validTraceHeader)},
-			{Id: new("b"), MessageBody: new("plain")},
-		}})
+		out, err := e.SQS.SendMessageBatch(t.Context(), &sqs.SendMessageBatchInput{
+			QueueUrl: &queue.URL,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: new("a"), MessageBody: new("traced"), MessageSystemAttributes: traceAttribute(validTraceHeader)},
+				{Id: new("b"), MessageBody: new("plain")},
+			},
+		})
 		e.WantSuccess(t, err)
 		wantBatchResult(t, e, out, []string{"a", "b"})
 
@@ -125,7 +128,9 @@ func TestTraceHeader(t *testing.T) {
 			before := e.Snapshot(t)
 
 			_, err := e.SQS.SendMessage(t.Context(), &sqs.SendMessageInput{
-				QueueUrl: &queue.URL, MessageBody: new("b"), MessageSystemAttributes: tt.attributes,
+				QueueUrl:                &queue.URL,
+				MessageBody:             new("b"),
+				MessageSystemAttributes: tt.attributes,
 			})
 
 			e.WantError(t, err, Error{Code: InvalidParameterValue, Text: tt.text})

@@ -63,19 +63,30 @@ func TestTagQueue(t *testing.T) {
 	}{
 		{name: "RejectsMissingTags", evidence: Inferred, want: missingTags},
 		{name: "RejectsEmptyTags", evidence: emptyCollections, tags: queueTags{}, want: missingTags},
-		{name: "RejectsInvalidCharacterInKey", evidence: Inferred, tags: queueTags{"valid": "v", "k#": "v"}, want: Error{Code: InvalidParameterValue}},
+		{
+			name:     "RejectsInvalidCharacterInKey",
+			evidence: Inferred,
+			tags:     queueTags{"valid": "v", "k#": "v"},
+			want:     Error{Code: InvalidParameterValue},
+		},
 		{name: "RejectsEmptyKey", evidence: tagBoundaries, tags: queueTags{"valid": "v", "": "v"}, want: invalidTagKeyLength},
 		{
-			name: "RejectsReservedKey", evidence: tagBoundaries, tags: queueTags{"valid": "v", "aws:k": "v"},
-			want: Error{Code: InvalidParameterValue, Text: "Caller is an end user and not allowed to mutate system tags"},
+			name:     "RejectsReservedKey",
+			evidence: tagBoundaries,
+			tags:     queueTags{"valid": "v", "aws:k": "v"},
+			want:     Error{Code: InvalidParameterValue, Text: "Caller is an end user and not allowed to mutate system tags"},
 		},
 		{
-			name: "RejectsLongKey", evidence: AWSTest("sqs/tag_queue_invalid_tag_key_rejected"),
-			tags: queueTags{strings.Repeat("k", 300): "v"}, want: invalidTagKeyLength,
+			name:     "RejectsLongKey",
+			evidence: AWSTest("sqs/tag_queue_invalid_tag_key_rejected"),
+			tags:     queueTags{strings.Repeat("k", 300): "v"},
+			want:     invalidTagKeyLength,
 		},
 		{
-			name: "RejectsValueOver256Characters", evidence: tagBoundaries.And(AWSTest("sqs/op_tag_and_permission_validation_rejected")),
-			tags: queueTags{"valid": "v", "k": strings.Repeat("v", 257)}, want: invalidTagValueLength,
+			name:     "RejectsValueOver256Characters",
+			evidence: tagBoundaries.And(AWSTest("sqs/op_tag_and_permission_validation_rejected")),
+			tags:     queueTags{"valid": "v", "k": strings.Repeat("v", 257)},
+			want:     invalidTagValueLength,
 		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
@@ -164,36 +175,64 @@ func TestUntagQueue(t *testing.T) {
 		want    queueTags
 	}{
 		{
-			name: "RemovesOneOfTwoTags", evidence: AWSTest("sqs/tag_queue_roundtrip"),
-			added: queueTags{"a": "1", "b": "2"}, removed: []string{"b"}, want: queueTags{"a": "1"},
+			name:     "RemovesOneOfTwoTags",
+			evidence: AWSTest("sqs/tag_queue_roundtrip"),
+			added:    queueTags{"a": "1", "b": "2"},
+			removed:  []string{"b"},
+			want:     queueTags{"a": "1"},
 		},
 		{
-			name: "KeepsOverwrittenValueOfOtherTag", evidence: AWSTest("sqs/tag_queue_merge_preserves_existing_tags"),
-			created: queueTags{"a": "1", "b": "2"}, added: queueTags{"b": "new", "c": "3"}, removed: []string{"c"}, want: queueTags{"a": "1", "b": "new"},
+			name:     "KeepsOverwrittenValueOfOtherTag",
+			evidence: AWSTest("sqs/tag_queue_merge_preserves_existing_tags"),
+			created:  queueTags{"a": "1", "b": "2"},
+			added:    queueTags{"b": "new", "c": "3"},
+			removed:  []string{"c"},
+			want:     queueTags{"a": "1", "b": "new"},
 		},
 		{
-			name: "DoesNotRestoreOverwrittenValue", evidence: AWSTest("sqs/untag_queue_after_retagging_a_present_key_removes_the_key"),
-			created: queueTags{"a": "1", "b": "2"}, added: queueTags{"b": "new"}, removed: []string{"b"}, want: queueTags{"a": "1"},
+			name:     "DoesNotRestoreOverwrittenValue",
+			evidence: AWSTest("sqs/untag_queue_after_retagging_a_present_key_removes_the_key"),
+			created:  queueTags{"a": "1", "b": "2"},
+			added:    queueTags{"b": "new"},
+			removed:  []string{"b"},
+			want:     queueTags{"a": "1"},
 		},
 		{
-			name: "UndoesTagQueue", evidence: AWSTest("sqs/untag_queue_of_fresh_keys_restores_the_tags_listed_before"),
-			created: queueTags{"a": "1", "b": "2"}, added: queueTags{"c": "3", "d": "4"}, removed: []string{"c", "d"}, want: queueTags{"a": "1", "b": "2"},
+			name:     "UndoesTagQueue",
+			evidence: AWSTest("sqs/untag_queue_of_fresh_keys_restores_the_tags_listed_before"),
+			created:  queueTags{"a": "1", "b": "2"},
+			added:    queueTags{"c": "3", "d": "4"},
+			removed:  []string{"c", "d"},
+			want:     queueTags{"a": "1", "b": "2"},
 		},
 		{
-			name: "RemovesTagOfCreateQueue", evidence: AWSTest("sqs/tag_operations_on_a_deleted_queue_rejected"),
-			created: queueTags{"a": "1"}, added: queueTags{"b": "2"}, removed: []string{"a"}, want: queueTags{"b": "2"},
+			name:     "RemovesTagOfCreateQueue",
+			evidence: AWSTest("sqs/tag_operations_on_a_deleted_queue_rejected"),
+			created:  queueTags{"a": "1"},
+			added:    queueTags{"b": "2"},
+			removed:  []string{"a"},
+			want:     queueTags{"b": "2"},
 		},
 		{
-			name: "RemovesLongestKeyAndLongestValue", evidence: tagBoundaries,
-			added: queueTags{longestKey: "v", "long": strings.Repeat("v", 256), "empty": ""}, removed: []string{longestKey, "long"}, want: queueTags{"empty": ""},
+			name:     "RemovesLongestKeyAndLongestValue",
+			evidence: tagBoundaries,
+			added:    queueTags{longestKey: "v", "long": strings.Repeat("v", 256), "empty": ""},
+			removed:  []string{longestKey, "long"},
+			want:     queueTags{"empty": ""},
 		},
 		{
-			name: "MatchesKeysExactly", evidence: Inferred,
-			added: queueTags{"a": "1", "b": "2", "B": "3", "c d": "4"}, removed: []string{"b", "c d", "unknown"}, want: queueTags{"a": "1", "B": "3"},
+			name:     "MatchesKeysExactly",
+			evidence: Inferred,
+			added:    queueTags{"a": "1", "b": "2", "B": "3", "c d": "4"},
+			removed:  []string{"b", "c d", "unknown"},
+			want:     queueTags{"a": "1", "B": "3"},
 		},
 		{
-			name: "IgnoresUnknownKeys", evidence: AWSTest("sqs/tag_queue_over_fifty_tags_rejected"),
-			added: queueTags{"a": "1"}, removed: []string{"x", "y"}, want: queueTags{"a": "1"},
+			name:     "IgnoresUnknownKeys",
+			evidence: AWSTest("sqs/tag_queue_over_fifty_tags_rejected"),
+			added:    queueTags{"a": "1"},
+			removed:  []string{"x", "y"},
+			want:     queueTags{"a": "1"},
 		},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
@@ -221,7 +260,12 @@ func TestUntagQueue(t *testing.T) {
 	}{
 		{name: "RejectsMissingKeys", evidence: Inferred, want: missingKeys},
 		{name: "RejectsEmptyList", evidence: emptyCollections, keys: []string{}, want: missingKeys},
-		{name: "RejectsKeyOver128Characters", evidence: tagBoundaries, keys: []string{"k", longestKey + "k"}, want: invalidTagKeyLength},
+		{
+			name:     "RejectsKeyOver128Characters",
+			evidence: tagBoundaries,
+			keys:     []string{"k", longestKey + "k"},
+			want:     invalidTagKeyLength,
+		},
 		{name: "RejectsEmptyKey", evidence: Inferred, keys: []string{"k", ""}, want: invalidTagKeyLength},
 	} {
 		s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {

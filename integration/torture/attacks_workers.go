@@ -25,8 +25,9 @@ func workersAttack(workers, connections int) attack {
 		name:   fmt.Sprintf("%d workers, limit %d", workers, connections),
 		args:   []string{"--max-request-memory=220MiB", fmt.Sprint("--max-connections=", connections)},
 		env:    []string{"GOMEMLIMIT=368MiB"},
-		memory: chartMemory, log: walBound,
-		run: func(ctx context.Context, o *overload) error { return manyWorkers(ctx, o, workers) },
+		memory: chartMemory,
+		log:    walBound,
+		run:    func(ctx context.Context, o *overload) error { return manyWorkers(ctx, o, workers) },
 	}
 }
 
@@ -56,7 +57,11 @@ func manyWorkers(ctx context.Context, o *overload, workers int) error {
 		visibility = 20 * time.Second
 	)
 	newClient := func() *sqs.Client {
-		return sqs.New(sqs.Options{Region: "us-east-1", BaseEndpoint: new(o.server.URL()), Credentials: credentials.NewStaticCredentialsProvider("key", "secret", "")})
+		return sqs.New(sqs.Options{
+			Region:       "us-east-1",
+			BaseEndpoint: new(o.server.URL()),
+			Credentials:  credentials.NewStaticCredentialsProvider("key", "secret", ""),
+		})
 	}
 
 	producer := newClient()

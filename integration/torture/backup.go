@@ -99,7 +99,13 @@ func backups(ctx context.Context, t *torture) (err error) {
 
 // newBackupTrial makes the directories of a backupTrial.
 func newBackupTrial(t *torture, ballast int) (*backupTrial, error) {
-	c := &backupTrial{torture: t, dir: filepath.Join(t.dir, "backup"), ballast: ballast, load: t.newLoad(), ended: make(map[string]int)}
+	c := &backupTrial{
+		torture: t,
+		dir:     filepath.Join(t.dir, "backup"),
+		ballast: ballast,
+		load:    t.newLoad(),
+		ended:   make(map[string]int),
+	}
 	c.data = filepath.Join(c.dir, "data")
 	c.copies = filepath.Join(c.dir, "copies")
 	return c, os.MkdirAll(c.copies, 0o700)

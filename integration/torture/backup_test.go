@@ -34,7 +34,15 @@ func (b *backupTest) send(key string) {
 	if a.Outcome != history.Done {
 		b.Fatalf("SendMessage(%s) = %+v, want success", key, a)
 	}
-	h.Add(history.Event{Op: history.Send, Queue: "plain", Key: key, ID: a.MessageId, Start: start, End: h.Now(), Outcome: history.Done})
+	h.Add(history.Event{
+		Op:      history.Send,
+		Queue:   "plain",
+		Key:     key,
+		ID:      a.MessageId,
+		Start:   start,
+		End:     h.Now(),
+		Outcome: history.Done,
+	})
 }
 
 // remove deletes a message without recording it in the history.
@@ -62,7 +70,17 @@ func (b *backupTest) noteRemoval(key string) {
 	handle := h.NewHandle()
 	h.Add(
 		history.Event{Op: history.Receive, Queue: "plain", Start: now, End: now, Outcome: history.Done, Call: call},
-		history.Event{Op: history.Deliver, Queue: "plain", Key: key, Start: now, End: now, Outcome: history.Done, Call: call, Handle: handle, Hidden: time.Hour},
+		history.Event{
+			Op:      history.Deliver,
+			Queue:   "plain",
+			Key:     key,
+			Start:   now,
+			End:     now,
+			Outcome: history.Done,
+			Call:    call,
+			Handle:  handle,
+			Hidden:  time.Hour,
+		},
 		history.Event{Op: history.Delete, Queue: "plain", Key: key, Start: now, End: now, Outcome: history.Done, Handle: handle},
 	)
 }
@@ -102,7 +120,14 @@ func (b *backupTest) backUpAndCheck(spoil func(data []byte) []byte) string {
 // TestBadBackupsAreDetected feeds faulty copies to the checker of the "backup" part.
 func TestBadBackupsAreDetected(t *testing.T) {
 	t.Parallel()
-	out := &torture{settings: settings{Short: true}, server: binary(t), dir: t.TempDir(), out: io.Discard, report: io.Discard, begun: time.Now()}
+	out := &torture{
+		settings: settings{Short: true},
+		server:   binary(t),
+		dir:      t.TempDir(),
+		out:      io.Discard,
+		report:   io.Discard,
+		begun:    time.Now(),
+	}
 	c, err := newBackupTrial(out, 2)
 	if err != nil {
 		t.Fatal(err)

@@ -40,7 +40,11 @@ type disk struct {
 
 // newDisk creates and mounts a disk below dir. It requires root and loop devices.
 func newDisk(ctx context.Context, dir string, sizeBytes int64, options ...string) (*disk, error) {
-	d := &disk{dir: filepath.Join(dir, "disk"), image: filepath.Join(dir, "disk.ext4"), options: strings.Join(append(options, "loop"), ",")}
+	d := &disk{
+		dir:     filepath.Join(dir, "disk"),
+		image:   filepath.Join(dir, "disk.ext4"),
+		options: strings.Join(append(options, "loop"), ","),
+	}
 	if err := os.MkdirAll(d.dir, 0o700); err != nil {
 		return nil, err
 	}

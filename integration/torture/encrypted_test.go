@@ -24,7 +24,14 @@ import (
 // data directory. encrypts sets whether the queue is encrypted.
 func leaveMessage(t *testing.T, encrypts string, markers int) (*torture, string) {
 	t.Helper()
-	part := &torture{server: binary(t), dir: t.TempDir(), out: io.Discard, report: io.Discard, begun: time.Now(), random: rand.New(rand.NewPCG(1, 0))}
+	part := &torture{
+		server: binary(t),
+		dir:    t.TempDir(),
+		out:    io.Discard,
+		report: io.Discard,
+		begun:  time.Now(),
+		random: rand.New(rand.NewPCG(1, 0)),
+	}
 	if err := part.encrypt(); err != nil {
 		t.Fatal(err)
 	}
@@ -44,10 +51,13 @@ func leaveMessage(t *testing.T, encrypts string, markers int) (*torture, string)
 	const key = "huge-1-1"
 	for _, a := range []wire.Response{
 		c.Call(t.Context(), "CreateQueue", wire.Args{
-			"QueueName": "q", "Attributes": map[string]string{"SqsManagedSseEnabled": encrypts}, "tags": map[string]string{"queues:max-size": "8MiB"},
+			"QueueName":  "q",
+			"Attributes": map[string]string{"SqsManagedSseEnabled": encrypts},
+			"tags":       map[string]string{"queues:max-size": "8MiB"},
 		}),
 		c.Call(t.Context(), "SendMessage", wire.Args{
-			"QueueUrl": wire.QueueURL("q"), "MessageBody": key + "|" + strings.Repeat(load.Marker, markers),
+			"QueueUrl":    wire.QueueURL("q"),
+			"MessageBody": key + "|" + strings.Repeat(load.Marker, markers),
 		}),
 	} {
 		if a.Outcome != history.Done {

@@ -40,7 +40,9 @@ func idleState(ctx context.Context, l *load.Load) (*history.State, error) {
 
 		var c history.Counts
 		for name, to := range map[string]*int{
-			"ApproximateNumberOfMessages": &c.Visible, "ApproximateNumberOfMessagesNotVisible": &c.Hidden, "ApproximateNumberOfMessagesDelayed": &c.Delayed,
+			"ApproximateNumberOfMessages":           &c.Visible,
+			"ApproximateNumberOfMessagesNotVisible": &c.Hidden,
+			"ApproximateNumberOfMessagesDelayed":    &c.Delayed,
 		} {
 			n, err := strconv.Atoi(a.Attributes[name])
 			if err != nil {

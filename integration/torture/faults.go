@@ -40,7 +40,13 @@ type diskFaultTrial struct {
 
 // diskFaults runs the "faults" part.
 func diskFaults(ctx context.Context, t *torture) error {
-	b := &diskFaultTrial{torture: t, dir: filepath.Join(t.dir, "faults"), load: t.newLoad(), results: make(map[string]int), fired: make(map[string]int)}
+	b := &diskFaultTrial{
+		torture: t,
+		dir:     filepath.Join(t.dir, "faults"),
+		load:    t.newLoad(),
+		results: make(map[string]int),
+		fired:   make(map[string]int),
+	}
 	b.data = filepath.Join(b.dir, "data")
 	b.faultFile = filepath.Join(b.dir, "control")
 	if err := os.MkdirAll(b.data, 0o700); err != nil {

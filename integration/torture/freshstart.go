@@ -19,8 +19,13 @@ import (
 // may exit with an error or continue, but must start on that directory once the fault is removed.
 func (b *diskFaultTrial) freshStarts(ctx context.Context) error {
 	kinds := map[string]powercut.Kind{
-		"create": powercut.Create, "open": powercut.Open, "write": powercut.Write, "truncate": powercut.Truncate,
-		"allocate": powercut.Allocate, "sync": powercut.SyncBegin, "unlink": powercut.Unlink,
+		"create":   powercut.Create,
+		"open":     powercut.Open,
+		"write":    powercut.Write,
+		"truncate": powercut.Truncate,
+		"allocate": powercut.Allocate,
+		"sync":     powercut.SyncBegin,
+		"unlink":   powercut.Unlink,
 	}
 
 	most := uint32(200)

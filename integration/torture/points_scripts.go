@@ -144,7 +144,8 @@ func scripts() []script {
 			},
 			steps:  []step{{action: "StartMessageMoveTask", in: wire.Args{"SourceArn": wire.QueueARN("from"), "DestinationArn": wire.QueueARN("to")}}},
 			family: map[string]string{"to": "from"},
-			task:   "from", moves: 120,
+			task:   "from",
+			moves:  120,
 		},
 		{
 			name: "move task of a FIFO queue",
@@ -156,7 +157,8 @@ func scripts() []script {
 			},
 			steps:  []step{{action: "StartMessageMoveTask", in: wire.Args{"SourceArn": wire.QueueARN("from.fifo"), "DestinationArn": wire.QueueARN("to.fifo")}}},
 			family: map[string]string{"to.fifo": "from.fifo"},
-			task:   "from.fifo", moves: 40,
+			task:   "from.fifo",
+			moves:  40,
 		},
 		{name: "purge and deletion", prepare: seedLargeQueues, steps: clearing()},
 		{
@@ -167,9 +169,21 @@ func scripts() []script {
 				s.send("much", 3500, 0)
 			},
 			steps: []step{
-				{action: "DeleteQueue", in: wire.Args{"QueueUrl": wire.QueueURL("line.fifo")}, does: func(m map[string][]string) { delete(m, "line.fifo") }},
-				{action: "DeleteQueue", in: wire.Args{"QueueUrl": wire.QueueURL("doomed")}, does: func(m map[string][]string) { delete(m, "doomed") }},
-				{action: "PurgeQueue", in: wire.Args{"QueueUrl": wire.QueueURL("much")}, does: func(m map[string][]string) { m["much"] = nil }},
+				{
+					action: "DeleteQueue",
+					in:     wire.Args{"QueueUrl": wire.QueueURL("line.fifo")},
+					does:   func(m map[string][]string) { delete(m, "line.fifo") },
+				},
+				{
+					action: "DeleteQueue",
+					in:     wire.Args{"QueueUrl": wire.QueueURL("doomed")},
+					does:   func(m map[string][]string) { delete(m, "doomed") },
+				},
+				{
+					action: "PurgeQueue",
+					in:     wire.Args{"QueueUrl": wire.QueueURL("much")},
+					does:   func(m map[string][]string) { m["much"] = nil },
+				},
 			},
 			starting: true,
 		},
@@ -189,12 +203,24 @@ func seedLargeQueues(s *seeder) {
 // clearing returns steps that purge and delete queues and then use them again.
 func clearing() []step {
 	return []step{
-		{action: "PurgeQueue", in: wire.Args{"QueueUrl": wire.QueueURL("purged")}, does: func(m map[string][]string) { m["purged"] = nil }},
+		{
+			action: "PurgeQueue",
+			in:     wire.Args{"QueueUrl": wire.QueueURL("purged")},
+			does:   func(m map[string][]string) { m["purged"] = nil },
+		},
 		sending("purged", "after"),
-		{action: "DeleteQueue", in: wire.Args{"QueueUrl": wire.QueueURL("doomed")}, does: func(m map[string][]string) { delete(m, "doomed") }},
+		{
+			action: "DeleteQueue",
+			in:     wire.Args{"QueueUrl": wire.QueueURL("doomed")},
+			does:   func(m map[string][]string) { delete(m, "doomed") },
+		},
 		{action: "CreateQueue", in: wire.Args{"QueueName": "doomed"}, does: func(m map[string][]string) { m["doomed"] = nil }},
 		sending("doomed", "again"),
-		{action: "PurgeQueue", in: wire.Args{"QueueUrl": wire.QueueURL("line.fifo")}, does: func(m map[string][]string) { m["line.fifo"] = nil }},
+		{
+			action: "PurgeQueue",
+			in:     wire.Args{"QueueUrl": wire.QueueURL("line.fifo")},
+			does:   func(m map[string][]string) { m["line.fifo"] = nil },
+		},
 	}
 }
 

@@ -92,7 +92,15 @@ func TestDiffers(t *testing.T) {
 // else than the kill take a message away: the part must see it.
 func TestLossAtKillPointIsDetected(t *testing.T) {
 	t.Parallel()
-	tor := &torture{settings: settings{Short: true}, server: binary(t), dir: t.TempDir(), out: io.Discard, report: io.Discard, begun: time.Now(), random: rand.New(rand.NewPCG(1, 1))}
+	tor := &torture{
+		settings: settings{Short: true},
+		server:   binary(t),
+		dir:      t.TempDir(),
+		out:      io.Discard,
+		report:   io.Discard,
+		begun:    time.Now(),
+		random:   rand.New(rand.NewPCG(1, 1)),
+	}
 	p, err := newKillPointTrial(t.Context(), tor)
 	if err != nil {
 		t.Fatal(err)

@@ -70,7 +70,12 @@ type failedCalls struct {
 
 // overPostgres runs the "postgres" part.
 func overPostgres(ctx context.Context, t *torture) (err error) {
-	w := &clusterTrial{torture: t, cluster: cluster{launch: t.startServer}, load: t.newLoad(), recoveries: make(map[string][]time.Duration)}
+	w := &clusterTrial{
+		torture:    t,
+		cluster:    cluster{launch: t.startServer},
+		load:       t.newLoad(),
+		recoveries: make(map[string][]time.Duration),
+	}
 	w.failedPublishes = make(map[string]failedCalls)
 	w.load.Cluster = true
 	if t.Short {

@@ -19,7 +19,8 @@ func (r *recording) checkSyncBeforeResponse(ctx context.Context) error {
 	lengths := []int64{r.length()}
 	for i := range calls {
 		a := r.load.Client.Call(ctx, "SetQueueAttributes", wire.Args{
-			"QueueUrl": wire.QueueURL("plain"), "Attributes": map[string]string{"ReceiveMessageWaitTimeSeconds": fmt.Sprint(i % 2)},
+			"QueueUrl":   wire.QueueURL("plain"),
+			"Attributes": map[string]string{"ReceiveMessageWaitTimeSeconds": fmt.Sprint(i % 2)},
 		})
 		if a.Outcome != history.Done {
 			return fmt.Errorf("a call returned %d %s", a.Status, a.Message)

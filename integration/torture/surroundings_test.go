@@ -42,26 +42,66 @@ func TestTimelineViolations(t *testing.T) {
 		record timeline
 		want   string // in the one thing that is wrong; empty for nothing
 	}{
-		"Served":       {timeline{sent: often(call, 0, 20), ready: whole, live: whole}, ""},
-		"OutageShown":  {timeline{sent: join(often(call, 0, 5), often(call, 12, 20)), ready: join(often(probe, 0, 8), often(probe, 12, 20)), unready: often(probe, 8.2, 11.8), live: whole}, ""},
+		"Served": {timeline{sent: often(call, 0, 20), ready: whole, live: whole}, ""},
+		"OutageShown": {timeline{
+			sent:    join(often(call, 0, 5), often(call, 12, 20)),
+			ready:   join(often(probe, 0, 8), often(probe, 12, 20)),
+			unready: often(probe, 8.2, 11.8),
+			live:    whole,
+		}, ""},
 		"OutageUnseen": {timeline{sent: join(often(call, 0, 5), often(call, 12, 20)), ready: whole, live: whole}, "readiness did not show it"},
 		"OutageForgotten": {
-			timeline{sent: join(often(call, 0, 5), often(call, 15, 20)), ready: join(often(probe, 0, 6), often(probe, 7, 20)), unready: often(probe, 6.2, 6.8), live: whole},
+			timeline{
+				sent:    join(often(call, 0, 5), often(call, 15, 20)),
+				ready:   join(often(probe, 0, 6), often(probe, 7, 20)),
+				unready: often(probe, 6.2, 6.8),
+				live:    whole,
+			},
 			"readiness did not show it",
 		},
 		"OutageAtTheEnd":       {timeline{sent: often(call, 0, 13), ready: whole, live: whole}, "readiness did not show it"},
 		"NeverServed":          {timeline{ready: whole, live: whole}, "readiness did not show it"},
 		"ShortOutage":          {timeline{sent: join(often(call, 0, 5), often(call, 9, 20)), ready: whole, live: whole}, ""},
 		"ReadinessNotRestored": {timeline{sent: often(call, 0, 20), ready: often(probe, 0, 10), unready: often(probe, 10.2, 20), live: whole}, "readiness check did not pass"},
-		"PartlyServed":         {timeline{sent: often(call, 0, 20), refused: often(call, 10, 20), ready: often(probe, 0, 10), unready: often(probe, 10.2, 20), live: whole}, ""},
-		"RefusedEarlier":       {timeline{sent: often(call, 0, 20), refused: often(call, 10, 12), ready: often(probe, 0, 10), unready: often(probe, 10.2, 20), live: whole}, "readiness check did not pass"},
-		"NoAnswer":             {timeline{sent: often(call, 0, 20), ready: often(probe, 0, 10), live: whole}, "readiness check did not pass"},
-		"Dead":                 {timeline{sent: often(call, 0, 20), ready: whole, live: often(probe, 0, 10)}, "liveness check did not pass"},
-		"Suspended":            {timeline{sent: often(call, 0, 20), ready: whole, live: often(probe, 0, 10), suspended: true}, ""},
-		"SlowMachine":          {timeline{sent: often(call, 0, 20), ready: whole, live: join(often(probe, 0, 10), often(probe, 16, 20)), late: seconds(.5)}, ""},
-		"Denied":               {timeline{sent: often(call, 0, 20), ready: whole, live: whole, removed: often(call, 0, 10), denied: often(call, 8, 20)}, "delete and purge was rejected"},
-		"DeniedOnce":           {timeline{sent: often(call, 0, 20), ready: whole, live: whole, removed: often(call, 0, 10), denied: often(call, 10.1, 10.5)}, ""},
-		"DeniedByAll":          {timeline{sent: often(call, 0, 20), ready: whole, live: whole, removed: often(call, 0, 10), denied: often(call, 8, 20), stalled: true}, ""},
+		"PartlyServed": {timeline{
+			sent:    often(call, 0, 20),
+			refused: often(call, 10, 20),
+			ready:   often(probe, 0, 10),
+			unready: often(probe, 10.2, 20),
+			live:    whole,
+		}, ""},
+		"RefusedEarlier": {timeline{
+			sent:    often(call, 0, 20),
+			refused: often(call, 10, 12),
+			ready:   often(probe, 0, 10),
+			unready: often(probe, 10.2, 20),
+			live:    whole,
+		}, "readiness check did not pass"},
+		"NoAnswer":  {timeline{sent: often(call, 0, 20), ready: often(probe, 0, 10), live: whole}, "readiness check did not pass"},
+		"Dead":      {timeline{sent: often(call, 0, 20), ready: whole, live: often(probe, 0, 10)}, "liveness check did not pass"},
+		"Suspended": {timeline{sent: often(call, 0, 20), ready: whole, live: often(probe, 0, 10), suspended: true}, ""},
+		"SlowMachine": {timeline{
+			sent:  often(call, 0, 20),
+			ready: whole,
+			live:  join(often(probe, 0, 10), often(probe, 16, 20)),
+			late:  seconds(.5),
+		}, ""},
+		"Denied": {timeline{sent: often(call, 0, 20), ready: whole, live: whole, removed: often(call, 0, 10), denied: often(call, 8, 20)}, "delete and purge was rejected"},
+		"DeniedOnce": {timeline{
+			sent:    often(call, 0, 20),
+			ready:   whole,
+			live:    whole,
+			removed: often(call, 0, 10),
+			denied:  often(call, 10.1, 10.5),
+		}, ""},
+		"DeniedByAll": {timeline{
+			sent:    often(call, 0, 20),
+			ready:   whole,
+			live:    whole,
+			removed: often(call, 0, 10),
+			denied:  often(call, 8, 20),
+			stalled: true,
+		}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

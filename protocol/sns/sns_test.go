@@ -31,25 +31,32 @@ var actions = []struct {
 		form: "Name=n&Attributes.entry.1.key=DisplayName&Attributes.entry.1.value=&DataProtectionPolicy=p" +
 			"&Tags.member.1.Key=k&Tags.member.1.Value=&Tags.member.2.Key=k",
 		input: &sns.CreateTopicInput{
-			Name: new("n"), Attributes: map[string]string{"DisplayName": ""}, DataProtectionPolicy: new("p"),
-			Tags: []sns.Tag{{Key: new("k"), Value: new("")}, {Key: new("k")}},
+			Name:                 new("n"),
+			Attributes:           map[string]string{"DisplayName": ""},
+			DataProtectionPolicy: new("p"),
+			Tags:                 []sns.Tag{{Key: new("k"), Value: new("")}, {Key: new("k")}},
 		},
 		output: &sns.CreateTopicOutput{TopicARN: new("t")},
 		result: "<CreateTopicResult><TopicArn>t</TopicArn></CreateTopicResult>",
 	},
 	{op: sns.DeleteTopic, form: "TopicArn=t", input: &sns.DeleteTopicInput{TopicARN: new("t")}},
 	{
-		op: sns.ListTopics, form: "NextToken=", input: &sns.ListTopicsInput{NextToken: new("")},
+		op:     sns.ListTopics,
+		form:   "NextToken=",
+		input:  &sns.ListTopicsInput{NextToken: new("")},
 		output: &sns.ListTopicsOutput{Topics: []sns.Topic{{TopicARN: new("t")}}, NextToken: new("YQ==")},
 		result: "<ListTopicsResult><Topics><member><TopicArn>t</TopicArn></member></Topics><NextToken>YQ==</NextToken></ListTopicsResult>",
 	},
 	{
-		op: sns.ListTopics, input: &sns.ListTopicsInput{},
+		op:     sns.ListTopics,
+		input:  &sns.ListTopicsInput{},
 		output: &sns.ListTopicsOutput{Topics: []sns.Topic{}},
 		result: "<ListTopicsResult><Topics/></ListTopicsResult>",
 	},
 	{
-		op: sns.GetTopicAttributes, form: "TopicArn=t", input: &sns.GetTopicAttributesInput{TopicARN: new("t")},
+		op:    sns.GetTopicAttributes,
+		form:  "TopicArn=t",
+		input: &sns.GetTopicAttributesInput{TopicARN: new("t")},
 		output: &sns.GetTopicAttributesOutput{Attributes: []sns.Attribute{
 			{Key: new("Policy"), Value: new(`{"a":1}`)},
 			{Key: new("DisplayName"), Value: new("")},
@@ -58,25 +65,34 @@ var actions = []struct {
 			"<entry><key>DisplayName</key><value></value></entry></Attributes></GetTopicAttributesResult>",
 	},
 	{
-		op: sns.SetTopicAttributes, form: "TopicArn=t&AttributeName=n&AttributeValue=v",
+		op:    sns.SetTopicAttributes,
+		form:  "TopicArn=t&AttributeName=n&AttributeValue=v",
 		input: &sns.SetTopicAttributesInput{TopicARN: new("t"), AttributeName: new("n"), AttributeValue: new("v")},
 	},
 	{
-		op: sns.AddPermission, form: "TopicArn=t&Label=l&AWSAccountId.member.1=1&AWSAccountId.member.2=2&ActionName.member.1=Publish",
+		op:    sns.AddPermission,
+		form:  "TopicArn=t&Label=l&AWSAccountId.member.1=1&AWSAccountId.member.2=2&ActionName.member.1=Publish",
 		input: &sns.AddPermissionInput{TopicARN: new("t"), Label: new("l"), AWSAccountIDs: []string{"1", "2"}, ActionNames: []string{"Publish"}},
 	},
 	{op: sns.RemovePermission, form: "TopicArn=t&Label=l", input: &sns.RemovePermissionInput{TopicARN: new("t"), Label: new("l")}},
 	{
-		op: sns.TagResource, form: "ResourceArn=t&Tags=", input: &sns.TagResourceInput{ResourceARN: new("t"), Tags: []sns.Tag{}},
-		output: &sns.TagResourceOutput{}, result: "<TagResourceResult/>",
+		op:     sns.TagResource,
+		form:   "ResourceArn=t&Tags=",
+		input:  &sns.TagResourceInput{ResourceARN: new("t"), Tags: []sns.Tag{}},
+		output: &sns.TagResourceOutput{},
+		result: "<TagResourceResult/>",
 	},
 	{
-		op: sns.UntagResource, form: "ResourceArn=t&TagKeys.member.1=k",
+		op:     sns.UntagResource,
+		form:   "ResourceArn=t&TagKeys.member.1=k",
 		input:  &sns.UntagResourceInput{ResourceARN: new("t"), TagKeys: []string{"k"}},
-		output: &sns.UntagResourceOutput{}, result: "<UntagResourceResult/>",
+		output: &sns.UntagResourceOutput{},
+		result: "<UntagResourceResult/>",
 	},
 	{
-		op: sns.ListTagsForResource, form: "ResourceArn=t", input: &sns.ListTagsForResourceInput{ResourceARN: new("t")},
+		op:     sns.ListTagsForResource,
+		form:   "ResourceArn=t",
+		input:  &sns.ListTagsForResourceInput{ResourceARN: new("t")},
 		output: &sns.ListTagsForResourceOutput{Tags: []sns.Tag{{Key: new("k"), Value: new("v")}}},
 		result: "<ListTagsForResourceResult><Tags><member><Key>k</Key><Value>v</Value></member></Tags></ListTagsForResourceResult>",
 	},
@@ -84,35 +100,47 @@ var actions = []struct {
 		op:   sns.Subscribe,
 		form: "TopicArn=t&Protocol=sqs&Endpoint=q&ReturnSubscriptionArn=true&Attributes.entry.1.key=k&Attributes.entry.1.value=v",
 		input: &sns.SubscribeInput{
-			TopicARN: new("t"), Protocol: new("sqs"), Endpoint: new("q"),
-			ReturnSubscriptionARN: new(true), Attributes: map[string]string{"k": "v"},
+			TopicARN:              new("t"),
+			Protocol:              new("sqs"),
+			Endpoint:              new("q"),
+			ReturnSubscriptionARN: new(true),
+			Attributes:            map[string]string{"k": "v"},
 		},
 		output: &sns.SubscribeOutput{SubscriptionARN: new("s")},
 		result: "<SubscribeResult><SubscriptionArn>s</SubscriptionArn></SubscribeResult>",
 	},
 	{
-		op: sns.ConfirmSubscription, form: "TopicArn=t&Token=ab&AuthenticateOnUnsubscribe=maybe",
+		op:     sns.ConfirmSubscription,
+		form:   "TopicArn=t&Token=ab&AuthenticateOnUnsubscribe=maybe",
 		input:  &sns.ConfirmSubscriptionInput{TopicARN: new("t"), Token: new("ab"), AuthenticateOnUnsubscribe: new("maybe")},
 		output: &sns.ConfirmSubscriptionOutput{SubscriptionARN: new("s")},
 		result: "<ConfirmSubscriptionResult><SubscriptionArn>s</SubscriptionArn></ConfirmSubscriptionResult>",
 	},
 	{op: sns.Unsubscribe, form: "SubscriptionArn=s", input: &sns.UnsubscribeInput{SubscriptionARN: new("s")}},
 	{
-		op: sns.ListSubscriptions, form: "NextToken=a", input: &sns.ListSubscriptionsInput{NextToken: new("a")},
-		output: &sns.ListSubscriptionsOutput{NextToken: new("b"), Subscriptions: []sns.Subscription{
-			{SubscriptionARN: new("s"), Owner: new("o"), Protocol: new("sqs"), Endpoint: new("q"), TopicARN: new("t")},
-		}},
+		op:    sns.ListSubscriptions,
+		form:  "NextToken=a",
+		input: &sns.ListSubscriptionsInput{NextToken: new("a")},
+		output: &sns.ListSubscriptionsOutput{
+			NextToken: new("b"),
+			Subscriptions: []sns.Subscription{
+				{SubscriptionARN: new("s"), Owner: new("o"), Protocol: new("sqs"), Endpoint: new("q"), TopicARN: new("t")},
+			},
+		},
 		result: "<ListSubscriptionsResult><Subscriptions><member><SubscriptionArn>s</SubscriptionArn><Owner>o</Owner><Protocol>sqs</Protocol>" +
 			"<Endpoint>q</Endpoint><TopicArn>t</TopicArn></member></Subscriptions><NextToken>b</NextToken></ListSubscriptionsResult>",
 	},
 	{
-		op: sns.ListSubscriptionsByTopic, form: "TopicArn=t&NextToken=a",
+		op:     sns.ListSubscriptionsByTopic,
+		form:   "TopicArn=t&NextToken=a",
 		input:  &sns.ListSubscriptionsByTopicInput{TopicARN: new("t"), NextToken: new("a")},
 		output: &sns.ListSubscriptionsByTopicOutput{Subscriptions: []sns.Subscription{}, NextToken: new("b")},
 		result: "<ListSubscriptionsByTopicResult><Subscriptions/><NextToken>b</NextToken></ListSubscriptionsByTopicResult>",
 	},
 	{
-		op: sns.GetSubscriptionAttributes, form: "SubscriptionArn=s", input: &sns.GetSubscriptionAttributesInput{SubscriptionARN: new("s")},
+		op:    sns.GetSubscriptionAttributes,
+		form:  "SubscriptionArn=s",
+		input: &sns.GetSubscriptionAttributesInput{SubscriptionARN: new("s")},
 		output: &sns.GetSubscriptionAttributesOutput{Attributes: []sns.Attribute{
 			{Key: new("Owner"), Value: new("o")},
 			{Key: new("Endpoint"), Value: new("q")},
@@ -121,11 +149,13 @@ var actions = []struct {
 			"<entry><key>Endpoint</key><value>q</value></entry></Attributes></GetSubscriptionAttributesResult>",
 	},
 	{
-		op: sns.SetSubscriptionAttributes, form: "SubscriptionArn=s&AttributeName=RedrivePolicy",
+		op:    sns.SetSubscriptionAttributes,
+		form:  "SubscriptionArn=s&AttributeName=RedrivePolicy",
 		input: &sns.SetSubscriptionAttributesInput{SubscriptionARN: new("s"), AttributeName: new("RedrivePolicy")},
 	},
 	{
-		op: sns.SetSubscriptionAttributes, form: "AttributeValue=",
+		op:    sns.SetSubscriptionAttributes,
+		form:  "AttributeValue=",
 		input: &sns.SetSubscriptionAttributesInput{AttributeValue: new("")},
 	},
 	{
@@ -134,8 +164,14 @@ var actions = []struct {
 			"&MessageAttributes.entry.1.Name=a&MessageAttributes.entry.1.Value.DataType=String&MessageAttributes.entry.1.Value.StringValue=v" +
 			"&MessageAttributes.entry.2.Name=b&MessageAttributes.entry.2.Value.BinaryValue=AQ%3D%3D",
 		input: &sns.PublishInput{
-			TopicARN: new("t"), TargetARN: new("a"), PhoneNumber: new("+1"), Message: new("m"), Subject: new("s"),
-			MessageStructure: new("json"), MessageDeduplicationID: new("d"), MessageGroupID: new("g"),
+			TopicARN:               new("t"),
+			TargetARN:              new("a"),
+			PhoneNumber:            new("+1"),
+			Message:                new("m"),
+			Subject:                new("s"),
+			MessageStructure:       new("json"),
+			MessageDeduplicationID: new("d"),
+			MessageGroupID:         new("g"),
 			MessageAttributes: map[string]protocol.MessageAttributeValue{
 				"a": {DataType: new("String"), StringValue: new("v")},
 				"b": {BinaryValue: []byte{1}},
@@ -145,7 +181,8 @@ var actions = []struct {
 		result: "<PublishResult><MessageId>i</MessageId><SequenceNumber>1</SequenceNumber></PublishResult>",
 	},
 	{
-		op: sns.Publish, form: "TopicArn=&Message=&Subject=",
+		op:     sns.Publish,
+		form:   "TopicArn=&Message=&Subject=",
 		input:  &sns.PublishInput{TopicARN: new(""), Message: new(""), Subject: new("")},
 		output: &sns.PublishOutput{MessageID: new("i")},
 		result: "<PublishResult><MessageId>i</MessageId></PublishResult>",
@@ -157,10 +194,20 @@ var actions = []struct {
 			"&PublishBatchRequestEntries.member.1.MessageDeduplicationId=d&PublishBatchRequestEntries.member.1.MessageGroupId=g" +
 			"&PublishBatchRequestEntries.member.2.MessageAttributes.entry.1.Name=n" +
 			"&PublishBatchRequestEntries.member.2.MessageAttributes.entry.1.Value.DataType=Number",
-		input: &sns.PublishBatchInput{TopicARN: new("t"), Entries: []sns.PublishBatchRequestEntry{
-			{ID: new("a"), Message: new("m"), Subject: new("s"), MessageStructure: new("json"), MessageDeduplicationID: new("d"), MessageGroupID: new("g")},
-			{MessageAttributes: map[string]protocol.MessageAttributeValue{"n": {DataType: new("Number")}}},
-		}},
+		input: &sns.PublishBatchInput{
+			TopicARN: new("t"),
+			Entries: []sns.PublishBatchRequestEntry{
+				{
+					ID:                     new("a"),
+					Message:                new("m"),
+					Subject:                new("s"),
+					MessageStructure:       new("json"),
+					MessageDeduplicationID: new("d"),
+					MessageGroupID:         new("g"),
+				},
+				{MessageAttributes: map[string]protocol.MessageAttributeValue{"n": {DataType: new("Number")}}},
+			},
+		},
 		output: &sns.PublishBatchOutput{
 			Successful: []sns.PublishBatchResultEntry{{ID: new("a"), MessageID: new("i"), SequenceNumber: new("1")}},
 			Failed:     []sns.BatchResultErrorEntry{{ID: new("b"), Code: new("c"), Message: new("m"), SenderFault: new(true)}},
@@ -169,12 +216,14 @@ var actions = []struct {
 			"<Successful><member><Id>a</Id><MessageId>i</MessageId><SequenceNumber>1</SequenceNumber></member></Successful></PublishBatchResult>",
 	},
 	{
-		op: sns.PublishBatch, input: &sns.PublishBatchInput{},
+		op:     sns.PublishBatch,
+		input:  &sns.PublishBatchInput{},
 		output: &sns.PublishBatchOutput{Failed: []sns.BatchResultErrorEntry{}, Successful: []sns.PublishBatchResultEntry{{ID: new("a")}}},
 		result: "<PublishBatchResult><Failed/><Successful><member><Id>a</Id></member></Successful></PublishBatchResult>",
 	},
 	{
-		op: sns.PublishBatch, form: "PublishBatchRequestEntries=",
+		op:     sns.PublishBatch,
+		form:   "PublishBatchRequestEntries=",
 		input:  &sns.PublishBatchInput{Entries: []sns.PublishBatchRequestEntry{}},
 		result: "<PublishBatchResult/>",
 	},

@@ -23,12 +23,18 @@ type GetCallerIdentityOutput struct {
 // https://docs.aws.amazon.com/STS/latest/APIReference/CommonErrors.html
 var (
 	Throttling = &protocol.Kind{
-		Shape: "Throttling", QueryCode: "Throttling", Status: 400, Fault: protocol.Sender,
-		Message: "Rate exceeded.",
+		Shape:     "Throttling",
+		QueryCode: "Throttling",
+		Status:    400,
+		Fault:     protocol.Sender,
+		Message:   "Rate exceeded.",
 	}
 	ValidationError = &protocol.Kind{
-		Shape: "ValidationError", QueryCode: "ValidationError", Status: 400, Fault: protocol.Sender,
-		Message: "The request is not valid.",
+		Shape:     "ValidationError",
+		QueryCode: "ValidationError",
+		Status:    400,
+		Fault:     protocol.Sender,
+		Message:   "The request is not valid.",
 	}
 )
 

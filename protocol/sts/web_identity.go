@@ -51,15 +51,24 @@ type Credentials struct {
 // The errors of AssumeRoleWithWebIdentity.
 var (
 	InvalidIdentityToken = &protocol.Kind{
-		Shape: "InvalidIdentityTokenException", QueryCode: "InvalidIdentityToken", Status: 400, Fault: protocol.Sender,
-		Message: "The web identity token is not valid.",
+		Shape:     "InvalidIdentityTokenException",
+		QueryCode: "InvalidIdentityToken",
+		Status:    400,
+		Fault:     protocol.Sender,
+		Message:   "The web identity token is not valid.",
 	}
 	ExpiredIdentityToken = &protocol.Kind{
-		Shape: "ExpiredTokenException", QueryCode: "ExpiredTokenException", Status: 400, Fault: protocol.Sender,
-		Message: "The web identity token has expired.",
+		Shape:     "ExpiredTokenException",
+		QueryCode: "ExpiredTokenException",
+		Status:    400,
+		Fault:     protocol.Sender,
+		Message:   "The web identity token has expired.",
 	}
 	IDPCommunicationError = &protocol.Kind{
-		Shape: "IDPCommunicationErrorException", QueryCode: "IDPCommunicationError", Status: 400, Fault: protocol.Sender,
-		Message: "The identity provider cannot be reached.",
+		Shape:     "IDPCommunicationErrorException",
+		QueryCode: "IDPCommunicationError",
+		Status:    400,
+		Fault:     protocol.Sender,
+		Message:   "The identity provider cannot be reached.",
 	}
 )

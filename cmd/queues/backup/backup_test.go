@@ -84,7 +84,15 @@ func (f *fixture) snapshot(context.Context) (io.ReadCloser, int64, error) {
 // restart starts a schedule that knows nothing of the previous one, and waits until it is idle.
 func (f *fixture) restart() {
 	f.stop()
-	s := &Schedule{Dir: f.Dir, DataDir: f.DataDir, Series: series, Interval: time.Hour, Keep: f.Keep, Snapshot: f.snapshot, Log: slog.New(slog.DiscardHandler)}
+	s := &Schedule{
+		Dir:      f.Dir,
+		DataDir:  f.DataDir,
+		Series:   series,
+		Interval: time.Hour,
+		Keep:     f.Keep,
+		Snapshot: f.snapshot,
+		Log:      slog.New(slog.DiscardHandler),
+	}
 	f.Schedule = s
 	ctx, cancel := context.WithCancel(f.t.Context())
 	var running sync.WaitGroup

@@ -62,13 +62,19 @@ type run struct {
 // Run creates a queue, sends, receives and deletes messages, and deletes the queue however the run ends.
 // The first failed request ends the run with an error, because a rate that includes failures would mislead.
 func Run(ctx context.Context, o Options) (result Result, err error) {
-	r := &run{Options: o, body: randomText(o.Body), client: sqs.New(sqs.Options{
-		BaseEndpoint: &o.Endpoint, Region: o.Region, Retryer: aws.NopRetryer{},
-		Credentials: credentials.NewStaticCredentialsProvider(o.KeyID, o.Secret, o.Token),
-		HTTPClient: awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
-			t.MaxConnsPerHost, t.MaxIdleConnsPerHost, t.MaxIdleConns = o.Connections, o.Connections, o.Connections
+	r := &run{
+		Options: o,
+		body:    randomText(o.Body),
+		client: sqs.New(sqs.Options{
+			BaseEndpoint: &o.Endpoint,
+			Region:       o.Region,
+			Retryer:      aws.NopRetryer{},
+			Credentials:  credentials.NewStaticCredentialsProvider(o.KeyID, o.Secret, o.Token),
+			HTTPClient: awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
+				t.MaxConnsPerHost, t.MaxIdleConnsPerHost, t.MaxIdleConns = o.Connections, o.Connections, o.Connections
+			}),
 		}),
-	})}
+	}
 	r.recorder.latencies = map[string]*latency.Histogram{}
 
 	// An interrupt cancels neither of these calls, because that would leave the queue behind.
@@ -156,7 +162,9 @@ func (r *run) cycle(ctx context.Context) error {
 	for missing := r.Batch; missing > 0; {
 		start := time.Now()
 		received, err := r.client.ReceiveMessage(ctx, &sqs.ReceiveMessageInput{
-			QueueUrl: r.queueURL, MaxNumberOfMessages: int32(missing), WaitTimeSeconds: 1,
+			QueueUrl:            r.queueURL,
+			MaxNumberOfMessages: int32(missing),
+			WaitTimeSeconds:     1,
 		})
 		if err != nil {
 			return fmt.Errorf("%d sent messages were not received: %w", missing, err)
@@ -189,8 +197,10 @@ func (r *run) send(ctx context.Context) error {
 	if r.Batch == 1 {
 		defer r.recorder.addRequest("SendMessage", time.Now())
 		_, err := r.client.SendMessage(ctx, &sqs.SendMessageInput{
-			QueueUrl: r.queueURL, MessageBody: &r.body,
-			MessageGroupId: entries[0].MessageGroupId, MessageDeduplicationId: entries[0].MessageDeduplicationId,
+			QueueUrl:               r.queueURL,
+			MessageBody:            &r.body,
+			MessageGroupId:         entries[0].MessageGroupId,
+			MessageDeduplicationId: entries[0].MessageDeduplicationId,
 		})
 		return err
 	}

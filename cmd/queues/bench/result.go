@@ -68,14 +68,23 @@ func (r *recorder) addRequest(action string, start time.Time) {
 // result must be called after the last request has ended.
 func (r *recorder) result(o Options, elapsed time.Duration) Result {
 	result := Result{
-		Endpoint: o.Endpoint, FIFO: o.FIFO, Batch: o.Batch, BodyBytes: o.Body, Connections: o.Connections,
-		Seconds: elapsed.Seconds(), Messages: r.messages.Load(), MessageRate: float64(r.messages.Load()) / elapsed.Seconds(),
+		Endpoint:    o.Endpoint,
+		FIFO:        o.FIFO,
+		Batch:       o.Batch,
+		BodyBytes:   o.Body,
+		Connections: o.Connections,
+		Seconds:     elapsed.Seconds(),
+		Messages:    r.messages.Load(),
+		MessageRate: float64(r.messages.Load()) / elapsed.Seconds(),
 	}
 	for _, action := range slices.Sorted(maps.Keys(r.latencies)) {
 		h := r.latencies[action]
 		result.Latencies = append(result.Latencies, Latency{
-			Action: action, Requests: h.N(),
-			P50: h.Quantile(0.5).Microseconds(), P99: h.Quantile(0.99).Microseconds(), Max: h.Max().Microseconds(),
+			Action:   action,
+			Requests: h.N(),
+			P50:      h.Quantile(0.5).Microseconds(),
+			P99:      h.Quantile(0.99).Microseconds(),
+			Max:      h.Max().Microseconds(),
 		})
 	}
 	return result

@@ -57,8 +57,15 @@ func (c benchCommand) Run(ctx context.Context, env Env) error {
 	}
 
 	o := bench.Options{
-		Endpoint: c.Endpoint, Region: cmp.Or(region, "us-east-1"), KeyID: "bench", Secret: "bench",
-		FIFO: c.FIFO, Batch: c.Batch, Body: int(c.Body), Connections: c.Connections, Duration: c.Duration,
+		Endpoint:    c.Endpoint,
+		Region:      cmp.Or(region, "us-east-1"),
+		KeyID:       "bench",
+		Secret:      "bench",
+		FIFO:        c.FIFO,
+		Batch:       c.Batch,
+		Body:        int(c.Body),
+		Connections: c.Connections,
+		Duration:    c.Duration,
 	}
 	if c.Sign {
 		o.KeyID, o.Secret, o.Token = os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")

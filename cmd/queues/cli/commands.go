@@ -57,8 +57,18 @@ type commands struct {
 
 // aliases maps a command's name to its alternative names, at every level of the tree.
 var aliases = map[string][]string{
-	"list": {"ls"}, "delete": {"rm"}, "create": {"add"}, "show": {"view", "inspect"}, "update": {"edit"},
-	"topic": {"topics"}, "consumer": {"consumers"}, "alarm": {"alarms"}, "channel": {"channels"}, "config": {"configs"}, "backup": {"backups"}, "key": {"keys"},
+	"list":     {"ls"},
+	"delete":   {"rm"},
+	"create":   {"add"},
+	"show":     {"view", "inspect"},
+	"update":   {"edit"},
+	"topic":    {"topics"},
+	"consumer": {"consumers"},
+	"alarm":    {"alarms"},
+	"channel":  {"channels"},
+	"config":   {"configs"},
+	"backup":   {"backups"},
+	"key":      {"keys"},
 }
 
 // allCommands returns the visible commands below parent, at every level.

@@ -128,10 +128,18 @@ func checkExamples(t *testing.T, command *kong.Node) {
 func TestAliasesWorkAtEveryLevel(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"ls": "list", "add jobs": "create", "rm jobs": "delete", "topics": "topic list", "keys add worker": "key create",
-		"alarms channels rm team": "alarm channel delete", "admin encryption ls": "admin encryption list",
-		"queue create jobs --dlq dead --max-receives 1": "create", "topic view orders": "topic show", "inspect jobs": "show",
-		"restore - --data restored": "backup restore", "publish orders m": "topic publish",
+		"ls":                      "list",
+		"add jobs":                "create",
+		"rm jobs":                 "delete",
+		"topics":                  "topic list",
+		"keys add worker":         "key create",
+		"alarms channels rm team": "alarm channel delete",
+		"admin encryption ls":     "admin encryption list",
+		"queue create jobs --dlq dead --max-receives 1": "create",
+		"topic view orders":                             "topic show",
+		"inspect jobs":                                  "show",
+		"restore - --data restored":                     "backup restore",
+		"publish orders m":                              "topic publish",
 	} {
 		parsed, err := parse(strings.Fields(line), io.Discard, io.Discard)
 		noErrors(t, err)

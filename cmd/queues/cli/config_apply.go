@@ -103,7 +103,12 @@ func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (cha
 
 	var plan verbatim[reconcile.Plan]
 	err = s.Post(ctx, "/file", reconcile.Request{
-		Name: filepath.Base(c.File), Text: string(text), DryRun: how.dryRun, Prune: c.Prune, DeleteMessages: c.Force, Imported: f.Imported,
+		Name:           filepath.Base(c.File),
+		Text:           string(text),
+		DryRun:         how.dryRun,
+		Prune:          c.Prune,
+		DeleteMessages: c.Force,
+		Imported:       f.Imported,
 	}, &plan)
 	rejected, ok := errors.AsType[*adminclient.Error](err)
 	switch {

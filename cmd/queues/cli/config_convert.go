@@ -28,7 +28,12 @@ func (configConvertCommand) Help() string {
 }
 
 func (c configConvertCommand) Run(env Env) error {
-	r, _, err := readSource(terminal.New(env.Err, env.ErrWidth, env.Color), c.Path, project.Options{Account: c.Account, Region: c.Region, Parameters: c.Parameter, Scope: scopeUnlessTrusted(project.Preview, c.Trust)})
+	r, _, err := readSource(terminal.New(env.Err, env.ErrWidth, env.Color), c.Path, project.Options{
+		Account:    c.Account,
+		Region:     c.Region,
+		Parameters: c.Parameter,
+		Scope:      scopeUnlessTrusted(project.Preview, c.Trust),
+	})
 	if r.Server != nil {
 		r.Notes = append(r.Server.Notes, r.Notes...)
 	}

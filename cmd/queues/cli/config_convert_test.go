@@ -152,8 +152,11 @@ topics:
 	}
 
 	for action, lost := range map[string]string{
-		"ListTopics": "topics:", "GetTopicAttributes": "topics:", "ListTagsForResource": "tags:",
-		"ListSubscriptionsByTopic": "subscriptions:", "GetSubscriptionAttributes": "subscriptions:",
+		"ListTopics":                "topics:",
+		"GetTopicAttributes":        "topics:",
+		"ListTagsForResource":       "tags:",
+		"ListSubscriptionsByTopic":  "subscriptions:",
+		"GetSubscriptionAttributes": "subscriptions:",
 	} {
 		denied.Store(action)
 		code, stdout, stderr := execute(t, "config", "export", "--aws", "--profile", "work")

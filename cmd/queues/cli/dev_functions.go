@@ -54,8 +54,13 @@ func (f runFunctionsFlags) runner(c server.Config, env Env) dev.FunctionRunner {
 
 	return func(ctx context.Context, s *server.Server, files <-chan *queuefile.File) {
 		d := &devFunctions{
-			admin: server.Reachable(s.AdminAddr(), "127.0.0.1"), endpoint: s.LocalURL(), directory: filepath.Dir(s.ConfigPath()), watch: f.Watch,
-			env: env, output: terminal.NewShared(env.Out), running: map[string]*runningFunction{},
+			admin:     server.Reachable(s.AdminAddr(), "127.0.0.1"),
+			endpoint:  s.LocalURL(),
+			directory: filepath.Dir(s.ConfigPath()),
+			watch:     f.Watch,
+			env:       env,
+			output:    terminal.NewShared(env.Out),
+			running:   map[string]*runningFunction{},
 		}
 		for {
 			select {
@@ -164,7 +169,12 @@ func (d *devFunctions) start(ctx context.Context, name, label string, declared d
 		_, _ = fmt.Fprintln(env.Out, "Function", name) // like the function's own output
 	}
 
-	flags := &Flags{serverFlag: serverFlag{Server: d.admin}, Region: declared.queue.Region, Account: declared.queue.Account, Table: true}
+	flags := &Flags{
+		serverFlag: serverFlag{Server: d.admin},
+		Region:     declared.queue.Region,
+		Account:    declared.queue.Account,
+		Table:      true,
+	}
 	go func() {
 		defer close(f.done)
 		err := withSession(ctx, flags, env, func(s *session) error { return d.run(ctx, s, name, declared) })

@@ -174,8 +174,12 @@ func TestProjectCannotGiveFunctionsTheUsersCredentials(t *testing.T) {
 	d.run("send", "jobs", "a")
 	c := h.next()
 	for name, want := range map[string]string{
-		"AWS_ACCESS_KEY_ID": "000000000000", "AWS_SECRET_ACCESS_KEY": "test", "MINE": "test",
-		"AWS_PROFILE": "", "AWS_SHARED_CREDENTIALS_FILE": os.DevNull, "AWS_CONTAINER_CREDENTIALS_FULL_URI": "",
+		"AWS_ACCESS_KEY_ID":                  "000000000000",
+		"AWS_SECRET_ACCESS_KEY":              "test",
+		"MINE":                               "test",
+		"AWS_PROFILE":                        "",
+		"AWS_SHARED_CREDENTIALS_FILE":        os.DevNull,
+		"AWS_CONTAINER_CREDENTIALS_FULL_URI": "",
 	} {
 		if got := c.URL.Query().Get(name); got != want {
 			t.Errorf("the function has %s=%q, want %q", name, got, want)

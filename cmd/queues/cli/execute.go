@@ -117,9 +117,14 @@ type Env struct {
 // processEnv returns the Env of this process.
 func processEnv(stdout, stderr io.Writer) Env {
 	return Env{
-		In: os.Stdin, Out: stdout, Err: stderr, OutWidth: terminal.Columns(stdout), ErrWidth: terminal.Columns(stderr),
+		In:          os.Stdin,
+		Out:         stdout,
+		Err:         stderr,
+		OutWidth:    terminal.Columns(stdout),
+		ErrWidth:    terminal.Columns(stderr),
 		Interactive: terminal.Columns(os.Stdin) > 0 && terminal.Columns(stderr) > 0,
 		Color:       os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb",
-		Token:       os.Getenv(tokenVariable), Zone: time.Local,
+		Token:       os.Getenv(tokenVariable),
+		Zone:        time.Local,
 	}
 }

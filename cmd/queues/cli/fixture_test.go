@@ -77,12 +77,15 @@ func startFixture(t *testing.T, c server.Config, queues ...string) *fixture {
 				r.Out.Header.Set("Authorization", "Bearer "+w.token)
 			}
 		},
-		Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) {
-			if a := w.app.Load(); a != nil {
-				return net.Dial("tcp", a.AdminAddr())
-			}
-			return nil, net.ErrClosed
-		}},
+		Transport: &http.Transport{
+			DisableKeepAlives: true,
+			DialContext: func(context.Context, string, string) (net.Conn, error) {
+				if a := w.app.Load(); a != nil {
+					return net.Dial("tcp", a.AdminAddr())
+				}
+				return nil, net.ErrClosed
+			},
+		},
 		ModifyResponse: func(r *http.Response) error {
 			if modify := w.modify.Load(); modify != nil {
 				(*modify)(r)

@@ -56,14 +56,24 @@ func (f *function) newProcess(ctx context.Context) (*functionProcess, error) {
 	}
 
 	w := f.worker
-	i := &functionProcess{program: f.program, env: f.environment(l.Addr().String()), worker: w, log: w.log, pool: consumer.NewWorkers(engine.NewSystemClock()), listener: l}
+	i := &functionProcess{
+		program:  f.program,
+		env:      f.environment(l.Addr().String()),
+		worker:   w,
+		log:      w.log,
+		pool:     consumer.NewWorkers(engine.NewSystemClock()),
+		listener: l,
+	}
 	response := w.joined.ResponseOptions()
 	if f.program.IsQueueModule() {
 		response.ItemFailures = eventsource.ItemFailuresOn // that is how its retry() reports
 	}
 
 	i.server = lambda.New(lambda.Options{
-		Name: cmp.Or(f.name, w.request.Name), Workers: i.pool, Response: response, Log: slog.New(slog.NewTextHandler(w.log, &slog.HandlerOptions{Level: slog.LevelWarn})),
+		Name:     cmp.Or(f.name, w.request.Name),
+		Workers:  i.pool,
+		Response: response,
+		Log:      slog.New(slog.NewTextHandler(w.log, &slog.HandlerOptions{Level: slog.LevelWarn})),
 	})
 	return i, nil
 }

@@ -38,8 +38,14 @@ func TestHelpPages(t *testing.T) {
 
 func TestHelpFindsPagesBySubject(t *testing.T) {
 	for query, wantTitle := range map[string]string{
-		"sns": "topics|sns", "docker": "docker", "CDK": "cdk", "localstack": "localstack", "sam": "sam",
-		"helm": "kubernetes", "benchmarks": "performance|benchmarks", "admin api": "admin api",
+		"sns":        "topics|sns",
+		"docker":     "docker",
+		"CDK":        "cdk",
+		"localstack": "localstack",
+		"sam":        "sam",
+		"helm":       "kubernetes",
+		"benchmarks": "performance|benchmarks",
+		"admin api":  "admin api",
 	} {
 		var out strings.Builder
 		noErrors(t, helpCommand{Command: strings.Fields(query)}.Run(Env{Out: &out}))

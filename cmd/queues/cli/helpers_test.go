@@ -52,7 +52,13 @@ type running struct {
 // onFreePorts returns a configuration for tests.
 func onFreePorts(t *testing.T) server.Config {
 	t.Helper()
-	return server.Config{Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Data: filepath.Join(t.TempDir(), "data"), Sync: "off", LogLevel: "debug"}
+	return server.Config{
+		Listen:   "127.0.0.1:0",
+		Admin:    "127.0.0.1:0",
+		Data:     filepath.Join(t.TempDir(), "data"),
+		Sync:     "off",
+		LogLevel: "debug",
+	}
 }
 
 // run starts a server and stops it after the test.
@@ -72,7 +78,13 @@ func run(t *testing.T, c server.Config) *running {
 
 	ctx, stop := context.WithCancel(context.Background())
 	transport := &http.Transport{}
-	r := &running{Server: a, output: out, stop: stop, ended: make(chan error, 1), client: &http.Client{Transport: transport, Timeout: waitTimeout}}
+	r := &running{
+		Server: a,
+		output: out,
+		stop:   stop,
+		ended:  make(chan error, 1),
+		client: &http.Client{Transport: transport, Timeout: waitTimeout},
+	}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

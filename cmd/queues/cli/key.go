@@ -58,7 +58,15 @@ func (keyCreateCommand) Help() string {
 
 // request converts the flags to a keyring.Request.
 func (c keyCreateCommand) request() (keyring.Request, error) {
-	o := keyring.Request{Account: c.Account, Name: c.Name, Token: c.Token, EndpointToken: c.EndpointToken, From: c.From, PolicyFile: c.Policy, Now: time.Now()}
+	o := keyring.Request{
+		Account:       c.Account,
+		Name:          c.Name,
+		Token:         c.Token,
+		EndpointToken: c.EndpointToken,
+		From:          c.From,
+		PolicyFile:    c.Policy,
+		Now:           time.Now(),
+	}
 	o.Roles = keyring.Roles{Names: c.Role, Queues: c.Queue, Topics: c.Topic}
 	var err error
 	if c.Expires != "" {

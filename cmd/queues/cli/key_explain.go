@@ -104,7 +104,13 @@ func (c keyExplainCommand) request(ctx context.Context) (*policy.Request, error)
 	if err != nil {
 		return nil, err
 	}
-	r.Resource = policy.Resource{Service: service, Partition: arn.Partition(name.Region), Region: name.Region, Account: name.Account, Name: name.Name}
+	r.Resource = policy.Resource{
+		Service:   service,
+		Partition: arn.Partition(name.Region),
+		Region:    name.Region,
+		Account:   name.Account,
+		Name:      name.Name,
+	}
 
 	found, err := c.resourcePolicy(ctx, r.Resource.ARN())
 	if err != nil {

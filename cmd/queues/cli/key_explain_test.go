@@ -17,7 +17,10 @@ func TestExplainPolicy(t *testing.T) {
 	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs","Attributes":{"Policy":"{\"Version\":\"2012-10-17\",\"Statement\":[{\"Sid\":\"Closed\",\"Effect\":\"Deny\",\"Principal\":\"*\",\"Action\":\"sqs:SendMessage\"}]}"}}`, 200, "jobs")
 	const closed = `{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"sns:Publish"}]}`
 	created, err := http.PostForm("http://"+r.Addr(), url.Values{
-		"Action": {"CreateTopic"}, "Name": {"orders"}, "Attributes.entry.1.key": {"Policy"}, "Attributes.entry.1.value": {closed},
+		"Action":                   {"CreateTopic"},
+		"Name":                     {"orders"},
+		"Attributes.entry.1.key":   {"Policy"},
+		"Attributes.entry.1.value": {closed},
 	})
 	if err != nil {
 		t.Fatal(err)

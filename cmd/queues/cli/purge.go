@@ -252,7 +252,11 @@ func describeLosses(q *apitypes.QueueDetail) string {
 // denied returns the server's error for a missing permission, so that the command can fail before it
 // prompts the user or saves messages.
 func denied(permission string, q *apitypes.QueueDetail) error {
-	return &adminclient.Error{Code: "access_denied", Text: "This command requires a token that allows " + permission + " on " + q.ARN + ".", Status: http.StatusForbidden}
+	return &adminclient.Error{
+		Code:   "access_denied",
+		Text:   "This command requires a token that allows " + permission + " on " + q.ARN + ".",
+		Status: http.StatusForbidden,
+	}
 }
 
 // prepare asks the user to confirm purging or deleting q. If requested, it then saves the messages that match

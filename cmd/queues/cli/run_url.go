@@ -46,7 +46,13 @@ func (c *runCommand) postToURL(ctx context.Context, s *session) error {
 	u.RawQuery = "" // it may hold a secret
 
 	f := &deliveryLog{s: s, bodies: c.Bodies}
-	w, err := s.startWorker(ctx, f, &c.workerFlags, relay.Join{Name: c.Name, Format: c.Format, Target: u.String(), MaxConcurrency: c.MaxConcurrency, Options: c.options(c.RetryDelay)})
+	w, err := s.startWorker(ctx, f, &c.workerFlags, relay.Join{
+		Name:           c.Name,
+		Format:         c.Format,
+		Target:         u.String(),
+		MaxConcurrency: c.MaxConcurrency,
+		Options:        c.options(c.RetryDelay),
+	})
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}

@@ -59,8 +59,13 @@ var settings = []struct {
 
 // defaults is the configuration without any flags.
 var defaults = server.Config{
-	LogLevel: "info", LogFormat: "text", MaxRequestBytes: 16 << 20, MaxRequestMemory: server.DefaultMaxRequestMemory(), MaxConnections: server.DefaultMaxConnections(),
-	MaxQueues: 100_000, MetricsQueues: 1000,
+	LogLevel:         "info",
+	LogFormat:        "text",
+	MaxRequestBytes:  16 << 20,
+	MaxRequestMemory: server.DefaultMaxRequestMemory(),
+	MaxConnections:   server.DefaultMaxConnections(),
+	MaxQueues:        100_000,
+	MetricsQueues:    1000,
 }
 
 // Every setting can be given as a flag to both commands, and in the
@@ -237,8 +242,9 @@ func TestAllInvalidSettingsAreReported(t *testing.T) {
 func TestWrongRates(t *testing.T) {
 	t.Parallel()
 	for flag, want := range map[string]string{
-		"--key-rate=1":   "no access keys to limit",
-		"--fifo-rate=-1": "--fifo-rate: -1: use a number", "--standard-rate=1000001": "from 1 to 1000000",
+		"--key-rate=1":            "no access keys to limit",
+		"--fifo-rate=-1":          "--fifo-rate: -1: use a number",
+		"--standard-rate=1000001": "from 1 to 1000000",
 	} {
 		wantExit(t, 2, want, "serve", "--dry-run", flag)
 	}

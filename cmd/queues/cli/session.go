@@ -110,7 +110,11 @@ func withSession(ctx context.Context, f *Flags, env Env, run func(*session) erro
 	}
 	defer api.Close()
 
-	s := &session{Client: api, timeFormat: timeFormat{zone: env.Zone, now: time.Now}, streams: newStreams(ctx, env, f.wantsJSON(env))}
+	s := &session{
+		Client:     api,
+		timeFormat: timeFormat{zone: env.Zone, now: time.Now},
+		streams:    newStreams(ctx, env, f.wantsJSON(env)),
+	}
 	if f.Region == "" && region != "" {
 		region = adminclient.IfAllowed(region)
 	}

@@ -15,8 +15,11 @@ import (
 const chartWidth = 40
 
 var markTexts = map[string]string{
-	"purged": "The queue was purged", "configured": "The queue's settings changed", "redriven": "Messages were redriven from the queue",
-	"alarm_fired": "Alarm fired:", "alarm_ended": "Alarm resolved:",
+	"purged":      "The queue was purged",
+	"configured":  "The queue's settings changed",
+	"redriven":    "Messages were redriven from the queue",
+	"alarm_fired": "Alarm fired:",
+	"alarm_ended": "Alarm resolved:",
 }
 
 // showHistory prints a queue's metrics for the period of --since, as sparklines or as JSON.

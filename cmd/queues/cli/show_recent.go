@@ -86,10 +86,18 @@ func contentOf(m *apitypes.RecentRow) *apitypes.Message {
 }
 
 var outcomeTexts = map[recent.Status]string{
-	recent.StatusVisible: "available", recent.StatusInFlight: "in flight", recent.StatusDelayed: "delayed",
-	recent.StatusDeleted: "deleted", recent.StatusFiltered: "filtered out", recent.StatusDeadLettered: "dead-lettered",
-	recent.StatusRedriven: "redriven", recent.StatusRemoved: "deleted by an operator", recent.StatusExpired: "expired",
-	recent.StatusDuplicate: "dropped as a duplicate", recent.StatusGone: "removed, reason unknown", recent.StatusUnknown: "unknown",
+	recent.StatusVisible:      "available",
+	recent.StatusInFlight:     "in flight",
+	recent.StatusDelayed:      "delayed",
+	recent.StatusDeleted:      "deleted",
+	recent.StatusFiltered:     "filtered out",
+	recent.StatusDeadLettered: "dead-lettered",
+	recent.StatusRedriven:     "redriven",
+	recent.StatusRemoved:      "deleted by an operator",
+	recent.StatusExpired:      "expired",
+	recent.StatusDuplicate:    "dropped as a duplicate",
+	recent.StatusGone:         "removed, reason unknown",
+	recent.StatusUnknown:      "unknown",
 }
 
 // outcomeText returns words such as "deleted by billing after 40 ms".

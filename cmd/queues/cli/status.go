@@ -169,7 +169,13 @@ func (c *statusCommand) Run(ctx context.Context, env Env) error {
 func (s *session) problems(list *queueList, at apitypes.Server) []problem {
 	found := []problem{}
 	if list.ServerNotice != nil {
-		found = append(found, problem{Kind: "server", Name: s.Address(), Code: list.ServerNotice.Code, Text: s.notice(list.ServerNotice), Informational: list.ServerNotice.Informational})
+		found = append(found, problem{
+			Kind:          "server",
+			Name:          s.Address(),
+			Code:          list.ServerNotice.Code,
+			Text:          s.notice(list.ServerNotice),
+			Informational: list.ServerNotice.Informational,
+		})
 	}
 	found = append(found, problemsElsewhere(at)...)
 	for _, n := range list.TopicNotices {

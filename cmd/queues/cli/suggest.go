@@ -87,8 +87,12 @@ func findCommand(parent *kong.Node, words []string) (command *kong.Node, rest []
 
 // verbSynonyms maps other tools' verbs to ours.
 var verbSynonyms = map[string]string{
-	"new": "create", "remove": "delete", "set": "update",
-	"get": "show", "describe": "show", "info": "show",
+	"new":      "create",
+	"remove":   "delete",
+	"set":      "update",
+	"get":      "show",
+	"describe": "show",
+	"info":     "show",
 }
 
 // suggestCommands returns the commands that the user may have meant by words, of which the first

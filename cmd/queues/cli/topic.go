@@ -133,9 +133,12 @@ func (s *session) printTopics(ctx context.Context, at apitypes.Server) error {
 		for _, sub := range t.Subscribers {
 			names = append(names, sub.Name)
 		}
-		rows = append(rows, terminal.Row{Warning: s.notice(t.Notice), Cells: []string{
-			t.Name, number(t.Published), number(t.PublishedTotal), number(t.SubscriptionCount), cmp.Or(strings.Join(names, ", "), terminal.None),
-		}})
+		rows = append(rows, terminal.Row{
+			Warning: s.notice(t.Notice),
+			Cells: []string{
+				t.Name, number(t.Published), number(t.PublishedTotal), number(t.SubscriptionCount), cmp.Or(strings.Join(names, ", "), terminal.None),
+			},
+		})
 	}
 
 	s.out.Table([]terminal.Column{
@@ -228,9 +231,12 @@ func (s *session) printDeliveryCounts(t *apitypes.TopicDetail) {
 			waiting = terminal.None
 		}
 		n := sub.Counts
-		rows = append(rows, terminal.Row{Warning: s.notice(sub.Notice), Cells: []string{
-			subscriptionTitle(&sub), string(sub.State), number(n.Delivered), number(n.Filtered), number(n.DeadLettered), number(n.Dropped), waiting,
-		}})
+		rows = append(rows, terminal.Row{
+			Warning: s.notice(sub.Notice),
+			Cells: []string{
+				subscriptionTitle(&sub), string(sub.State), number(n.Delivered), number(n.Filtered), number(n.DeadLettered), number(n.Dropped), waiting,
+			},
+		})
 		dismissible = dismissible || valueOf(sub.Notice).Dismissible
 	}
 

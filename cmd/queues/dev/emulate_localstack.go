@@ -254,8 +254,16 @@ var unsupportedVariables = []struct {
 	{name: "USE_SINGLE_REGION", reason: "each region has its own queues, as on AWS"},
 	{name: "AUTO_LOAD_POD", reason: "Cloud Pods are not supported"},
 	{name: "EXTENSION_AUTO_INSTALL", reason: "extensions, including Terraform init hooks, are not supported"},
-	{name: "FLOCI_SERVICES_SQS_DEFAULT_VISIBILITY_TIMEOUT", defaultValue: "30", reason: "set VisibilityTimeout on each queue, as on AWS"},
-	{name: "FLOCI_SERVICES_SQS_MAX_MESSAGE_SIZE", defaultValue: "1048576", reason: "set MaximumMessageSize on each queue, as on AWS"},
+	{
+		name:         "FLOCI_SERVICES_SQS_DEFAULT_VISIBILITY_TIMEOUT",
+		defaultValue: "30",
+		reason:       "set VisibilityTimeout on each queue, as on AWS",
+	},
+	{
+		name:         "FLOCI_SERVICES_SQS_MAX_MESSAGE_SIZE",
+		defaultValue: "1048576",
+		reason:       "set MaximumMessageSize on each queue, as on AWS",
+	},
 	{name: "FLOCI_SERVICES_SQS_CLEAR_FIFO_DEDUPLICATION_CACHE_ON_PURGE", reason: `reset the server between tests instead (see "queues help testing")`},
 }
 

@@ -247,8 +247,13 @@ func TestForwardedPagesDoNotShareTheServersOrigin(t *testing.T) {
 	const policy = "Content-Security-Policy"
 	const sandbox = "sandbox allow-scripts allow-forms allow-downloads"
 	for contentType, want := range map[string]string{
-		"text/html": sandbox, "image/svg+xml": sandbox, "video/a+xml": sandbox, "application/pdf, text/html": sandbox, "": sandbox,
-		"application/pdf": "", "video/mp4": "",
+		"text/html":                  sandbox,
+		"image/svg+xml":              sandbox,
+		"video/a+xml":                sandbox,
+		"application/pdf, text/html": sandbox,
+		"":                           sandbox,
+		"application/pdf":            "",
+		"video/mp4":                  "",
 	} {
 		s.wantHeader(policy, want, "GET /private/a", "Accept: "+contentType)
 	}

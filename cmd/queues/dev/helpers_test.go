@@ -84,7 +84,12 @@ func noErrors(t *testing.T, errs ...error) {
 // devLike returns the configuration of a development server on free ports.
 func devLike(t *testing.T, like awsapi.Like) Config {
 	c := Config{Config: server.Config{
-		Dev: true, Like: like, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Data: filepath.Join(t.TempDir(), "data"), LogLevel: "debug",
+		Dev:      true,
+		Like:     like,
+		Listen:   "127.0.0.1:0",
+		Admin:    "127.0.0.1:0",
+		Data:     filepath.Join(t.TempDir(), "data"),
+		LogLevel: "debug",
 	}}
 	if like == awsapi.LocalStack {
 		c.Region = "us-east-1" // whatever AWS_DEFAULT_REGION says
@@ -105,7 +110,11 @@ type running struct {
 // run starts a server and stops it after the test.
 func run(t *testing.T, c Config) *running {
 	t.Helper()
-	r := &running{output: &output{}, stdout: &output{}, client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: waitTimeout}}
+	r := &running{
+		output: &output{},
+		stdout: &output{},
+		client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: waitTimeout},
+	}
 	c.Output = r.output
 	c.Stdout = r.stdout
 	var err error

@@ -80,7 +80,12 @@ func (s *session) openImage() (err error) {
 	output := cmp.Or(s.Stdout, io.Discard)
 	hookEnv := slices.Concat(trust, environmentWithoutPrefix(), admin, []string{"AWS_ENDPOINT_URL=" + cmp.Or(os.Getenv("AWS_ENDPOINT_URL"), endpoint)})
 	s.hooks = image.NewHooks(image.HookOptions{
-		Root: c.Root, Env: hookEnv, Region: c.Region, Output: output, Log: s.Log, BeforeReady: s.recordHookResources,
+		Root:        c.Root,
+		Env:         hookEnv,
+		Region:      c.Region,
+		Output:      output,
+		Log:         s.Log,
+		BeforeReady: s.recordHookResources,
 	})
 	s.Probes.Hooks = s.hooks.Status
 
@@ -93,7 +98,11 @@ func (s *session) openImage() (err error) {
 		"MINISTACK_ACCOUNT_ID=" + c.Account, "MINISTACK_REGION=" + c.Region,
 	})
 	s.miniStack, err = image.NewMiniStack(image.MiniStackOptions{
-		Launcher: c.MiniStackLauncher, Env: miniStackEnv, StateDir: c.emulated.miniStackData, Output: output, Log: s.Log,
+		Launcher: c.MiniStackLauncher,
+		Env:      miniStackEnv,
+		StateDir: c.emulated.miniStackData,
+		Output:   output,
+		Log:      s.Log,
 	})
 	if err != nil {
 		return err

@@ -311,7 +311,11 @@ func TestImageAppliesSettings(t *testing.T) {
 	} {
 		t.Run(test.want, func(t *testing.T) {
 			setVariables(t, test.env)
-			c := Config{Config: server.Config{Dev: true, Listen: "0.0.0.0", Admin: "0.0.0.0:9325"}, MiniStackLauncher: "MiniStack", Root: t.TempDir()}
+			c := Config{
+				Config:            server.Config{Dev: true, Listen: "0.0.0.0", Admin: "0.0.0.0:9325"},
+				MiniStackLauncher: "MiniStack",
+				Root:              t.TempDir(),
+			}
 			if test.file != "" {
 				c.Root = mounted(t, test.file, test.content)
 			}

@@ -44,8 +44,13 @@ func (c *Config) readSource() (project.Result, error) {
 func (c *Config) importOptions() project.Options {
 	defaults := c.WithDefaults()
 	o := project.Options{
-		Account: defaults.Account, Region: cmp.Or(c.Region, c.ShellRegion, defaults.Region), Parameters: c.Parameter, Properties: c.emulated.properties,
-		Directory: c.project.Directory, ConfineOwnFormat: c.IsProject, SkipInvalidPolicies: !c.hasAccessKeys(),
+		Account:             defaults.Account,
+		Region:              cmp.Or(c.Region, c.ShellRegion, defaults.Region),
+		Parameters:          c.Parameter,
+		Properties:          c.emulated.properties,
+		Directory:           c.project.Directory,
+		ConfineOwnFormat:    c.IsProject,
+		SkipInvalidPolicies: !c.hasAccessKeys(),
 	}
 	if c.ConfigFile == "" {
 		o.Text = c.DeclaredText()

@@ -37,8 +37,12 @@ type session struct {
 
 func (s *session) serverHooks() server.Hooks {
 	hooks := server.Hooks{
-		WrapListener: s.openExtraPorts, WrapStore: s.wrapStore, Opened: s.open,
-		ConfigureGateway: s.configureGateway, ConfigureAdmin: s.configureAdmin, Started: s.start,
+		WrapListener:     s.openExtraPorts,
+		WrapStore:        s.wrapStore,
+		Opened:           s.open,
+		ConfigureGateway: s.configureGateway,
+		ConfigureAdmin:   s.configureAdmin,
+		Started:          s.start,
 	}
 	if s.config.TestBench {
 		hooks.WrapAPI = s.injectFaults

@@ -37,7 +37,13 @@ func Pages() (pages []Page) {
 		if err != nil || slices.ContainsFunc(pages, func(p Page) bool { return p.Name == name }) {
 			continue // a link to something else, or a second link to a page
 		}
-		pages = append(pages, Page{Name: name, Section: section, Label: node.PlainText(), Keywords: strings.Fields(node.Title), source: string(source)})
+		pages = append(pages, Page{
+			Name:     name,
+			Section:  section,
+			Label:    node.PlainText(),
+			Keywords: strings.Fields(node.Title),
+			source:   string(source),
+		})
 	}
 	return pages
 }

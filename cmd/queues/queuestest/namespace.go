@@ -53,8 +53,10 @@ func (s *Server) NewNamespace(t testing.TB) *Namespace {
 // ignores environment variables and shared configuration files.
 func (n *Namespace) Config() aws.Config {
 	return aws.Config{
-		BaseEndpoint: new(n.Endpoint), Region: n.Region, HTTPClient: n.server.http,
-		Credentials: credentials.NewStaticCredentialsProvider(n.Account, secret, ""),
+		BaseEndpoint: new(n.Endpoint),
+		Region:       n.Region,
+		HTTPClient:   n.server.http,
+		Credentials:  credentials.NewStaticCredentialsProvider(n.Account, secret, ""),
 	}
 }
 

@@ -79,8 +79,10 @@ func (q *Queue) Send(t testing.TB, body string) string {
 func (q *Queue) Wait(t testing.TB, want Counts) {
 	t.Helper()
 	q.get(t, "wait", url.Values{
-		"visible": {strconv.Itoa(want.Visible)}, "inFlight": {strconv.Itoa(want.InFlight)},
-		"delayed": {strconv.Itoa(want.Delayed)}, "timeout": {q.Timeout.String()},
+		"visible":  {strconv.Itoa(want.Visible)},
+		"inFlight": {strconv.Itoa(want.InFlight)},
+		"delayed":  {strconv.Itoa(want.Delayed)},
+		"timeout":  {q.Timeout.String()},
 	}, nil)
 }
 

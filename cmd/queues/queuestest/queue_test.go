@@ -64,9 +64,13 @@ func TestMessagesAndHistory(t *testing.T) {
 	q := s.CreateQueue(t, "orders", nil)
 	id := q.Send(t, `{"item":"Salt & pepper"}`)
 	consume(t, s.Client, q.URL)
-	in := &sqs.SendMessageInput{QueueUrl: &q.URL, MessageBody: new("two"), MessageAttributes: map[string]types.MessageAttributeValue{
-		"kind": {DataType: new("String"), StringValue: new("a=b")},
-	}}
+	in := &sqs.SendMessageInput{
+		QueueUrl:    &q.URL,
+		MessageBody: new("two"),
+		MessageAttributes: map[string]types.MessageAttributeValue{
+			"kind": {DataType: new("String"), StringValue: new("a=b")},
+		},
+	}
 	if _, err := s.Client.SendMessage(t.Context(), in); err != nil {
 		t.Fatal(err)
 	}

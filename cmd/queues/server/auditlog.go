@@ -63,7 +63,10 @@ func (s *Server) openAudit() error {
 	s.onClose(output.close)
 
 	s.audit = audit.New(audit.Output{
-		Changes: changeWriter{output.buffer}, Traffic: output.buffer, Confirm: output.buffer.confirm, Status: output.buffer.status,
+		Changes: changeWriter{output.buffer},
+		Traffic: output.buffer,
+		Confirm: output.buffer.confirm,
+		Status:  output.buffer.status,
 	}, config.AuditMessages)
 	host, _ := os.Hostname() // without a name the line still marks the start
 	s.audit.Changes.Info("started", slog.String("version", Version()), slog.String("host", host), slog.Bool("messages", config.AuditMessages))

@@ -128,8 +128,11 @@ func (c *credentials) prepareKey(k *keyring.Key) any {
 // identityOf converts a principal to the identity that the gateway and the authorizer use.
 func identityOf(p *keyring.Principal) *gateway.Identity {
 	return &gateway.Identity{
-		Account: p.Who.Account, ID: p.Who.ID, ARN: p.Who.ARN, AuditMessages: p.Roles.ForPeople(),
-		Principal: &auth.Identity{Who: p.Who, Policies: p.Policies, Narrowed: p.Roles.IsNarrowed(), QueuePatterns: p.Roles.Queues},
+		Account:       p.Who.Account,
+		ID:            p.Who.ID,
+		ARN:           p.Who.ARN,
+		AuditMessages: p.Roles.ForPeople(),
+		Principal:     &auth.Identity{Who: p.Who, Policies: p.Policies, Narrowed: p.Roles.IsNarrowed(), QueuePatterns: p.Roles.Queues},
 	}
 }
 

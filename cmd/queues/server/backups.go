@@ -43,8 +43,12 @@ func (s *Server) newBackups(store *sqlite.Store) *backup.Schedule {
 	}
 
 	return &backup.Schedule{
-		Dir: c.Backups, DataDir: c.Data, Interval: *c.BackupInterval, Keep: *c.BackupKeep, Log: s.log,
-		Series: backup.Series(store.Secret(), store.Location()),
+		Dir:      c.Backups,
+		DataDir:  c.Data,
+		Interval: *c.BackupInterval,
+		Keep:     *c.BackupKeep,
+		Log:      s.log,
+		Series:   backup.Series(store.Secret(), store.Location()),
 		Snapshot: func(ctx context.Context) (io.ReadCloser, int64, error) {
 			made, err := s.backup(ctx)
 			return made, made.Size, err

@@ -10,8 +10,13 @@ import (
 
 // defaults is the configuration without any flags.
 var defaults = Config{
-	LogLevel: "info", LogFormat: "text", MaxRequestBytes: 16 << 20, MaxRequestMemory: thisMachine().budget(), MaxConnections: thisMachine().connections(),
-	MaxQueues: 100_000, MetricsQueues: 1000,
+	LogLevel:         "info",
+	LogFormat:        "text",
+	MaxRequestBytes:  16 << 20,
+	MaxRequestMemory: thisMachine().budget(),
+	MaxConnections:   thisMachine().connections(),
+	MaxQueues:        100_000,
+	MetricsQueues:    1000,
 }
 
 // Empty fields take their command's defaults.

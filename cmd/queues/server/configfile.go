@@ -126,8 +126,13 @@ func (s *Server) watchConfigFile(ctx context.Context) error {
 
 	defer s.terminal.beginLoading()()
 	watcher := &reconcile.Watcher{
-		Service: s.reconciler(), Source: source, SetFunctions: s.functions.Apply, Log: s.log, Audit: s.audit,
-		Unsubscribes: s.config.Dev, Applied: s.config.Hooks.ConfigApplied,
+		Service:      s.reconciler(),
+		Source:       source,
+		SetFunctions: s.functions.Apply,
+		Log:          s.log,
+		Audit:        s.audit,
+		Unsubscribes: s.config.Dev,
+		Applied:      s.config.Hooks.ConfigApplied,
 		AllowRegions: func(inFile []string) { s.engine.SetRegions(s.config.allowedRegions(inFile)) },
 	}
 	if err := watcher.Start(ctx); err != nil {
@@ -142,8 +147,13 @@ func (s *Server) ConfigPath() string { return s.config.ConfigFile }
 
 func (s *Server) reconciler() *reconcile.Service {
 	return &reconcile.Service{
-		Engine: s.engine, Subscriptions: s.subscriptions, Topics: s.topics, Upstreams: s.upstreams, Alarms: s.alarms,
-		Functions: s.functions.List, Seeds: s.config.Dev,
+		Engine:        s.engine,
+		Subscriptions: s.subscriptions,
+		Topics:        s.topics,
+		Upstreams:     s.upstreams,
+		Alarms:        s.alarms,
+		Functions:     s.functions.List,
+		Seeds:         s.config.Dev,
 	}
 }
 

@@ -46,7 +46,14 @@ func (c *credentials) openKeys() (err error) {
 	}
 
 	c.uses = lastuse.New()
-	options := keyring.Options{File: c.config.Keys, Account: c.config.Account, Log: c.log, Audit: c.audit, Prepare: c.prepareKey, TokenUsed: c.uses.Note}
+	options := keyring.Options{
+		File:      c.config.Keys,
+		Account:   c.config.Account,
+		Log:       c.log,
+		Audit:     c.audit,
+		Prepare:   c.prepareKey,
+		TokenUsed: c.uses.Note,
+	}
 	if c.config.KeyInEnvironment {
 		options.Getenv = os.Getenv
 	}

@@ -20,8 +20,13 @@ import (
 func issueToken(t *testing.T, file, name, roles string, from ...string) string {
 	t.Helper()
 	issued, err := keyring.Issue(file, keyring.Request{
-		Account: "000000000000", Name: name, Roles: keyring.Roles{Names: strings.Fields(roles)},
-		Token: from == nil, EndpointToken: from != nil, From: from, Now: time.Now(),
+		Account:       "000000000000",
+		Name:          name,
+		Roles:         keyring.Roles{Names: strings.Fields(roles)},
+		Token:         from == nil,
+		EndpointToken: from != nil,
+		From:          from,
+		Now:           time.Now(),
 	})
 	noErrors(t, err)
 	return issued.Secret.Reveal()
@@ -37,8 +42,11 @@ func TestEndpointTokenIdentifiesAnIAMRole(t *testing.T) {
 	h.runOverTLS(c)
 	as := func(token string) aws.Config {
 		return aws.Config{
-			Region: "eu-west-1", BaseEndpoint: new("https://" + h.r.Addr() + "/base/t/" + token), HTTPClient: h.r.client, RetryMaxAttempts: 1,
-			Credentials: awscredentials.NewStaticCredentialsProvider("ASIAONLYKNOWNTOAWS00", "secret", "session"),
+			Region:           "eu-west-1",
+			BaseEndpoint:     new("https://" + h.r.Addr() + "/base/t/" + token),
+			HTTPClient:       h.r.client,
+			RetryMaxAttempts: 1,
+			Credentials:      awscredentials.NewStaticCredentialsProvider("ASIAONLYKNOWNTOAWS00", "secret", "session"),
 		}
 	}
 	wantError := func(err error, text string) {

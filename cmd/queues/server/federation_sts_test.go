@@ -23,9 +23,13 @@ import (
 func TestPodNeedsOnlyItsTokenAndTheEndpoints(t *testing.T) {
 	f := federate(t)
 	for name, value := range map[string]string{
-		"AWS_ROLE_ARN": rolePrefix + "worker", "AWS_WEB_IDENTITY_TOKEN_FILE": f.write(t, "token", f.podToken()), "AWS_REGION": "us-east-1",
-		"AWS_ENDPOINT_URL_STS": "http://" + f.Addr(), "AWS_ENDPOINT_URL_SQS": "http://" + f.Addr(),
-		"AWS_ACCESS_KEY_ID": "", "AWS_CA_BUNDLE": "",
+		"AWS_ROLE_ARN":                rolePrefix + "worker",
+		"AWS_WEB_IDENTITY_TOKEN_FILE": f.write(t, "token", f.podToken()),
+		"AWS_REGION":                  "us-east-1",
+		"AWS_ENDPOINT_URL_STS":        "http://" + f.Addr(),
+		"AWS_ENDPOINT_URL_SQS":        "http://" + f.Addr(),
+		"AWS_ACCESS_KEY_ID":           "",
+		"AWS_CA_BUNDLE":               "",
 	} {
 		t.Setenv(name, value)
 	}

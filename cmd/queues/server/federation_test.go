@@ -81,8 +81,11 @@ func (f *federated) podToken() string {
 // sdk returns the settings of a client that does not retry.
 func (f *federated) sdk(keys aws.Credentials) aws.Config {
 	return aws.Config{
-		Region: "us-east-1", BaseEndpoint: new("http://" + f.Addr()), HTTPClient: f.client, RetryMaxAttempts: 1,
-		Credentials: awscredentials.StaticCredentialsProvider{Value: keys},
+		Region:           "us-east-1",
+		BaseEndpoint:     new("http://" + f.Addr()),
+		HTTPClient:       f.client,
+		RetryMaxAttempts: 1,
+		Credentials:      awscredentials.StaticCredentialsProvider{Value: keys},
 	}
 }
 
@@ -94,7 +97,12 @@ func (f *federated) assume(t *testing.T, role, session string) aws.Credentials {
 		t.Fatal(err)
 	}
 	c := out.Credentials
-	return aws.Credentials{AccessKeyID: *c.AccessKeyId, SecretAccessKey: *c.SecretAccessKey, SessionToken: *c.SessionToken, Expires: *c.Expiration}
+	return aws.Credentials{
+		AccessKeyID:     *c.AccessKeyId,
+		SecretAccessKey: *c.SecretAccessKey,
+		SessionToken:    *c.SessionToken,
+		Expires:         *c.Expiration,
+	}
 }
 
 // wantList lists queues, and expects an error with that text, or "<nil>".
@@ -109,8 +117,11 @@ func (f *federated) wantList(t *testing.T, when string, keys aws.Credentials, wa
 func (f *federated) postSTS(t *testing.T, changes url.Values) (int, string) {
 	t.Helper()
 	form := url.Values{
-		"Action": {"AssumeRoleWithWebIdentity"}, "Version": {"2011-06-15"},
-		"RoleArn": {rolePrefix + "worker"}, "RoleSessionName": {"pod"}, "WebIdentityToken": {f.podToken()},
+		"Action":           {"AssumeRoleWithWebIdentity"},
+		"Version":          {"2011-06-15"},
+		"RoleArn":          {rolePrefix + "worker"},
+		"RoleSessionName":  {"pod"},
+		"WebIdentityToken": {f.podToken()},
 	}
 	maps.Copy(form, changes)
 	resp, body := f.send(t, "POST", "http://"+f.Addr(), form.Encode(), "Content-Type", "application/x-www-form-urlencoded")

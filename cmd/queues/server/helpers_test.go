@@ -51,7 +51,13 @@ type running struct {
 // onFreePorts returns a configuration for tests.
 func onFreePorts(t *testing.T) Config {
 	t.Helper()
-	return Config{Listen: "127.0.0.1:0", Admin: "127.0.0.1:0", Data: filepath.Join(t.TempDir(), "data"), Sync: "off", LogLevel: "debug"}
+	return Config{
+		Listen:   "127.0.0.1:0",
+		Admin:    "127.0.0.1:0",
+		Data:     filepath.Join(t.TempDir(), "data"),
+		Sync:     "off",
+		LogLevel: "debug",
+	}
 }
 
 // run starts a server and stops it after the test.
@@ -76,7 +82,13 @@ func run(t *testing.T, c Config) *running {
 
 	ctx, stop := context.WithCancel(context.Background())
 	transport := &http.Transport{}
-	r := &running{Server: a, output: out, stop: stop, ended: make(chan error, 1), client: &http.Client{Transport: transport, Timeout: waitTimeout}}
+	r := &running{
+		Server: a,
+		output: out,
+		stop:   stop,
+		ended:  make(chan error, 1),
+		client: &http.Client{Transport: transport, Timeout: waitTimeout},
+	}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

@@ -82,10 +82,21 @@ func (s *Server) callOpened(wakeups *engine.Wakeups) error {
 		return nil
 	}
 	return s.config.Hooks.Opened(Parts{
-		Server: s, Log: s.log, FlushLog: s.output.flush, Stdout: s.config.Stdout, FirstStart: s.firstStart,
-		Store: s.store, Recent: s.recent, Wakeups: wakeups, Consumers: s.consumers,
-		Sampler:  s.sampler,
-		Services: s.reconciler(), Watcher: s.fileWatcher, Probes: s.probes,
-		NewAPI: s.route, URLOf: s.urlOf, OnClose: s.stopOnClose,
+		Server:     s,
+		Log:        s.log,
+		FlushLog:   s.output.flush,
+		Stdout:     s.config.Stdout,
+		FirstStart: s.firstStart,
+		Store:      s.store,
+		Recent:     s.recent,
+		Wakeups:    wakeups,
+		Consumers:  s.consumers,
+		Sampler:    s.sampler,
+		Services:   s.reconciler(),
+		Watcher:    s.fileWatcher,
+		Probes:     s.probes,
+		NewAPI:     s.route,
+		URLOf:      s.urlOf,
+		OnClose:    s.stopOnClose,
 	})
 }

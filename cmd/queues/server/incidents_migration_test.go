@@ -63,7 +63,10 @@ func TestSendsThatCannotBeForwardedAreReported(t *testing.T) {
 func TestIncidentsOfMigration(t *testing.T) {
 	play(t, map[string]incident{
 		"UpstreamIsDown": {
-			configure: withoutTopic, traffic: (*shop).produce, code: "upstream_failing", text: "Requests to the upstream are failing",
+			configure: withoutTopic,
+			traffic:   (*shop).produce,
+			code:      "upstream_failing",
+			text:      "Requests to the upstream are failing",
 			cause: func(s *shop) {
 				s.attach()
 				s.upstreamIsDown.Store(true)
@@ -71,7 +74,11 @@ func TestIncidentsOfMigration(t *testing.T) {
 			fix: func(s *shop) { s.upstreamIsDown.Store(false) },
 		},
 		"RestoredUpstream": {
-			configure: withoutTopic, traffic: (*shop).produce, code: "upstream_failing", text: `run "queues migrate resume jobs"`, notifiesLate: true,
+			configure:    withoutTopic,
+			traffic:      (*shop).produce,
+			code:         "upstream_failing",
+			text:         `run "queues migrate resume jobs"`,
+			notifiesLate: true,
 			cause: func(s *shop) {
 				s.attach()
 				s.restore()
@@ -82,7 +89,10 @@ func TestIncidentsOfMigration(t *testing.T) {
 			},
 		},
 		"AttachedAccountIsDown": {
-			configure: func(c *Config) { c.Declare = "" }, traffic: (*shop).publishBurst, code: "call_failing", text: "queues migrate status",
+			configure: func(c *Config) { c.Declare = "" },
+			traffic:   (*shop).publishBurst,
+			code:      "call_failing",
+			text:      "queues migrate status",
 			cause: func(s *shop) {
 				upstream := s.startUpstream("{queues: {jobs: {}}, topics: {news: {}}}")
 				s.whileTimePasses(func() { s.command("migrate attach --profile upstream --endpoint " + upstream) })
@@ -91,14 +101,22 @@ func TestIncidentsOfMigration(t *testing.T) {
 			fix: func(s *shop) { s.upstreamIsDown.Store(false) },
 		},
 		"SubscriptionInProxy": {
-			configure: withoutTopic, traffic: (*shop).produce, code: "switch_pending", text: "Switch the queue to pull or local", fix: switchTo("local"),
+			configure: withoutTopic,
+			traffic:   (*shop).produce,
+			code:      "switch_pending",
+			text:      "Switch the queue to pull or local",
+			fix:       switchTo("local"),
 			cause: func(s *shop) {
 				s.attach()
 				s.subscribe()
 			},
 		},
 		"SendBeyondSQS": {
-			configure: withoutTopic, cause: (*shop).attach, code: "call_failing", text: "switch it to the stage local", fix: switchTo("local"),
+			configure: withoutTopic,
+			cause:     (*shop).attach,
+			code:      "call_failing",
+			text:      "switch it to the stage local",
+			fix:       switchTo("local"),
 			traffic: func(s *shop) {
 				for range 15 {
 					s.signed("APP", s.secret, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"job","DelaySeconds":1000}`)
@@ -106,7 +124,11 @@ func TestIncidentsOfMigration(t *testing.T) {
 			},
 		},
 		"TopicWithQueueInProxy": {
-			cause: (*shop).attach, traffic: (*shop).publishBurst, code: "call_failing", text: "switch it to the stage local", fix: switchTo("local"),
+			cause:   (*shop).attach,
+			traffic: (*shop).publishBurst,
+			code:    "call_failing",
+			text:    "switch it to the stage local",
+			fix:     switchTo("local"),
 		},
 	})
 }
@@ -130,10 +152,19 @@ func TestIncidentsOfFIFORollback(t *testing.T) {
 	}
 	play(t, map[string]incident{
 		"NoConsumer": {
-			configure: withFIFO, cause: rollBack, traffic: func(*shop) {}, code: "no_consumer", text: "how to return them", fix: finishReturn,
+			configure: withFIFO,
+			cause:     rollBack,
+			traffic:   func(*shop) {},
+			code:      "no_consumer",
+			text:      "how to return them",
+			fix:       finishReturn,
 		},
 		"PartialReturn": {
-			configure: withFIFO, traffic: func(*shop) {}, code: "no_consumer", text: "The oldest local message expires at", fix: finishReturn,
+			configure: withFIFO,
+			traffic:   func(*shop) {},
+			code:      "no_consumer",
+			text:      "The oldest local message expires at",
+			fix:       finishReturn,
 			cause: func(s *shop) {
 				rollBack(s)
 				s.upstreamFailsSends.Store(true)

@@ -55,19 +55,36 @@ func TestIncidentsOfTheServer(t *testing.T) {
 	}
 	play(t, map[string]incident{
 		"ExpiredCertificate": {
-			configure: func(c *Config) { *c = withValidCertificate(t, *c) }, traffic: (*shop).work, ofServer: true,
-			cause: certificateFor(-1), code: "certificate_expired", text: "until you renew it", fix: certificateFor(60),
+			configure: func(c *Config) { *c = withValidCertificate(t, *c) },
+			traffic:   (*shop).work,
+			ofServer:  true,
+			cause:     certificateFor(-1),
+			code:      "certificate_expired",
+			text:      "until you renew it",
+			fix:       certificateFor(60),
 		},
 		"StoreOutage": {
-			configure: reportSendErrors, traffic: (*shop).work, ofServer: true,
-			cause: failSends(&engine.Error{Code: engine.Unavailable}), code: "store", text: "New messages cannot be stored", fix: failSends(nil),
+			configure: reportSendErrors,
+			traffic:   (*shop).work,
+			ofServer:  true,
+			cause:     failSends(&engine.Error{Code: engine.Unavailable}),
+			code:      "store",
+			text:      "New messages cannot be stored",
+			fix:       failSends(nil),
 		},
 		"CorruptMessage": {
-			cause: func(s *shop) { s.hasCorruptMessage.Store(true) }, traffic: (*shop).work, ofServer: true,
-			code: "corrupt_messages", text: "check the disk", fix: restartWith(func(*Config) {}),
+			cause:    func(s *shop) { s.hasCorruptMessage.Store(true) },
+			traffic:  (*shop).work,
+			ofServer: true,
+			code:     "corrupt_messages",
+			text:     "check the disk",
+			fix:      restartWith(func(*Config) {}),
 		},
 		"CorruptQueue": {
-			configure: withoutTopic, traffic: (*shop).work, code: "corrupt", text: "Delete the queue and create it again",
+			configure: withoutTopic,
+			traffic:   (*shop).work,
+			code:      "corrupt",
+			text:      "Delete the queue and create it again",
 			cause: func(s *shop) {
 				q, err := s.engine.LookupName(s.t.Context(), engine.QueueName{Namespace: s.Home(), Name: "jobs"})
 				noErrors(s.t, err)
@@ -84,7 +101,10 @@ func TestIncidentsOfTheServer(t *testing.T) {
 				s.subscribe()
 				s.restore()
 			},
-			traffic: (*shop).produce, code: "consumer_paused", text: `run "queues admin resume"`, notifiesLate: true,
+			traffic:      (*shop).produce,
+			code:         "consumer_paused",
+			text:         `run "queues admin resume"`,
+			notifiesLate: true,
 		},
 	})
 }
@@ -98,7 +118,12 @@ func TestIncidentsOfASmallMachine(t *testing.T) {
 	outlast := func(s *shop) { s.advance(5 * time.Minute) } // the server reports a limit for that long
 	playNow(t, map[string]incident{
 		"Pushes": {
-			configure: withoutTopic, traffic: (*shop).produce, ofServer: true, code: "limit_reached", text: "Speed up the endpoints", fix: outlast,
+			configure: withoutTopic,
+			traffic:   (*shop).produce,
+			ofServer:  true,
+			code:      "limit_reached",
+			text:      "Speed up the endpoints",
+			fix:       outlast,
 			cause: func(s *shop) {
 				isFast := make(chan struct{})
 				defer close(isFast)
@@ -115,7 +140,11 @@ func TestIncidentsOfASmallMachine(t *testing.T) {
 			},
 		},
 		"UpstreamPolls": {
-			configure: withoutTopic, traffic: (*shop).produce, ofServer: true, code: "limit_reached", text: "Switch queues to the stage pull",
+			configure: withoutTopic,
+			traffic:   (*shop).produce,
+			ofServer:  true,
+			code:      "limit_reached",
+			text:      "Switch queues to the stage pull",
 			cause: func(s *shop) {
 				s.attach()
 				var polls sync.WaitGroup

@@ -128,7 +128,9 @@ func TestIncidentsOfAccess(t *testing.T) {
 	withoutTLS := func(traffic func(*shop)) incident {
 		scheme := "http"
 		return incident{
-			configure: func(c *Config) { *c = withValidCertificate(t, *c) }, code: "call_failing", text: "Use https://",
+			configure: func(c *Config) { *c = withValidCertificate(t, *c) },
+			code:      "call_failing",
+			text:      "Use https://",
 			traffic: func(s *shop) {
 				s.scheme = scheme
 				traffic(s)
@@ -137,61 +139,109 @@ func TestIncidentsOfAccess(t *testing.T) {
 		}
 	}
 	play(t, map[string]incident{
-		"DisabledKey": {cause: command("key disable APP"), traffic: (*shop).work, code: "call_failing", text: "key or token is disabled"},
+		"DisabledKey": {
+			cause:   command("key disable APP"),
+			traffic: (*shop).work,
+			code:    "call_failing",
+			text:    "key or token is disabled",
+		},
 		"DisabledKeyOfPublisher": {
-			cause: command("key disable APP"), traffic: (*shop).publish,
-			code: "call_failing", text: "key or token is disabled",
+			cause:   command("key disable APP"),
+			traffic: (*shop).publish,
+			code:    "call_failing",
+			text:    "key or token is disabled",
 		},
 		"DisabledKeyAtStartup": {
-			cause: command("key disable APP"), traffic: func(s *shop) { s.signed("APP", s.secret, "GetQueueUrl", `{"QueueName":"jobs"}`) },
-			code: "call_failing", text: "is disabled",
+			cause:   command("key disable APP"),
+			traffic: func(s *shop) { s.signed("APP", s.secret, "GetQueueUrl", `{"QueueName":"jobs"}`) },
+			code:    "call_failing",
+			text:    "is disabled",
 		},
-		"ExpiredKey": {cause: edit(appKey, expiredKey), traffic: (*shop).work, code: "call_failing", text: "has expired", fix: edit(expiredKey, appKey)},
-		"DeletedKey": {cause: edit(appKey, "{id: NEW, secret: s}"), traffic: (*shop).work, code: "call_failing", text: "was deleted", fix: edit("{id: NEW, secret: s}", appKey)},
+		"ExpiredKey": {
+			cause:   edit(appKey, expiredKey),
+			traffic: (*shop).work,
+			code:    "call_failing",
+			text:    "has expired",
+			fix:     edit(expiredKey, appKey),
+		},
+		"DeletedKey": {
+			cause:   edit(appKey, "{id: NEW, secret: s}"),
+			traffic: (*shop).work,
+			code:    "call_failing",
+			text:    "was deleted",
+			fix:     edit("{id: NEW, secret: s}", appKey),
+		},
 		"ReplacedSecret": {
-			cause: edit(appKey, "{id: APP, secret: second}"), traffic: (*shop).work, code: "call_failing", text: "deleted or replaced",
-			fix: func(s *shop) { s.secret = "second" },
+			cause:   edit(appKey, "{id: APP, secret: second}"),
+			traffic: (*shop).work,
+			code:    "call_failing",
+			text:    "deleted or replaced",
+			fix:     func(s *shop) { s.secret = "second" },
 		},
 		"DisabledToken": {
-			cause: disableToken, traffic: (*shop).pollWithToken, code: "call_failing", text: "is disabled",
+			cause:   disableToken,
+			traffic: (*shop).pollWithToken,
+			code:    "call_failing",
+			text:    "is disabled",
 		},
 		"DeletedToken": {
-			cause: func(s *shop) { s.command("key delete --yes " + s.token[:20]) }, traffic: (*shop).pollWithToken, code: "call_failing", text: "was deleted",
-			fix: func(s *shop) { s.token = strings.TrimSpace(s.command("key create app --token")) },
+			cause:   func(s *shop) { s.command("key delete --yes " + s.token[:20]) },
+			traffic: (*shop).pollWithToken,
+			code:    "call_failing",
+			text:    "was deleted",
+			fix:     func(s *shop) { s.token = strings.TrimSpace(s.command("key create app --token")) },
 		},
 		"WrongNetwork": {
-			cause: edit("127.0.0.1/32", "10.0.0.0/8"), traffic: (*shop).pollWithEndpointToken, code: "call_failing", text: "from another network",
-			fix: edit("10.0.0.0/8", "127.0.0.1/32"),
+			cause:   edit("127.0.0.1/32", "10.0.0.0/8"),
+			traffic: (*shop).pollWithEndpointToken,
+			code:    "call_failing",
+			text:    "from another network",
+			fix:     edit("10.0.0.0/8", "127.0.0.1/32"),
 		},
 		"DeniedDeletes": {
-			cause: func(s *shop) { s.deny("DeleteMessage") }, traffic: (*shop).work, code: "call_failing", text: "A policy must allow",
-			fix: liftDenial,
+			cause:   func(s *shop) { s.deny("DeleteMessage") },
+			traffic: (*shop).work,
+			code:    "call_failing",
+			text:    "A policy must allow",
+			fix:     liftDenial,
 		},
 		"DeniedPublishes": {
-			cause: edit("[producer, consumer]", "[consumer]"), traffic: (*shop).publish, code: "call_failing", text: "A policy must allow",
-			fix: edit("[consumer]", "[producer, consumer]"),
+			cause:   edit("[producer, consumer]", "[consumer]"),
+			traffic: (*shop).publish,
+			code:    "call_failing",
+			text:    "A policy must allow",
+			fix:     edit("[consumer]", "[producer, consumer]"),
 		},
 		"ExpiredSession": {
 			cause: func(s *shop) {
 				s.editKeys(appKey, expiredSession)
 				s.session = "old"
 			},
-			traffic: (*shop).produceBurst, code: "call_failing", text: "temporary credentials have expired",
+			traffic: (*shop).produceBurst,
+			code:    "call_failing",
+			text:    "temporary credentials have expired",
 			fix: func(s *shop) {
 				s.editKeys(expiredSession, "{id: APP, secret: first, sessionToken: new, expires: 2999-01-01}")
 				s.session = "new"
 			},
 		},
 		"DisabledTokenOfSendCommand": {
-			cause: disableToken, traffic: func(s *shop) { s.sendCommand("send jobs") },
-			code: "call_failing", text: "key or token is disabled",
+			cause:   disableToken,
+			traffic: func(s *shop) { s.sendCommand("send jobs") },
+			code:    "call_failing",
+			text:    "key or token is disabled",
 		},
 		"DisabledTokenOfPublishCommand": {
-			cause: disableToken, traffic: func(s *shop) { s.sendCommand("topic publish news") },
-			code: "call_failing", text: "key or token is disabled",
+			cause:   disableToken,
+			traffic: func(s *shop) { s.sendCommand("topic publish news") },
+			code:    "call_failing",
+			text:    "key or token is disabled",
 		},
 		"DisabledTokenOfWorker": {
-			cause: disableToken, traffic: (*shop).joinAsWorker, code: "call_failing", text: "key or token is disabled",
+			cause:   disableToken,
+			traffic: (*shop).joinAsWorker,
+			code:    "call_failing",
+			text:    "key or token is disabled",
 		},
 		"DisabledTokenOfTopicWorker": {
 			cause: func(s *shop) {
@@ -199,26 +249,40 @@ func TestIncidentsOfAccess(t *testing.T) {
 				s.token = strings.TrimSpace(s.command("key create runner --token --role operator"))
 				disableToken(s)
 			},
-			traffic: (*shop).joinForTopics, code: "call_failing", text: "key or token is disabled",
+			traffic: (*shop).joinForTopics,
+			code:    "call_failing",
+			text:    "key or token is disabled",
 		},
 		"WrongClock": {
-			cause: func(s *shop) { s.clockError = -time.Hour }, traffic: (*shop).produceBurst, code: "call_failing", text: "Check both clocks",
-			fix: func(s *shop) { s.clockError = 0 },
+			cause:   func(s *shop) { s.clockError = -time.Hour },
+			traffic: (*shop).produceBurst,
+			code:    "call_failing",
+			text:    "Check both clocks",
+			fix:     func(s *shop) { s.clockError = 0 },
 		},
 		"SignatureWithoutTLS":     withoutTLS((*shop).work),
 		"TokenWithoutTLS":         withoutTLS((*shop).pollWithToken),
 		"EndpointTokenWithoutTLS": withoutTLS((*shop).pollWithEndpointToken),
 		"NarrowedRoleOfSendCommand": {
-			cause: edit("[producer, consumer]", "[consumer]"), traffic: func(s *shop) { s.sendCommand("send jobs") },
-			code: "call_failing", text: "A policy must allow", fix: edit("role: [consumer]", "role: [producer, consumer]"),
+			cause:   edit("[producer, consumer]", "[consumer]"),
+			traffic: func(s *shop) { s.sendCommand("send jobs") },
+			code:    "call_failing",
+			text:    "A policy must allow",
+			fix:     edit("role: [consumer]", "role: [producer, consumer]"),
 		},
 		"DeniedDeletesByHandle": {
-			cause: func(s *shop) { s.deny("DeleteMessage") }, traffic: (*shop).workWithHandles, code: "call_failing", text: "A policy must allow",
-			fix: liftDenial,
+			cause:   func(s *shop) { s.deny("DeleteMessage") },
+			traffic: (*shop).workWithHandles,
+			code:    "call_failing",
+			text:    "A policy must allow",
+			fix:     liftDenial,
 		},
 		"DeniedWorker": {
-			cause: func(s *shop) { s.deny("ReceiveMessage") }, traffic: (*shop).joinAsWorker, code: "call_failing", text: "A policy must allow",
-			fix: liftDenial,
+			cause:   func(s *shop) { s.deny("ReceiveMessage") },
+			traffic: (*shop).joinAsWorker,
+			code:    "call_failing",
+			text:    "A policy must allow",
+			fix:     liftDenial,
 		},
 	})
 }
@@ -228,15 +292,21 @@ func TestIncidentsOfClients(t *testing.T) {
 	client := func(action, wrong, right, advice string) incident {
 		request := wrong
 		return incident{
-			code: "call_failing", text: advice, fix: func(*shop) { request = right },
+			code:    "call_failing",
+			text:    advice,
+			fix:     func(*shop) { request = right },
 			traffic: func(s *shop) { s.signed("APP", s.secret, action, request) },
 		}
 	}
 	const publish = "Action=Publish&Message=x&TopicArn=arn:aws:sns:us-east-1:000000000000:"
 	play(t, map[string]incident{
 		"DeletedQueue": {
-			configure: withoutTopic, cause: command("delete jobs --yes"), traffic: (*shop).work,
-			code: "call_failing", text: "The queue jobs does not exist", fix: func(s *shop) {
+			configure: withoutTopic,
+			cause:     command("delete jobs --yes"),
+			traffic:   (*shop).work,
+			code:      "call_failing",
+			text:      "The queue jobs does not exist",
+			fix: func(s *shop) {
 				s.advance(time.Minute)
 				s.command("create jobs")
 			},
@@ -270,27 +340,45 @@ func TestIncidentsOfLimits(t *testing.T) {
 	}
 	play(t, map[string]incident{
 		"KeyRate": {
-			cause: edit(appKey, "{id: APP, secret: first, limit: {rate: 1}}"), traffic: (*shop).produceBurst, code: "call_failing", text: "--key-rate or the keys file",
-			fix: edit(", limit: {rate: 1}", ""),
+			cause:   edit(appKey, "{id: APP, secret: first, limit: {rate: 1}}"),
+			traffic: (*shop).produceBurst,
+			code:    "call_failing",
+			text:    "--key-rate or the keys file",
+			fix:     edit(", limit: {rate: 1}", ""),
 		},
 		"QueueRate": {
-			configure: func(c *Config) { c.StandardRate = 1 }, traffic: (*shop).produceBurst, code: "call_failing", text: "--standard-rate",
-			fix: restartWith(func(c *Config) { c.StandardRate = 1000 }),
+			configure: func(c *Config) { c.StandardRate = 1 },
+			traffic:   (*shop).produceBurst,
+			code:      "call_failing",
+			text:      "--standard-rate",
+			fix:       restartWith(func(c *Config) { c.StandardRate = 1000 }),
 		},
 		"QueueBytes": {
-			configure: func(c *Config) { c.MaxQueueBytes = 1 << 20 }, traffic: sendMebibyte, code: "call_failing", text: "--max-queue-bytes",
-			fix: restartWith(func(c *Config) { c.MaxQueueBytes = 1 << 30 }),
+			configure: func(c *Config) { c.MaxQueueBytes = 1 << 20 },
+			traffic:   sendMebibyte,
+			code:      "call_failing",
+			text:      "--max-queue-bytes",
+			fix:       restartWith(func(c *Config) { c.MaxQueueBytes = 1 << 30 }),
 		},
 		"AccountBytes": {
-			configure: func(c *Config) { c.MaxAccountBytes = 1 << 20 }, traffic: sendMebibyte, code: "call_failing", text: "--max-account-bytes",
-			fix: restartWith(func(c *Config) { c.MaxAccountBytes = 1 << 30 }),
+			configure: func(c *Config) { c.MaxAccountBytes = 1 << 20 },
+			traffic:   sendMebibyte,
+			code:      "call_failing",
+			text:      "--max-account-bytes",
+			fix:       restartWith(func(c *Config) { c.MaxAccountBytes = 1 << 30 }),
 		},
 		"AccountBytesOfPublisher": {
-			configure: func(c *Config) { c.MaxAccountBytes = 1000 }, traffic: (*shop).publishBurst, code: "full", text: "--max-account-bytes",
-			fix: restartWith(func(c *Config) { c.MaxAccountBytes = 1 << 30 }),
+			configure: func(c *Config) { c.MaxAccountBytes = 1000 },
+			traffic:   (*shop).publishBurst,
+			code:      "full",
+			text:      "--max-account-bytes",
+			fix:       restartWith(func(c *Config) { c.MaxAccountBytes = 1 << 30 }),
 		},
 		"Connections": {
-			configure: func(c *Config) { c.MaxConnections = 2 }, ofServer: true, code: "limit_reached", text: "--max-connections",
+			configure: func(c *Config) { c.MaxConnections = 2 },
+			ofServer:  true,
+			code:      "limit_reached",
+			text:      "--max-connections",
 			traffic: func(s *shop) {
 				defer func(usual *http.Client) { s.client = usual }(s.client)
 				for range 4 {
@@ -301,15 +389,38 @@ func TestIncidentsOfLimits(t *testing.T) {
 			},
 			fix: restartWith(func(c *Config) { c.MaxConnections = 100 }),
 		},
-		"PendingWrites": {cause: overloaded(engine.LimitPendingWrites), traffic: (*shop).produceBurst, code: "call_failing", text: "pending writes", fix: relieve},
-		"TopicWork":     {cause: overloaded(engine.LimitTopicWork), traffic: (*shop).publishBurst, code: "call_failing", text: "large publishes", fix: relieve},
-		"QueuesAPI":     {cause: overloaded(engine.LimitQueuesAPI), traffic: (*shop).produceBurst, code: "call_failing", text: "quota of the Queues API", fix: relieve},
+		"PendingWrites": {
+			cause:   overloaded(engine.LimitPendingWrites),
+			traffic: (*shop).produceBurst,
+			code:    "call_failing",
+			text:    "pending writes",
+			fix:     relieve,
+		},
+		"TopicWork": {
+			cause:   overloaded(engine.LimitTopicWork),
+			traffic: (*shop).publishBurst,
+			code:    "call_failing",
+			text:    "large publishes",
+			fix:     relieve,
+		},
+		"QueuesAPI": {
+			cause:   overloaded(engine.LimitQueuesAPI),
+			traffic: (*shop).produceBurst,
+			code:    "call_failing",
+			text:    "quota of the Queues API",
+			fix:     relieve,
+		},
 		"QueueBytesOfSendCommand": {
-			configure: func(c *Config) { c.MaxQueueBytes = 2 }, traffic: func(s *shop) { s.sendCommand("send jobs") }, code: "call_failing", text: "--max-queue-bytes",
-			fix: restartWith(func(c *Config) { c.MaxQueueBytes = 1 << 30 }),
+			configure: func(c *Config) { c.MaxQueueBytes = 2 },
+			traffic:   func(s *shop) { s.sendCommand("send jobs") },
+			code:      "call_failing",
+			text:      "--max-queue-bytes",
+			fix:       restartWith(func(c *Config) { c.MaxQueueBytes = 1 << 30 }),
 		},
 		"TopicWorkers": {
-			code: "call_failing", text: "Use fewer workers", slowsDown: true,
+			code:      "call_failing",
+			text:      "Use fewer workers",
+			slowsDown: true,
 			cause: func(s *shop) {
 				s.command("topic subscribe news --function resize")
 				s.token = strings.TrimSpace(s.command("key create runner --token --role operator"))
@@ -318,16 +429,29 @@ func TestIncidentsOfLimits(t *testing.T) {
 		},
 		"Workers": {traffic: startWorkers(45, workForJobs), code: "call_failing", text: "Use fewer workers", slowsDown: true},
 		"InFlight": {
-			configure: func(c *Config) { c.InFlightLimit = 1 }, code: "in_flight_limit", text: "which is the limit", fix: command("purge jobs --yes"), slowsDown: true,
+			configure: func(c *Config) { c.InFlightLimit = 1 },
+			code:      "in_flight_limit",
+			text:      "which is the limit",
+			fix:       command("purge jobs --yes"),
+			slowsDown: true,
 			traffic: func(s *shop) {
 				s.produce()
 				s.signed("APP", s.secret, "ReceiveMessage", `{"QueueUrl":"jobs","VisibilityTimeout":3600}`)
 			},
 		},
-		"Memory": {cause: failSends(&engine.Error{Code: engine.Overloaded}), traffic: (*shop).produceBurst, code: "call_failing", text: "--max-request-memory", fix: failSends(nil)},
+		"Memory": {
+			cause:   failSends(&engine.Error{Code: engine.Overloaded}),
+			traffic: (*shop).produceBurst,
+			code:    "call_failing",
+			text:    "--max-request-memory",
+			fix:     failSends(nil),
+		},
 		"FullDisk": {
-			cause: failSends(&engine.Error{Code: engine.Unavailable, Err: engine.ErrDiskFull}), traffic: (*shop).produceBurst, code: "call_failing", text: "free disk space",
-			fix: failSends(nil),
+			cause:   failSends(&engine.Error{Code: engine.Unavailable, Err: engine.ErrDiskFull}),
+			traffic: (*shop).produceBurst,
+			code:    "call_failing",
+			text:    "free disk space",
+			fix:     failSends(nil),
 		},
 	})
 }
@@ -342,7 +466,10 @@ func TestIncidentsOfWithheldMessages(t *testing.T) {
 				s.command("config apply " + path)
 				s.changeKeys(s.t, "disable", "own")
 			},
-			traffic: (*shop).work, code: "key_unavailable", text: "is disabled", fix: func(s *shop) { s.changeKeys(s.t, "enable", "own") },
+			traffic: (*shop).work,
+			code:    "key_unavailable",
+			text:    "is disabled",
+			fix:     func(s *shop) { s.changeKeys(s.t, "enable", "own") },
 		},
 		"PausedQueue": {cause: command("pause jobs"), traffic: (*shop).work, code: "paused", text: "The queue is paused"},
 		"PausedSubscription": {
@@ -350,7 +477,9 @@ func TestIncidentsOfWithheldMessages(t *testing.T) {
 				s.subscribe()
 				s.command("consumer pause jobs")
 			},
-			traffic: (*shop).produce, code: "paused", text: "The subscription is paused",
+			traffic: (*shop).produce,
+			code:    "paused",
+			text:    "The subscription is paused",
 		},
 	})
 }

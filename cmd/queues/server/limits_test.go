@@ -43,7 +43,10 @@ type application struct {
 func (a *application) repeat(ctx context.Context, step func(*sqs.Client) error) {
 	transport := &http.Transport{DialContext: a.listener.DialContext}
 	client := sqs.New(sqs.Options{
-		Region: "us-east-1", BaseEndpoint: new("http://queues.test"), Credentials: aws.AnonymousCredentials{}, HTTPClient: &http.Client{Transport: transport},
+		Region:       "us-east-1",
+		BaseEndpoint: new("http://queues.test"),
+		Credentials:  aws.AnonymousCredentials{},
+		HTTPClient:   &http.Client{Transport: transport},
 	})
 	a.clients.Go(func() {
 		defer transport.CloseIdleConnections()

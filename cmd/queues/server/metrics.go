@@ -19,8 +19,17 @@ func (s *Server) onCommit() engine.CommitFunc {
 // metrics returns the handler for /metrics.
 func (s *Server) metrics() http.Handler {
 	return metrics.New(metrics.Options{
-		Monitor: s.monitor, MaxQueues: s.config.MetricsQueues, Gateway: s.gateway, Calls: s.calls,
-		Status: s.status, Commits: s.commits, Version: Version(), Log: s.log,
-		Encryption: s.encrypted.Status, Upstreams: s.upstreams, Alarms: s.alarms, FilteredByListeners: s.consumers.FilteredByListeners,
+		Monitor:             s.monitor,
+		MaxQueues:           s.config.MetricsQueues,
+		Gateway:             s.gateway,
+		Calls:               s.calls,
+		Status:              s.status,
+		Commits:             s.commits,
+		Version:             Version(),
+		Log:                 s.log,
+		Encryption:          s.encrypted.Status,
+		Upstreams:           s.upstreams,
+		Alarms:              s.alarms,
+		FilteredByListeners: s.consumers.FilteredByListeners,
 	})
 }

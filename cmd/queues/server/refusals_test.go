@@ -179,21 +179,36 @@ func TestFirstPageCountsTheWarningsOfOtherPages(t *testing.T) {
 		text      string
 	}{
 		"MissingDeadLetterQueue": {
-			prepare: withDLQ, cause: "delete dead --yes", code: "misconfigured", text: "which does not exist", fix: "update jobs --no-dead-letter-queue",
+			prepare: withDLQ,
+			cause:   "delete dead --yes",
+			code:    "misconfigured",
+			text:    "which does not exist",
+			fix:     "update jobs --no-dead-letter-queue",
 		},
 		"RedriveLoop": {
-			prepare: withDLQ, cause: "update dead --dead-letter-queue jobs", code: "misconfigured", text: "its own dead letters", fix: "update dead --no-dead-letter-queue",
+			prepare: withDLQ,
+			cause:   "update dead --dead-letter-queue jobs",
+			code:    "misconfigured",
+			text:    "its own dead letters",
+			fix:     "update dead --no-dead-letter-queue",
 		},
 		"SubscriptionWithoutDeadLetterQueue": {
 			prepare: func(s *shop) {
 				withDLQ(s)
 				s.command("consumer create jobs --max-retries 2 --url " + s.endpoint())
 			},
-			cause: "update jobs --no-dead-letter-queue", code: "misconfigured", text: "until they expire", fix: "update jobs --dead-letter-queue dead",
+			cause: "update jobs --no-dead-letter-queue",
+			code:  "misconfigured",
+			text:  "until they expire",
+			fix:   "update jobs --dead-letter-queue dead",
 		},
 		"FunctionWithoutQueue": {
-			configure: func(c *Config) { c.Declare = "queues: {jobs: {}, other: {functions: {resize: {}}}}" }, prepare: func(*shop) {},
-			cause: "delete other --yes", code: "no_queue", text: "resize", fix: "create other",
+			configure: func(c *Config) { c.Declare = "queues: {jobs: {}, other: {functions: {resize: {}}}}" },
+			prepare:   func(*shop) {},
+			cause:     "delete other --yes",
+			code:      "no_queue",
+			text:      "resize",
+			fix:       "create other",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -62,10 +62,13 @@ type storeIdentity struct {
 
 const identityKey = "served"
 
-var identities = engine.Records[storeIdentity]{Kind: engine.StoreIdentityRecord, Decode: func(r engine.Record) (id storeIdentity) {
-	_ = json.Unmarshal(r.Value, &id) // a missing or corrupt record is an unknown identity
-	return id
-}}
+var identities = engine.Records[storeIdentity]{
+	Kind: engine.StoreIdentityRecord,
+	Decode: func(r engine.Record) (id storeIdentity) {
+		_ = json.Unmarshal(r.Value, &id) // a missing or corrupt record is an unknown identity
+		return id
+	},
+}
 
 // isCopyOf reports whether both identities are known and differ. Data gets from a file into a database only
 // through "queues admin postgres move", which retires the file.

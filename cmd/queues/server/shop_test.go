@@ -94,7 +94,13 @@ func (s faultyStore) Publish(ctx context.Context, p engine.PublishParams) ([]eng
 }
 
 func newShop(t *testing.T, configure func(*Config)) *shop {
-	s := &shop{t: t, secret: "first", scheme: "http", clock: clock.NewFrozen(time.Now()), notified: make(chan alarm.Notification, 100)}
+	s := &shop{
+		t:        t,
+		secret:   "first",
+		scheme:   "http",
+		clock:    clock.NewFrozen(time.Now()),
+		notified: make(chan alarm.Notification, 100),
+	}
 	c := onFreePorts(t)
 	c.LogLevel = "info"
 	c.Clock = s.clock
@@ -148,10 +154,13 @@ func (s *shop) restart(change func(*Config)) {
 // consoleOf returns the address of a proxy that adds a token to requests for the admin port.
 func (s *shop) consoleOf(token string) string {
 	scheme := s.scheme
-	proxy := httptest.NewServer(&httputil.ReverseProxy{Transport: s.client.Transport, Rewrite: func(r *httputil.ProxyRequest) {
-		r.SetURL(&url.URL{Scheme: scheme, Host: s.AdminAddr()})
-		r.Out.Header.Set("Authorization", "Bearer "+token)
-	}})
+	proxy := httptest.NewServer(&httputil.ReverseProxy{
+		Transport: s.client.Transport,
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(&url.URL{Scheme: scheme, Host: s.AdminAddr()})
+			r.Out.Header.Set("Authorization", "Bearer "+token)
+		},
+	})
 	s.t.Cleanup(proxy.Close)
 	return proxy.Listener.Addr().String()
 }

@@ -101,8 +101,18 @@ func (s *Server) openSQLite(ctx context.Context, wakeups *engine.Wakeups) error 
 	}
 
 	opened, err := sqlite.Open(ctx, sqlite.Options{
-		Dir: config.Data, Clock: config.Clock, Report: wakeups.Report, Wakeups: wakeups, OnCommit: s.onCommit(), Log: s.log, OnFatal: s.onFatal,
-		Sync: syncModes[config.Sync], ExpiryGrace: ExpiryGrace, ExactExpiry: config.TestBench, Fault: config.Fault, CacheBytes: thisMachine().pageCache(),
+		Dir:         config.Data,
+		Clock:       config.Clock,
+		Report:      wakeups.Report,
+		Wakeups:     wakeups,
+		OnCommit:    s.onCommit(),
+		Log:         s.log,
+		OnFatal:     s.onFatal,
+		Sync:        syncModes[config.Sync],
+		ExpiryGrace: ExpiryGrace,
+		ExactExpiry: config.TestBench,
+		Fault:       config.Fault,
+		CacheBytes:  thisMachine().pageCache(),
 	})
 	if err != nil {
 		return err

@@ -31,7 +31,9 @@ func TestServeTLS(t *testing.T) {
 		t.Errorf("at an address that the certificate lacks: got %s, want its name, %s", got, want)
 	}
 	for address, want := range map[string]string{
-		"127.0.0.1:2": "https://127.0.0.1:2/", "10.0.0.7:2": "https://localhost:2/", "127.0.0.9:2": "http://127.0.0.9:2/",
+		"127.0.0.1:2": "https://127.0.0.1:2/",
+		"10.0.0.7:2":  "https://localhost:2/",
+		"127.0.0.9:2": "http://127.0.0.9:2/",
 	} {
 		elsewhere.adminListener = portAt{address: address}
 		if got := elsewhere.ConsoleURL("localhost"); got != want {

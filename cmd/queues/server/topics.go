@@ -38,6 +38,9 @@ func (s *Server) openTopics() {
 	s.stopOnClose(s.topics.Close)
 
 	s.sns = topics.New(s.topics, topics.Options{
-		HasAuthorizer: s.engine.HasAuthorizer(), IsStated: auth.StatedKeys(s.engine), Lenient: config.Dev, CreateOnSubscribe: beforeLocalStack41.MatchString(config.likeVersion),
+		HasAuthorizer:     s.engine.HasAuthorizer(),
+		IsStated:          auth.StatedKeys(s.engine),
+		Lenient:           config.Dev,
+		CreateOnSubscribe: beforeLocalStack41.MatchString(config.likeVersion),
 	})
 }

@@ -63,10 +63,17 @@ func (m gatewayMemory) Release(bytes int64) { m.server.gateway.ReleaseMemory(byt
 // openAccount loads the attached AWS account. It must run before anything can change a queue or a topic.
 func (s *Server) openAccount(ctx context.Context) (err error) {
 	options := account.Options{
-		Engine: s.engine, Topics: s.topics, SNS: s.sns, Upstreams: s.upstreams,
+		Engine:     s.engine,
+		Topics:     s.topics,
+		SNS:        s.sns,
+		Upstreams:  s.upstreams,
 		Connect:    sqsclient.AccountConnector(s.pusher.UpstreamTransport, &s.awsProfiles),
-		IsOperator: s.credentials.isOperator, Log: s.log, Home: s.Home(),
-		Principals: s.credentials.principals, Accounts: s.credentials.accounts, HasTLS: s.config.TLSCert != "" || len(s.config.TrustedProxies) > 0,
+		IsOperator: s.credentials.isOperator,
+		Log:        s.log,
+		Home:       s.Home(),
+		Principals: s.credentials.principals,
+		Accounts:   s.credentials.accounts,
+		HasTLS:     s.config.TLSCert != "" || len(s.config.TrustedProxies) > 0,
 	}
 	switch {
 	case s.config.Dev || s.config.TestBench:

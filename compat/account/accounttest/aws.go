@@ -40,7 +40,8 @@ func New(t testing.TB, e *engine.Engine, space engine.Namespace) *AWS {
 	return &AWS{
 		// Accepting any policy action lets tests show that the server never rejects a policy that AWS has.
 		caller: compat.Caller{Account: space.Account, Region: space.Region, BaseURL: "https://sqs.example.com", AnyPolicyAction: true},
-		sqs:    compat.New(e), sns: topics.New(NewTopics(t, e), topics.Options{Lenient: true}),
+		sqs:    compat.New(e),
+		sns:    topics.New(NewTopics(t, e), topics.Options{Lenient: true}),
 	}
 }
 
@@ -49,7 +50,11 @@ func NewTopics(t testing.TB, e *engine.Engine) *topic.Service {
 	log := slog.New(slog.DiscardHandler)
 	consumers := consumer.New(e, consumer.Options{Log: log})
 	s := topic.New(e, topic.Options{
-		Consumers: consumers, Pusher: anyURL{}, Log: log, Unsigned: true, IsOperator: func(context.Context, engine.Principal) bool { return true },
+		Consumers:  consumers,
+		Pusher:     anyURL{},
+		Log:        log,
+		Unsigned:   true,
+		IsOperator: func(context.Context, engine.Principal) bool { return true },
 	})
 	t.Cleanup(func() {
 		s.Close()

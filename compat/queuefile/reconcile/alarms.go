@@ -80,9 +80,12 @@ func (p *planner) planStoredAlarms(ctx context.Context, alarms []alarm.Alarm, ch
 		r := p.alarmResource(a.Name, true)
 		p.addStoredReferences(alarmReferences(r.resourceKey, a.Rule)...)
 		if a.Owner == p.thisFile() && p.declared[r.resourceKey] == nil {
-			dropped = append(dropped, &droppedResource{resource: r, remove: func(ctx context.Context) error {
-				return ignoreCode(p.Alarms.Remove(ctx, a.Name), engine.AlarmNotFound)
-			}})
+			dropped = append(dropped, &droppedResource{
+				resource: r,
+				remove: func(ctx context.Context) error {
+					return ignoreCode(p.Alarms.Remove(ctx, a.Name), engine.AlarmNotFound)
+				},
+			})
 		}
 	}
 
@@ -90,9 +93,12 @@ func (p *planner) planStoredAlarms(ctx context.Context, alarms []alarm.Alarm, ch
 		r := p.channelResource(c.Name, true)
 		p.addStoredReferences(channelReferences(r.resourceKey, c.Destination)...)
 		if c.Owner == p.thisFile() && p.declared[r.resourceKey] == nil {
-			dropped = append(dropped, &droppedResource{resource: r, remove: func(ctx context.Context) error {
-				return ignoreCode(p.Alarms.RemoveChannel(ctx, c.Name), engine.ChannelNotFound)
-			}})
+			dropped = append(dropped, &droppedResource{
+				resource: r,
+				remove: func(ctx context.Context) error {
+					return ignoreCode(p.Alarms.RemoveChannel(ctx, c.Name), engine.ChannelNotFound)
+				},
+			})
 		}
 	}
 

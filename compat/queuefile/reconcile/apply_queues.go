@@ -46,7 +46,11 @@ func (p *planner) authorizeQueue(ctx context.Context, s *queueStep) error {
 func (p *planner) callerOf(s *queueStep) compat.Caller {
 	who := p.caller.Who
 	return compat.Caller{
-		Account: s.Name.Account, Region: s.Name.Region, Principal: who.ID, Identity: who.Identity, Request: who.Request,
+		Account:         s.Name.Account,
+		Region:          s.Name.Region,
+		Principal:       who.ID,
+		Identity:        who.Identity,
+		Request:         who.Request,
 		AnyPolicyAction: true,
 	}
 }

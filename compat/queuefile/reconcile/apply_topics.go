@@ -37,7 +37,12 @@ func (p *planner) authorizeSubscriber(ctx context.Context, s *subscriberStep) er
 	if s.subscribes {
 		before = nil
 	}
-	after := &topic.Subscription{Topic: s.wanted.Topic, Protocol: s.wanted.Protocol, Endpoint: s.wanted.Endpoint, Attributes: s.wanted.Attributes}
+	after := &topic.Subscription{
+		Topic:      s.wanted.Topic,
+		Protocol:   s.wanted.Protocol,
+		Endpoint:   s.wanted.Endpoint,
+		Attributes: s.wanted.Attributes,
+	}
 	return p.Topics.AuthorizeTargets(ctx, p.principalIn(s.wanted.Owner), before, after)
 }
 

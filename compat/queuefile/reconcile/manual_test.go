@@ -23,10 +23,14 @@ const shop = `{owner: shop, queues: {a: {attributes: {MessageRetentionPeriod: 1h
 func (s server) start(text string) {
 	s.t.Helper()
 	f := &Watcher{Service: s.Service, SetFunctions: func([]eventsource.Function) error { return nil }, Log: s.node.Log}
-	f.Source = Source{Path: filepath.Join(s.t.TempDir(), "queues.yaml"), Home: home, Read: func(func(string)) (*queuefile.File, []configfile.Problem, error) {
-		file, err := queuefile.Parse("", []byte(text))
-		return file, nil, err
-	}}
+	f.Source = Source{
+		Path: filepath.Join(s.t.TempDir(), "queues.yaml"),
+		Home: home,
+		Read: func(func(string)) (*queuefile.File, []configfile.Problem, error) {
+			file, err := queuefile.Parse("", []byte(text))
+			return file, nil, err
+		},
+	}
 	s.must(f.Start(s.t.Context()))
 	s.must(f.Err())
 	s.must(f.Close())

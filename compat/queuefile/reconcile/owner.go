@@ -29,8 +29,15 @@ func (p *planner) droppedSettings(r *resource, named []string, have, defaults se
 func (p *planner) claim(res *resource, named settings, left []string) {
 	old := p.records[res.id]
 	r := record{
-		Kind: res.kind, Owner: p.owner, Unnamed: p.unnamed, Home: p.home, Queue: res.name,
-		Settings: named, Left: left, Sharers: without(old.Sharers, p.owner), Granted: old.Granted,
+		Kind:     res.kind,
+		Owner:    p.owner,
+		Unnamed:  p.unnamed,
+		Home:     p.home,
+		Queue:    res.name,
+		Settings: named,
+		Left:     left,
+		Sharers:  without(old.Sharers, p.owner),
+		Granted:  old.Granted,
 	}
 	if len(left) > 0 {
 		p.noteLeft(res, strings.Join(left, ", "))

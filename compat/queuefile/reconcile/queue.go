@@ -126,7 +126,10 @@ func (p *planner) loadQueue(ctx context.Context, s *queueStep) (err error) {
 func (s *queueStep) keys() []string {
 	keys := settingKeys(s.Attributes, s.Tags)
 	for key, named := range map[string]bool{
-		keyPolicy: s.Policy != nil, keyRedrive: s.Redrive != nil, keySubscription: s.Subscription != nil, keyUpstream: s.Upstream != nil,
+		keyPolicy:       s.Policy != nil,
+		keyRedrive:      s.Redrive != nil,
+		keySubscription: s.Subscription != nil,
+		keyUpstream:     s.Upstream != nil,
 	} {
 		if named {
 			keys = append(keys, key)

@@ -58,7 +58,11 @@ func redriveReferences(q *engine.Queue) []reference {
 	if q.Redrive == nil {
 		return nil
 	}
-	return []reference{{from: queueKey(q.Name), to: queueKey(q.Redrive.Target), reason: q.Name.Name + " sends its dead letters to it"}}
+	return []reference{{
+		from:   queueKey(q.Name),
+		to:     queueKey(q.Redrive.Target),
+		reason: q.Name.Name + " sends its dead letters to it",
+	}}
 }
 
 func (p *planner) subscriberReferences(subscriber resourceKey, queues ...engine.QueueName) (refs []reference) {

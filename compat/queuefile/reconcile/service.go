@@ -68,9 +68,16 @@ func (s *Service) Apply(ctx context.Context, c Caller, in Request) (Plan, error)
 // run plans a parsed file, and applies the plan unless the request is a dry run.
 func (s *Service) run(ctx context.Context, c Caller, in Request, f *queuefile.File) (Plan, error) {
 	p := &planner{
-		Service: s, caller: c, request: in, owner: cmp.Or(f.Owner, in.Name), unnamed: f.Owner == "",
-		home: f.Within(c.Home), named: map[engine.QueueName]*queueStep{}, result: Plan{Changes: []Change{}},
-		declared: map[resourceKey]*resource{}, references: map[resourceKey][]reference{},
+		Service:    s,
+		caller:     c,
+		request:    in,
+		owner:      cmp.Or(f.Owner, in.Name),
+		unnamed:    f.Owner == "",
+		home:       f.Within(c.Home),
+		named:      map[engine.QueueName]*queueStep{},
+		result:     Plan{Changes: []Change{}},
+		declared:   map[resourceKey]*resource{},
+		references: map[resourceKey][]reference{},
 	}
 	err := p.plan(ctx, f)
 	if err == nil && !in.DryRun {

@@ -47,7 +47,11 @@ func (p *planner) subscriberName(protocol topic.Protocol, endpoint string) strin
 // subscriberResource returns the identity, display name and permission check with which the planner tracks
 // an SNS subscription. sub is nil if the subscription does not exist yet.
 func (p *planner) subscriberResource(ctx context.Context, of topic.Name, name string, sub *topic.Subscription) *resource {
-	r := &resource{resourceKey: subscriberKey(of, ""), subject: Change{Topic: p.topicName(of), Subscriber: name}, exists: sub != nil}
+	r := &resource{
+		resourceKey: subscriberKey(of, ""),
+		subject:     Change{Topic: p.topicName(of), Subscriber: name},
+		exists:      sub != nil,
+	}
 	if r.exists {
 		r.subscriptionID = sub.ID
 		r.id = sub.ID

@@ -44,10 +44,19 @@ func newServer(t *testing.T, authorizer engine.Authorizer) server {
 	node := enginetest.New(t, enginetest.Options{Engine: engine.Options{Authorizer: authorizer}})
 	e := node.Engine
 	topics := topic.New(e, topic.Options{
-		Consumers: consumer.New(e, consumer.Options{Log: node.Log}), Pusher: subscriberRules{}, Log: node.Log, Region: home.Region, Unsigned: true,
+		Consumers:  consumer.New(e, consumer.Options{Log: node.Log}),
+		Pusher:     subscriberRules{},
+		Log:        node.Log,
+		Region:     home.Region,
+		Unsigned:   true,
 		IsOperator: func(context.Context, engine.Principal) bool { return true },
 	})
-	service := &Service{Engine: e, Subscriptions: subscription.New(e, subscription.Options{}), Topics: topics, Functions: func() []eventsource.Function { return nil }}
+	service := &Service{
+		Engine:        e,
+		Subscriptions: subscription.New(e, subscription.Options{}),
+		Topics:        topics,
+		Functions:     func() []eventsource.Function { return nil },
+	}
 	caller := Caller{Who: engine.Principal{Account: home.Account, Identity: auth.Server{}}, Home: home, Operator: true}
 	return server{Service: service, t: t, node: node, caller: caller}
 }

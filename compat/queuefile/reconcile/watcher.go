@@ -128,7 +128,12 @@ func (f *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
 	}
 
 	isReload := f.applied.file != nil
-	request := Request{Name: filepath.Base(f.Source.Path), repeated: repeated, manualChanges: keepManual, unsubscribes: f.Unsubscribes && isReload}
+	request := Request{
+		Name:          filepath.Base(f.Source.Path),
+		repeated:      repeated,
+		manualChanges: keepManual,
+		unsubscribes:  f.Unsubscribes && isReload,
+	}
 	if f.reverting.Load() {
 		request.manualChanges = revertAll
 	}

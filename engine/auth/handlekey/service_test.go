@@ -58,10 +58,14 @@ func (cl *cluster) startWithoutKeys() *node {
 	if cl.shared {
 		o.Nodes = func() int { return 2 }
 	}
-	n.engine = enginetest.New(cl.t, enginetest.Options{Engine: o, Model: cl.model, Wrap: func(model engine.Store) engine.Store {
-		n.Store = model
-		return n
-	}}).Engine
+	n.engine = enginetest.New(cl.t, enginetest.Options{
+		Engine: o,
+		Model:  cl.model,
+		Wrap: func(model engine.Store) engine.Store {
+			n.Store = model
+			return n
+		},
+	}).Engine
 	return n
 }
 

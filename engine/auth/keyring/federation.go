@@ -201,7 +201,11 @@ func (f *Federation) open(s *snapshot, purpose, sealed string) *Key {
 // session returns a new session of principal p, with a random key ID that starts with idPrefix.
 func (q SessionRequest) session(idPrefix string, p *Principal, trusted Claims) RoleSession {
 	return RoleSession{
-		Claims: trusted, KeyID: idPrefix + rand.Text()[:16], PrincipalID: p.Who.ID, Name: q.Name,
-		Issued: q.Now.Unix(), Expires: q.Now.Add(q.Duration).Unix(),
+		Claims:      trusted,
+		KeyID:       idPrefix + rand.Text()[:16],
+		PrincipalID: p.Who.ID,
+		Name:        q.Name,
+		Issued:      q.Now.Unix(),
+		Expires:     q.Now.Add(q.Duration).Unix(),
 	}
 }

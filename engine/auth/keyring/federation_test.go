@@ -50,16 +50,25 @@ func pod(subject string) keyring.SessionRequest {
 }
 
 func person(groups ...string) keyring.SessionRequest {
-	return keyring.SessionRequest{Claims: keyring.Claims{Issuer: issuerURL, Subject: "u", Groups: groups}, Name: "ada", Now: noon, Duration: time.Hour}
+	return keyring.SessionRequest{
+		Claims:   keyring.Claims{Issuer: issuerURL, Subject: "u", Groups: groups},
+		Name:     "ada",
+		Now:      noon,
+		Duration: time.Hour,
+	}
 }
 
 func TestSubjectPatterns(t *testing.T) {
 	t.Parallel()
 	f, _ := federate(t, trusting)
 	for subject, want := range map[string]error{
-		"shop.eu:a:worker": nil, "shop.eu:a:b:worker": nil, "shop.eu::worker": nil,
-		"shop-eu:a:worker": keyring.ErrNotTrusted, "my-shop.eu:a:worker": keyring.ErrNotTrusted,
-		"shop.eu:a:worker2": keyring.ErrNotTrusted, "Shop.eu:a:worker": keyring.ErrNotTrusted,
+		"shop.eu:a:worker":    nil,
+		"shop.eu:a:b:worker":  nil,
+		"shop.eu::worker":     nil,
+		"shop-eu:a:worker":    keyring.ErrNotTrusted,
+		"my-shop.eu:a:worker": keyring.ErrNotTrusted,
+		"shop.eu:a:worker2":   keyring.ErrNotTrusted,
+		"Shop.eu:a:worker":    keyring.ErrNotTrusted,
 	} {
 		if _, err := f.Assume(workerARN, pod(subject)); !errors.Is(err, want) {
 			t.Errorf("Assume for the subject %q = %v, want %v", subject, err, want)

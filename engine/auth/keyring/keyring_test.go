@@ -123,8 +123,13 @@ func TestCredentialLookup(t *testing.T) {
 
 	text := token.Secret.Reveal()
 	for sent, want := range map[string]error{
-		"": keyring.ErrUnknown, text[1:]: keyring.ErrUnknown, text + "A": keyring.ErrUnknown, strings.ToLower(text): keyring.ErrUnknown,
-		text[:len(text)-1] + "!": keyring.ErrUnknown, key.Secret.Reveal(): keyring.ErrUnknown, offToken.Secret.Reveal(): keyring.ErrDisabled,
+		"":                       keyring.ErrUnknown,
+		text[1:]:                 keyring.ErrUnknown,
+		text + "A":               keyring.ErrUnknown,
+		strings.ToLower(text):    keyring.ErrUnknown,
+		text[:len(text)-1] + "!": keyring.ErrUnknown,
+		key.Secret.Reveal():      keyring.ErrUnknown,
+		offToken.Secret.Reveal(): keyring.ErrDisabled,
 	} {
 		if _, err := k.Token(sent, noon); !errors.Is(err, want) {
 			t.Errorf("Token(%q) = %v, want %v", sent, err, want)
@@ -347,8 +352,10 @@ func TestEnvironment(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := keyring.Options{
-				File: write(t, root+"    keys: [{id: AKIA1, secret: "+hidden+"}]"), Account: "000000000000",
-				Getenv: func(name string) string { return test.env[name] }, Log: slog.New(slog.DiscardHandler),
+				File:    write(t, root+"    keys: [{id: AKIA1, secret: "+hidden+"}]"),
+				Account: "000000000000",
+				Getenv:  func(name string) string { return test.env[name] },
+				Log:     slog.New(slog.DiscardHandler),
 			}
 			if !o.IsConfigured() {
 				t.Error("IsConfigured = false, want true")

@@ -156,8 +156,12 @@ func TestPrincipalFacts(t *testing.T) {
 	}
 
 	for facts, want := range map[string]string{
-		"{aws:SourceArn: a}": "cannot state", "{aws:SecureTransport: 'true'}": "cannot state", "{aws:PrincipalOrgID: o-1}": "cannot state",
-		"{aws:ResourceTag/a: b}": "cannot state", "[a]": "expected condition keys", "{aws:SourceVpc: null}": "needs a value",
+		"{aws:SourceArn: a}":            "cannot state",
+		"{aws:SecureTransport: 'true'}": "cannot state",
+		"{aws:PrincipalOrgID: o-1}":     "cannot state",
+		"{aws:ResourceTag/a: b}":        "cannot state",
+		"[a]":                           "expected condition keys",
+		"{aws:SourceVpc: null}":         "needs a value",
 		"{aws:PrincipalTag/a: b, aws:PrincipalTag/A: c}": "twice",
 	} {
 		if _, _, err := keyring.List(write(t, start+facts+"\n")); err == nil || !strings.Contains(err.Error(), want) {
@@ -169,8 +173,13 @@ func TestPrincipalFacts(t *testing.T) {
 func TestWrongLimits(t *testing.T) {
 	t.Parallel()
 	for limit, want := range map[string]string{
-		"100": "a limit like", "": "a limit like", "{burst: 5}": "a limit like", "{rate: 1, often: 2}": "a limit has burst, rate",
-		"{rate: 0}": "a number from 1", "{rate: 0.5}": "a number from 1", "{rate: 1, burst: 1000001}": "a number from 1",
+		"100":                       "a limit like",
+		"":                          "a limit like",
+		"{burst: 5}":                "a limit like",
+		"{rate: 1, often: 2}":       "a limit has burst, rate",
+		"{rate: 0}":                 "a number from 1",
+		"{rate: 0.5}":               "a number from 1",
+		"{rate: 1, burst: 1000001}": "a number from 1",
 	} {
 		_, _, err := keyring.List(write(t, "principals:\n- name: root\n  account: \"000000000000\"\n  limit: "+limit+"\n"))
 		if err == nil || !strings.Contains(err.Error(), ":4:") || !strings.Contains(err.Error(), want) {

@@ -172,7 +172,11 @@ func (r Roles) writeTo(principal *yaml.Node) {
 
 // roles reads the roles in the fields of a principal, and adds their policy to p.
 func (r *reader) roles(n *yaml.Node, fields map[string]*yaml.Node, p *Principal) {
-	p.Roles = Roles{Names: r.oneOrMore(fields["role"]), Queues: r.oneOrMore(fields["queues"]), Topics: r.oneOrMore(fields["topics"])}
+	p.Roles = Roles{
+		Names:  r.oneOrMore(fields["role"]),
+		Queues: r.oneOrMore(fields["queues"]),
+		Topics: r.oneOrMore(fields["topics"]),
+	}
 	if err := p.Roles.validate(p.Name()); err != nil {
 		r.Fail(n, "%s: %v", p.Name(), err)
 		return

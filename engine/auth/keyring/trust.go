@@ -113,8 +113,13 @@ func (p *Principal) RoleARN() string {
 // AsRole returns the assumed-role identity that policies see for a session of this principal.
 func (p *Principal) AsRole(sessionName string) policy.Principal {
 	return policy.Principal{
-		Kind: policy.Session, Account: p.Who.Account, Name: p.Name(), Role: p.RoleARN(), ID: p.Who.ID + ":" + sessionName,
-		ARN: arn.New("sts", "", p.Who.Account, "assumed-role/"+p.Name()+"/"+sessionName).String(), Facts: p.Who.Facts,
+		Kind:    policy.Session,
+		Account: p.Who.Account,
+		Name:    p.Name(),
+		Role:    p.RoleARN(),
+		ID:      p.Who.ID + ":" + sessionName,
+		ARN:     arn.New("sts", "", p.Who.Account, "assumed-role/"+p.Name()+"/"+sessionName).String(),
+		Facts:   p.Who.Facts,
 	}
 }
 

@@ -37,9 +37,16 @@ type decision struct {
 var own = map[string]policy.Actions{"queue:Peek": policy.Peek, "queue:Edit": policy.Edit, "queue:Operate": policy.Operate}
 
 var reasons = map[string]policy.Reason{
-	"NoIdentityAllows": policy.NoIdentityAllows, "NoQueueAllows": policy.NoQueueAllows, "NotSigned": policy.NotSigned,
-	"OwnerOnly": policy.OwnerOnly, "IdentityDenies": policy.IdentityDenies, "QueueDenies": policy.QueueDenies,
-	"RootUser": policy.RootUser, "IdentityAllows": policy.IdentityAllows, "QueueAllows": policy.QueueAllows, "BothAllow": policy.BothAllow,
+	"NoIdentityAllows": policy.NoIdentityAllows,
+	"NoQueueAllows":    policy.NoQueueAllows,
+	"NotSigned":        policy.NotSigned,
+	"OwnerOnly":        policy.OwnerOnly,
+	"IdentityDenies":   policy.IdentityDenies,
+	"QueueDenies":      policy.QueueDenies,
+	"RootUser":         policy.RootUser,
+	"IdentityAllows":   policy.IdentityAllows,
+	"QueueAllows":      policy.QueueAllows,
+	"BothAllow":        policy.BothAllow,
 }
 
 // values implements [policy.Values] with a map.
@@ -231,7 +238,10 @@ func TestParsePrincipal(t *testing.T) {
 		"arn:aws:iam::111122223333:root":          {Kind: policy.Root, Account: "111122223333"},
 		"arn:aws:iam::111122223333:user/team/eve": {Kind: policy.User, Account: "111122223333", Name: "eve"},
 		"arn:aws:sts::111122223333:assumed-role/worker/i-1": {
-			Kind: policy.Session, Account: "111122223333", Name: "worker", Role: "arn:aws:iam::111122223333:role/worker",
+			Kind:    policy.Session,
+			Account: "111122223333",
+			Name:    "worker",
+			Role:    "arn:aws:iam::111122223333:role/worker",
 		},
 		"arn:aws:sts::111122223333:federated-user/dora": {Kind: policy.Federated, Account: "111122223333", Name: "dora"},
 	} {

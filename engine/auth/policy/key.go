@@ -200,7 +200,11 @@ func (r *Request) listValues(k key) []string {
 
 // principalTypes are the values of aws:PrincipalType.
 var principalTypes = [...]string{
-	Root: "Account", User: "User", Session: "AssumedRole", Federated: "FederatedUser", Service: "",
+	Root:      "Account",
+	User:      "User",
+	Session:   "AssumedRole",
+	Federated: "FederatedUser",
+	Service:   "",
 }
 
 // findTag finds a tag by name, ignoring case. Among several matches it prefers

@@ -71,8 +71,11 @@ func New(e *engine.Engine, log *slog.Logger) *List {
 func (l *List) Start(ctx context.Context) (stop func()) {
 	group := background.NewGroup(l.engine.Clock())
 	reconciler := background.NewReconciler(l.engine, background.ReconcilerOptions{
-		Kind: records.Kind, IgnoreQueues: true, Apply: l.apply, AfterPass: l.afterPass,
-		OnFailure: func(err error) { l.log.Info("cannot read the signed-out sessions; retrying", slog.Any("error", err)) },
+		Kind:         records.Kind,
+		IgnoreQueues: true,
+		Apply:        l.apply,
+		AfterPass:    l.afterPass,
+		OnFailure:    func(err error) { l.log.Info("cannot read the signed-out sessions; retrying", slog.Any("error", err)) },
 	})
 	select {
 	case <-reconciler.Start(group):

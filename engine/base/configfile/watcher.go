@@ -68,8 +68,11 @@ func Watch(o Options) (*Watcher, error) { return watchWith(o, fsnotify.NewWatche
 
 func watchWith(o Options, newNotify func() (*fsnotify.Watcher, error)) (*Watcher, error) {
 	w := &Watcher{
-		options: o, paths: make(map[string]resolvedPath), versions: make(map[string]fs.FileInfo),
-		reloads: make(chan chan error), done: make(chan struct{}),
+		options:  o,
+		paths:    make(map[string]resolvedPath),
+		versions: make(map[string]fs.FileInfo),
+		reloads:  make(chan chan error),
+		done:     make(chan struct{}),
 	}
 	var err error
 	if w.notify, err = newNotify(); err != nil {

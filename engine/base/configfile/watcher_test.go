@@ -26,7 +26,9 @@ func TestReloadWaitsUntilWritesStop(t *testing.T) {
 				read = append(read, pieces)
 				return nil
 			}},
-			notify: &fsnotify.Watcher{Events: events}, paths: map[string]resolvedPath{path: {path}}, done: make(chan struct{}),
+			notify: &fsnotify.Watcher{Events: events},
+			paths:  map[string]resolvedPath{path: {path}},
+			done:   make(chan struct{}),
 		}
 		go w.run(t.Context())
 

@@ -57,7 +57,12 @@ type node struct {
 func onNode(t *testing.T, f func(n *node)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		n := &node{t: t, ctx: t.Context(), model: storetest.NewModel(engine.NewSystemClock(), nil), pushed: make(chan Subscription, 1000)}
+		n := &node{
+			t:      t,
+			ctx:    t.Context(),
+			model:  storetest.NewModel(engine.NewSystemClock(), nil),
+			pushed: make(chan Subscription, 1000),
+		}
 		n.start()
 		defer n.stop()
 		n.createQueue("jobs")
@@ -78,7 +83,9 @@ func (n *node) start() {
 
 	n.consumers = consumer.New(n.engine, consumer.Options{Log: log, MaxConsumers: n.maxConsumers})
 	n.service = New(n.engine, Options{
-		Consumers: n.consumers, Pusher: n, Log: log,
+		Consumers:  n.consumers,
+		Pusher:     n,
+		Log:        log,
 		IsOperator: func(_ context.Context, who engine.Principal) bool { return who == operator },
 	})
 
@@ -227,7 +234,8 @@ func (n *node) open(action engine.Action, name string) engine.Grant {
 
 func (n *node) send() {
 	n.check(errOf(n.Send(n.ctx, engine.SendParams{
-		Queue: n.open(engine.ActionSend, "jobs").ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "hello"}}},
+		Queue:    n.open(engine.ActionSend, "jobs").ID,
+		Messages: []engine.NewMessage{{Message: engine.Message{Body: "hello"}}},
 	})))
 }
 

@@ -76,8 +76,11 @@ func TestInvalidSettings(t *testing.T) {
 		n.wantEqual("the stored records", n.records(recordKind), before)
 
 		for field, ends := range map[string][2]int{
-			"batchSize": {1, 100}, "batchTimeoutSeconds": {0, 60}, "maxConcurrency": {1, 250},
-			"retryDelaySeconds": {0, 43200}, "requestTimeoutSeconds": {1, 900},
+			"batchSize":             {1, 100},
+			"batchTimeoutSeconds":   {0, 60},
+			"maxConcurrency":        {1, 250},
+			"retryDelaySeconds":     {0, 43200},
+			"requestTimeoutSeconds": {1, 900},
 		} {
 			for i, beyond := range []int{-1, 1} {
 				n.must(n.update(user, fmt.Sprintf("{%q:%d}", field, ends[i])))

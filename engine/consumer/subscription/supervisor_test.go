@@ -32,7 +32,11 @@ func TestStoredForm(t *testing.T) {
 		s := n.push()
 		n.wantEqual("encode()", string(s.encode()), storedForm)
 		n.wantEqual("settings", s.ConsumerSettings(), consumer.Settings{
-			BatchSize: 2, BatchTimeout: 3 * time.Second, MaxConcurrency: 4, MaxRetries: new(5), RetryDelay: new(6 * time.Second),
+			BatchSize:      2,
+			BatchTimeout:   3 * time.Second,
+			MaxConcurrency: 4,
+			MaxRetries:     new(5),
+			RetryDelay:     new(6 * time.Second),
 			RequestTimeout: 8 * time.Second,
 		})
 	})

@@ -46,8 +46,14 @@ func (s *Service) Consumers() []consumer.Status {
 	for _, e := range s.known {
 		if e.unreadable {
 			all = append(all, consumer.Status{
-				ID: e.consumerID(), Kind: consumer.KindSubscription, Address: unknownAddress, Queue: e.QueueName, QueueID: e.Queue,
-				Settings: e.ConsumerSettings(), State: consumer.Paused, Reason: consumer.ReasonUnreadable,
+				ID:       e.consumerID(),
+				Kind:     consumer.KindSubscription,
+				Address:  unknownAddress,
+				Queue:    e.QueueName,
+				QueueID:  e.Queue,
+				Settings: e.ConsumerSettings(),
+				State:    consumer.Paused,
+				Reason:   consumer.ReasonUnreadable,
 			})
 		}
 	}

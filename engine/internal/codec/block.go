@@ -125,7 +125,12 @@ func (b Block) Unpack(points []engine.Point) ([]engine.Point, error) {
 		}
 		next = index + 1
 
-		p := engine.Point{Start: minuteTime(b.Start + index*b.Step), Before: before, Marks: engine.Marks(d.number()), Totals: d.totals()}
+		p := engine.Point{
+			Start:  minuteTime(b.Start + index*b.Step),
+			Before: before,
+			Marks:  engine.Marks(d.number()),
+			Totals: d.totals(),
+		}
 		p.Last = d.counts(p.Start)
 		p.Peak = d.peak()
 		points = append(points, p)

@@ -18,9 +18,12 @@ func TestStoredBlockFormat(t *testing.T) {
 	hour := time.Date(2026, 3, 4, 5, 0, 0, 0, time.UTC)
 	last := engine.Counts{Visible: 6, InFlight: 7, Delayed: 8, Oldest: hour.Add(121 * time.Second)}
 	want := []engine.Point{{
-		Start: hour.Add(2 * time.Minute), Marks: engine.Purged | engine.Configured, Totals: engine.Totals{Sent: 4, SentBytes: 5},
-		Before: engine.Counts{Visible: 1, Oldest: hour.Add(-time.Second)}, Last: last,
-		Peak: engine.Peak{Visible: 9, InFlight: 10, Delayed: 11, Age: 12 * time.Second},
+		Start:  hour.Add(2 * time.Minute),
+		Marks:  engine.Purged | engine.Configured,
+		Totals: engine.Totals{Sent: 4, SentBytes: 5},
+		Before: engine.Counts{Visible: 1, Oldest: hour.Add(-time.Second)},
+		Last:   last,
+		Peak:   engine.Peak{Visible: 9, InFlight: 10, Delayed: 11, Age: 12 * time.Second},
 	}, {Start: hour.Add(59 * time.Minute), Before: last}, {Start: hour.Add(time.Hour)}}
 
 	blocks := Pack(engine.ByMinute, want)

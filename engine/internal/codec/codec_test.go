@@ -18,7 +18,11 @@ func TestMessageRoundTrip(t *testing.T) {
 		"Empty":           {},
 		"EmptyAttributes": {Attributes: []engine.Attribute{}},
 		"Full": {
-			ID: engine.MessageID{1, 2, 3}, Sender: "AIDA", Trace: "Root=1", Group: "g", Dedup: "d",
+			ID:     engine.MessageID{1, 2, 3},
+			Sender: "AIDA",
+			Trace:  "Root=1",
+			Group:  "g",
+			Dedup:  "d",
 			Attributes: []engine.Attribute{
 				{Name: "text", Type: "String", Value: []byte("wörd")},
 				{Name: "bytes", Type: "Binary.x", Value: []byte{0, 255}},

@@ -114,7 +114,14 @@ func (l *Counters) Append(b []byte) []byte {
 // DecodeCounters decodes the output of [Counters.Append].
 func DecodeCounters(b []byte) (Counters, error) {
 	d := reader{rest: b}
-	l := Counters{LastSendMS: d.number(), LastReceiveMS: d.number(), Closed: d.number(), FirstRow: d.number(), Totals: d.totals(), Open: d.minute()}
+	l := Counters{
+		LastSendMS:    d.number(),
+		LastReceiveMS: d.number(),
+		Closed:        d.number(),
+		FirstRow:      d.number(),
+		Totals:        d.totals(),
+		Open:          d.minute(),
+	}
 	if d.failed || len(d.rest) > 0 {
 		return Counters{}, ErrCounters
 	}

@@ -19,9 +19,19 @@ func TestStoredCountersFormat(t *testing.T) {
 		v.Field(i).SetInt(int64(i + 1))
 	}
 	totals.Add(numbered)
-	want := Counters{Totals: totals, LastSendMS: 11, LastReceiveMS: 12, Closed: 13, FirstRow: 10, Open: Minute{
-		Number: 300, Totals: numbered, Last: engine.Counts{Visible: 14, InFlight: 15}, Before: engine.Counts{Visible: 16, InFlight: 17},
-	}}
+	want := Counters{
+		Totals:        totals,
+		LastSendMS:    11,
+		LastReceiveMS: 12,
+		Closed:        13,
+		FirstRow:      10,
+		Open: Minute{
+			Number: 300,
+			Totals: numbered,
+			Last:   engine.Counts{Visible: 14, InFlight: 15},
+			Before: engine.Counts{Visible: 16, InFlight: 17},
+		},
+	}
 
 	stored := want.Append(nil)
 	if got := hex.EncodeToString(stored); got != storedCounters {

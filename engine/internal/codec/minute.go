@@ -52,7 +52,14 @@ func (d *reader) minute() Minute {
 	counts := func() engine.Counts {
 		return engine.Counts{Visible: d.number(), InFlight: d.number(), Delayed: d.number(), Oldest: fromUnixSeconds(d.number())}
 	}
-	return Minute{Number: d.number(), Totals: d.totals(), Before: counts(), Last: counts(), Peak: d.peak(), Marks: engine.Marks(d.number())}
+	return Minute{
+		Number: d.number(),
+		Totals: d.totals(),
+		Before: counts(),
+		Last:   counts(),
+		Peak:   d.peak(),
+		Marks:  engine.Marks(d.number()),
+	}
 }
 
 // unixSeconds is [time.Time.Unix], except that it returns 0 for the zero time.

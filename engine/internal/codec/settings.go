@@ -73,10 +73,19 @@ func (n storedName) name() engine.QueueName {
 // EncodeSettings returns the settings and the tags as they are stored.
 func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 	stored := storedSettings{
-		Delay: q.Delay, MaxMessageBytes: q.MaxMessageBytes, Retention: q.Retention, Paused: q.Paused,
-		ReceiveWait: q.ReceiveWait, VisibilityTimeout: q.VisibilityTimeout, ContentDedup: q.ContentDedup, Extra: q.Extra,
-		Dismissed: storedDismissed(q.Dismissed), HasUpstream: q.HasUpstream, AddedPartitions: q.AddedPartitions,
-		DedupScopeChange: storedScopeChange(q.DedupScopeChange), CreatedAhead: q.CreatedAhead,
+		Delay:             q.Delay,
+		MaxMessageBytes:   q.MaxMessageBytes,
+		Retention:         q.Retention,
+		Paused:            q.Paused,
+		ReceiveWait:       q.ReceiveWait,
+		VisibilityTimeout: q.VisibilityTimeout,
+		ContentDedup:      q.ContentDedup,
+		Extra:             q.Extra,
+		Dismissed:         storedDismissed(q.Dismissed),
+		HasUpstream:       q.HasUpstream,
+		AddedPartitions:   q.AddedPartitions,
+		DedupScopeChange:  storedScopeChange(q.DedupScopeChange),
+		CreatedAhead:      q.CreatedAhead,
 	}
 	if r := q.Redrive; r != nil {
 		stored.Redrive = &storedRedrive{storeName(r.Target), r.MaxReceives}
@@ -116,9 +125,16 @@ func DecodeSettings(settings, tags string, q *engine.Queue) error {
 	q.CreatedAhead = stored.CreatedAhead
 	q.DedupScopeChange = engine.DedupScopeChange(stored.DedupScopeChange)
 	q.Settings = engine.Settings{
-		Delay: stored.Delay, MaxMessageBytes: stored.MaxMessageBytes, Retention: stored.Retention, Paused: stored.Paused,
-		ReceiveWait: stored.ReceiveWait, VisibilityTimeout: stored.VisibilityTimeout, ContentDedup: stored.ContentDedup, Extra: stored.Extra,
-		Dismissed: engine.Dismissed(stored.Dismissed), HasUpstream: stored.HasUpstream,
+		Delay:             stored.Delay,
+		MaxMessageBytes:   stored.MaxMessageBytes,
+		Retention:         stored.Retention,
+		Paused:            stored.Paused,
+		ReceiveWait:       stored.ReceiveWait,
+		VisibilityTimeout: stored.VisibilityTimeout,
+		ContentDedup:      stored.ContentDedup,
+		Extra:             stored.Extra,
+		Dismissed:         engine.Dismissed(stored.Dismissed),
+		HasUpstream:       stored.HasUpstream,
 	}
 	if r := stored.Redrive; r != nil {
 		q.Redrive = &engine.Redrive{Target: r.name(), MaxReceives: r.MaxReceives}

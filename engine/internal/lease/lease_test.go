@@ -19,7 +19,11 @@ import (
 )
 
 var statusNames = map[lease.Status]string{
-	lease.Inactive: "inactive", lease.Held: "held", lease.Draining: "draining", lease.HeldElsewhere: "elsewhere", lease.StoreFailing: "failing",
+	lease.Inactive:      "inactive",
+	lease.Held:          "held",
+	lease.Draining:      "draining",
+	lease.HeldElsewhere: "elsewhere",
+	lease.StoreFailing:  "failing",
 }
 
 // node is one node of a cluster. It wraps its store to inject faults, and records status changes.
@@ -131,13 +135,16 @@ func TestStoppingReleasesTheLease(t *testing.T) {
 func TestLeaseIsNotHeldUntilPrepareSucceeds(t *testing.T) {
 	withTwoNodes(t, func(a, _ *node) {
 		calls := 0
-		a.request(lease.Options{Name: "work", Prepare: func(context.Context) error {
-			calls++
-			if calls != 3 {
-				return errors.New("not ready")
-			}
-			return nil
-		}})
+		a.request(lease.Options{
+			Name: "work",
+			Prepare: func(context.Context) error {
+				calls++
+				if calls != 3 {
+					return errors.New("not ready")
+				}
+				return nil
+			},
+		})
 		time.Sleep(time.Minute)
 		a.wantChanges("0s failing", "2s held")
 	})

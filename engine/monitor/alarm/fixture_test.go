@@ -63,7 +63,13 @@ type node struct {
 func withFixture(t *testing.T, nodes engine.NodeCount, test func(*fixture)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		f := &fixture{t: t, clock: engine.NewSystemClock(), nodes: nodes, down: map[string]bool{}, got: map[string][]alarm.Notification{}}
+		f := &fixture{
+			t:     t,
+			clock: engine.NewSystemClock(),
+			nodes: nodes,
+			down:  map[string]bool{},
+			got:   map[string][]alarm.Notification{},
+		}
 		f.model = storetest.NewModel(f.clock, func([]engine.Report) {})
 		f.start()
 		f.channel("team")
@@ -96,7 +102,14 @@ func (f *fixture) start() *node {
 		return mon.Read(ctx)
 	}
 	n.alarms = alarm.New(n.engine, alarm.Options{
-		Consumers: n.consumers, Pusher: f, Topics: n.topics, View: view, ServerNotices: f.serverNotices, Log: made.Log, ConsoleURL: "http://console/", Home: home,
+		Consumers:     n.consumers,
+		Pusher:        f,
+		Topics:        n.topics,
+		View:          view,
+		ServerNotices: f.serverNotices,
+		Log:           made.Log,
+		ConsoleURL:    "http://console/",
+		Home:          home,
 	})
 	mon.Alarms = n.alarms.Firing
 	n.monitor = mon

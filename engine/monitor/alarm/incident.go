@@ -30,7 +30,13 @@ func IncidentsOf(alarms []Alarm) []Incident {
 	for _, a := range alarms {
 		condition := a.Rule.Condition()
 		incident := func(queue string, from, to time.Time) Incident {
-			return Incident{Queue: engine.QueueName(a.Name.sibling(queue)), Alarm: a.Name.Name, Condition: condition, Started: from, Resolved: to}
+			return Incident{
+				Queue:     engine.QueueName(a.Name.sibling(queue)),
+				Alarm:     a.Name.Name,
+				Condition: condition,
+				Started:   from,
+				Resolved:  to,
+			}
 		}
 
 		started := map[string]time.Time{}

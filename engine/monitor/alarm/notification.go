@@ -40,8 +40,17 @@ type Notification struct {
 
 func (s *Service) newNotification(kind string, name Name, now time.Time) Notification {
 	return Notification{
-		Type: kind, ID: uuid.NewString(), Alarm: name.Name, Account: name.Account, Region: name.Region,
-		State: OK, Previous: OK, At: now, Fired: []Cause{}, Ended: []Cause{}, Link: s.link(name.Namespace, "alarms"),
+		Type:     kind,
+		ID:       uuid.NewString(),
+		Alarm:    name.Name,
+		Account:  name.Account,
+		Region:   name.Region,
+		State:    OK,
+		Previous: OK,
+		At:       now,
+		Fired:    []Cause{},
+		Ended:    []Cause{},
+		Link:     s.link(name.Namespace, "alarms"),
 	}
 }
 

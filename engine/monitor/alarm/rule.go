@@ -42,8 +42,17 @@ var Metrics = []string{
 
 // seriesMetrics maps the name of each series in a queue's history to its metric.
 var seriesMetrics = map[Metric]Metric{
-	"visible": Visible, "inFlight": InFlight, "delayed": Delayed, "oldest": Oldest, "sent": Sent, "received": Received, "deleted": Deleted,
-	"returned": Returned, "deadLettered": DeadLettered, "expired": Expired, "sentBytes": SentBytes,
+	"visible":      Visible,
+	"inFlight":     InFlight,
+	"delayed":      Delayed,
+	"oldest":       Oldest,
+	"sent":         Sent,
+	"received":     Received,
+	"deleted":      Deleted,
+	"returned":     Returned,
+	"deadLettered": DeadLettered,
+	"expired":      Expired,
+	"sentBytes":    SentBytes,
 }
 
 // Check returns InvalidAlarm, with a suggestion, if the metric is unknown.
@@ -59,8 +68,13 @@ func (m Metric) Check() error {
 
 // sums has the monitor's statistic for each metric that is a sum.
 var sums = map[Metric]monitor.Statistic{
-	Sent: monitor.Sent, Received: monitor.Received, Deleted: monitor.Deleted, Returned: monitor.Returned,
-	DeadLettered: monitor.DeadLettered, Expired: monitor.Expired, SentBytes: monitor.SentBytes,
+	Sent:         monitor.Sent,
+	Received:     monitor.Received,
+	Deleted:      monitor.Deleted,
+	Returned:     monitor.Returned,
+	DeadLettered: monitor.DeadLettered,
+	Expired:      monitor.Expired,
+	SentBytes:    monitor.SentBytes,
 }
 
 const (
@@ -233,8 +247,15 @@ func (r Rule) format(value int64) string {
 
 // predicates complete a sentence about the messages that a metric counts.
 var predicates = map[Metric]string{
-	Visible: "available", InFlight: "in flight", Delayed: "delayed", Sent: "sent", Received: "received", Deleted: "deleted",
-	Returned: "returned to the queue", DeadLettered: "moved to the dead-letter queue", Expired: "lost to expiration",
+	Visible:      "available",
+	InFlight:     "in flight",
+	Delayed:      "delayed",
+	Sent:         "sent",
+	Received:     "received",
+	Deleted:      "deleted",
+	Returned:     "returned to the queue",
+	DeadLettered: "moved to the dead-letter queue",
+	Expired:      "lost to expiration",
 }
 
 // describe returns a sentence with a value of the rule's metric.

@@ -87,7 +87,13 @@ func (d *definitions) channelsOf(a Alarm) (channels []Channel) {
 // New returns a service that evaluates alarms and sends their notifications. No alarm fires before
 // [Service.Start].
 func New(e *engine.Engine, o Options) *Service {
-	s := &Service{engine: e, options: o, edits: make(chan struct{}, 1), reloads: make(chan struct{}, 1), group: background.NewGroup(e.Clock())}
+	s := &Service{
+		engine:  e,
+		options: o,
+		edits:   make(chan struct{}, 1),
+		reloads: make(chan struct{}, 1),
+		group:   background.NewGroup(e.Clock()),
+	}
 	s.known.Store(newDefinitions(nil, nil))
 	s.serverCauses.Store(new([]Cause))
 	return s

@@ -65,7 +65,12 @@ func poisonMessages(q Queue, now time.Time) *Notice {
 	if m.Receives < MinCount || q.Paused || allPaused(q) || lacksConsumers(q, now) {
 		return nil
 	}
-	return &Notice{Code: PoisonMessages, Message: m.Sequence, Since: q.Oldest, Text: fmt.Sprintf(
-		"The oldest message keeps failing: it was received %s in %s. Fix or delete the message, or add a dead-letter queue.",
-		times(m.Receives), Age(now.Sub(q.Oldest)))}
+	return &Notice{
+		Code:    PoisonMessages,
+		Message: m.Sequence,
+		Since:   q.Oldest,
+		Text: fmt.Sprintf(
+			"The oldest message keeps failing: it was received %s in %s. Fix or delete the message, or add a dead-letter queue.",
+			times(m.Receives), Age(now.Sub(q.Oldest))),
+	}
 }

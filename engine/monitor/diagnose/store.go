@@ -24,13 +24,19 @@ func OfUnconfirmedCommits() *Notice {
 
 // OfLockHolder returns the notice of a database session that keeps a queue locked.
 func OfLockHolder(queue, who string) *Notice {
-	return &Notice{Code: QueueLocked, Text: "Calls to the queue " + queue + " fail: " + who +
-		" holds its lock in the database. End that session or transaction."}
+	return &Notice{
+		Code: QueueLocked,
+		Text: "Calls to the queue " + queue + " fail: " + who +
+			" holds its lock in the database. End that session or transaction.",
+	}
 }
 
 // OfVacuumBlocker returns a notice that PostgreSQL cannot reuse the space of deleted messages. kind and
 // who identify what blocks the vacuum, and remedy tells the operator how to fix it.
 func OfVacuumBlocker(kind, who, remedy string) *Notice {
-	return &Notice{Code: VacuumBlocked, Text: "The database cannot reuse the space of deleted messages. A " + kind +
-		" has held it for over a minute: " + who + ". " + remedy + "."}
+	return &Notice{
+		Code: VacuumBlocked,
+		Text: "The database cannot reuse the space of deleted messages. A " + kind +
+			" has held it for over a minute: " + who + ". " + remedy + ".",
+	}
 }

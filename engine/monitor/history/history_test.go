@@ -49,7 +49,12 @@ func withFixture(t *testing.T, test func(f *fixture)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		e := enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: engine.NewSystemClock()}}).Engine
-		f := &fixture{T: t, engine: e, name: engine.QueueName{Namespace: engine.Namespace{Account: "1", Region: "r"}, Name: "q"}, created: time.Now()}
+		f := &fixture{
+			T:       t,
+			engine:  e,
+			name:    engine.QueueName{Namespace: engine.Namespace{Account: "1", Region: "r"}, Name: "q"},
+			created: time.Now(),
+		}
 		f.check(RecordStart(t.Context(), e))
 		_, err := e.CreateQueue(t.Context(), engine.Principal{}, engine.CreateQueueParams{Name: f.name, Settings: engine.Settings{Retention: day, MaxMessageBytes: 1024}})
 		f.check(err)

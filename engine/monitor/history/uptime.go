@@ -28,12 +28,15 @@ type uptime struct {
 
 const uptimeKey = "server"
 
-var uptimes = engine.Records[uptime]{Kind: engine.UptimeRecord, Decode: func(r engine.Record) (u uptime) {
-	if json.Unmarshal(r.Value, &u) != nil {
-		return uptime{}
-	}
-	return u
-}}
+var uptimes = engine.Records[uptime]{
+	Kind: engine.UptimeRecord,
+	Decode: func(r engine.Record) (u uptime) {
+		if json.Unmarshal(r.Value, &u) != nil {
+			return uptime{}
+		}
+		return u
+	},
+}
 
 // RecordStart records the preceding downtime as a gap in the history, unless another node is running. After
 // a crash or restore, the gap begins at the last send or receive. Call it before serving requests.

@@ -75,8 +75,12 @@ func (p *lifecycle) message() *Message {
 	content, _ := p.first.Message() // a send or a receive has its message
 	m := &Message{Outcome: Outcome{Status: StatusUnknown}, Queue: p.queue, Key: p.first.order, arrived: p.first.At}
 	m.Peeked = engine.Peeked{
-		Message: content, Sequence: p.first.sequence, Sent: p.first.sent, Receives: p.receives,
-		BodyBytes: content.BodySize(), Bytes: content.Size(),
+		Message:   content,
+		Sequence:  p.first.sequence,
+		Sent:      p.first.sent,
+		Receives:  p.receives,
+		BodyBytes: content.BodySize(),
+		Bytes:     content.Size(),
 	}
 	if p.outcome != nil {
 		m.Outcome = *p.outcome

@@ -33,7 +33,9 @@ const (
 )
 
 var statusesOfStates = map[engine.State]Status{
-	engine.StateVisible: StatusVisible, engine.StateInFlight: StatusInFlight, engine.StateDelayed: StatusDelayed,
+	engine.StateVisible:  StatusVisible,
+	engine.StateInFlight: StatusInFlight,
+	engine.StateDelayed:  StatusDelayed,
 }
 
 // Outcome describes what happened to a message. Unknown details are zero.

@@ -29,7 +29,9 @@ func (s *Store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]
 }
 
 var statusesOfEdits = map[engine.EditOp]Status{
-	engine.EditRemove: StatusRemoved, engine.EditMove: StatusRedriven, engine.EditDeadLetter: StatusDeadLettered,
+	engine.EditRemove:     StatusRemoved,
+	engine.EditMove:       StatusRedriven,
+	engine.EditDeadLetter: StatusDeadLettered,
 }
 
 // Edit calls the underlying store and records the removed and moved messages.

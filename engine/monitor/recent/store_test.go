@@ -32,11 +32,14 @@ type fixture struct {
 func newFixture(t *testing.T, o Options) *fixture {
 	r := &fixture{t: t, inner: &hooked{afterSend: func() {}}, clock: storetest.NewManualClock(time.Time{})}
 	o.Clock = r.clock
-	e := enginetest.New(t, enginetest.Options{Engine: engine.Options{Clock: r.clock}, Wrap: func(s engine.Store) engine.Store {
-		r.inner.Store = s
-		r.Store = Wrap(r.inner, o)
-		return r.Store
-	}}).Engine
+	e := enginetest.New(t, enginetest.Options{
+		Engine: engine.Options{Clock: r.clock},
+		Wrap: func(s engine.Store) engine.Store {
+			r.inner.Store = s
+			r.Store = Wrap(r.inner, o)
+			return r.Store
+		},
+	}).Engine
 
 	name := engine.QueueName{Name: "q"}
 	_, err := r.CreateQueue(t.Context(), engine.CreateQueueParams{Name: name, Settings: engine.Settings{Retention: time.Hour}})

@@ -64,7 +64,12 @@ func (w *wrappedKey) additionalData() []byte {
 func randomID() engine.KeyID { return engine.KeyID(binary.BigEndian.Uint64(randomKey())>>2 | 1<<62) }
 
 func (w *wrappedKey) record() engine.Record {
-	return engine.Record{Kind: recordKind, Key: fmt.Sprintf("%016x", int64(w.id)), Version: w.recordVersion, Value: must(json.Marshal(w))}
+	return engine.Record{
+		Kind:    recordKind,
+		Key:     fmt.Sprintf("%016x", int64(w.id)),
+		Version: w.recordVersion,
+		Value:   must(json.Marshal(w)),
+	}
 }
 
 // readRecord decodes the record of a data key. It returns false if the record's key is not a data key ID.

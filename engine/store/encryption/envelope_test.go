@@ -17,7 +17,12 @@ import (
 
 func fullMessage() engine.Message {
 	return engine.Message{
-		ID: engine.MessageID{1}, Body: "private body", Sender: "s", Group: "g", Trace: "private trace", Dedup: "private-id",
+		ID:         engine.MessageID{1},
+		Body:       "private body",
+		Sender:     "s",
+		Group:      "g",
+		Trace:      "private trace",
+		Dedup:      "private-id",
 		Attributes: []engine.Attribute{{Name: "private.name", Type: "String.private", Value: []byte("private value")}, {Name: "b", Type: "Binary", Value: []byte{0}}},
 		Large:      &engine.LargeBody{ID: engine.BodyID{2}, Bytes: 5, Text: true, Digest: "private digest", Secret: "private secret"},
 	}

@@ -154,10 +154,13 @@ func extra(key string) map[string]string {
 }
 
 func (n *node) update(q *engine.Queue, change func(*engine.Queue)) {
-	must(n.UpdateQueue(n.t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-		change(q)
-		return nil
-	}}))
+	must(n.UpdateQueue(n.t.Context(), engine.UpdateQueueParams{
+		Queue: q.ID,
+		Change: func(q *engine.Queue) error {
+			change(q)
+			return nil
+		},
+	}))
 }
 
 func (n *node) setKey(q *engine.Queue, key string) {

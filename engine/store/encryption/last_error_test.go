@@ -16,10 +16,13 @@ func TestLastErrorHasTheKeyOfItsMessage(t *testing.T) {
 	moves := must(n.trySend(q, "b"))
 
 	n.setKey(q, "none")
-	must(n.Edit(t.Context(), engine.EditParams{Queue: q.ID, Edits: []engine.Edit{
-		{Sequence: stays.Sequence, Op: engine.EditSetError, LastError: text},
-		{Sequence: moves.Sequence, Op: engine.EditMove, Target: dead.ID, LastError: text},
-	}}))
+	must(n.Edit(t.Context(), engine.EditParams{
+		Queue: q.ID,
+		Edits: []engine.Edit{
+			{Sequence: stays.Sequence, Op: engine.EditSetError, LastError: text},
+			{Sequence: moves.Sequence, Op: engine.EditMove, Target: dead.ID, LastError: text},
+		},
+	}))
 
 	wantErrors := func(want string) {
 		t.Helper()
@@ -31,9 +34,12 @@ func TestLastErrorHasTheKeyOfItsMessage(t *testing.T) {
 	wantErrors(text)
 
 	n.reloadAfter(SetEnabled(n.path, "own", false))
-	must(n.Edit(t.Context(), engine.EditParams{Queue: q.ID, Edits: []engine.Edit{
-		{Sequence: stays.Sequence, Op: engine.EditSetError, LastError: "cannot be sealed"},
-	}}))
+	must(n.Edit(t.Context(), engine.EditParams{
+		Queue: q.ID,
+		Edits: []engine.Edit{
+			{Sequence: stays.Sequence, Op: engine.EditSetError, LastError: "cannot be sealed"},
+		},
+	}))
 	wantErrors("")
 
 	n.reloadAfter(SetEnabled(n.path, "own", true))

@@ -43,7 +43,13 @@ type Store struct {
 // Wrap adds encryption to a store. It loads the data keys, and watches them and the key file until
 // [Store.Stop].
 func Wrap(ctx context.Context, store engine.Store, o Options) (*Store, error) {
-	s := &Store{Store: store, options: o, keyLock: make(chan struct{}, 1), reloaded: make(chan struct{}, 1), done: make(chan struct{})}
+	s := &Store{
+		Store:    store,
+		options:  o,
+		keyLock:  make(chan struct{}, 1),
+		reloaded: make(chan struct{}, 1),
+		done:     make(chan struct{}),
+	}
 	s.ring.Store(newKeyRing(nil, map[engine.KeyID]*dataKey{}))
 	if o.Keys != nil {
 		o.Keys.watch(s.reload)

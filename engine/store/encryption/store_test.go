@@ -27,7 +27,10 @@ func TestContentIsEncryptedAndDecrypted(t *testing.T) {
 	peeked := must(n.Peek(ctx, engine.PeekParams{Queue: q.ID, Limit: 1, BodyBytes: 100})).Messages[0]
 	d := must(n.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 1})).Messages[0]
 	for call, got := range map[string]engine.Message{
-		"Send": given[0].Message, "Peek": peeked.Message, "Receive": d.Message, "Received": must(n.Received(ctx, q.ID, d.Ref)),
+		"Send":     given[0].Message,
+		"Peek":     peeked.Message,
+		"Receive":  d.Message,
+		"Received": must(n.Received(ctx, q.ID, d.Ref)),
 	} {
 		wantMessage(t, call, got, fullMessage())
 	}
@@ -52,8 +55,15 @@ func TestQueueKeySelection(t *testing.T) {
 
 	const arn = "arn:aws:kms:us-east-1:000000000000:"
 	for id, want := range map[string]string{
-		"": "server", "alias/aws/sqs": "server", arn + "alias/aws/sqs": "server", "none": "", "ours": "ours",
-		"own": "own", "alias/mine": "own", arn + "key/own": "own", arn + "alias/mine": "own",
+		"":                    "server",
+		"alias/aws/sqs":       "server",
+		arn + "alias/aws/sqs": "server",
+		"none":                "",
+		"ours":                "ours",
+		"own":                 "own",
+		"alias/mine":          "own",
+		arn + "key/own":       "own",
+		arn + "alias/mine":    "own",
 	} {
 		q := n.queue("q"+id, id)
 		got := ""
@@ -271,10 +281,13 @@ func TestMovesAndEdits(t *testing.T) {
 
 	content := &engine.NewMessage{Message: engine.Message{Body: "private", Group: "e", Dedup: "private"}}
 	stored := n.stored(from)
-	p := engine.EditParams{Queue: from.ID, Edits: []engine.Edit{
-		{Sequence: stored[0].Sequence, Op: engine.EditMove, Target: to.ID},
-		{Sequence: stored[1].Sequence, Op: engine.EditMove, Target: to.ID, Content: content},
-	}}
+	p := engine.EditParams{
+		Queue: from.ID,
+		Edits: []engine.Edit{
+			{Sequence: stored[0].Sequence, Op: engine.EditMove, Target: to.ID},
+			{Sequence: stored[1].Sequence, Op: engine.EditMove, Target: to.ID, Content: content},
+		},
+	}
 
 	n.reloadAfter(SetEnabled(n.path, "own", false))
 	_, err := n.Edit(ctx, p)

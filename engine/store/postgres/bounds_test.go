@@ -22,10 +22,13 @@ const (
 
 func (b *manualNode) configure(q *store.Entry, change func(*engine.Queue)) {
 	b.t.Helper()
-	_, err := b.UpdateQueue(b.t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-		change(q)
-		return nil
-	}})
+	_, err := b.UpdateQueue(b.t.Context(), engine.UpdateQueueParams{
+		Queue: q.ID,
+		Change: func(q *engine.Queue) error {
+			change(q)
+			return nil
+		},
+	})
 	b.wantOK(err)
 }
 
@@ -95,7 +98,11 @@ func TestBoundsLeaveWorkForLater(t *testing.T) {
 	}
 
 	for name, test := range map[string]func(*manualNode, *store.Entry){
-		"expired": expired, "expired.fifo": expired, "due": due, "due.fifo": due, "delayed.fifo": delayed,
+		"expired":      expired,
+		"expired.fifo": expired,
+		"due":          due,
+		"due.fifo":     due,
+		"delayed.fifo": delayed,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

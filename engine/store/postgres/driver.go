@@ -65,7 +65,9 @@ func newDriver(o Options) (*driver, error) {
 	}
 
 	d := &driver{
-		options: o, log: o.Log, dialer: &dialer{url: o.URL, schema: o.Schema},
+		options:      o,
+		log:          o.Log,
+		dialer:       &dialer{url: o.URL, schema: o.Schema},
 		shared:       make(chan struct{}, sharedConnections),
 		lockWaits:    make(chan struct{}, lockWaiters),
 		chunkWrites:  make(chan struct{}, chunkWriters),
@@ -83,8 +85,13 @@ func newDriver(o Options) (*driver, error) {
 
 func (d *driver) storeOptions() store.Options {
 	o := store.Options{
-		Cluster: d, Workers: d.options.Workers, MinPartitions: d.options.MinPartitions, Limits: rules.Limits{ReadRows: d.options.ReadRows},
-		Report: d.options.Report, Wakeups: d.options.Wakeups, Log: d.log,
+		Cluster:       d,
+		Workers:       d.options.Workers,
+		MinPartitions: d.options.MinPartitions,
+		Limits:        rules.Limits{ReadRows: d.options.ReadRows},
+		Report:        d.options.Report,
+		Wakeups:       d.options.Wakeups,
+		Log:           d.log,
 	}
 	if !d.options.NoCache {
 		o.CacheBytes = int(d.options.CacheBytes)
@@ -156,7 +163,11 @@ func (d *driver) limitedBy(semaphore chan struct{}) connector {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-after(operationTimeout):
-			return &engine.Error{Code: engine.Overloaded, Limit: engine.LimitPendingWrites, Text: "too many large bodies wait for the database; nothing was done, try again"}
+			return &engine.Error{
+				Code:  engine.Overloaded,
+				Limit: engine.LimitPendingWrites,
+				Text:  "too many large bodies wait for the database; nothing was done, try again",
+			}
 		}
 	}
 }
@@ -165,7 +176,12 @@ func (d *driver) limitedBy(semaphore chan struct{}) connector {
 // a restore or failover was last detected.
 func (d *driver) Now() store.Moment {
 	now := max(d.now(), d.clock.opened) // a test's clock may be set back
-	return store.Moment{Now: rules.Time(now), MayExpire: d.mayExpire(), Skew: engine.SkewOf(d.storeClock()), RolledBack: rules.Time(d.timeline.renewed.Load())}
+	return store.Moment{
+		Now:        rules.Time(now),
+		MayExpire:  d.mayExpire(),
+		Skew:       engine.SkewOf(d.storeClock()),
+		RolledBack: rules.Time(d.timeline.renewed.Load()),
+	}
 }
 
 // Secret returns the 32 random bytes that were generated when the schema was created.

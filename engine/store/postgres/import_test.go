@@ -168,8 +168,9 @@ func TestImportSuite(t *testing.T) {
 // fill makes a queue if need be, and sends it n messages in seven groups.
 func (f *importFixture) fill(s engine.Store, kind engine.Kind, n int, body string) engine.QueueID {
 	r, err := s.CreateQueue(f.t.Context(), engine.CreateQueueParams{
-		Name: engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "r"}, Name: fmt.Sprint("q", kind)},
-		Kind: kind, Settings: engine.Settings{Retention: time.Hour, VisibilityTimeout: 2 * time.Hour},
+		Name:     engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "r"}, Name: fmt.Sprint("q", kind)},
+		Kind:     kind,
+		Settings: engine.Settings{Retention: time.Hour, VisibilityTimeout: 2 * time.Hour},
 	})
 	f.wantOK(err)
 	p := engine.SendParams{Queue: r.Queue.ID, Messages: make([]engine.NewMessage, n)}
@@ -197,11 +198,14 @@ func TestImportUnfinishedWork(t *testing.T) {
 				clock.Advance(59 * time.Minute)
 				f.fill(s, kind, 3000, "")
 				clock.Advance(time.Minute)
-				_, err = s.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q, Change: func(q *engine.Queue) error {
-					q.Retention = 100 * time.Hour
-					q.Delay = delay
-					return nil
-				}})
+				_, err = s.UpdateQueue(t.Context(), engine.UpdateQueueParams{
+					Queue: q,
+					Change: func(q *engine.Queue) error {
+						q.Retention = 100 * time.Hour
+						q.Delay = delay
+						return nil
+					},
+				})
 				f.wantOK(err)
 			}
 			f.wantOK(s.Close())
@@ -255,20 +259,23 @@ func TestImportRejectsASchemaInUse(t *testing.T) {
 
 // withFault returns a source that gets one part wrong.
 func withFault(from transfer.Source, part string) transfer.Source {
-	return transfer.Source{Header: from.Header, Rows: func(yield func(transfer.Row) error) error {
-		err := from.Rows(func(row transfer.Row) error {
-			_, isMessage := row.(transfer.Message)
-			_, isGroup := row.(transfer.Group)
-			if isMessage && part == "messages" || isGroup && part == "groups" {
-				return nil
+	return transfer.Source{
+		Header: from.Header,
+		Rows: func(yield func(transfer.Row) error) error {
+			err := from.Rows(func(row transfer.Row) error {
+				_, isMessage := row.(transfer.Message)
+				_, isGroup := row.(transfer.Group)
+				if isMessage && part == "messages" || isGroup && part == "groups" {
+					return nil
+				}
+				return yield(row)
+			})
+			if err == nil && part == "disk" {
+				return errors.New("the disk has failed")
 			}
-			return yield(row)
-		})
-		if err == nil && part == "disk" {
-			return errors.New("the disk has failed")
-		}
-		return err
-	}}
+			return err
+		},
+	}
 }
 
 func TestImportIsAllOrNothing(t *testing.T) {

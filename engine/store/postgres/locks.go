@@ -109,7 +109,11 @@ func (t *transaction) lockedError() error {
 		t.driver.health.holder.note(queue, engine.LockHolder{Queue: name, Who: locked.Holder})
 		t.driver.log.Error("calls fail because a queue is locked", slog.String("queue", name), slog.String("held_by", locked.Holder))
 	}
-	return &engine.Error{Code: engine.Unavailable, Text: "the queue " + name + " is locked; nothing was done, try again", Err: &locked}
+	return &engine.Error{
+		Code: engine.Unavailable,
+		Text: "the queue " + name + " is locked; nothing was done, try again",
+		Err:  &locked,
+	}
 }
 
 func describeHolder(pid int, role string) string {

@@ -134,7 +134,8 @@ func (b *manualNode) fill(q *store.Entry, n int, delay *time.Duration) {
 	for i := range n {
 		id := uuid.New()
 		p.Messages = append(p.Messages, engine.NewMessage{
-			Delay: delay, Message: engine.Message{ID: engine.MessageID(id), Body: fmt.Sprint(i), Group: id.String(), Dedup: id.String()},
+			Delay:   delay,
+			Message: engine.Message{ID: engine.MessageID(id), Body: fmt.Sprint(i), Group: id.String(), Dedup: id.String()},
 		})
 	}
 	_, err := b.Send(b.t.Context(), p)

@@ -87,10 +87,13 @@ func TestNodeSeesChangesWithoutListening(t *testing.T) {
 	b.wantOK(err)
 	changed := b.Changed(res.Revision)
 
-	_, err = a.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-		q.Paused = true
-		return nil
-	}})
+	_, err = a.UpdateQueue(t.Context(), engine.UpdateQueueParams{
+		Queue: q.ID,
+		Change: func(q *engine.Queue) error {
+			q.Paused = true
+			return nil
+		},
+	})
 	a.wantOK(err)
 
 	polltest.Until(b.t, "the settings are known", func() bool { return b.driver.store.Registry().ByID(q.ID).Paused })

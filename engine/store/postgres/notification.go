@@ -59,7 +59,12 @@ type packedReport struct {
 func (b notification) encode(secret [32]byte) string {
 	reports := make([]packedReport, len(b.reports))
 	for i, r := range b.reports {
-		reports[i] = packedReport{Queue: r.Queue, Due: max(0, r.Due.UnixMilli()), Ready: uint16(min(r.Ready, math.MaxUint16)), Deleted: r.Deleted}
+		reports[i] = packedReport{
+			Queue:   r.Queue,
+			Due:     max(0, r.Due.UnixMilli()),
+			Ready:   uint16(min(r.Ready, math.MaxUint16)),
+			Deleted: r.Deleted,
+		}
 	}
 	// Values of a fixed size always encode.
 	body, _ := binary.Append(nil, binary.BigEndian, packedHead{b.from, b.about})
@@ -104,7 +109,11 @@ func decodeNotification(secret [32]byte, payload string) (notification, bool) {
 		var r packedReport
 		size, err = binary.Decode(raw, binary.BigEndian, &r)
 		b.reports = append(b.reports, engine.Report{
-			Queue: r.Queue, Ready: int(r.Ready), Due: rules.Time(max(0, r.Due)).UTC(), Deleted: r.Deleted, Remote: true,
+			Queue:   r.Queue,
+			Ready:   int(r.Ready),
+			Due:     rules.Time(max(0, r.Due)).UTC(),
+			Deleted: r.Deleted,
+			Remote:  true,
 		})
 	}
 	return b, err == nil

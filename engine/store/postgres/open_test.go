@@ -54,7 +54,11 @@ func TestForeignSchemaIsRejectedAndLeftUnchanged(t *testing.T) {
 	pgtest.Exec(t, o.URL, fmt.Sprintf("create schema %s; create table %[1]s.migrations as select 12 number", o.Schema))
 	ctx := t.Context()
 	for name, err := range map[string]error{
-		"Open": openError(t, o), "Probe": Probe(ctx, o), "Migrate": Migrate(ctx, o, ""), "Renew": Renew(ctx, o), "Check": Check(ctx, o),
+		"Open":    openError(t, o),
+		"Probe":   Probe(ctx, o),
+		"Migrate": Migrate(ctx, o, ""),
+		"Renew":   Renew(ctx, o),
+		"Check":   Check(ctx, o),
 	} {
 		t.Run(name, func(t *testing.T) { wantError(t, err, engine.DataForeign, "was not changed") })
 	}

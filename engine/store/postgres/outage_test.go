@@ -127,10 +127,13 @@ func TestOutageOfStandbyFailsCommits(t *testing.T) {
 			return err
 		},
 		func(p *peer) error {
-			_, err := p.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-				q.Paused = true
-				return nil
-			}})
+			_, err := p.UpdateQueue(t.Context(), engine.UpdateQueueParams{
+				Queue: q.ID,
+				Change: func(q *engine.Queue) error {
+					q.Paused = true
+					return nil
+				},
+			})
 			return err
 		},
 		func(p *peer) error { return p.Health(t.Context()) },

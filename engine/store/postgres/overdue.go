@@ -26,7 +26,12 @@ type overdue struct {
 }
 
 func (d *driver) newOverdue() overdue {
-	return overdue{now: d.now(), sweepsFrom: d.sweeps.queues.from(d), garbageFrom: d.sweeps.garbage.from(d), uploadsFrom: d.sweeps.uploads.from(d)}
+	return overdue{
+		now:         d.now(),
+		sweepsFrom:  d.sweeps.queues.from(d),
+		garbageFrom: d.sweeps.garbage.from(d),
+		uploadsFrom: d.sweeps.uploads.from(d),
+	}
 }
 
 // wake signals the background workers whose work is overdue, and advances the start positions of their

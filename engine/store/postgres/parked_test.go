@@ -39,7 +39,9 @@ func (b *manualNode) receiveWithout(q *store.Entry, most int, keys ...engine.Key
 func TestNodesDisagreeAboutAKey(t *testing.T) {
 	t.Parallel()
 	for name, group := range map[string]func(int) string{
-		"q": func(int) string { return "" }, "fair": func(i int) string { return fmt.Sprint(i % 50) }, "q.fifo": func(i int) string { return fmt.Sprint(i) },
+		"q":      func(int) string { return "" },
+		"fair":   func(i int) string { return fmt.Sprint(i % 50) },
+		"q.fifo": func(i int) string { return fmt.Sprint(i) },
 	} {
 		const backlog = 2100 // more than one transaction parks
 		without := newManualNode(t)
@@ -112,7 +114,8 @@ func TestParkedMessagesKeepTheirOrder(t *testing.T) {
 
 	for step := range 150 {
 		p := engine.ReceiveParams{
-			Max: 1 + random.IntN(40), Visibility: new(time.Duration(1+random.IntN(10)) * time.Second),
+			Max:        1 + random.IntN(40),
+			Visibility: new(time.Duration(1+random.IntN(10)) * time.Second),
 			Unreadable: [][]engine.KeyID{nil, {1}, {2}, {1, 2}}[random.IntN(4)],
 		}
 		got := receive(nodes[step/10%2], q.ID, p)

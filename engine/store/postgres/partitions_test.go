@@ -22,10 +22,13 @@ import (
 
 // tryRaise sets the queue's minimum number of partitions and returns the resulting number.
 func (p *peer) tryRaise(q *engine.Queue, partitions int) (int, error) {
-	updated, err := p.UpdateQueue(p.t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-		q.Tags = map[string]string{engine.TagPartitions: strconv.Itoa(partitions)}
-		return nil
-	}})
+	updated, err := p.UpdateQueue(p.t.Context(), engine.UpdateQueueParams{
+		Queue: q.ID,
+		Change: func(q *engine.Queue) error {
+			q.Tags = map[string]string{engine.TagPartitions: strconv.Itoa(partitions)}
+			return nil
+		},
+	})
 	if err != nil {
 		return 0, err
 	}

@@ -40,10 +40,13 @@ func TestPeekReflectsPendingDelaysAndExpiry(t *testing.T) {
 	const n = 2500
 	b := newManualNode(t)
 	update := func(q *store.Entry, change func(*engine.Queue)) {
-		_, err := b.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-			change(q)
-			return nil
-		}})
+		_, err := b.UpdateQueue(t.Context(), engine.UpdateQueueParams{
+			Queue: q.ID,
+			Change: func(q *engine.Queue) error {
+				change(q)
+				return nil
+			},
+		})
 		b.wantOK(err)
 	}
 

@@ -72,8 +72,9 @@ func (p *peer) silence() {
 func (p *peer) create(name any) *engine.Queue {
 	p.t.Helper()
 	res, err := p.CreateQueue(p.t.Context(), engine.CreateQueueParams{
-		Name: engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: fmt.Sprint(name)},
-		Kind: engine.Standard, Settings: engine.Settings{Retention: 96 * time.Hour, VisibilityTimeout: time.Hour},
+		Name:     engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: fmt.Sprint(name)},
+		Kind:     engine.Standard,
+		Settings: engine.Settings{Retention: 96 * time.Hour, VisibilityTimeout: time.Hour},
 	})
 	p.wantOK(err)
 	return res.Queue

@@ -25,7 +25,11 @@ func TestPlansSeek(t *testing.T) {
 	inGroup := []any{"{1}", "{" + key + "}", last, "{0}", "{2}", "{0}"}
 	atTime := []any{"{1}", "{" + key + "}", "{1}", last, "{2}", "{0}"}
 	for sql, args := range map[string][]any{
-		readMembersSQL: inGroup, readListSQL: inGroup, readDueSQL: atTime, readAgedSQL: atTime, readDueIDsSQL: atTime,
+		readMembersSQL: inGroup,
+		readListSQL:    inGroup,
+		readDueSQL:     atTime,
+		readAgedSQL:    atTime,
+		readDueIDsSQL:  atTime,
 	} {
 		if got := b.pages(sql, args...); got > most {
 			t.Errorf("%d pages, want at most %d, for %s", got, most, sql)

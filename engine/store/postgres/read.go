@@ -149,8 +149,13 @@ func scanMessages(rows pgx.Rows, queries []*rules.Query) error {
 		}
 
 		m.Delivery = rules.Delivery{
-			Due: rules.Time(due.Int64), Stamp: stamp.Int64, Receives: receives.Int64, Touched: touched.Bool,
-			FirstReceived: rules.Time(first.Int64), LastReceived: rules.Time(received.Int64), PreviousReceived: rules.Time(previous.Int64),
+			Due:              rules.Time(due.Int64),
+			Stamp:            stamp.Int64,
+			Receives:         receives.Int64,
+			Touched:          touched.Bool,
+			FirstReceived:    rules.Time(first.Int64),
+			LastReceived:     rules.Time(received.Int64),
+			PreviousReceived: rules.Time(previous.Int64),
 		}
 		m.SetStoredPlace(place.Int64)
 

@@ -89,11 +89,16 @@ func (s *Store) backup(ctx context.Context) (*Copy, error) {
 		return nil, errors.Join(err, file.Close())
 	}
 
-	return &Copy{store: s, file: file, Size: info.Size(), close: sync.OnceValue(func() error {
-		defer s.backingUp.Store(false)
-		shrinkGradually(file, info.Size())
-		return file.Close()
-	})}, nil
+	return &Copy{
+		store: s,
+		file:  file,
+		Size:  info.Size(),
+		close: sync.OnceValue(func() error {
+			defer s.backingUp.Store(false)
+			shrinkGradually(file, info.Size())
+			return file.Close()
+		}),
+	}, nil
 }
 
 // shrinkGradually frees most of a file's space in steps. On a file system that is mounted with

@@ -17,7 +17,8 @@ import (
 func (f *fixture) createFIFO(n string, change ...func(*engine.CreateQueueParams)) *engine.Queue {
 	f.t.Helper()
 	p := engine.CreateQueueParams{
-		Name: name(n), Kind: engine.FIFO,
+		Name:     name(n),
+		Kind:     engine.FIFO,
 		Settings: engine.Settings{Retention: 4 * 24 * time.Hour, VisibilityTimeout: 30 * time.Second},
 	}
 	for _, c := range change {

@@ -130,10 +130,14 @@ func TestUpdateCallbackNeverRunsAfterReturn(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() {
-		_, err := f.UpdateQueue(ctx, engine.UpdateQueueParams{Queue: q.ID, Touch: true, Change: func(q *engine.Queue) error {
-			q.Delay = time.Second
-			return nil
-		}})
+		_, err := f.UpdateQueue(ctx, engine.UpdateQueueParams{
+			Queue: q.ID,
+			Touch: true,
+			Change: func(q *engine.Queue) error {
+				q.Delay = time.Second
+				return nil
+			},
+		})
 		if err != nil {
 			t.Errorf("UpdateQueue: %v", err)
 		}

@@ -51,8 +51,12 @@ func (r reader) Catalog(int64) (store.CatalogUpdate, error) {
 // along with the error.
 func scanQueue(row sqlitedb.Row) (*store.Entry, error) {
 	q := &engine.Queue{
-		Slug: row.Text(3), Name: scanName(row[4:]), Kind: engine.Kind(row.Int(7)), DedupPerGroup: row.Int(8) != 0,
-		Created: rules.Time(row.Int(11)).UTC(), Modified: rules.Time(row.Int(12)).UTC(),
+		Slug:          row.Text(3),
+		Name:          scanName(row[4:]),
+		Kind:          engine.Kind(row.Int(7)),
+		DedupPerGroup: row.Int(8) != 0,
+		Created:       rules.Time(row.Int(11)).UTC(),
+		Modified:      rules.Time(row.Int(12)).UTC(),
 	}
 	e := &store.Entry{Queue: q, Number: rules.Number(row.Int(0)), Revision: row.Int(1)}
 	if copy(q.ID[:], row.Blob(2)) != len(q.ID) || e.Revision < 1 {

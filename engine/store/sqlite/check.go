@@ -152,7 +152,11 @@ func (s rowScanner) queue(r sqlitedb.Row) {
 
 func (s rowScanner) state(r sqlitedb.Row) {
 	s.to.State(check.StateRow{
-		Queue: rules.Number(r.Int(0)), Epoch: rules.Epoch(r.Int(1)), Committed: rules.Time(r.Int(2)), Bytes: r.Int(3), Data: r.Blob(4),
+		Queue:     rules.Number(r.Int(0)),
+		Epoch:     rules.Epoch(r.Int(1)),
+		Committed: rules.Time(r.Int(2)),
+		Bytes:     r.Int(3),
+		Data:      r.Blob(4),
 	})
 }
 
@@ -160,8 +164,13 @@ func (s rowScanner) sweep(r sqlitedb.Row) { s.to.Sweep(rules.Number(r.Int(0)), r
 
 func (s rowScanner) message(r sqlitedb.Row) {
 	s.to.Message(&check.MessageRow{
-		Message: *scanMessage(r), Aged: r[2] != nil, HasDelivery: r[8] != nil, Epoch: rules.Epoch(r.Int(16)),
-		FIFOGroup: keyOf(r.Blob(17)), FairGroup: keyOf(r.Blob(18)), ListKey: keyOf(r.Blob(19)),
+		Message:     *scanMessage(r),
+		Aged:        r[2] != nil,
+		HasDelivery: r[8] != nil,
+		Epoch:       rules.Epoch(r.Int(16)),
+		FIFOGroup:   keyOf(r.Blob(17)),
+		FairGroup:   keyOf(r.Blob(18)),
+		ListKey:     keyOf(r.Blob(19)),
 	})
 }
 

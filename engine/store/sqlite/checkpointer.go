@@ -49,8 +49,11 @@ func openCheckpointer(file *datafile.File, o *Options) (*checkpointer, error) {
 	}
 
 	cp := &checkpointer{
-		conn: c, fault: o.Fault,
-		begin: make(chan struct{}, 1), results: make(chan error, 1), stopped: make(chan struct{}),
+		conn:    c,
+		fault:   o.Fault,
+		begin:   make(chan struct{}, 1),
+		results: make(chan error, 1),
+		stopped: make(chan struct{}),
 	}
 	if o.Sync != Off {
 		cp.sync = file.Sync

@@ -163,7 +163,8 @@ func crashChild(dir string) {
 	}
 
 	r, err := s.CreateQueue(ctx, engine.CreateQueueParams{
-		Name: name("q"), Settings: engine.Settings{Retention: 1000 * time.Hour, VisibilityTimeout: time.Minute},
+		Name:     name("q"),
+		Settings: engine.Settings{Retention: 1000 * time.Hour, VisibilityTimeout: time.Minute},
 	})
 	for i := 0; err == nil; i++ {
 		body := fmt.Sprintf("%d.%d", os.Getpid(), i)

@@ -230,9 +230,14 @@ func TestEditOnAFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	p := engine.EditParams{Queue: q.ID, InFlight: true, Record: &record, Edits: []engine.Edit{
-		{Sequence: held[0].Sequence, Op: engine.EditRemove}, {Sequence: held[1].Sequence, Op: engine.EditMove, Target: q.ID},
-	}}
+	p := engine.EditParams{
+		Queue:    q.ID,
+		InFlight: true,
+		Record:   &record,
+		Edits: []engine.Edit{
+			{Sequence: held[0].Sequence, Op: engine.EditRemove}, {Sequence: held[1].Sequence, Op: engine.EditMove, Target: q.ID},
+		},
+	}
 	for _, point := range []string{"commit", "reserve"} {
 		fs.arm(point, syscall.ENOSPC)
 		_, err = f.Edit(t.Context(), p)

@@ -72,7 +72,11 @@ func (x export) all(committed rules.Time) error {
 		args  []any
 	}{
 		{query: exportQueuesSQL, each: x.queue},
-		{query: exportDedupEntriesSQL, each: func(r sqlitedb.Row) error { return x.yield(scanDedupEntry(r)) }, args: []any{int64(committed)}},
+		{
+			query: exportDedupEntriesSQL,
+			each:  func(r sqlitedb.Row) error { return x.yield(scanDedupEntry(r)) },
+			args:  []any{int64(committed)},
+		},
 		{query: exportMinutesSQL, each: x.minute},
 		{query: selectBlocks, each: x.block},
 		{query: exportTasksSQL, each: x.moveTasks},

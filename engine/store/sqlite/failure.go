@@ -64,7 +64,8 @@ func (s *Store) markIfCorrupt(err error) {
 func (s *Store) markCorrupt(err error) {
 	var found error = &engine.Error{
 		Code: engine.Unavailable,
-		Text: "the data in " + s.options.Dir + " is corrupt: stop the server, " + datafile.AdviceCorrupt, Err: err,
+		Text: "the data in " + s.options.Dir + " is corrupt: stop the server, " + datafile.AdviceCorrupt,
+		Err:  err,
 	}
 	if s.corruption.CompareAndSwap(nil, &found) {
 		const message = "the data is corrupt: " + datafile.AdviceCorrupt

@@ -50,11 +50,14 @@ func openWithEngine(t *testing.T, kind engine.Kind) *pollFixture {
 		o.OnCommit = func(engine.Commit) { f.commits.Add(1) }
 	})
 	f.engine = enginetest.New(t, enginetest.Options{
-		Engine: engine.Options{Clock: clock, Wakeups: wakeups}, Store: hookedReceives{f.Store, f},
+		Engine: engine.Options{Clock: clock, Wakeups: wakeups},
+		Store:  hookedReceives{f.Store, f},
 	}).Engine
 
 	created, err := f.CreateQueue(t.Context(), engine.CreateQueueParams{
-		Name: name("q"), Kind: kind, Settings: engine.Settings{Retention: time.Hour, VisibilityTimeout: time.Minute},
+		Name:     name("q"),
+		Kind:     kind,
+		Settings: engine.Settings{Retention: time.Hour, VisibilityTimeout: time.Minute},
 	})
 	if err != nil {
 		t.Fatal(err)

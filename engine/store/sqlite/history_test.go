@@ -20,8 +20,15 @@ func busyPoint(random *rand.Rand, r engine.Resolution, start time.Time) engine.P
 	return engine.Point{
 		Start: start,
 		Totals: engine.Totals{
-			Sent: sent, SentBytes: sent << 10, Received: sent + some(), Deleted: sent - some(),
-			Undone: some(), Returned: some(), DeadLettered: some(), DeadArrived: some(), Expired: some(),
+			Sent:         sent,
+			SentBytes:    sent << 10,
+			Received:     sent + some(),
+			Deleted:      sent - some(),
+			Undone:       some(),
+			Returned:     some(),
+			DeadLettered: some(),
+			DeadArrived:  some(),
+			Expired:      some(),
 		},
 		Last: engine.Counts{Visible: backlog(), InFlight: backlog(), Delayed: backlog(), Oldest: start.Add(-age)},
 		Peak: engine.Peak{Visible: backlog(), InFlight: backlog(), Delayed: backlog(), Age: age},

@@ -72,9 +72,14 @@ func moveCrashChild(dir string) error {
 	}
 
 	create := func(n string, redrive *engine.Redrive) (engine.CreateQueueResult, error) {
-		return s.CreateQueue(ctx, engine.CreateQueueParams{Name: name(n), Settings: engine.Settings{
-			Retention: 1000 * time.Hour, VisibilityTimeout: time.Minute, Redrive: redrive,
-		}})
+		return s.CreateQueue(ctx, engine.CreateQueueParams{
+			Name: name(n),
+			Settings: engine.Settings{
+				Retention:         1000 * time.Hour,
+				VisibilityTimeout: time.Minute,
+				Redrive:           redrive,
+			},
+		})
 	}
 	from, err := create("from", nil)
 	if err != nil {

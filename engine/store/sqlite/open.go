@@ -70,7 +70,14 @@ func Open(ctx context.Context, options Options) (*Store, error) {
 	}
 
 	s := &Store{options: options, log: options.logger()}
-	core := store.Options{CacheBytes: workingSetBytes, Compress: true, Limits: limits, Report: options.Report, Wakeups: options.Wakeups, Log: options.Log}
+	core := store.Options{
+		CacheBytes: workingSetBytes,
+		Compress:   true,
+		Limits:     limits,
+		Report:     options.Report,
+		Wakeups:    options.Wakeups,
+		Log:        options.Log,
+	}
 	core.Limits.ExactExpiry = options.ExactExpiry
 	if options.adjust != nil {
 		options.adjust(&core)
@@ -185,7 +192,14 @@ func checkWritable(c *sqlitedb.Conn) error {
 // directoryOptions returns the options with which package datafile opens or restores the data directory.
 func (o *Options) directoryOptions() datafile.Options {
 	return datafile.Options{
-		Dir: o.Dir, Synced: o.Sync == Full, Rules: rowRules(), Configure: o.configureWriter,
-		OnRestore: o.onRestore, RestoreProgress: o.RestoreProgress, Now: o.Clock.Now, Log: o.logger(), Fault: o.Fault,
+		Dir:             o.Dir,
+		Synced:          o.Sync == Full,
+		Rules:           rowRules(),
+		Configure:       o.configureWriter,
+		OnRestore:       o.onRestore,
+		RestoreProgress: o.RestoreProgress,
+		Now:             o.Clock.Now,
+		Log:             o.logger(),
+		Fault:           o.Fault,
 	}
 }

@@ -36,9 +36,13 @@ func TestPragmasReadBack(t *testing.T) {
 			for range 2 { // a new store, and one opened again
 				c := f.writer.conn
 				for pragma, want := range map[string]int64{
-					"synchronous": tc.want, "page_size": pageSize, "auto_vacuum": 2,
-					"application_id": 0x51554553, "user_version": int64(SchemaVersion()),
-					"wal_autocheckpoint": 0, "journal_size_limit": walRetainedBytes,
+					"synchronous":        tc.want,
+					"page_size":          pageSize,
+					"auto_vacuum":        2,
+					"application_id":     0x51554553,
+					"user_version":       int64(SchemaVersion()),
+					"wal_autocheckpoint": 0,
+					"journal_size_limit": walRetainedBytes,
 				} {
 					if got, err := c.Int("PRAGMA " + pragma); err != nil || got != want {
 						t.Errorf("PRAGMA %s is %d (%v), want %d", pragma, got, err, want)

@@ -161,8 +161,12 @@ func (r reader) runQuery(query *rules.Query) error {
 // scanMessage decodes a message and its delivery state from a result row of selectMessages.
 func scanMessage(row sqlitedb.Row) *rules.Message {
 	m := &rules.Message{
-		ID: rules.ID(row.Int(0)), Arrived: rules.Time(row.Int(1)), Sent: rules.Time(row.Int(1)),
-		Size: row.Int(3), Group: keyOf(row.Blob(4)), Body: row.Text(7),
+		ID:      rules.ID(row.Int(0)),
+		Arrived: rules.Time(row.Int(1)),
+		Sent:    rules.Time(row.Int(1)),
+		Size:    row.Int(3),
+		Group:   keyOf(row.Blob(4)),
+		Body:    row.Text(7),
 	}
 	if row[2] != nil {
 		m.Sent = rules.Time(row.Int(2))
@@ -181,8 +185,13 @@ func scanMessage(row sqlitedb.Row) *rules.Message {
 
 	if row[8] != nil {
 		m.Delivery = rules.Delivery{
-			Due: rules.Time(row.Int(9)), Stamp: row.Int(10), Receives: row.Int(11), FirstReceived: rules.Time(row.Int(12)),
-			LastReceived: rules.Time(row.Int(13)), PreviousReceived: rules.Time(row.Int(14)), Touched: row.Int(15) != 0,
+			Due:              rules.Time(row.Int(9)),
+			Stamp:            row.Int(10),
+			Receives:         row.Int(11),
+			FirstReceived:    rules.Time(row.Int(12)),
+			LastReceived:     rules.Time(row.Int(13)),
+			PreviousReceived: rules.Time(row.Int(14)),
+			Touched:          row.Int(15) != 0,
 		}
 		m.SetStoredPlace(row.Int(8))
 	}
@@ -192,6 +201,9 @@ func scanMessage(row sqlitedb.Row) *rules.Message {
 // scanGroup decodes a message group from a result row of selectGroups.
 func scanGroup(row sqlitedb.Row) rules.Group {
 	return rules.Group{
-		Key: keyOf(row.Blob(0)), Members: rules.Extent{Floor: row.Int(1), Size: row.Int(2)}, Hidden: row.Int(3), Position: row.Int(4),
+		Key:      keyOf(row.Blob(0)),
+		Members:  rules.Extent{Floor: row.Int(1), Size: row.Int(2)},
+		Hidden:   row.Int(3),
+		Position: row.Int(4),
 	}
 }

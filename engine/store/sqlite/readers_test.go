@@ -92,15 +92,21 @@ func TestReceiveReadsLargeBodiesAfterCommit(t *testing.T) {
 		between func(context.Context, *fixture, *engine.Queue) error
 		want    int
 	}{
-		"Purge": {want: 2, between: func(ctx context.Context, f *fixture, q *engine.Queue) error {
-			err := f.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID})
-			f.send(q, 2) // not those that were claimed
-			return err
-		}},
-		"Removal": {want: 1, between: func(ctx context.Context, f *fixture, q *engine.Queue) error {
-			edits := []engine.Edit{{Sequence: 1, Op: engine.EditRemove}}
-			return errorOf(f.Edit(ctx, engine.EditParams{Queue: q.ID, InFlight: true, Edits: edits}))
-		}},
+		"Purge": {
+			want: 2,
+			between: func(ctx context.Context, f *fixture, q *engine.Queue) error {
+				err := f.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID})
+				f.send(q, 2) // not those that were claimed
+				return err
+			},
+		},
+		"Removal": {
+			want: 1,
+			between: func(ctx context.Context, f *fixture, q *engine.Queue) error {
+				edits := []engine.Edit{{Sequence: 1, Op: engine.EditRemove}}
+				return errorOf(f.Edit(ctx, engine.EditParams{Queue: q.ID, InFlight: true, Edits: edits}))
+			},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

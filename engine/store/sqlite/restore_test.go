@@ -93,7 +93,9 @@ func TestReceiptHandlesAfterRestore(t *testing.T) {
 	r.clock.advance(time.Minute)
 	r.receive(q, 1)
 	outcomes, err = r.ChangeVisibility(t.Context(), engine.ChangeVisibilityParams{
-		Queue: q.ID, Stale: engine.AcceptStale, Changes: []engine.Change{{Ref: first[0].Ref}},
+		Queue:   q.ID,
+		Stale:   engine.AcceptStale,
+		Changes: []engine.Change{{Ref: first[0].Ref}},
 	})
 	if err != nil || outcomes[0] != nil || r.counts(q).Visible != 1 {
 		t.Errorf("ChangeVisibility with a stale handle from after the restore = %v, %v, and Counts = %+v; want no errors and 1 visible",

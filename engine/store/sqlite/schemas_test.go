@@ -82,10 +82,15 @@ func fill(f *fixture) {
 	}
 
 	zero := time.Duration(0)
-	attributes := engine.NewMessage{Message: engine.Message{
-		Body: "attributes", Sender: "000000000000", Trace: "Root=1-5759e988-bd862e3fe1be46a994272793",
-		Attributes: []engine.Attribute{{Name: "s", Type: "String.x", Value: []byte("\t<é>")}, {Name: "b", Type: "Binary", Value: []byte{0, 255}}, {Name: "n", Type: "Number", Value: []byte("-1e3")}},
-	}, Delay: &zero}
+	attributes := engine.NewMessage{
+		Message: engine.Message{
+			Body:       "attributes",
+			Sender:     "000000000000",
+			Trace:      "Root=1-5759e988-bd862e3fe1be46a994272793",
+			Attributes: []engine.Attribute{{Name: "s", Type: "String.x", Value: []byte("\t<é>")}, {Name: "b", Type: "Binary", Value: []byte{0, 255}}, {Name: "n", Type: "Number", Value: []byte("-1e3")}},
+		},
+		Delay: &zero,
+	}
 	send(standard, 0, "fresh")
 	if _, err := f.Send(f.t.Context(), engine.SendParams{Queue: standard.ID, Messages: []engine.NewMessage{attributes}}); err != nil {
 		f.t.Fatal(err)

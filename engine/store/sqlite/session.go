@@ -58,7 +58,11 @@ type session struct {
 }
 
 func newSession(c *sqlitedb.Conn) *session {
-	return &session{conn: c, prepared: make([]*sqlitedb.Stmt, len(statements)), inserts: make([]*sqlitedb.MultiRowStmt, len(statements))}
+	return &session{
+		conn:     c,
+		prepared: make([]*sqlitedb.Stmt, len(statements)),
+		inserts:  make([]*sqlitedb.MultiRowStmt, len(statements)),
+	}
 }
 
 // query runs a statement and passes its rows to each, which may be nil. Arguments are nil,

@@ -171,7 +171,13 @@ func (w *writer) attempt(fn func(*tx) error) (again bool, err error) {
 	s := w.session
 	s.writes = 0
 	s.bytes = 0
-	t := &tx{reader: reader{session: s, onCorruption: w.store.markCorrupt}, rowWriter: rowWriter{s}, session: s, w: w, lastNumber: w.lastNumber}
+	t := &tx{
+		reader:     reader{session: s, onCorruption: w.store.markCorrupt},
+		rowWriter:  rowWriter{s},
+		session:    s,
+		w:          w,
+		lastNumber: w.lastNumber,
+	}
 
 	failure := fn(t)
 	if failure == nil {

@@ -221,7 +221,9 @@ func testAttemptFailed(_ testing.TB, e *env) {
 	first := wantAttempt(e, q, "x", "a1")
 
 	e.wantChangeWith(engine.ChangeVisibilityParams{
-		Queue: q.ID, Changes: []engine.Change{{Ref: first[0].Ref, Timeout: time.Hour}}, MaxTotal: time.Minute,
+		Queue:    q.ID,
+		Changes:  []engine.Change{{Ref: first[0].Ref, Timeout: time.Hour}},
+		MaxTotal: time.Minute,
 	}, int(engine.VisibilityLimit))
 	e.wantChange(q, engine.RejectStale, 0, old, int(engine.StaleReceipt))
 	e.wantAck(q, engine.RejectStale, old, int(engine.StaleReceipt))

@@ -99,10 +99,13 @@ func testBodyMoves(t testing.TB, e kindEnv) {
 	e.moves.drain()
 	e.moves.want(dead, refused, engine.MoveFailed, engine.TooLarge, 0)
 
-	extend := engine.UpdateQueueParams{Queue: last.ID, Change: func(q *engine.Queue) error {
-		q.Tags = map[string]string{engine.TagMaxSize: strconv.FormatInt(n.Large.Bytes, 10)}
-		return nil
-	}}
+	extend := engine.UpdateQueueParams{
+		Queue: last.ID,
+		Change: func(q *engine.Queue) error {
+			q.Tags = map[string]string{engine.TagMaxSize: strconv.FormatInt(n.Large.Bytes, 10)}
+			return nil
+		},
+	}
 	if _, err := e.store.UpdateQueue(t.Context(), extend); err != nil {
 		t.Fatal(err)
 	}

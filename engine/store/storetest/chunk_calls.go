@@ -18,8 +18,11 @@ const bodyGone = int(engine.BodyGone)
 // newBody describes a large body of that many chunks.
 func newBody(chunks int) *engine.LargeBody {
 	return &engine.LargeBody{
-		ID: engine.BodyID(uuid.New()), Bytes: int64(chunks)*engine.ChunkBytes - 7, Text: true,
-		Digest: strings.Repeat("\x00\xff", 16), Secret: strings.Repeat("\xfe\x00", 16),
+		ID:     engine.BodyID(uuid.New()),
+		Bytes:  int64(chunks)*engine.ChunkBytes - 7,
+		Text:   true,
+		Digest: strings.Repeat("\x00\xff", 16),
+		Secret: strings.Repeat("\xfe\x00", 16),
 	}
 }
 

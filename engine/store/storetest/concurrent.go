@@ -45,9 +45,12 @@ func testConcurrentOnce(t testing.TB, e *env) {
 		if w < senders {
 			defer sending.Add(-1)
 			for i := range each / 2 {
-				_, err := e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{
-					message(fmt.Sprintf("%d.%d.0", w, i)), message(fmt.Sprintf("%d.%d.1", w, i)),
-				}})
+				_, err := e.store.Send(t.Context(), engine.SendParams{
+					Queue: q.ID,
+					Messages: []engine.NewMessage{
+						message(fmt.Sprintf("%d.%d.0", w, i)), message(fmt.Sprintf("%d.%d.1", w, i)),
+					},
+				})
 				if err != nil {
 					return err
 				}

@@ -81,13 +81,16 @@ func testConcurrentFailures(t testing.TB, e *env) {
 			if _, err := e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{message(body)}}); err != nil {
 				return err
 			}
-			_, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-				if q.Tags == nil {
-					q.Tags = make(map[string]string)
-				}
-				q.Tags[fmt.Sprint(w)] = body
-				return nil
-			}})
+			_, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{
+				Queue: q.ID,
+				Change: func(q *engine.Queue) error {
+					if q.Tags == nil {
+						q.Tags = make(map[string]string)
+					}
+					q.Tags[fmt.Sprint(w)] = body
+					return nil
+				},
+			})
 			if err != nil {
 				return err
 			}

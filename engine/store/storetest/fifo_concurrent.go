@@ -43,7 +43,8 @@ func stopWorkersOnError(left *atomic.Int64, err *error) {
 func sendGroup(e *env, q *engine.Queue, group string, n int) error {
 	for i := range n {
 		_, err := e.store.Send(e.t.Context(), engine.SendParams{
-			Queue: q.ID, Messages: []engine.NewMessage{grouped(fmt.Sprintf("%s.%d", group, i))},
+			Queue:    q.ID,
+			Messages: []engine.NewMessage{grouped(fmt.Sprintf("%s.%d", group, i))},
 		})
 		if err != nil {
 			return err
@@ -175,7 +176,9 @@ func testConcurrentRedelivery(t testing.TB, e *env) {
 				// The lock keeps the order of the results for the check.
 				mu.Lock()
 				results, err := e.store.Acknowledge(t.Context(), engine.AcknowledgeParams{
-					Queue: q.ID, Refs: []engine.Ref{d.Ref}, RejectExpired: true,
+					Queue:         q.ID,
+					Refs:          []engine.Ref{d.Ref},
+					RejectExpired: true,
 				})
 				if err == nil && results[0] == nil {
 					if numberOf(d.Body) != done[d.Group] {
@@ -214,9 +217,12 @@ func testConcurrentDedup(t testing.TB, e *env) {
 	var of sync.Map
 	parallel(t, workers, func(w int) error {
 		for i := range ids {
-			sent, err := e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{
-				withDedup(fmt.Sprintf("a%d", i), fmt.Sprint("id", i)),
-			}})
+			sent, err := e.store.Send(t.Context(), engine.SendParams{
+				Queue: q.ID,
+				Messages: []engine.NewMessage{
+					withDedup(fmt.Sprintf("a%d", i), fmt.Sprint("id", i)),
+				},
+			})
 			if err != nil {
 				return err
 			}
@@ -335,7 +341,8 @@ func testConcurrentMove(t testing.TB, e *env) {
 				}
 			case w == 1 && i < sent:
 				_, err := e.store.Send(t.Context(), engine.SendParams{
-					Queue: target.ID, Messages: []engine.NewMessage{message(fmt.Sprint("new", i))},
+					Queue:    target.ID,
+					Messages: []engine.NewMessage{message(fmt.Sprint("new", i))},
 				})
 				if err != nil {
 					return err

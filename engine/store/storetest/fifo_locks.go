@@ -305,7 +305,9 @@ func testLockRefuse(_ testing.TB, e *env) {
 	e.clock.Advance(time.Second)
 	e.wantAckWith(late, int(engine.ExpiredReceipt))
 	e.wantChangeWith(engine.ChangeVisibilityParams{
-		Queue: q.ID, Changes: []engine.Change{{Ref: d.Ref, Timeout: time.Hour}}, RejectExpired: true,
+		Queue:         q.ID,
+		Changes:       []engine.Change{{Ref: d.Ref, Timeout: time.Hour}},
+		RejectExpired: true,
 	}, int(engine.ExpiredReceipt))
 	e.wantCounts(q, counts{Visible: 2})
 

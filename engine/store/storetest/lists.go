@@ -79,8 +79,19 @@ func testListLiteral(_ testing.TB, e *env) {
 		e.create(name)
 	}
 	for prefix, want := range map[string]string{
-		"a_": "a_c", "a%": "a%c", "a*": "a*c", "a[b]": "a[b]c", "a?": "a?c", "a\\": "a\\c", "'": "'a",
-		"%": "", "_": "", "*": "", "é": "é éa", "ê": "êa", "a\U0010ffff": "a\U0010ffffz",
+		"a_":          "a_c",
+		"a%":          "a%c",
+		"a*":          "a*c",
+		"a[b]":        "a[b]c",
+		"a?":          "a?c",
+		"a\\":         "a\\c",
+		"'":           "'a",
+		"%":           "",
+		"_":           "",
+		"*":           "",
+		"é":           "é éa",
+		"ê":           "êa",
+		"a\U0010ffff": "a\U0010ffffz",
 	} {
 		wantList(e, engine.ListQueuesParams{Prefix: prefix}, want)
 	}

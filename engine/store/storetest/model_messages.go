@@ -116,7 +116,14 @@ func (q *modelQueue) inherit(msg *modelMessage, h *engine.UpstreamOrigin) {
 func (w *modelData) arrive(q *modelQueue, content engine.Message, now time.Time) *modelMessage {
 	q.sequence++
 	w.arrivals++
-	msg := &modelMessage{Message: content, sequence: q.sequence, size: storedSize(content), sent: now, arrived: now, arrival: w.arrivals}
+	msg := &modelMessage{
+		Message:  content,
+		sequence: q.sequence,
+		size:     storedSize(content),
+		sent:     now,
+		arrived:  now,
+		arrival:  w.arrivals,
+	}
 	if msg.ID == (engine.MessageID{}) {
 		msg.ID = engine.MessageID(uuid.New())
 	}

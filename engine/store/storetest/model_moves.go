@@ -97,8 +97,12 @@ func (m *Model) StartMove(ctx context.Context, p engine.StartMoveParams) (engine
 	m.data.commit(m.settleAndReport(q, now))
 	t := &modelMove{queue: q.ID, last: q.sequence, next: now}
 	t.MoveTask = engine.MoveTask{
-		ID: engine.MoveID(uuid.New()), Source: q.Name, Target: p.Target, Rate: p.Rate,
-		ToMove: int64(len(q.remaining(q.sequence, now))), Started: now,
+		ID:      engine.MoveID(uuid.New()),
+		Source:  q.Name,
+		Target:  p.Target,
+		Rate:    p.Rate,
+		ToMove:  int64(len(q.remaining(q.sequence, now))),
+		Started: now,
 	}
 	t.MoveTask = t.snapshot()
 	m.data.moves = append(m.data.moves, t)

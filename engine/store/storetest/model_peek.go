@@ -11,9 +11,19 @@ import (
 // peeked returns a message as a peek shows it.
 func (msg *modelMessage) peeked(bodyBytes int) engine.Peeked {
 	p := engine.Peeked{
-		Message: copyMessage(msg.Message), Sequence: msg.sequence, BodyBytes: msg.BodySize(), Bytes: msg.Size(),
-		State: engine.StateVisible, Sent: msg.sent, Arrived: msg.arrived, Receives: msg.receives, ReceivesHere: msg.receivesHere,
-		FirstReceived: msg.first, LastReceived: msg.last, Source: msg.source, LastError: msg.lastError,
+		Message:       copyMessage(msg.Message),
+		Sequence:      msg.sequence,
+		BodyBytes:     msg.BodySize(),
+		Bytes:         msg.Size(),
+		State:         engine.StateVisible,
+		Sent:          msg.sent,
+		Arrived:       msg.arrived,
+		Receives:      msg.receives,
+		ReceivesHere:  msg.receivesHere,
+		FirstReceived: msg.first,
+		LastReceived:  msg.last,
+		Source:        msg.source,
+		LastError:     msg.lastError,
 		SentTimestamp: cmp.Or(msg.sentShown, msg.sent),
 	}
 	p.Body = p.Body[:min(bodyBytes, len(p.Body))]
@@ -115,7 +125,11 @@ func (m *Model) BlockedGroups(ctx context.Context, queue engine.QueueID, limit i
 	for _, run := range q.messagesByGroup(now) {
 		if head := run[0]; head.receivesHere >= 2 && len(run) > 1 && len(blocked) < limit {
 			blocked = append(blocked, engine.BlockedGroup{
-				Group: head.Group, Head: head.sequence, Receives: head.receivesHere, Behind: min(len(run)-1, engine.MaxCounted), Since: run[1].arrived,
+				Group:    head.Group,
+				Head:     head.sequence,
+				Receives: head.receivesHere,
+				Behind:   min(len(run)-1, engine.MaxCounted),
+				Since:    run[1].arrived,
 			})
 		}
 	}

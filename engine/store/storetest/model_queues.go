@@ -244,7 +244,11 @@ func (m *Model) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 		return err
 	}
 	if !q.purged.IsZero() && now.Sub(q.purged) < p.Cooldown {
-		return &engine.Error{Code: engine.PurgeInProgress, Text: "the last purge is too recent", RetryAfter: p.Cooldown - now.Sub(q.purged)}
+		return &engine.Error{
+			Code:       engine.PurgeInProgress,
+			Text:       "the last purge is too recent",
+			RetryAfter: p.Cooldown - now.Sub(q.purged),
+		}
 	}
 
 	held := 0

@@ -80,24 +80,37 @@ func testMoveEndsWhileWaiting(t testing.TB, e *env) {
 		status  engine.MoveStatus
 		failure engine.MoveFailure
 	}{
-		"deleted": {status: engine.MoveCompleted, end: func(q *engine.Queue, _ engine.MoveTask, held []engine.Ref) {
-			e.wantAck(q, engine.RejectStale, held, ok)
-		}},
+		"deleted": {
+			status: engine.MoveCompleted,
+			end: func(q *engine.Queue, _ engine.MoveTask, held []engine.Ref) {
+				e.wantAck(q, engine.RejectStale, held, ok)
+			},
+		},
 		"purged": {status: engine.MoveCompleted, end: func(q *engine.Queue, _ engine.MoveTask, _ []engine.Ref) { e.purge(q) }},
-		"expired": {status: engine.MoveCompleted, end: func(q *engine.Queue, _ engine.MoveTask, _ []engine.Ref) {
-			e.update(q, func(q *engine.Queue) { q.Retention = time.Minute })
-			e.clock.Advance(time.Minute)
-		}},
-		"cancelled": {status: engine.MoveCancelled, end: func(q *engine.Queue, task engine.MoveTask, _ []engine.Ref) {
-			if _, err := e.moves.cancel(q, task); err != nil {
-				t.Fatal(err)
-			}
-		}},
-		"timed-out": {status: engine.MoveFailed, failure: engine.TimedOut, end: func(q *engine.Queue, task engine.MoveTask, _ []engine.Ref) {
-			e.clock.Set(task.Started.Add(moveTimeout - time.Millisecond))
-			e.moves.drain()
-			e.moves.want(q, task, engine.MoveRunning, engine.NoFailure, 0)
-		}},
+		"expired": {
+			status: engine.MoveCompleted,
+			end: func(q *engine.Queue, _ engine.MoveTask, _ []engine.Ref) {
+				e.update(q, func(q *engine.Queue) { q.Retention = time.Minute })
+				e.clock.Advance(time.Minute)
+			},
+		},
+		"cancelled": {
+			status: engine.MoveCancelled,
+			end: func(q *engine.Queue, task engine.MoveTask, _ []engine.Ref) {
+				if _, err := e.moves.cancel(q, task); err != nil {
+					t.Fatal(err)
+				}
+			},
+		},
+		"timed-out": {
+			status:  engine.MoveFailed,
+			failure: engine.TimedOut,
+			end: func(q *engine.Queue, task engine.MoveTask, _ []engine.Ref) {
+				e.clock.Set(task.Started.Add(moveTimeout - time.Millisecond))
+				e.moves.drain()
+				e.moves.want(q, task, engine.MoveRunning, engine.NoFailure, 0)
+			},
+		},
 	} {
 		q := e.create(name, withRetention(2*moveTimeout))
 		e.send(q, "a")

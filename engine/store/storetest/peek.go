@@ -153,9 +153,20 @@ func testPeekDeadLetter(t testing.TB, e *env) {
 	d := e.wantReceiveOnly(dead, "body")
 
 	want := []engine.Peeked{{
-		Message: n.Message, Sequence: d.Sequence, BodyBytes: 4, Bytes: 12, State: engine.StateInFlight, Until: d.Deadline,
-		Sent: start, SentTimestamp: start, FirstReceived: start.Add(time.Second), Arrived: start.Add(2 * time.Second), LastReceived: e.clock.Now(),
-		Receives: 2, ReceivesHere: 1, Source: q.Name,
+		Message:       n.Message,
+		Sequence:      d.Sequence,
+		BodyBytes:     4,
+		Bytes:         12,
+		State:         engine.StateInFlight,
+		Until:         d.Deadline,
+		Sent:          start,
+		SentTimestamp: start,
+		FirstReceived: start.Add(time.Second),
+		Arrived:       start.Add(2 * time.Second),
+		LastReceived:  e.clock.Now(),
+		Receives:      2,
+		ReceivesHere:  1,
+		Source:        q.Name,
 	}}
 	if d := cmp.Diff(want, peekAll(e, dead, engine.PeekParams{})); d != "" {
 		t.Errorf("Peek of the dead letter (-want +got):\n%s", d)

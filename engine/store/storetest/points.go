@@ -51,15 +51,22 @@ func testPointsOfMinutes(t testing.TB, e *env) {
 
 	left := engine.Counts{Visible: 2, Delayed: 1, Oldest: start.Add(20 * time.Second)}
 	minutes := []engine.Point{{
-		Start: start, Totals: engine.Totals{Sent: 4, SentBytes: 4 * size, Received: 1, Deleted: 1},
-		Last: left, Peak: engine.Peak{Visible: 3, InFlight: 1, Delayed: 1},
+		Start:  start,
+		Totals: engine.Totals{Sent: 4, SentBytes: 4 * size, Received: 1, Deleted: 1},
+		Last:   left,
+		Peak:   engine.Peak{Visible: 3, InFlight: 1, Delayed: 1},
 	}, {
-		Start: start.Add(10 * time.Minute), Totals: engine.Totals{Received: 2, Deleted: 2},
-		Before: left, Peak: engine.Peak{Visible: 2, InFlight: 2, Delayed: 1, Age: 610 * time.Second}, Marks: engine.Purged,
+		Start:  start.Add(10 * time.Minute),
+		Totals: engine.Totals{Received: 2, Deleted: 2},
+		Before: left,
+		Peak:   engine.Peak{Visible: 2, InFlight: 2, Delayed: 1, Age: 610 * time.Second},
+		Marks:  engine.Purged,
 	}}
 	whole := []engine.Point{{
-		Start: start, Totals: engine.Totals{Sent: 4, SentBytes: 4 * size, Received: 3, Deleted: 3},
-		Peak: engine.Peak{Visible: 3, InFlight: 2, Delayed: 1, Age: 610 * time.Second}, Marks: engine.Purged,
+		Start:  start,
+		Totals: engine.Totals{Sent: 4, SentBytes: 4 * size, Received: 3, Deleted: 3},
+		Peak:   engine.Peak{Visible: 3, InFlight: 2, Delayed: 1, Age: 610 * time.Second},
+		Marks:  engine.Purged,
 	}}
 	want := map[engine.Resolution][]engine.Point{engine.ByMinute: minutes, engine.ByHour: whole, engine.ByDay: whole}
 
@@ -90,10 +97,14 @@ func testPointsMarks(t testing.TB, e *env) {
 	start := atMidnight(e)
 
 	setTimeout := func() {
-		_, err := e.store.UpdateQueue(context.Background(), engine.UpdateQueueParams{Queue: q.ID, Touch: true, Change: func(q *engine.Queue) error {
-			q.VisibilityTimeout = time.Hour
-			return nil
-		}})
+		_, err := e.store.UpdateQueue(context.Background(), engine.UpdateQueueParams{
+			Queue: q.ID,
+			Touch: true,
+			Change: func(q *engine.Queue) error {
+				q.VisibilityTimeout = time.Hour
+				return nil
+			},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

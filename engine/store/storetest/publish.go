@@ -54,10 +54,13 @@ func versioned(version int) map[string]string {
 }
 
 func setVersion(ctx context.Context, s engine.Store, topic *engine.Queue, version int) error {
-	_, err := s.UpdateQueue(ctx, engine.UpdateQueueParams{Queue: topic.ID, Change: func(q *engine.Queue) error {
-		q.Extra = versioned(version)
-		return nil
-	}})
+	_, err := s.UpdateQueue(ctx, engine.UpdateQueueParams{
+		Queue: topic.ID,
+		Change: func(q *engine.Queue) error {
+			q.Extra = versioned(version)
+			return nil
+		},
+	})
 	return err
 }
 

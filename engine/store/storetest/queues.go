@@ -58,20 +58,29 @@ func fullSettings() engine.Settings {
 		ContentDedup: true,
 		Paused:       true,
 		HasUpstream:  true,
-		RedriveAllow: &engine.RedriveAllow{Who: engine.AllowListed, Sources: []engine.QueueName{
-			{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "one"},
-			{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "two"},
-		}},
-		Dismissed: engine.Dismissed{DeadLetters: time.UnixMilli(1_700_000_000_001).UTC(), NoConsumer: time.UnixMilli(1_700_000_000_002).UTC(), Expired: 3},
-		Removals:  []engine.Removal{{Group: "g", Sequence: 1 << 62, Receives: 4, LastReceived: time.UnixMilli(1_700_000_000_123).UTC()}},
-		Extra:     map[string]string{"Policy": `{"a": "ü\u0000"}`, "": "no name", "empty": ""},
+		RedriveAllow: &engine.RedriveAllow{
+			Who: engine.AllowListed,
+			Sources: []engine.QueueName{
+				{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "one"},
+				{Namespace: engine.Namespace{Account: "222222222222", Region: "eu-west-1"}, Name: "two"},
+			},
+		},
+		Dismissed: engine.Dismissed{
+			DeadLetters: time.UnixMilli(1_700_000_000_001).UTC(),
+			NoConsumer:  time.UnixMilli(1_700_000_000_002).UTC(),
+			Expired:     3,
+		},
+		Removals: []engine.Removal{{Group: "g", Sequence: 1 << 62, Receives: 4, LastReceived: time.UnixMilli(1_700_000_000_123).UTC()}},
+		Extra:    map[string]string{"Policy": `{"a": "ü\u0000"}`, "": "no name", "empty": ""},
 	}
 }
 
 func testCreateAndFind(t testing.TB, e *env) {
 	start := e.clock.Now()
 	p := engine.CreateQueueParams{
-		Name: named("q"), Settings: fullSettings(), Tags: map[string]string{"k": "v", "K": "", "": "é"},
+		Name:     named("q"),
+		Settings: fullSettings(),
+		Tags:     map[string]string{"k": "v", "K": "", "": "é"},
 	}
 
 	r, err := e.store.CreateQueue(t.Context(), p)
@@ -80,9 +89,14 @@ func testCreateAndFind(t testing.TB, e *env) {
 	}
 
 	want := &engine.Queue{
-		ID: r.Queue.ID, Slug: r.Queue.Slug, Name: p.Name, Kind: engine.Standard,
-		Settings: fullSettings(), Tags: map[string]string{"k": "v", "K": "", "": "é"},
-		Created: start, Modified: start,
+		ID:       r.Queue.ID,
+		Slug:     r.Queue.Slug,
+		Name:     p.Name,
+		Kind:     engine.Standard,
+		Settings: fullSettings(),
+		Tags:     map[string]string{"k": "v", "K": "", "": "é"},
+		Created:  start,
+		Modified: start,
 	}
 	if !r.Created {
 		t.Error("Created is false for a new queue")
@@ -102,7 +116,10 @@ func testCreateExisting(t testing.TB, e *env) {
 	e.clock.Advance(time.Minute)
 
 	r, err := e.store.CreateQueue(t.Context(), engine.CreateQueueParams{
-		Name: named("q"), Kind: engine.FIFO, Settings: fullSettings(), Tags: map[string]string{"k": "v"},
+		Name:     named("q"),
+		Kind:     engine.FIFO,
+		Settings: fullSettings(),
+		Tags:     map[string]string{"k": "v"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -342,10 +359,14 @@ func testQueueMemoryLimit(t testing.TB, e *env) {
 		return r.Queue, err
 	}
 	setPolicy := func(q *engine.Queue, bytes int, limit engine.QueueMemoryLimit) error {
-		_, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, MaxMemory: limit, Change: func(q *engine.Queue) error {
-			q.Extra = map[string]string{engine.ExtraPolicy: strings.Repeat("p", bytes)}
-			return nil
-		}})
+		_, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{
+			Queue:     q.ID,
+			MaxMemory: limit,
+			Change: func(q *engine.Queue) error {
+				q.Extra = map[string]string{engine.ExtraPolicy: strings.Repeat("p", bytes)}
+				return nil
+			},
+		})
 		return err
 	}
 

@@ -99,7 +99,11 @@ func newRandomTest(e *env, seed uint64) *randomTest {
 	view := modelView{model}
 	log := &callLog{t: e.t, clock: e.clock, seed: seed}
 	return &randomTest{
-		t: e.t, e: e, model: model, view: view, log: log,
+		t:        e.t,
+		e:        e,
+		model:    model,
+		view:     view,
+		log:      log,
 		gen:      &generator{rng: rand.New(rand.NewPCG(seed, 0))},
 		compare:  newComparer(e, view, log),
 		inFlight: &inFlightChecker{t: e.t, view: view, log: log, byBody: make(map[string]inFlightDelivery)},

@@ -26,7 +26,9 @@ type comparer struct {
 
 func newComparer(e *env, view modelView, log *callLog) *comparer {
 	return &comparer{
-		e: e, view: view, log: log,
+		e:     e,
+		view:  view,
+		log:   log,
 		ids:   make(map[string]engine.MessageID),
 		moved: make(map[engine.MessageID]engine.MessageID),
 		paces: make(map[engine.MoveID]moveProgress),

@@ -81,7 +81,10 @@ func (g *generator) redrive(kind engine.Kind) *engine.Redrive {
 func (g *generator) newMessage(q *queuePair) engine.NewMessage {
 	g.bodies++
 	n := engine.NewMessage{Message: engine.Message{
-		ID: g.id(), Body: fmt.Sprintf("m%d", g.bodies), Group: pick(g, "", "g", "g", "g", "h"), Sender: "walker",
+		ID:         g.id(),
+		Body:       fmt.Sprintf("m%d", g.bodies),
+		Group:      pick(g, "", "g", "g", "g", "h"),
+		Sender:     "walker",
 		Key:        pick[engine.KeyID](g, 0, 0, 0, 1, 2),
 		Attributes: []engine.Attribute{{Name: "n", Type: "Number", Value: fmt.Append(nil, g.bodies)}},
 	}}

@@ -35,8 +35,11 @@ func (w *randomTest) receive(q *queuePair, p engine.ReceiveParams) int {
 
 	for i := range want.Messages {
 		h := deliveryPair{
-			queue: q, real: got.Messages[i].Ref, model: want.Messages[i].Ref,
-			body: want.Messages[i].Body, receives: want.Messages[i].Receives,
+			queue:    q,
+			real:     got.Messages[i].Ref,
+			model:    want.Messages[i].Ref,
+			body:     want.Messages[i].Body,
+			receives: want.Messages[i].Receives,
 		}
 		w.compare.sameDelivery(got.Messages[i], want.Messages[i])
 		if w.refs[h.model] == "" {
@@ -105,8 +108,10 @@ func (w *randomTest) deadLettered(q *queuePair) map[uint64]bool {
 			continue
 		}
 		results, err := w.e.store.ChangeVisibility(w.t.Context(), engine.ChangeVisibilityParams{
-			Queue: q.real, Stale: engine.AcceptStale, MaxTotal: 1,
-			Changes: []engine.Change{{Ref: w.refs[msg.ref], Timeout: 12 * 60 * 60 * 1e9}},
+			Queue:    q.real,
+			Stale:    engine.AcceptStale,
+			MaxTotal: 1,
+			Changes:  []engine.Change{{Ref: w.refs[msg.ref], Timeout: 12 * 60 * 60 * 1e9}},
 		})
 		if err != nil {
 			w.log.failf("ChangeVisibility: %v", err)

@@ -96,7 +96,10 @@ func (s *skipTest) gone(m *skipMessage) bool {
 		return false
 	}
 	results, err := s.e.store.ChangeVisibility(s.e.t.Context(), engine.ChangeVisibilityParams{
-		Queue: s.q.ID, Stale: engine.AcceptStale, MaxTotal: 1, Changes: []engine.Change{{Ref: m.ref, Timeout: time.Hour}},
+		Queue:    s.q.ID,
+		Stale:    engine.AcceptStale,
+		MaxTotal: 1,
+		Changes:  []engine.Change{{Ref: m.ref, Timeout: time.Hour}},
 	})
 	if err != nil {
 		s.e.t.Fatal(err)

@@ -40,7 +40,8 @@ func testReopenQueues(t testing.TB, e *env) {
 	e.clock.Advance(time.Minute)
 	e.delete(e.find(named("deleted")))
 	changed, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{
-		Queue: changed.ID, Touch: true,
+		Queue: changed.ID,
+		Touch: true,
 		Change: func(q *engine.Queue) error {
 			q.Settings = fullSettings()
 			q.Tags = map[string]string{"x": ""}

@@ -92,9 +92,12 @@ func testReportGiveBack(_ testing.TB, e *env) {
 
 	got = e.wantReceive(q, "a b c d")
 	e.log.take()
-	e.wantChangeWith(engine.ChangeVisibilityParams{Queue: q.ID, Changes: []engine.Change{
-		{Ref: got[0].Ref, Timeout: time.Hour}, {Ref: got[1].Ref, Timeout: time.Minute}, {Ref: got[2].Ref, Timeout: 0},
-	}}, ok, ok, ok)
+	e.wantChangeWith(engine.ChangeVisibilityParams{
+		Queue: q.ID,
+		Changes: []engine.Change{
+			{Ref: got[0].Ref, Timeout: time.Hour}, {Ref: got[1].Ref, Timeout: time.Minute}, {Ref: got[2].Ref, Timeout: 0},
+		},
+	}, ok, ok, ok)
 	wantReport(e, q, 1, time.Minute)
 }
 

@@ -39,7 +39,12 @@ func testSendFidelity(t testing.TB, e *env) {
 	for i, text := range odd {
 		other := odd[(i+3)%len(odd)]
 		want := engine.Message{
-			ID: newID(), Body: text, Sender: other, Trace: text, Group: other, Dedup: text,
+			ID:     newID(),
+			Body:   text,
+			Sender: other,
+			Trace:  text,
+			Group:  other,
+			Dedup:  text,
 			Attributes: []engine.Attribute{
 				{Name: "z" + text, Type: "String", Value: []byte(text)},
 				{Name: "a", Type: "Number.int", Value: []byte("1.50")},
@@ -107,7 +112,9 @@ func testSendAttributes(t testing.TB, e *env) {
 	n := message("a")
 	for i := range 100 {
 		n.Attributes = append(n.Attributes, engine.Attribute{
-			Name: fmt.Sprintf("name-%d", 99-i), Type: "Binary", Value: randomBytes(i * 10),
+			Name:  fmt.Sprintf("name-%d", 99-i),
+			Type:  "Binary",
+			Value: randomBytes(i * 10),
 		})
 	}
 	e.sendAll(q, n)

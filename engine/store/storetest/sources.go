@@ -125,7 +125,8 @@ func testSourcesNamespace(t testing.TB, e *env) {
 	e.create("c", withRedrive("dead", 1), func(p *engine.CreateQueueParams) { p.Name.Namespace = away })
 	wantSources(e, "dead", 10, "a")
 	r, err := e.store.ListSources(t.Context(), engine.ListSourcesParams{
-		Target: engine.QueueName{Namespace: away, Name: "dead"}, Limit: 10,
+		Target: engine.QueueName{Namespace: away, Name: "dead"},
+		Limit:  10,
 	})
 	if err != nil || len(r.Queues) != 1 || r.Queues[0].Name.Name != "b" {
 		t.Errorf("ListSources elsewhere gave %v, %v; want only the queue b", r.Queues, err)

@@ -130,15 +130,20 @@ func testStaleExpired(_ testing.TB, e *env) {
 	act := func(want int) {
 		e.t.Helper()
 		e.wantChangeWith(engine.ChangeVisibilityParams{
-			Queue: q.ID, Changes: []engine.Change{{Ref: old, Timeout: time.Minute}},
-			Stale: engine.AcceptStale, RejectExpired: true,
+			Queue:         q.ID,
+			Changes:       []engine.Change{{Ref: old, Timeout: time.Minute}},
+			Stale:         engine.AcceptStale,
+			RejectExpired: true,
 		}, want)
 	}
 	act(ok)
 	e.clock.Advance(time.Minute)
 	act(int(engine.ExpiredReceipt))
 	e.wantAckWith(engine.AcknowledgeParams{
-		Queue: q.ID, Refs: []engine.Ref{old, latest}, Stale: engine.AcceptStale, RejectExpired: true,
+		Queue:         q.ID,
+		Refs:          []engine.Ref{old, latest},
+		Stale:         engine.AcceptStale,
+		RejectExpired: true,
 	}, int(engine.ExpiredReceipt), int(engine.ExpiredReceipt))
 	e.wantCounts(q, counts{Visible: 1})
 }

@@ -44,8 +44,10 @@ func testStatsChoice(t testing.TB, e *env) {
 	e.send(a, "m")
 
 	for given, want := range map[*engine.StatsParams]string{
-		{}: "a b far other", {Since: "no revision"}: "a b far other",
-		{Queue: far.ID}: "far", {Queue: a.ID}: "a",
+		{}:                     "a b far other",
+		{Since: "no revision"}: "a b far other",
+		{Queue: far.ID}:        "far",
+		{Queue: a.ID}:          "a",
 	} {
 		p := *given
 		r := readStats(e, p)
@@ -91,9 +93,25 @@ func testStatsMinutes(t testing.TB, e *env) {
 	first := engine.Counts{Visible: 1, InFlight: 2, Oldest: start}
 	second := engine.Counts{Visible: 1, InFlight: 1, Oldest: start}
 	want := []engine.Point{
-		{Start: start, Totals: engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 2}, Last: first, Peak: engine.Peak{Visible: 3, InFlight: 2}},
-		{Start: start.Add(time.Minute), Totals: engine.Totals{Deleted: 1}, Last: second, Before: first, Peak: engine.Peak{Visible: 1, InFlight: 2, Age: time.Minute}},
-		{Start: start.Add(5 * time.Minute), Before: second, Peak: engine.Peak{Visible: 1, InFlight: 1, Age: 5 * time.Minute}, Marks: engine.Purged},
+		{
+			Start:  start,
+			Totals: engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 2},
+			Last:   first,
+			Peak:   engine.Peak{Visible: 3, InFlight: 2},
+		},
+		{
+			Start:  start.Add(time.Minute),
+			Totals: engine.Totals{Deleted: 1},
+			Last:   second,
+			Before: first,
+			Peak:   engine.Peak{Visible: 1, InFlight: 2, Age: time.Minute},
+		},
+		{
+			Start:  start.Add(5 * time.Minute),
+			Before: second,
+			Peak:   engine.Peak{Visible: 1, InFlight: 1, Age: 5 * time.Minute},
+			Marks:  engine.Purged,
+		},
 	}
 
 	for gone, after := range []time.Duration{60, 61, 62, 66} {

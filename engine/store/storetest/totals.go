@@ -208,12 +208,16 @@ func testTotalsEdits(t testing.TB, e kindEnv) {
 	size := e.put(q, "abcd")
 	got := e.wantReceive(q, "a b c d")
 
-	_, err := e.store.Edit(t.Context(), engine.EditParams{Queue: q.ID, InFlight: true, Edits: []engine.Edit{
-		{Sequence: got[0].Sequence, Op: engine.EditMove, Target: other.ID, Content: new(e.message("longer"))},
-		{Sequence: got[1].Sequence, Op: engine.EditDeadLetter, Target: other.ID},
-		{Sequence: got[2].Sequence, Op: engine.EditRemove},
-		{Sequence: got[3].Sequence, Op: engine.EditRelease},
-	}})
+	_, err := e.store.Edit(t.Context(), engine.EditParams{
+		Queue:    q.ID,
+		InFlight: true,
+		Edits: []engine.Edit{
+			{Sequence: got[0].Sequence, Op: engine.EditMove, Target: other.ID, Content: new(e.message("longer"))},
+			{Sequence: got[1].Sequence, Op: engine.EditDeadLetter, Target: other.ID},
+			{Sequence: got[2].Sequence, Op: engine.EditRemove},
+			{Sequence: got[3].Sequence, Op: engine.EditRelease},
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -74,7 +74,9 @@ func testTouch(t testing.TB, e *env) {
 	}
 
 	got, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{
-		Queue: q.ID, Touch: true, Change: func(*engine.Queue) error { return nil },
+		Queue:  q.ID,
+		Touch:  true,
+		Change: func(*engine.Queue) error { return nil },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -99,7 +101,9 @@ func testUpdateFails(t testing.TB, e *env) {
 	sentinel := errors.New("no")
 	e.clock.Advance(time.Hour)
 	_, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{
-		Queue: before.ID, Touch: true, Change: func(q *engine.Queue) error {
+		Queue: before.ID,
+		Touch: true,
+		Change: func(q *engine.Queue) error {
 			mutateQueue(q)
 			return sentinel
 		},
@@ -146,7 +150,9 @@ func testUpdatePanics(t testing.TB, e *env) {
 			}
 		}()
 		_, err = e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{
-			Queue: q.ID, Touch: true, Change: func(q *engine.Queue) error {
+			Queue: q.ID,
+			Touch: true,
+			Change: func(q *engine.Queue) error {
 				mutateQueue(q)
 				panic("in Change")
 			},
@@ -232,10 +238,13 @@ func testUpdateConcurrent(t testing.TB, e *env) {
 
 	parallel(t, workers, func(w int) error {
 		for range rounds {
-			_, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-				q.MaxMessageBytes++
-				return nil
-			}})
+			_, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{
+				Queue: q.ID,
+				Change: func(q *engine.Queue) error {
+					q.MaxMessageBytes++
+					return nil
+				},
+			})
 			if err != nil {
 				return err
 			}

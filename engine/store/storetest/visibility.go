@@ -149,12 +149,15 @@ func testChangeTwice(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	got := e.wantReceive(q, "a b")
-	e.wantChangeWith(engine.ChangeVisibilityParams{Queue: q.ID, Changes: []engine.Change{
-		{Ref: got[0].Ref, Timeout: 0},
-		{Ref: got[0].Ref, Timeout: time.Hour},
-		{Ref: got[1].Ref, Timeout: time.Hour},
-		{Ref: got[1].Ref, Timeout: 0},
-	}}, ok, ok, ok, ok)
+	e.wantChangeWith(engine.ChangeVisibilityParams{
+		Queue: q.ID,
+		Changes: []engine.Change{
+			{Ref: got[0].Ref, Timeout: 0},
+			{Ref: got[0].Ref, Timeout: time.Hour},
+			{Ref: got[1].Ref, Timeout: time.Hour},
+			{Ref: got[1].Ref, Timeout: 0},
+		},
+	}, ok, ok, ok, ok)
 	e.wantCounts(q, counts{Visible: 1, InFlight: 1})
 	e.wantReceive(q, "b")
 	e.clock.Advance(time.Hour)
@@ -185,7 +188,9 @@ func testChangeGone(_ testing.TB, e *env) {
 func wantChangeLimited(e *env, q *engine.Queue, d engine.Delivery, timeout time.Duration, want int) {
 	e.t.Helper()
 	e.wantChangeWith(engine.ChangeVisibilityParams{
-		Queue: q.ID, Changes: []engine.Change{{Ref: d.Ref, Timeout: timeout}}, MaxTotal: 12 * time.Hour,
+		Queue:    q.ID,
+		Changes:  []engine.Change{{Ref: d.Ref, Timeout: timeout}},
+		MaxTotal: 12 * time.Hour,
 	}, want)
 }
 
@@ -220,8 +225,10 @@ func testMaxTotalLast(_ testing.TB, e *env) {
 	e.clock.Advance(time.Hour)
 	for ref, want := range map[engine.Ref]int{first.Ref: ok, second.Ref: ok} {
 		e.wantChangeWith(engine.ChangeVisibilityParams{
-			Queue: q.ID, Changes: []engine.Change{{Ref: ref, Timeout: 11 * time.Hour}},
-			Stale: engine.AcceptStale, MaxTotal: 12 * time.Hour,
+			Queue:    q.ID,
+			Changes:  []engine.Change{{Ref: ref, Timeout: 11 * time.Hour}},
+			Stale:    engine.AcceptStale,
+			MaxTotal: 12 * time.Hour,
 		}, want)
 	}
 	wantChangeLimited(e, q, second, 11*time.Hour+time.Millisecond, int(engine.VisibilityLimit))
@@ -234,7 +241,9 @@ func testChangeRefuseExpired(_ testing.TB, e *env) {
 	change := func(timeout time.Duration, want int) {
 		e.t.Helper()
 		e.wantChangeWith(engine.ChangeVisibilityParams{
-			Queue: q.ID, Changes: []engine.Change{{Ref: d.Ref, Timeout: timeout}}, RejectExpired: true,
+			Queue:         q.ID,
+			Changes:       []engine.Change{{Ref: d.Ref, Timeout: timeout}},
+			RejectExpired: true,
 		}, want)
 	}
 

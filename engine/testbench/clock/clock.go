@@ -36,9 +36,12 @@ var _ engine.SteppedClock = (*Clock)(nil)
 // New returns a clock that shows the machine's time.
 func New() *Clock {
 	return &Clock{
-		actors: actors{round: make(chan struct{}), changed: make(chan struct{}, 1)},
-		wall:   engine.NewSystemClock(), moveLock: make(chan struct{}, 1),
-		timers: map[*timer]struct{}{}, receives: map[*receive]struct{}{}, waiting: map[engine.QueueID]int{},
+		actors:   actors{round: make(chan struct{}), changed: make(chan struct{}, 1)},
+		wall:     engine.NewSystemClock(),
+		moveLock: make(chan struct{}, 1),
+		timers:   map[*timer]struct{}{},
+		receives: map[*receive]struct{}{},
+		waiting:  map[engine.QueueID]int{},
 	}
 }
 

@@ -110,7 +110,8 @@ func (e *env) open(name string, action engine.Action) engine.Grant {
 
 func (e *env) set(name string, change func(*engine.Queue)) {
 	must(e.store.UpdateQueue(e.Context(), engine.UpdateQueueParams{
-		Queue: e.open(name, engine.ActionInspect).ID, Change: func(q *engine.Queue) error {
+		Queue: e.open(name, engine.ActionInspect).ID,
+		Change: func(q *engine.Queue) error {
 			change(q)
 			return nil
 		},
@@ -167,7 +168,9 @@ func (e *env) push(name string, window time.Duration, to endpoint) {
 	wantEqual(e, "the error of Start", r.Start(e.Context()), nil)
 	e.Cleanup(func() { r.Stop(context.Background()) })
 	r.Put(consumer.Spec{
-		ID: name, Queue: e.open(name, engine.ActionInspect).Name, Target: to,
+		ID:       name,
+		Queue:    e.open(name, engine.ActionInspect).Name,
+		Target:   to,
 		Settings: consumer.Settings{BatchSize: 10, BatchTimeout: window, RequestTimeout: 30 * sec},
 	})
 }

@@ -48,8 +48,11 @@ func (c *Call) publishTarget() target {
 
 // errorCodes has the kinds that a client sees as an error.
 var errorCodes = map[Kind]engine.Code{
-	Throttle: engine.Throttled, InternalError: engine.Internal, Unavailable: engine.Unavailable,
-	StaleHandle: engine.StaleReceipt, PartialBatch: engine.Internal,
+	Throttle:      engine.Throttled,
+	InternalError: engine.Internal,
+	Unavailable:   engine.Unavailable,
+	StaleHandle:   engine.StaleReceipt,
+	PartialBatch:  engine.Internal,
 }
 
 // Fails reports whether the fault makes a call or its entries return an error.

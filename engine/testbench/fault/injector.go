@@ -79,7 +79,13 @@ func (in *Injector) Add(given Rule) ([]Status, error) {
 		r.Delay = cmp.Or(r.Delay, traits[r.Kind].delay)
 		delay, _ := engine.ParseDuration(r.Delay) // valid or empty
 		added[i] = Status{ID: in.lastID, Rule: r}
-		in.rules = append(in.rules, &rule{Status: added[i], delay: delay, removed: make(chan struct{}), queues: map[string]*progress{}, stale: map[engine.Ref]bool{}})
+		in.rules = append(in.rules, &rule{
+			Status:  added[i],
+			delay:   delay,
+			removed: make(chan struct{}),
+			queues:  map[string]*progress{},
+			stale:   map[engine.Ref]bool{},
+		})
 	}
 
 	in.armed.Store(true)

@@ -64,7 +64,11 @@ var traits = map[Kind]struct {
 	EmptyPoll:    {actions: []string{receive}},
 	Latency:      {delay: "1s"},
 
-	LostResponse: {}, Throttle: {}, InternalError: {}, Unavailable: {}, BadDay: {},
+	LostResponse:  {},
+	Throttle:      {},
+	InternalError: {},
+	Unavailable:   {},
+	BadDay:        {},
 }
 
 // badDay lists the rules of the [BadDay] preset. It never drops the response of a management call, because

@@ -20,7 +20,11 @@ var (
 	published    = time.Date(2026, time.December, 25, 23, 15, 57, 50_999_999, time.FixedZone("", 3600))
 	plain        = envelope.Notification{ID: engine.MessageID{1}, TopicARN: topicARN, Message: "hi", Time: published}
 	full         = envelope.Notification{
-		ID: engine.MessageID{1}, TopicARN: topicARN, Subject: "New order", Message: `{"id":7}`, Time: published,
+		ID:       engine.MessageID{1},
+		TopicARN: topicARN,
+		Subject:  "New order",
+		Message:  `{"id":7}`,
+		Time:     published,
 		Attributes: []engine.Attribute{
 			{Name: "kind", Type: "String", Value: []byte("book")},
 			{Name: "price", Type: "Number", Value: []byte("3.0")},
@@ -186,7 +190,9 @@ func FuzzTexts(f *testing.F) {
 			return
 		}
 		e := unsigned(envelope.Notification{
-			TopicARN: text, Subject: text, Message: text,
+			TopicARN:   text,
+			Subject:    text,
+			Message:    text,
 			Attributes: []engine.Attribute{{Name: text, Type: "String." + text, Value: []byte(text)}},
 		})
 		to := envelope.Subscription{ARN: text, BaseURL: text}

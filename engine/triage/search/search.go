@@ -77,7 +77,14 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 		return Progress{}, err
 	}
 
-	p := engine.PeekParams{Newest: q.Newest, After: q.After, Sequences: q.Sequences, State: q.State, Limit: pageSize, BodyBytes: q.BodyBytes}
+	p := engine.PeekParams{
+		Newest:    q.Newest,
+		After:     q.After,
+		Sequences: q.Sequences,
+		State:     q.State,
+		Limit:     pageSize,
+		BodyBytes: q.BodyBytes,
+	}
 	if q.Text != "" || q.hasConditions() {
 		p.BodyBytes = engine.WholeBody
 	} else if q.Want > 0 && len(q.From) == 0 {

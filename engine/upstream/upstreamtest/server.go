@@ -131,8 +131,12 @@ func (c *client) runHooks(action upstream.Action, isResponse bool) error {
 }
 
 var engineActions = map[upstream.Action]engine.Action{
-	upstream.ActionSend: engine.ActionSend, upstream.ActionReceive: engine.ActionReceive, upstream.ActionDelete: engine.ActionAcknowledge,
-	upstream.ActionChangeVisibility: engine.ActionChangeVisibility, upstream.ActionDescribe: engine.ActionInspect, upstream.ActionIdentify: engine.ActionInspect,
+	upstream.ActionSend:             engine.ActionSend,
+	upstream.ActionReceive:          engine.ActionReceive,
+	upstream.ActionDelete:           engine.ActionAcknowledge,
+	upstream.ActionChangeVisibility: engine.ActionChangeVisibility,
+	upstream.ActionDescribe:         engine.ActionInspect,
+	upstream.ActionIdentify:         engine.ActionInspect,
 }
 
 // call runs do on the client's queue between the hooks. If ctx is canceled, call returns but do continues,

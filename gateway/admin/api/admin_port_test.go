@@ -16,9 +16,14 @@ func TestCrossSiteReadsAreRejected(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
 	for header, want := range map[[2]string]int{
-		{"Sec-Fetch-Site", "same-origin"}: 200, {"Sec-Fetch-Site", "none"}: 200, {"Sec-Fetch-Site", "cross-site"}: 403,
-		{"Origin", "http://localhost:9325"}: 200, {"Origin", "http://localhost:3000"}: 403, {"Origin", "null"}: 403,
-		{"Referer", "http://localhost:9325/q/a"}: 200, {"Referer", "http://evil.example/"}: 403,
+		{"Sec-Fetch-Site", "same-origin"}:        200,
+		{"Sec-Fetch-Site", "none"}:               200,
+		{"Sec-Fetch-Site", "cross-site"}:         403,
+		{"Origin", "http://localhost:9325"}:      200,
+		{"Origin", "http://localhost:3000"}:      403,
+		{"Origin", "null"}:                       403,
+		{"Referer", "http://localhost:9325/q/a"}: 200,
+		{"Referer", "http://evil.example/"}:      403,
 	} {
 		t.Run(header[0]+"="+header[1], func(t *testing.T) {
 			e.in(t).do("GET", "/api/queues", nil, header[:]...).wantStatus(want)

@@ -24,8 +24,15 @@ func alarmNameInPath(r *request) alarm.Name {
 func alarmOf(s *callerView, a alarm.Alarm) apitypes.Alarm {
 	view := s.view
 	out := apitypes.Alarm{
-		Name: a.Name.Name, Rule: a.Rule, Condition: a.Rule.Condition(), State: a.State(), Since: stamp(a.Since),
-		Firing: len(a.Causes) + a.More, Causes: s.alarmCauses(a), Owner: a.Owner.Name, CanSilence: s.maySilence(a.Rule),
+		Name:       a.Name.Name,
+		Rule:       a.Rule,
+		Condition:  a.Rule.Condition(),
+		State:      a.State(),
+		Since:      stamp(a.Since),
+		Firing:     len(a.Causes) + a.More,
+		Causes:     s.alarmCauses(a),
+		Owner:      a.Owner.Name,
+		CanSilence: s.maySilence(a.Rule),
 	}
 	if a.SilencedAt(view.Now) {
 		out.Silence = &apitypes.Silence{By: a.Silence.By, Since: stamp(a.Silence.Since), Until: stamp(a.Silence.Until)}

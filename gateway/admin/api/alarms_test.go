@@ -17,8 +17,12 @@ import (
 // newAlarms returns an alarm service that is not started, so no alarm fires.
 func newAlarms(t testing.TB, o *api.Options, log *slog.Logger) *alarm.Service {
 	s := alarm.New(o.Engine, alarm.Options{
-		Consumers: o.Consumers, Pusher: endpoints{}, Topics: o.Topics, Log: log, ServerNotices: func() []diagnose.Notice { return nil },
-		View: func(ctx context.Context) (*monitor.View, error) { return o.Monitor.Read(ctx) },
+		Consumers:     o.Consumers,
+		Pusher:        endpoints{},
+		Topics:        o.Topics,
+		Log:           log,
+		ServerNotices: func() []diagnose.Notice { return nil },
+		View:          func(ctx context.Context) (*monitor.View, error) { return o.Monitor.Read(ctx) },
 	})
 	t.Cleanup(s.Close)
 	return s

@@ -117,8 +117,12 @@ func (r *request) requireOperator() error {
 // API in package compat.
 func (r *request) caller() compat.Caller {
 	return compat.Caller{
-		Account: r.space.Account, Region: r.space.Region, Principal: r.who.ID, Identity: r.who.Identity, Request: r.who.Request,
-		BaseURL: r.api.options.Endpoint(r.exchange.Host()),
+		Account:   r.space.Account,
+		Region:    r.space.Region,
+		Principal: r.who.ID,
+		Identity:  r.who.Identity,
+		Request:   r.who.Request,
+		BaseURL:   r.api.options.Endpoint(r.exchange.Host()),
 	}
 }
 
@@ -144,10 +148,15 @@ func (r *request) permissions(queues ...*engine.Queue) apitypes.Permissions {
 	}
 
 	c := apitypes.Permissions{
-		Bodies: may(engine.ActionPeek, "queue:Peek"), Edit: may(engine.ActionEdit, "queue:Edit"),
-		Send: may(engine.ActionSend, "sqs:SendMessage"), Create: may(engine.ActionCreate, "sqs:CreateQueue"),
-		Configure: may(engine.ActionConfigure, "sqs:SetQueueAttributes"), Purge: may(engine.ActionPurge, "sqs:PurgeQueue"),
-		Delete: may(engine.ActionDelete, "sqs:DeleteQueue"), Pause: may(engine.ActionPause, "queue:Pause"), Operate: r.operator,
+		Bodies:    may(engine.ActionPeek, "queue:Peek"),
+		Edit:      may(engine.ActionEdit, "queue:Edit"),
+		Send:      may(engine.ActionSend, "sqs:SendMessage"),
+		Create:    may(engine.ActionCreate, "sqs:CreateQueue"),
+		Configure: may(engine.ActionConfigure, "sqs:SetQueueAttributes"),
+		Purge:     may(engine.ActionPurge, "sqs:PurgeQueue"),
+		Delete:    may(engine.ActionDelete, "sqs:DeleteQueue"),
+		Pause:     may(engine.ActionPause, "queue:Pause"),
+		Operate:   r.operator,
 	}
 	c.Hint = r.hintFor(missing)
 	return c

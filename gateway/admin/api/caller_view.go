@@ -117,7 +117,15 @@ func (s *callerView) noticeWithLink(q *monitor.Queue, n *diagnose.Notice) *apity
 		}
 	}
 
-	return &apitypes.Notice{Code: n.Code, Text: n.Text, Since: stamp(n.Since), Link: link, Fix: fix, Alarm: n.Alarm, Dismissible: n.Code.Dismissible()}
+	return &apitypes.Notice{
+		Code:        n.Code,
+		Text:        n.Text,
+		Since:       stamp(n.Since),
+		Link:        link,
+		Fix:         fix,
+		Alarm:       n.Alarm,
+		Dismissible: n.Code.Dismissible(),
+	}
 }
 
 // serverNotice returns the notice shown on every page, or nil. It is the most severe server notice that the
@@ -180,7 +188,11 @@ func (s *callerView) otherNotice() *apitypes.Notice {
 			continue
 		}
 		if text := a.Warning(s.view); text != "" {
-			unused = &apitypes.Notice{Code: diagnose.Misconfigured, Text: "Check the alarm " + a.Name.Name + ". " + text, Informational: !a.Unreadable}
+			unused = &apitypes.Notice{
+				Code:          diagnose.Misconfigured,
+				Text:          "Check the alarm " + a.Name.Name + ". " + text,
+				Informational: !a.Unreadable,
+			}
 		}
 	}
 	return unused

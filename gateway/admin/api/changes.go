@@ -99,9 +99,13 @@ func followedPage(r *request) (page, error) {
 
 // pages maps each value of the view parameter to its page. Every page includes the summary.
 var pages = map[string]func(*request) (page, error){
-	"queues": queuesPage, "queue": queuePage, "dead_letters": deadLettersPage, "topology": topologyPage,
-	"topics": topicsPage, "topic": topicPage,
-	"summary": func(*request) (page, error) { return func(*callerView, *renderedPage) {}, nil },
+	"queues":       queuesPage,
+	"queue":        queuePage,
+	"dead_letters": deadLettersPage,
+	"topology":     topologyPage,
+	"topics":       topicsPage,
+	"topic":        topicPage,
+	"summary":      func(*request) (page, error) { return func(*callerView, *renderedPage) {}, nil },
 }
 
 const (
@@ -125,7 +129,13 @@ func getChanges(r *request) (any, error) {
 		return nil, err
 	}
 	if c.rev.whole == since.whole {
-		return apitypes.Changes{Rev: since.String(), Now: stamp(r.api.engine.Clock().Now()), Can: c.Can, Summary: c.Summary, ServerNotice: c.ServerNotice}, nil
+		return apitypes.Changes{
+			Rev:          since.String(),
+			Now:          stamp(r.api.engine.Clock().Now()),
+			Can:          c.Can,
+			Summary:      c.Summary,
+			ServerNotice: c.ServerNotice,
+		}, nil
 	}
 
 	changed := c.Queues[:0]

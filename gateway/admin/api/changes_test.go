@@ -21,7 +21,12 @@ type follower struct {
 }
 
 func (e *env) openPage(query string) *follower {
-	f := &follower{env: e, query: query, rev: e.get("/api/changes?waitSeconds=25&" + query).at("rev"), answers: make(chan response, 1)}
+	f := &follower{
+		env:     e,
+		query:   query,
+		rev:     e.get("/api/changes?waitSeconds=25&" + query).at("rev"),
+		answers: make(chan response, 1),
+	}
 	f.ask()
 	return f
 }

@@ -49,7 +49,15 @@ func (e *env) subscribe(queue string, answers consumer.ResultKind) {
 }
 
 func (e *env) putFunction(name, queue string, target consumer.Target, s consumer.Settings) {
-	e.consumers.Put(consumer.Spec{ID: name, Kind: consumer.KindFunction, Name: name, Address: "[::]:9401", Queue: named(queue), Target: target, Settings: s})
+	e.consumers.Put(consumer.Spec{
+		ID:       name,
+		Kind:     consumer.KindFunction,
+		Name:     name,
+		Address:  "[::]:9401",
+		Queue:    named(queue),
+		Target:   target,
+		Settings: s,
+	})
 	synctest.Wait()
 }
 

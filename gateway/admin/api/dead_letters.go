@@ -33,8 +33,13 @@ func deadLettersPage(r *request) (page, error) {
 		queues, next := p.page()
 		for _, q := range queues {
 			list.Queues = append(list.Queues, apitypes.DeadLetterQueue{
-				Name: q.Queue.Name.Name, Count: q.Messages(), Hour: q.ArrivedLastHour, Sources: s.sources(q), Topics: s.deadLetterTopics(q),
-				FirstExpires: stamp(q.FirstExpires()), Problems: s.problemsOf(q),
+				Name:         q.Queue.Name.Name,
+				Count:        q.Messages(),
+				Hour:         q.ArrivedLastHour,
+				Sources:      s.sources(q),
+				Topics:       s.deadLetterTopics(q),
+				FirstExpires: stamp(q.FirstExpires()),
+				Problems:     s.problemsOf(q),
 			})
 		}
 

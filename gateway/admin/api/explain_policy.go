@@ -34,7 +34,12 @@ func explainTopicPolicy(r *request) (any, error) {
 
 func resourceOf(service policy.ServiceID, name engine.QueueName, tags map[string]string) policy.Resource {
 	return policy.Resource{
-		Service: service, Partition: arn.Partition(name.Region), Region: name.Region, Account: name.Account, Name: name.Name, Tags: tags,
+		Service:   service,
+		Partition: arn.Partition(name.Region),
+		Region:    name.Region,
+		Account:   name.Account,
+		Name:      name.Name,
+		Tags:      tags,
 	}
 }
 

@@ -23,12 +23,18 @@ type exportFormat struct {
 
 var (
 	jsonFormat = exportFormat{
-		line: jsonLine, end: "}\n", before: `,"body":"`, after: "\"}\n",
+		line:   jsonLine,
+		end:    "}\n",
+		before: `,"body":"`,
+		after:  "\"}\n",
 		escape: strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`),
 	}
 	// A large body always gets csvLine's apostrophe, so its first character need not be checked.
 	csvFormat = exportFormat{
-		line: csvLine, end: "\"\r\n", before: "'", after: "\"\r\n",
+		line:   csvLine,
+		end:    "\"\r\n",
+		before: "'",
+		after:  "\"\r\n",
 		escape: strings.NewReplacer(`"`, `""`),
 	}
 )

@@ -25,12 +25,22 @@ func TestExportFormats(t *testing.T) {
 		t.Errorf("the export of an empty queue = %q, want an empty file", got)
 	}
 
-	_, err := e.store.Send(t.Context(), engine.SendParams{Queue: e.open("q", engine.ActionFind).ID, Messages: []engine.NewMessage{
-		{Message: engine.Message{ID: engine.MessageID{1}, Body: "<a n=\"1.10\">\nä</a>", Sender: "AIDA", Trace: "Root=1", Group: "@g", Attributes: []engine.Attribute{
-			{Name: "s", Type: "String", Value: []byte("text")}, {Name: "b", Type: "Binary", Value: []byte{0, 255}},
-		}}},
-		{Message: engine.Message{ID: engine.MessageID{2}, Body: "=1+1"}},
-	}})
+	_, err := e.store.Send(t.Context(), engine.SendParams{
+		Queue: e.open("q", engine.ActionFind).ID,
+		Messages: []engine.NewMessage{
+			{Message: engine.Message{
+				ID:     engine.MessageID{1},
+				Body:   "<a n=\"1.10\">\nä</a>",
+				Sender: "AIDA",
+				Trace:  "Root=1",
+				Group:  "@g",
+				Attributes: []engine.Attribute{
+					{Name: "s", Type: "String", Value: []byte("text")}, {Name: "b", Type: "Binary", Value: []byte{0, 255}},
+				},
+			}},
+			{Message: engine.Message{ID: engine.MessageID{2}, Body: "=1+1"}},
+		},
+	})
 	e.must(err)
 
 	for file, got := range map[string]response{"export.jsonl": e.get(exportPath), "export.csv": e.do("GET", exportPath, nil, "Accept", "text/csv")} {

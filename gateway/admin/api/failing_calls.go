@@ -71,9 +71,20 @@ func (s *callerView) failingCall(c *diagnose.FailingCall) apitypes.FailingCall {
 	}
 
 	row := apitypes.FailingCall{
-		Caller: details.Caller, Key: details.Key, Address: details.Address, Authenticated: c.Authenticated,
-		Action: c.Action, Queue: c.Resource.Name, Region: c.Resource.Region, Account: c.Resource.Account,
-		Code: c.Code, Text: details.Text, Count: c.Count, Since: stamp(c.Since), Last: stamp(c.Last), Advice: details.Advice,
+		Caller:        details.Caller,
+		Key:           details.Key,
+		Address:       details.Address,
+		Authenticated: c.Authenticated,
+		Action:        c.Action,
+		Queue:         c.Resource.Name,
+		Region:        c.Resource.Region,
+		Account:       c.Resource.Account,
+		Code:          c.Code,
+		Text:          details.Text,
+		Count:         c.Count,
+		Since:         stamp(c.Since),
+		Last:          stamp(c.Last),
+		Advice:        details.Advice,
 	}
 	if c.IsTopic {
 		row.Queue, row.Topic = "", c.Resource.Name

@@ -23,7 +23,14 @@ func selectsNothing(s *apitypes.Selection) bool {
 // queryFilter parses the message filter in the request's query parameters.
 func queryFilter(r *request) (search.Filter, error) {
 	q := r.query.Values
-	return filterOf(&apitypes.Selection{Sequences: q["sequences"], Find: q.Get("find"), State: q.Get("state"), From: q["from"], Where: q["where"], Except: q["except"]})
+	return filterOf(&apitypes.Selection{
+		Sequences: q["sequences"],
+		Find:      q.Get("find"),
+		State:     q.Get("state"),
+		From:      q["from"],
+		Where:     q["where"],
+		Except:    q["except"],
+	})
 }
 
 func filterOf(s *apitypes.Selection) (search.Filter, error) {

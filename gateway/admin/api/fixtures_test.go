@@ -15,9 +15,14 @@ func named(name string) engine.QueueName { return engine.QueueName{Namespace: ho
 // create makes a queue with SQS's defaults, through the engine.
 func (e *env) create(name string, changes ...func(*engine.Settings)) {
 	e.t.Helper()
-	p := engine.CreateQueueParams{Name: named(name), Settings: engine.Settings{
-		MaxMessageBytes: 1 << 20, Retention: 96 * time.Hour, VisibilityTimeout: 30 * time.Second,
-	}}
+	p := engine.CreateQueueParams{
+		Name: named(name),
+		Settings: engine.Settings{
+			MaxMessageBytes:   1 << 20,
+			Retention:         96 * time.Hour,
+			VisibilityTimeout: 30 * time.Second,
+		},
+	}
 	if strings.HasSuffix(name, ".fifo") {
 		p.Kind = engine.FIFO
 	}

@@ -122,8 +122,12 @@ func parseTime(name, text string, now time.Time) (time.Time, error) {
 
 func historyOf(series history.Series) apitypes.QueueHistory {
 	h := apitypes.QueueHistory{
-		From: stamp(series.Periods[0].Start), StepSeconds: int64(series.Step / time.Second),
-		Sums: map[string][]*int64{}, Last: map[string][]*int64{}, Peak: map[string][]*int64{}, Marks: []apitypes.Mark{},
+		From:        stamp(series.Periods[0].Start),
+		StepSeconds: int64(series.Step / time.Second),
+		Sums:        map[string][]*int64{},
+		Last:        map[string][]*int64{},
+		Peak:        map[string][]*int64{},
+		Marks:       []apitypes.Mark{},
 	}
 
 	for _, p := range series.Periods {

@@ -36,7 +36,11 @@ func (s *callerView) recentIncidents(all []alarm.Incident) (recent []apitypes.In
 		end := cmp.Or(in.Resolved, s.view.Now)
 		if !from.IsZero() && !end.Before(from) && s.view.Now.Sub(end) < incidentAge {
 			recent = append(recent, apitypes.Incident{
-				Alarm: in.Alarm, Queue: in.Queue.Name, Condition: in.Condition, StartedAt: stamp(in.Started), ResolvedAt: stamp(in.Resolved),
+				Alarm:      in.Alarm,
+				Queue:      in.Queue.Name,
+				Condition:  in.Condition,
+				StartedAt:  stamp(in.Started),
+				ResolvedAt: stamp(in.Resolved),
 			})
 		}
 	}

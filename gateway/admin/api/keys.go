@@ -17,7 +17,11 @@ func listKeys(r *request) (any, error) {
 
 	add := func(c *keyring.Credential) {
 		list.Keys = append(list.Keys, apitypes.Key{
-			ID: c.ID, Principal: c.Owner.Who.ARN, Disabled: c.Disabled, Expires: wallStamp(c.EffectiveExpiry()), LastUsed: wallStamp(lastUses[c.ID]),
+			ID:        c.ID,
+			Principal: c.Owner.Who.ARN,
+			Disabled:  c.Disabled,
+			Expires:   wallStamp(c.EffectiveExpiry()),
+			LastUsed:  wallStamp(lastUses[c.ID]),
 		})
 	}
 

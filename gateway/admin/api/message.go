@@ -22,9 +22,16 @@ func getMessage(r *request) (any, error) {
 	known := knownReceives(r, g, m)
 	expires := m.Sent.Add(g.Retention)
 	d := apitypes.MessageDetail{
-		Message: rowOf(m), MaxReceiveCount: receiveLimit(r, g),
-		Sender: m.Sender, DedupID: m.Dedup, TraceHeader: m.Trace, FirstReceivedAt: wallStamp(m.FirstReceived), LastReceivedAt: stamp(m.LastReceived),
-		ExpiresAt: stamp(expires), Events: timeline(m, senderName(r, g, m.Sender), known, expires), Can: r.permissions(g.Queue),
+		Message:         rowOf(m),
+		MaxReceiveCount: receiveLimit(r, g),
+		Sender:          m.Sender,
+		DedupID:         m.Dedup,
+		TraceHeader:     m.Trace,
+		FirstReceivedAt: wallStamp(m.FirstReceived),
+		LastReceivedAt:  stamp(m.LastReceived),
+		ExpiresAt:       stamp(expires),
+		Events:          timeline(m, senderName(r, g, m.Sender), known, expires),
+		Can:             r.permissions(g.Queue),
 	}
 	d.Start, d.FirstBytes = previewLarge(r, g, m)
 	d.Content = contentOf(m)
@@ -124,7 +131,12 @@ func whyNotDelivered(r *request, g engine.Grant, m *engine.Peeked, holder string
 		return apitypes.DeliveryStatus{}, err
 	}
 
-	q := diagnose.Queue{FIFO: g.Kind == engine.FIFO, Paused: g.Paused, InFlightLimit: e.InFlightLimit(), LastReceive: r.api.options.Calls.LastReceive(g.ID)}
+	q := diagnose.Queue{
+		FIFO:          g.Kind == engine.FIFO,
+		Paused:        g.Paused,
+		InFlightLimit: e.InFlightLimit(),
+		LastReceive:   r.api.options.Calls.LastReceive(g.ID),
+	}
 	q.ClockAhead = r.skew().Ahead
 	if s := view.Find(g.Name); s != nil {
 		q.Consumers = r.api.options.Monitor.ConsumerStates(s)
@@ -136,9 +148,20 @@ func whyNotDelivered(r *request, g engine.Grant, m *engine.Peeked, holder string
 	}
 
 	facts := diagnose.Message{
-		Failed: m.LastError != "" && m.Source.Name == "", InFlight: m.State == engine.StateInFlight, Delayed: m.State == engine.StateDelayed, Until: m.Until,
-		Holder: holder, Received: m.LastReceived, Receives: m.ReceivesHere, MaxReceives: maxReceives, Group: m.Group,
-		Blocked: status.WaitsFor != 0, Noisy: status.Noisy, Late: status.Late, Ahead: int64(status.Ahead), AndMore: status.More,
+		Failed:      m.LastError != "" && m.Source.Name == "",
+		InFlight:    m.State == engine.StateInFlight,
+		Delayed:     m.State == engine.StateDelayed,
+		Until:       m.Until,
+		Holder:      holder,
+		Received:    m.LastReceived,
+		Receives:    m.ReceivesHere,
+		MaxReceives: maxReceives,
+		Group:       m.Group,
+		Blocked:     status.WaitsFor != 0,
+		Noisy:       status.Noisy,
+		Late:        status.Late,
+		Ahead:       int64(status.Ahead),
+		AndMore:     status.More,
 	}
 	if m.ReadError != nil {
 		facts.Unreadable = m.ReadError.Error()

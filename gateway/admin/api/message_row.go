@@ -22,9 +22,18 @@ var stateNames = []string{engine.StateVisible: "visible", engine.StateInFlight: 
 // rowOf converts a message to a list row, which has a preview instead of the body and attributes.
 func rowOf(m *engine.Peeked) apitypes.Message {
 	row := apitypes.Message{
-		Sequence: formatSequence(m.Sequence), MessageID: m.ID.String(), State: stateNames[m.State], SentAt: wallStamp(m.SentTimestamp), VisibleAt: stamp(m.Until),
-		ReceiveCount: m.Receives, Size: m.Bytes, GroupID: m.Group, DeadLetterSourceName: m.Source.Name, Fields: m.Fields, LargeBody: largeBodyOf(m.Large),
-		LastError: m.LastError,
+		Sequence:             formatSequence(m.Sequence),
+		MessageID:            m.ID.String(),
+		State:                stateNames[m.State],
+		SentAt:               wallStamp(m.SentTimestamp),
+		VisibleAt:            stamp(m.Until),
+		ReceiveCount:         m.Receives,
+		Size:                 m.Bytes,
+		GroupID:              m.Group,
+		DeadLetterSourceName: m.Source.Name,
+		Fields:               m.Fields,
+		LargeBody:            largeBodyOf(m.Large),
+		LastError:            m.LastError,
 		// A copy, or each row would keep its whole body in memory.
 		Start: strings.Clone(strings.ToValidUTF8(m.Body[:min(len(m.Body), previewBytes)], "")),
 	}

@@ -205,5 +205,10 @@ func switchTopic(r *request) (any, error) {
 		r.markUnchanged()
 	}
 	done, err := r.api.options.Account.SwitchTopic(r.ctx, r.who, r.topic(), upstream.SwitchParams(in))
-	return apitypes.TopicSwitched{Topic: r.topic().Name, Stage: in.To, Findings: append([]upstream.Finding{}, done.Findings...), Removed: done.Removed}, err
+	return apitypes.TopicSwitched{
+		Topic:    r.topic().Name,
+		Stage:    in.To,
+		Findings: append([]upstream.Finding{}, done.Findings...),
+		Removed:  done.Removed,
+	}, err
 }

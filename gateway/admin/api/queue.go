@@ -15,11 +15,24 @@ import (
 // detail returns the full API representation of a queue.
 func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 	d := &apitypes.QueueDetail{
-		Queue: s.row(q), Settings: settingsOf(q.Queue), ExtendedLimits: extendedLimitsOf(q.Queue), Tags: map[string]string{},
-		URL: s.caller().QueueURL(q.Queue.Name), ARN: compat.QueueARN(q.Queue.Name), CreatedAt: wallStamp(q.Queue.CreatedTimestamp()), Bytes: q.Bytes,
-		LastSend: stamp(q.LastSend), LastReceive: stamp(q.LastReceive), FirstExpires: stamp(q.FirstExpires()),
-		Sources: s.sources(q), Topics: s.feeds(q), ArrivedHour: q.ArrivedLastHour, Callers: []apitypes.Caller{}, Can: s.permissions(q.Queue),
-		Partitions: q.Queue.Partitions(), FailingCalls: s.failingCallsTo(q.Queue.Name),
+		Queue:          s.row(q),
+		Settings:       settingsOf(q.Queue),
+		ExtendedLimits: extendedLimitsOf(q.Queue),
+		Tags:           map[string]string{},
+		URL:            s.caller().QueueURL(q.Queue.Name),
+		ARN:            compat.QueueARN(q.Queue.Name),
+		CreatedAt:      wallStamp(q.Queue.CreatedTimestamp()),
+		Bytes:          q.Bytes,
+		LastSend:       stamp(q.LastSend),
+		LastReceive:    stamp(q.LastReceive),
+		FirstExpires:   stamp(q.FirstExpires()),
+		Sources:        s.sources(q),
+		Topics:         s.feeds(q),
+		ArrivedHour:    q.ArrivedLastHour,
+		Callers:        []apitypes.Caller{},
+		Can:            s.permissions(q.Queue),
+		Partitions:     q.Queue.Partitions(),
+		FailingCalls:   s.failingCallsTo(q.Queue.Name),
 	}
 	if on, unusable := s.api.engine.Encrypts(q.Queue); on || unusable != nil {
 		d.EncryptedBy = q.Queue.EncryptionKey()
@@ -44,8 +57,15 @@ func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 
 	for _, c := range s.api.options.Calls.Callers(q.Queue.ID) {
 		d.Callers = append(d.Callers, apitypes.Caller{
-			Name: c.Name, Address: c.Address, Client: c.Client, Sends: c.Minute.Sends, Receives: c.Minute.Receives, Deletes: c.Minute.Deletes,
-			Last: stamp(c.Last), LastSend: stamp(c.LastSend), LastReceive: stamp(c.LastReceive),
+			Name:        c.Name,
+			Address:     c.Address,
+			Client:      c.Client,
+			Sends:       c.Minute.Sends,
+			Receives:    c.Minute.Receives,
+			Deletes:     c.Minute.Deletes,
+			Last:        stamp(c.Last),
+			LastSend:    stamp(c.LastSend),
+			LastReceive: stamp(c.LastReceive),
 		})
 	}
 	for _, c := range q.Consumers {

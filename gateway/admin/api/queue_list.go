@@ -37,8 +37,16 @@ func (s *callerView) summary() apitypes.Summary {
 	}
 
 	return apitypes.Summary{
-		All: n[0], Main: n[1], NeedAttention: n[2], FIFO: n[3], Paused: n[4], Idle: n[5], DeadLetters: dead,
-		Topics: len(s.topics()), TopicsNeedAttention: len(s.topicsWithNotices()), AlarmsFiring: firingAlarms(s),
+		All:                 n[0],
+		Main:                n[1],
+		NeedAttention:       n[2],
+		FIFO:                n[3],
+		Paused:              n[4],
+		Idle:                n[5],
+		DeadLetters:         dead,
+		Topics:              len(s.topics()),
+		TopicsNeedAttention: len(s.topicsWithNotices()),
+		AlarmsFiring:        firingAlarms(s),
 	}
 }
 
@@ -82,8 +90,17 @@ func listQueues(r *request) (any, error) {
 		return nil, err
 	}
 	return apitypes.QueueList{
-		Queues: c.Queues, Total: *c.Total, Next: c.Next, Summary: c.Summary, ServerNotice: c.ServerNotice, Rev: c.Rev, Now: c.Now, Can: c.Can,
-		FailingCalls: c.FailingCalls, TopicNotices: c.TopicNotices, Incidents: c.Incidents,
+		Queues:       c.Queues,
+		Total:        *c.Total,
+		Next:         c.Next,
+		Summary:      c.Summary,
+		ServerNotice: c.ServerNotice,
+		Rev:          c.Rev,
+		Now:          c.Now,
+		Can:          c.Can,
+		FailingCalls: c.FailingCalls,
+		TopicNotices: c.TopicNotices,
+		Incidents:    c.Incidents,
 	}, nil
 }
 

@@ -12,13 +12,32 @@ import (
 
 func (s *callerView) row(q *monitor.Queue) apitypes.Queue {
 	return apitypes.Queue{
-		Name: q.Queue.Name.Name, Type: wire.Type(q.Queue), Paused: q.Queue.Paused, IsDeadLetterQueue: len(q.Sources) > 0,
-		Visible: q.Counts.Visible, Delayed: q.Counts.Delayed, InFlight: q.Counts.InFlight, Oldest: stamp(q.WaitsSince(s.view.Now)),
-		Sent: q.Minute.Sent, Received: q.Minute.Received, Deleted: q.Minute.Deleted, Returned: q.Minute.Returned, DeadLettered: q.Minute.Dead,
-		DeadLetteredHour: q.DeadLetteredLastHour, History: apitypes.History{Visible: s.series(q, monitor.Visible)}, DeadLetters: s.target(q), Notice: s.noticeWithLink(q, q.Worst()),
+		Name:              q.Queue.Name.Name,
+		Type:              wire.Type(q.Queue),
+		Paused:            q.Queue.Paused,
+		IsDeadLetterQueue: len(q.Sources) > 0,
+		Visible:           q.Counts.Visible,
+		Delayed:           q.Counts.Delayed,
+		InFlight:          q.Counts.InFlight,
+		Oldest:            stamp(q.WaitsSince(s.view.Now)),
+		Sent:              q.Minute.Sent,
+		Received:          q.Minute.Received,
+		Deleted:           q.Minute.Deleted,
+		Returned:          q.Minute.Returned,
+		DeadLettered:      q.Minute.Dead,
+		DeadLetteredHour:  q.DeadLetteredLastHour,
+		History:           apitypes.History{Visible: s.series(q, monitor.Visible)},
+		DeadLetters:       s.target(q),
+		Notice:            s.noticeWithLink(q, q.Worst()),
 		DeduplicatedTotal: q.Lifetime.Deduplicated,
-		Problems:          s.problemsOf(q), Stage: q.Stage(),
-		Trend: apitypes.Trend{State: q.Trend.State, Text: q.Trend.String(), Growth: q.Trend.Growth, EmptyIn: int64(q.Trend.EmptyIn / time.Second)},
+		Problems:          s.problemsOf(q),
+		Stage:             q.Stage(),
+		Trend: apitypes.Trend{
+			State:   q.Trend.State,
+			Text:    q.Trend.String(),
+			Growth:  q.Trend.Growth,
+			EmptyIn: int64(q.Trend.EmptyIn / time.Second),
+		},
 	}
 }
 

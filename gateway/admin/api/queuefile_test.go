@@ -16,8 +16,11 @@ import (
 
 func withFiles(o *api.Options) {
 	o.Files = &reconcile.Service{
-		Engine: o.Engine, Subscriptions: o.Subscriptions, Topics: topic.New(o.Engine, topic.Options{Consumers: o.Consumers}),
-		Alarms: o.Alarms, Functions: func() []eventsource.Function { return nil },
+		Engine:        o.Engine,
+		Subscriptions: o.Subscriptions,
+		Topics:        topic.New(o.Engine, topic.Options{Consumers: o.Consumers}),
+		Alarms:        o.Alarms,
+		Functions:     func() []eventsource.Function { return nil },
 	}
 }
 

@@ -61,9 +61,16 @@ func receiveMessage(r *request) (any, error) {
 
 func receivedOf(d *engine.Delivery) apitypes.ReceivedMessage {
 	row := apitypes.Message{
-		Sequence: formatSequence(d.Sequence), MessageID: d.ID.String(), State: stateNames[engine.StateInFlight], SentAt: wallStamp(d.Sent), VisibleAt: stamp(d.Deadline),
-		ReceiveCount: d.Receives, Size: d.Size(), GroupID: d.Group, DeadLetterSourceName: d.Source.Name,
-		Content: wire.ContentOf(&d.Message, wire.BodyState{Binary: d.Binary, Partial: d.Pointer != nil}),
+		Sequence:             formatSequence(d.Sequence),
+		MessageID:            d.ID.String(),
+		State:                stateNames[engine.StateInFlight],
+		SentAt:               wallStamp(d.Sent),
+		VisibleAt:            stamp(d.Deadline),
+		ReceiveCount:         d.Receives,
+		Size:                 d.Size(),
+		GroupID:              d.Group,
+		DeadLetterSourceName: d.Source.Name,
+		Content:              wire.ContentOf(&d.Message, wire.BodyState{Binary: d.Binary, Partial: d.Pointer != nil}),
 	}
 	if p := d.Pointer; p != nil {
 		row.Size += int(p.Size) - len(d.Body)

@@ -145,10 +145,23 @@ func callMentions(c *requestlog.Call, text string) bool {
 func callRowOf(c *requestlog.Call, places func(string, bool) []engine.Namespace) apitypes.Call {
 	space := cmp.Or(c.Queue.Namespace, c.Who.Namespace)
 	row := apitypes.Call{
-		ID: strconv.FormatUint(c.ID, 10), At: stamp(c.At), Action: c.Action, Queue: c.Queue.Name, Topic: c.Topic, Region: space.Region, Account: space.Account,
-		Status: c.Status, Text: c.Summary(), Hint: c.Advice(places), Messages: c.Messages,
-		MS: milliseconds(c.Took), Waited: float64(c.Waited.Milliseconds()) / 1000,
-		Caller: c.Who.Name, Address: c.Who.Address, Client: c.Who.Client, Injected: c.Injected.String(),
+		ID:       strconv.FormatUint(c.ID, 10),
+		At:       stamp(c.At),
+		Action:   c.Action,
+		Queue:    c.Queue.Name,
+		Topic:    c.Topic,
+		Region:   space.Region,
+		Account:  space.Account,
+		Status:   c.Status,
+		Text:     c.Summary(),
+		Hint:     c.Advice(places),
+		Messages: c.Messages,
+		MS:       milliseconds(c.Took),
+		Waited:   float64(c.Waited.Milliseconds()) / 1000,
+		Caller:   c.Who.Name,
+		Address:  c.Who.Address,
+		Client:   c.Who.Client,
+		Injected: c.Injected.String(),
 	}
 
 	if c.Failed() {

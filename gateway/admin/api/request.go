@@ -53,7 +53,14 @@ func (r *request) run() (any, error) {
 
 	r.vars = vars
 	r.operation = to.id
-	r.exchange.Entry = gateway.Entry{Action: to.id, Protocol: "admin", Queue: r, Topic: vars["topic"], Changes: r.changes(), Unlogged: !r.changes()}
+	r.exchange.Entry = gateway.Entry{
+		Action:   to.id,
+		Protocol: "admin",
+		Queue:    r,
+		Topic:    vars["topic"],
+		Changes:  r.changes(),
+		Unlogged: !r.changes(),
+	}
 
 	var badQuery error
 	r.query, badQuery = to.params.Parse(r.exchange.Request.URL.RawQuery)

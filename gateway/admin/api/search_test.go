@@ -35,7 +35,11 @@ func TestMessagesAreListedAndFound(t *testing.T) {
 	first := e.get(path+"limit=2").wantFields("messages.*.start", `[one {"n":2}]`, "messages.*.state", "[in_flight visible]", "scanned", 2, "of", 3)
 	e.get(path+"limit=1&after="+first.at("next")).wantFields("messages.0.start", "x"+strings.Repeat("ä", 511), "messages.0.size", 1207, "next", nil)
 	for query, want := range map[string]int{
-		"order=newest&limit=1": 2, "find=NEEDLE": 2, "state=in_flight": 0, "where=n%3D2": 1, "find=" + sent[1].ID.String(): 1,
+		"order=newest&limit=1":        2,
+		"find=NEEDLE":                 2,
+		"state=in_flight":             0,
+		"where=n%3D2":                 1,
+		"find=" + sent[1].ID.String(): 1,
 	} {
 		e.get(path+query).wantFields("messages.*.sequence", []uint64{sent[want].Sequence})
 	}

@@ -14,9 +14,19 @@ func getServer(r *request) (any, error) {
 	}
 
 	out := apitypes.Server{
-		Version: r.api.options.Version, Now: stamp(s.view.Now), Endpoint: r.api.options.Endpoint(r.exchange.Host()), Region: r.space.Region, Account: r.space.Account,
-		Namespaces: s.namespaces(), Keys: r.api.engine.HasAuthorizer(), Can: r.permissions(), ServerNotice: s.serverNotice(),
-		OtherNodes: r.otherNodes(), TestBench: r.api.options.HasBench, Recent: r.api.options.Recent != nil, Attached: r.api.engine.IsAttached(r.space),
+		Version:      r.api.options.Version,
+		Now:          stamp(s.view.Now),
+		Endpoint:     r.api.options.Endpoint(r.exchange.Host()),
+		Region:       r.space.Region,
+		Account:      r.space.Account,
+		Namespaces:   s.namespaces(),
+		Keys:         r.api.engine.HasAuthorizer(),
+		Can:          r.permissions(),
+		ServerNotice: s.serverNotice(),
+		OtherNodes:   r.otherNodes(),
+		TestBench:    r.api.options.HasBench,
+		Recent:       r.api.options.Recent != nil,
+		Attached:     r.api.engine.IsAttached(r.space),
 	}
 	out.Migrating = out.Attached || s.hasUpstreams()
 	if id := r.exchange.Caller.Identity(); id != nil {

@@ -30,9 +30,12 @@ func TestStoreNoticeIsOnEveryPage(t *testing.T) {
 func TestDatabaseNotices(t *testing.T) {
 	t.Parallel()
 	status := engine.StoreStatus{Nodes: map[string]int{"1": 2}, VacuumBlocker: &engine.VacuumBlocker{Kind: "transaction", Who: "process 7", Remedy: "End it"}}
-	e := setup{keys: true, api: func(o *api.Options) {
-		o.Status = func() monitor.ServerStatus { return monitor.ServerStatus{Store: status} }
-	}}.start(t)
+	e := setup{
+		keys: true,
+		api: func(o *api.Options) {
+			o.Status = func() monitor.ServerStatus { return monitor.ServerStatus{Store: status} }
+		},
+	}.start(t)
 	operator := e.as("sqs:*", "queue:Operate")
 	user := e.as("sqs:*")
 

@@ -43,7 +43,13 @@ func tailMessages(r *request) (any, error) {
 	}
 
 	// An interrupted wait returns no messages and the same cursor.
-	page := apitypes.TailPage{Messages: make([]apitypes.TailMessage, len(res.Messages)), Missed: res.Missed, Gap: res.Gap, Next: cmp.Or(res.Next, p.After), Can: r.permissions(g.Queue)}
+	page := apitypes.TailPage{
+		Messages: make([]apitypes.TailMessage, len(res.Messages)),
+		Missed:   res.Missed,
+		Gap:      res.Gap,
+		Next:     cmp.Or(res.Next, p.After),
+		Can:      r.permissions(g.Queue),
+	}
 	page.OtherNodes = r.otherNodes()
 	for i := range res.Messages {
 		m := &res.Messages[i]

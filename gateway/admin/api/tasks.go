@@ -19,9 +19,19 @@ var (
 
 func (a *API) taskOf(t *triage.Task) apitypes.Task {
 	out := apitypes.Task{
-		ID: t.ID, Kind: taskKinds[t.Kind], Source: t.Queue.Name, Destination: t.To.Name, Moved: t.Moved, ToMove: t.Expected, MaxMessagesPerSecond: t.Rate,
-		Left:   int64(math.Ceil(t.TimeLeft(a.engine.Clock().Now()).Seconds())),
-		Status: taskStatuses[t.State], StartedAt: stamp(t.Started), Text: t.Failure, Outcome: t.Outcome, LeftOut: leftOutOf(t.LeftOut),
+		ID:                   t.ID,
+		Kind:                 taskKinds[t.Kind],
+		Source:               t.Queue.Name,
+		Destination:          t.To.Name,
+		Moved:                t.Moved,
+		ToMove:               t.Expected,
+		MaxMessagesPerSecond: t.Rate,
+		Left:                 int64(math.Ceil(t.TimeLeft(a.engine.Clock().Now()).Seconds())),
+		Status:               taskStatuses[t.State],
+		StartedAt:            stamp(t.Started),
+		Text:                 t.Failure,
+		Outcome:              t.Outcome,
+		LeftOut:              leftOutOf(t.LeftOut),
 	}
 
 	for _, target := range t.Targets {

@@ -60,16 +60,27 @@ func (r *request) callSNS(op protocol.Operation, input any) (created bool, _ err
 
 func (s *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
 	d := &apitypes.TopicDetail{
-		Topic: s.topicRow(t), ARN: t.ARN, CreatedAt: wallStamp(t.Created), MaxMessageBytes: t.MaxMessageBytes,
+		Topic:             s.topicRow(t),
+		ARN:               t.ARN,
+		CreatedAt:         wallStamp(t.Created),
+		MaxMessageBytes:   t.MaxMessageBytes,
 		ContentBasedDedup: t.Attributes[topic.ContentBasedDeduplication] == "true",
-		Subscriptions:     []apitypes.TopicSubscription{}, OtherNodes: s.otherNodes(), Can: s.topicPermissions(t.Topic),
-		Attributes: t.Attributes, Tags: s.topicTags(t.Topic),
+		Subscriptions:     []apitypes.TopicSubscription{},
+		OtherNodes:        s.otherNodes(),
+		Can:               s.topicPermissions(t.Topic),
+		Attributes:        t.Attributes,
+		Tags:              s.topicTags(t.Topic),
 	}
 
 	for _, sub := range worstFirst(t) {
 		one := apitypes.TopicSubscription{
-			Subscriber: subscriberWithNotice(sub), ARN: sub.ARN, Endpoint: s.endpointOf(sub.Subscription), Expires: stamp(sub.Expires),
-			Counts: apitypes.CopyCounts(sub.Counts), Waiting: sub.Waiting, DeliveryPolicy: sub.Attributes[topic.DeliveryPolicy],
+			Subscriber:     subscriberWithNotice(sub),
+			ARN:            sub.ARN,
+			Endpoint:       s.endpointOf(sub.Subscription),
+			Expires:        stamp(sub.Expires),
+			Counts:         apitypes.CopyCounts(sub.Counts),
+			Waiting:        sub.Waiting,
+			DeliveryPolicy: sub.Attributes[topic.DeliveryPolicy],
 		}
 		if one.HasFilter {
 			one.Filter = sub.Attributes[topic.FilterPolicy]

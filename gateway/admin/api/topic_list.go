@@ -114,10 +114,17 @@ func (s *callerView) topicsLike(text string) (found []*monitor.Topic) {
 
 func (s *callerView) topicRow(t *monitor.Topic) apitypes.Topic {
 	row := apitypes.Topic{
-		Name: t.Name.Name, Type: "standard", Published: t.PublishedMinute, PublishedTotal: t.Stats.Totals.Sent, LastPublish: stamp(t.Stats.LastSend),
+		Name:              t.Name.Name,
+		Type:              "standard",
+		Published:         t.PublishedMinute,
+		PublishedTotal:    t.Stats.Totals.Sent,
+		LastPublish:       stamp(t.Stats.LastSend),
 		DeduplicatedTotal: t.Stats.Lifetime.Deduplicated,
-		History:           make([]int64, engine.KeptMinutes), SubscriptionCount: len(t.Subscriptions), NeedAttention: t.SubscriptionsWithNotices,
-		Subscribers: []apitypes.Subscriber{}, Notice: topicNotice(t.Name, t.Worst()),
+		History:           make([]int64, engine.KeptMinutes),
+		SubscriptionCount: len(t.Subscriptions),
+		NeedAttention:     t.SubscriptionsWithNotices,
+		Subscribers:       []apitypes.Subscriber{},
+		Notice:            topicNotice(t.Name, t.Worst()),
 	}
 	if t.Name.FIFO() {
 		row.Type = "fifo"
@@ -168,9 +175,15 @@ func subscriberName(sub *topic.Subscription) string {
 
 func subscriberOf(sub *topic.Subscription) apitypes.Subscriber {
 	return apitypes.Subscriber{
-		ID: sub.ID, Protocol: sub.Protocol, Name: subscriberName(sub), In: namespaceParam(sub.Queue.Namespace, sub.Topic.Namespace),
-		State: sub.State, Raw: sub.Raw, HasFilter: sub.HasFilter(),
-		DeadLetterQueue: sub.DeadLetterQueue.Name, DeadLetterIn: namespaceParam(sub.DeadLetterQueue.Namespace, sub.Topic.Namespace),
+		ID:              sub.ID,
+		Protocol:        sub.Protocol,
+		Name:            subscriberName(sub),
+		In:              namespaceParam(sub.Queue.Namespace, sub.Topic.Namespace),
+		State:           sub.State,
+		Raw:             sub.Raw,
+		HasFilter:       sub.HasFilter(),
+		DeadLetterQueue: sub.DeadLetterQueue.Name,
+		DeadLetterIn:    namespaceParam(sub.DeadLetterQueue.Namespace, sub.Topic.Namespace),
 	}
 }
 
@@ -196,8 +209,10 @@ func (s *callerView) feeds(q *monitor.Queue) (feeds []apitypes.Feed) {
 	for _, f := range s.view.Feeds(q.Queue.Name) {
 		if len(feeds) < maxNestedItems && s.seesTopic(f.Topic.Topic) {
 			feeds = append(feeds, apitypes.Feed{
-				Topic: f.Topic.Name.Name, In: namespaceParam(f.Topic.Name.Namespace, q.Queue.Name.Namespace),
-				DeadLetters: f.DeadLetters, Subscription: subscriberWithNotice(f.Subscription),
+				Topic:        f.Topic.Name.Name,
+				In:           namespaceParam(f.Topic.Name.Namespace, q.Queue.Name.Namespace),
+				DeadLetters:  f.DeadLetters,
+				Subscription: subscriberWithNotice(f.Subscription),
 			})
 		}
 	}
@@ -216,10 +231,14 @@ func (r *request) topicPermissions(topics ...*topic.Topic) apitypes.TopicPermiss
 	}
 
 	c := apitypes.TopicPermissions{
-		Bodies: may(engine.ActionPeek, "queue:Peek"), Publish: may(engine.ActionSend, "sns:Publish"), Create: may(engine.ActionCreate, "sns:CreateTopic"),
-		Subscribe: may(engine.ActionSubscribe, "sns:Subscribe"), Unsubscribe: may(engine.ActionUnsubscribe, "sns:Unsubscribe"),
-		Configure: may(engine.ActionConfigure, "sns:SetTopicAttributes"), Delete: may(engine.ActionDelete, "sns:DeleteTopic"),
-		Pause: may(engine.ActionPause, "queue:Pause"),
+		Bodies:      may(engine.ActionPeek, "queue:Peek"),
+		Publish:     may(engine.ActionSend, "sns:Publish"),
+		Create:      may(engine.ActionCreate, "sns:CreateTopic"),
+		Subscribe:   may(engine.ActionSubscribe, "sns:Subscribe"),
+		Unsubscribe: may(engine.ActionUnsubscribe, "sns:Unsubscribe"),
+		Configure:   may(engine.ActionConfigure, "sns:SetTopicAttributes"),
+		Delete:      may(engine.ActionDelete, "sns:DeleteTopic"),
+		Pause:       may(engine.ActionPause, "queue:Pause"),
 	}
 	c.Hint = r.hintFor(missing)
 	return c

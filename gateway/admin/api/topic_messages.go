@@ -29,8 +29,12 @@ func (r *request) topicMessage(t *topic.Topic, in apitypes.TopicMessage) (topic.
 	}
 
 	m, err := topics.ReadMessage(r.topicCaller(), t, &sns.PublishInput{
-		Message: &body, Subject: in.Subject, MessageStructure: in.Structure, MessageAttributes: attributes,
-		MessageGroupID: in.GroupID, MessageDeduplicationID: in.DedupID,
+		Message:                &body,
+		Subject:                in.Subject,
+		MessageStructure:       in.Structure,
+		MessageAttributes:      attributes,
+		MessageGroupID:         in.GroupID,
+		MessageDeduplicationID: in.DedupID,
 	})
 	m.Trace = cmp.Or(in.TraceHeader, m.Trace)
 	return m, err
@@ -109,8 +113,9 @@ func listRecentMessages(r *request) (any, error) {
 	out := apitypes.RecentMessages{Messages: []apitypes.RecentMessage{}, OtherNodes: r.otherNodes()}
 	for _, m := range recent[:min(len(recent), limit)] {
 		out.Messages = append(out.Messages, apitypes.RecentMessage{
-			Published: r.publishedOf(g.Name, m), Message: topicMessageOf(m.Message),
-			Decoding: r.decodingOf(&engine.Peeked{Message: engine.Message{Body: m.Body}}, true),
+			Published: r.publishedOf(g.Name, m),
+			Message:   topicMessageOf(m.Message),
+			Decoding:  r.decodingOf(&engine.Peeked{Message: engine.Message{Body: m.Body}}, true),
 		})
 	}
 	return out, nil
@@ -120,7 +125,12 @@ func (r *request) publishedOf(to topic.Name, m topic.Recent) apitypes.Published 
 	if m.Forwarded {
 		return apitypes.Published{MessageID: m.ID.String(), At: stamp(m.At), Forwarded: true}
 	}
-	out := apitypes.Published{MessageID: m.ID.String(), Deduplicated: m.Duplicate, At: stamp(m.At), Outcomes: r.topicOutcomesOf(m.Outcomes)}
+	out := apitypes.Published{
+		MessageID:    m.ID.String(),
+		Deduplicated: m.Duplicate,
+		At:           stamp(m.At),
+		Outcomes:     r.topicOutcomesOf(m.Outcomes),
+	}
 	if to.FIFO() {
 		out.Sequence = topic.SequenceNumber(m.Sequence)
 	}

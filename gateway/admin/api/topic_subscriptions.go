@@ -36,7 +36,10 @@ func subscribeQueue(r *request) (any, error) {
 
 	r.status = http.StatusCreated
 	_, err = r.callSNS(sns.Subscribe, &sns.SubscribeInput{
-		TopicARN: new(r.topic().ARN()), Protocol: new(string(protocol)), Endpoint: &endpoint, Attributes: attributes,
+		TopicARN:   new(r.topic().ARN()),
+		Protocol:   new(string(protocol)),
+		Endpoint:   &endpoint,
+		Attributes: attributes,
 	})
 	if err != nil {
 		return nil, err
@@ -76,8 +79,10 @@ func queueARN(r *request, nameOrARN string) string {
 func subscriptionAttributes(r *request, in apitypes.TopicSubscriptionSettings) map[string]string {
 	attributes := map[string]string{}
 	texts := map[string]*string{
-		topic.FilterPolicy: in.Filter, topic.FilterPolicyScope: in.FilterScope,
-		topic.DeliveryPolicy: in.DeliveryPolicy, topic.RedrivePolicy: in.DeadLetterQueue,
+		topic.FilterPolicy:      in.Filter,
+		topic.FilterPolicyScope: in.FilterScope,
+		topic.DeliveryPolicy:    in.DeliveryPolicy,
+		topic.RedrivePolicy:     in.DeadLetterQueue,
 	}
 	for name, text := range texts {
 		if text != nil {

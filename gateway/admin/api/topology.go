@@ -107,9 +107,19 @@ func (s *callerView) wire(q *monitor.Queue) apitypes.TopologyQueue {
 	}
 
 	return apitypes.TopologyQueue{
-		Name: q.Queue.Name.Name, Paused: q.Queue.Paused, Visible: q.Counts.Visible,
-		Sent: q.Minute.Sent, Received: q.Minute.Received, DeadLettered: q.Minute.Dead, DeadLetteredHour: q.DeadLetteredLastHour, LastReceive: stamp(q.LastReceive),
-		Senders: busiestFirst(sends), Consumers: busiestFirst(receives), Topics: s.feeds(q), Target: s.target(q), Problems: s.problemsOf(q),
+		Name:             q.Queue.Name.Name,
+		Paused:           q.Queue.Paused,
+		Visible:          q.Counts.Visible,
+		Sent:             q.Minute.Sent,
+		Received:         q.Minute.Received,
+		DeadLettered:     q.Minute.Dead,
+		DeadLetteredHour: q.DeadLetteredLastHour,
+		LastReceive:      stamp(q.LastReceive),
+		Senders:          busiestFirst(sends),
+		Consumers:        busiestFirst(receives),
+		Topics:           s.feeds(q),
+		Target:           s.target(q),
+		Problems:         s.problemsOf(q),
 	}
 }
 

@@ -10,9 +10,14 @@ import (
 
 // trafficActions maps the operations of producers and consumers to their actions.
 var trafficActions = map[string]engine.Action{
-	"sendMessages": engine.ActionSend, "sendBytes": engine.ActionSend, "publish": engine.ActionSend,
-	"receiveMessage": engine.ActionReceive, "acknowledge": engine.ActionAcknowledge,
-	"putWorker": engine.ActionReceive, "nextBatch": engine.ActionReceive, "answerBatch": engine.ActionReceive,
+	"sendMessages":   engine.ActionSend,
+	"sendBytes":      engine.ActionSend,
+	"publish":        engine.ActionSend,
+	"receiveMessage": engine.ActionReceive,
+	"acknowledge":    engine.ActionAcknowledge,
+	"putWorker":      engine.ActionReceive,
+	"nextBatch":      engine.ActionReceive,
+	"answerBatch":    engine.ActionReceive,
 }
 
 // TargetOf returns the operation of a producer's or consumer's request by account, and the queue or topic in its path,
@@ -22,10 +27,18 @@ func (a *API) TargetOf(x *gateway.Exchange, account string) (operation string, t
 	if notFound != nil || trafficActions[to.id] == "" {
 		return "", target
 	}
-	r := &request{api: a, exchange: x, space: engine.Namespace{Account: cmp.Or(account, a.options.Home.Account), Region: a.options.Home.Region}}
+	r := &request{
+		api:      a,
+		exchange: x,
+		space:    engine.Namespace{Account: cmp.Or(account, a.options.Home.Account), Region: a.options.Home.Region},
+	}
 	var err error
 	if r.query, err = to.params.Parse(x.Request.URL.RawQuery); err != nil || r.readNamespace() != nil {
 		return "", target
 	}
-	return to.id, requestlog.Target{Name: r.named(cmp.Or(vars["topic"], vars["name"])), IsTopic: vars["topic"] != "", Action: trafficActions[to.id]}
+	return to.id, requestlog.Target{
+		Name:    r.named(cmp.Or(vars["topic"], vars["name"])),
+		IsTopic: vars["topic"] != "",
+		Action:  trafficActions[to.id],
+	}
 }

@@ -15,8 +15,18 @@ import (
 // is still failing.
 func planOf(p *triage.Plan, of int64, can apitypes.Permissions, problemsOf func(engine.QueueName) []*apitypes.Notice) *apitypes.Plan {
 	out := &apitypes.Plan{
-		Matched: p.Matched(), Count: p.Count, Changed: p.Changed, Scanned: p.Scanned, Skipped: p.Skipped, Of: of, Targets: []apitypes.PlanTarget{},
-		Example: (*apitypes.Example)(p.Example), Ineffective: p.Ineffective, LeftOut: leftOutOf(p.LeftOut), Until: formatSequence(p.Until), Can: can,
+		Matched:     p.Matched(),
+		Count:       p.Count,
+		Changed:     p.Changed,
+		Scanned:     p.Scanned,
+		Skipped:     p.Skipped,
+		Of:          of,
+		Targets:     []apitypes.PlanTarget{},
+		Example:     (*apitypes.Example)(p.Example),
+		Ineffective: p.Ineffective,
+		LeftOut:     leftOutOf(p.LeftOut),
+		Until:       formatSequence(p.Until),
+		Can:         can,
 	}
 	for _, t := range p.Targets {
 		out.Targets = append(out.Targets, apitypes.PlanTarget{Queue: t.Queue.Name, Count: t.Count, Problems: problemsOf(t.Queue)})

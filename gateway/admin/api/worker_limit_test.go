@@ -19,14 +19,17 @@ import (
 const busyAccount = "111111111111"
 
 // withAccounts accepts tokens of the form ACCOUNT-USER, which allow every SQS action in the account.
-var withAccounts = setup{keys: true, tokens: func(token string) (*gateway.Identity, error) {
-	account, user, _ := strings.Cut(token, "-")
-	who, _ := policy.ParsePrincipal("arn:aws:iam::" + account + ":user/" + user)
-	p, err := policy.CompileIdentity(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"sqs:*","Resource":"*"}]}`)
-	id := &auth.Identity{Who: who}
-	id.Policies = append(id.Policies, p)
-	return &gateway.Identity{Account: account, ID: user, ARN: who.ARN, Principal: id}, err
-}}
+var withAccounts = setup{
+	keys: true,
+	tokens: func(token string) (*gateway.Identity, error) {
+		account, user, _ := strings.Cut(token, "-")
+		who, _ := policy.ParsePrincipal("arn:aws:iam::" + account + ":user/" + user)
+		p, err := policy.CompileIdentity(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"sqs:*","Resource":"*"}]}`)
+		id := &auth.Identity{Who: who}
+		id.Policies = append(id.Policies, p)
+		return &gateway.Identity{Account: account, ID: user, ARN: who.ARN, Principal: id}, err
+	},
+}
 
 func userOf(e *env, account, name string) *env {
 	user := *e

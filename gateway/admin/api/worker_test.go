@@ -115,7 +115,12 @@ func TestWorkerCanNeitherHaltAFunctionNorWriteToTheLog(t *testing.T) {
 	like := e.consumers.List()[0]
 	e.do("DELETE", "/api/workers/w", nil).wantStatus(200)
 	e.consumers.Put(consumer.Spec{
-		ID: "function/f", Kind: consumer.KindFunction, Name: "f", Queue: like.Queue, Settings: like.Settings, Target: consumer.NewWorkers(e.clock),
+		ID:       "function/f",
+		Kind:     consumer.KindFunction,
+		Name:     "f",
+		Queue:    like.Queue,
+		Settings: like.Settings,
+		Target:   consumer.NewWorkers(e.clock),
 	})
 	e.do("PUT", "/api/workers/w", `{"name":"f","format":"function"}`).wantStatus(200).wantFields("temporary", false)
 	batch := e.do("POST", "/api/workers/w/next?waitSeconds=25", nil).wantStatus(200).at("id")
@@ -141,7 +146,12 @@ func TestEventsOfTopicsNeedAnOperator(t *testing.T) {
 	operator := e.as("queue:Operate")
 	const joinTopics = `{"name":"f","format":"function","topics":true,"requestTimeoutSeconds":90}`
 	const joinF = `{"name":"f","format":"function"}`
-	event := consumer.Batch{ID: "b", Queue: &engine.Queue{Name: named("q")}, Verbatim: true, Messages: []engine.Delivery{{Handle: "hidden", Sequence: 1}}}
+	event := consumer.Batch{
+		ID:       "b",
+		Queue:    &engine.Queue{Name: named("q")},
+		Verbatim: true,
+		Messages: []engine.Delivery{{Handle: "hidden", Sequence: 1}},
+	}
 	deliver := func() <-chan consumer.Result {
 		result := make(chan consumer.Result, 1)
 		go func() {

@@ -67,8 +67,15 @@ type message struct {
 func Pack(b consumer.Batch) Batch {
 	q := b.Queue
 	out := Batch{
-		ID: b.ID, Queue: nameOf(q.Name), QueueID: uuid.UUID(q.ID), QueueSlug: q.Slug, FIFO: q.Kind == engine.FIFO,
-		TimeoutMS: b.Deadline.Sub(b.Sent).Milliseconds(), Visible: b.Backlog.Visible, Test: b.Test, Verbatim: b.Verbatim,
+		ID:        b.ID,
+		Queue:     nameOf(q.Name),
+		QueueID:   uuid.UUID(q.ID),
+		QueueSlug: q.Slug,
+		FIFO:      q.Kind == engine.FIFO,
+		TimeoutMS: b.Deadline.Sub(b.Sent).Milliseconds(),
+		Visible:   b.Backlog.Visible,
+		Test:      b.Test,
+		Verbatim:  b.Verbatim,
 	}
 	if q.Redrive != nil {
 		out.MaxReceiveCount = q.Redrive.MaxReceives
@@ -79,10 +86,23 @@ func Pack(b consumer.Batch) Batch {
 
 	for _, d := range b.Messages {
 		m := message{
-			Sequence: d.Sequence, MessageID: uuid.UUID(d.ID), ReceiptHandle: d.Handle, Body: []byte(d.Body), LargeBody: d.Pointer, Binary: d.Binary,
-			Sender: d.Sender, TraceHeader: d.Trace, GroupID: d.Group, DedupID: d.Dedup, Source: nameOf(d.Source),
-			SentAt: d.Sent.UTC(), FirstReceivedAt: d.FirstReceived.UTC(), VisibleAt: d.VisibleAt().UTC(), ReceiveCount: d.Receives,
-			Attributes: map[string][]byte{}, AttributeTypes: map[string]string{},
+			Sequence:        d.Sequence,
+			MessageID:       uuid.UUID(d.ID),
+			ReceiptHandle:   d.Handle,
+			Body:            []byte(d.Body),
+			LargeBody:       d.Pointer,
+			Binary:          d.Binary,
+			Sender:          d.Sender,
+			TraceHeader:     d.Trace,
+			GroupID:         d.Group,
+			DedupID:         d.Dedup,
+			Source:          nameOf(d.Source),
+			SentAt:          d.Sent.UTC(),
+			FirstReceivedAt: d.FirstReceived.UTC(),
+			VisibleAt:       d.VisibleAt().UTC(),
+			ReceiveCount:    d.Receives,
+			Attributes:      map[string][]byte{},
+			AttributeTypes:  map[string]string{},
 		}
 		if b.Verbatim {
 			m.ReceiptHandle = "" // no API takes the handle of a hidden queue
@@ -112,8 +132,12 @@ func (b Batch) WithEndpoint(endpoint string) Batch {
 // settings.
 func (b Batch) Unpack(now time.Time) consumer.Batch {
 	out := consumer.Batch{
-		ID: b.ID, Queue: &engine.Queue{ID: engine.QueueID(b.QueueID), Slug: b.QueueSlug, Name: b.Queue.full(), Kind: engine.Standard},
-		Sent: now, Deadline: now.Add(time.Duration(b.TimeoutMS) * time.Millisecond), Backlog: engine.Counts{Visible: b.Visible}, Test: b.Test,
+		ID:       b.ID,
+		Queue:    &engine.Queue{ID: engine.QueueID(b.QueueID), Slug: b.QueueSlug, Name: b.Queue.full(), Kind: engine.Standard},
+		Sent:     now,
+		Deadline: now.Add(time.Duration(b.TimeoutMS) * time.Millisecond),
+		Backlog:  engine.Counts{Visible: b.Visible},
+		Test:     b.Test,
 		Verbatim: b.Verbatim,
 	}
 	if b.FIFO {
@@ -125,9 +149,23 @@ func (b Batch) Unpack(now time.Time) consumer.Batch {
 
 	for _, m := range b.Messages {
 		d := engine.Delivery{
-			Message: engine.Message{ID: engine.MessageID(m.MessageID), Body: string(m.Body), Sender: m.Sender, Trace: m.TraceHeader, Group: m.GroupID, Dedup: m.DedupID},
-			Handle:  m.ReceiptHandle, Pointer: m.LargeBody, Binary: m.Binary, Sequence: m.Sequence, Source: m.Source.full(),
-			Sent: m.SentAt, FirstReceived: m.FirstReceivedAt, Deadline: m.VisibleAt, Receives: m.ReceiveCount,
+			Message: engine.Message{
+				ID:     engine.MessageID(m.MessageID),
+				Body:   string(m.Body),
+				Sender: m.Sender,
+				Trace:  m.TraceHeader,
+				Group:  m.GroupID,
+				Dedup:  m.DedupID,
+			},
+			Handle:        m.ReceiptHandle,
+			Pointer:       m.LargeBody,
+			Binary:        m.Binary,
+			Sequence:      m.Sequence,
+			Source:        m.Source.full(),
+			Sent:          m.SentAt,
+			FirstReceived: m.FirstReceivedAt,
+			Deadline:      m.VisibleAt,
+			Receives:      m.ReceiveCount,
 		}
 		for _, name := range slices.Sorted(maps.Keys(m.Attributes)) {
 			d.Attributes = append(d.Attributes, engine.Attribute{Name: name, Type: m.AttributeTypes[name], Value: m.Attributes[name]})

@@ -19,17 +19,26 @@ func batch(kind engine.Kind) consumer.Batch {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	home := engine.Namespace{Account: "1", Region: "r"}
 	b := consumer.Batch{
-		ID: "id", Queue: &engine.Queue{ID: engine.QueueID{9}, Slug: "que_x", Kind: kind, Name: engine.QueueName{Namespace: home, Name: "q"}},
-		Sent: now, Deadline: now.Add(time.Minute), Backlog: engine.Counts{Visible: 7, Oldest: now.Add(-time.Hour)}, Test: true,
+		ID:       "id",
+		Queue:    &engine.Queue{ID: engine.QueueID{9}, Slug: "que_x", Kind: kind, Name: engine.QueueName{Namespace: home, Name: "q"}},
+		Sent:     now,
+		Deadline: now.Add(time.Minute),
+		Backlog:  engine.Counts{Visible: 7, Oldest: now.Add(-time.Hour)},
+		Test:     true,
 	}
 	for i, group := range "aaab" {
 		m := storetest.FullMessage()
 		m.ID, m.Body, m.Group = engine.MessageID{byte(i)}, "<é>", string(group)
 		b.Messages = append(b.Messages, engine.Delivery{
-			Message: m,
-			Pointer: &engine.Pointer{Size: 7, SHA256: "ab", URL: "http://h/live/v1/body"},
-			Handle:  fmt.Sprint(i), Sequence: 1<<63 + 1, Receives: 2, Source: engine.QueueName{Namespace: home, Name: "from"},
-			Sent: now.Add(-time.Hour), FirstReceived: now.Add(-time.Second), Deadline: now.Add(time.Hour),
+			Message:       m,
+			Pointer:       &engine.Pointer{Size: 7, SHA256: "ab", URL: "http://h/live/v1/body"},
+			Handle:        fmt.Sprint(i),
+			Sequence:      1<<63 + 1,
+			Receives:      2,
+			Source:        engine.QueueName{Namespace: home, Name: "from"},
+			Sent:          now.Add(-time.Hour),
+			FirstReceived: now.Add(-time.Second),
+			Deadline:      now.Add(time.Hour),
 		})
 	}
 	return b
@@ -54,9 +63,18 @@ func TestWireFormatRoundTrips(t *testing.T) {
 		t.Errorf("the batch (-want +got):\n%s", diff)
 	}
 
-	want := consumer.Result{Kind: consumer.Throttled, Status: 429, Text: "t", RetryAfter: time.Minute, Outcomes: map[engine.MessageID]consumer.Outcome{
-		{0}: {Action: consumer.Retry}, {1}: {Action: consumer.Retry, Delay: new(time.Duration(0))}, {2}: {Action: consumer.Retry}, {3}: {Action: consumer.Ack},
-	}}
+	want := consumer.Result{
+		Kind:       consumer.Throttled,
+		Status:     429,
+		Text:       "t",
+		RetryAfter: time.Minute,
+		Outcomes: map[engine.MessageID]consumer.Outcome{
+			{0}: {Action: consumer.Retry},
+			{1}: {Action: consumer.Retry, Delay: new(time.Duration(0))},
+			{2}: {Action: consumer.Retry},
+			{3}: {Action: consumer.Ack},
+		},
+	}
 	got, err := roundTrip(t, relay.ResponseOf(b, want)).ToResult(b)
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Errorf("the result: %v (-want +got):\n%s", err, diff)

@@ -87,8 +87,16 @@ func TestConsoleNamesEachFault(t *testing.T) {
 	ack := func(q string) { e.ack(q, e.receive(q, 600)) }
 
 	for kind, provoke := range map[string]func(string){
-		"duplicate": send, "late": send, "partial_batch": send, "lost_response": send, "throttle": send, "unavailable": send,
-		"out_of_order": receive, "empty_poll": receive, "lost_delete": ack, "stale_handle": ack,
+		"duplicate":     send,
+		"late":          send,
+		"partial_batch": send,
+		"lost_response": send,
+		"throttle":      send,
+		"unavailable":   send,
+		"out_of_order":  receive,
+		"empty_poll":    receive,
+		"lost_delete":   ack,
+		"stale_handle":  ack,
 	} {
 		q := kind[1:] // a name that the search below does not find
 		e.fill(q, "a", "b")

@@ -71,7 +71,13 @@ func (b *Bench) history(r *request) (any, error) {
 
 	past := b.options.Recent.Read(q.ID, recent.Cursor{})
 	bytes := 0
-	out := historyResponse{Sent: past.Sent, Received: past.Received, Deleted: past.Deleted, Complete: past.Dropped == 0, Events: []historyEvent{}}
+	out := historyResponse{
+		Sent:     past.Sent,
+		Received: past.Received,
+		Deleted:  past.Deleted,
+		Complete: past.Dropped == 0,
+		Events:   []historyEvent{},
+	}
 	for _, e := range slices.Backward(past.InOrder()) {
 		if kind != "" && e.Kind != kind {
 			continue

@@ -57,6 +57,10 @@ func (b *Bench) newNamespace(r *request) (any, error) {
 	}
 	account := fmt.Sprint(1e11 + rand.Int64N(9e11))
 	return map[string]string{
-		"account": account, "region": b.options.Home.Region, "endpoint": b.options.Endpoint(r.exchange.Host()), "accessKeyId": account, "secretAccessKey": "test",
+		"account":         account,
+		"region":          b.options.Home.Region,
+		"endpoint":        b.options.Endpoint(r.exchange.Host()),
+		"accessKeyId":     account,
+		"secretAccessKey": "test",
 	}, nil
 }

@@ -65,7 +65,13 @@ func (r *request) newRun(in runRequest) (*clockRun, error) {
 	}
 
 	o := &r.bench.options
-	run := &clockRun{options: o, pause: pause, watchesPolls: in.HandlerTime == "", limit: min(limit, o.Clock.MaxAdvance()), timeout: timeout}
+	run := &clockRun{
+		options:      o,
+		pause:        pause,
+		watchesPolls: in.HandlerTime == "",
+		limit:        min(limit, o.Clock.MaxAdvance()),
+		timeout:      timeout,
+	}
 	if in.Queue == "" {
 		if in.Until != nil || in.Account != "" || in.Region != "" {
 			return nil, jsonapi.Invalid("The fields until, account and region need a queue.")

@@ -77,7 +77,11 @@ func (c *Contract) check(r *http.Request, w *httptest.ResponseRecorder) error {
 	if err != nil {
 		return err
 	}
-	o := &openapi3filter.Options{IncludeResponseStatus: true, SkipSettingDefaults: true, AuthenticationFunc: openapi3filter.NoopAuthenticationFunc}
+	o := &openapi3filter.Options{
+		IncludeResponseStatus: true,
+		SkipSettingDefaults:   true,
+		AuthenticationFunc:    openapi3filter.NoopAuthenticationFunc,
+	}
 	o.WithCustomSchemaErrorFunc(func(e *openapi3.SchemaError) string { return fmt.Sprint(e.JSONPointer(), " ", e.Reason, " ", e.Origin) })
 	in := &openapi3filter.RequestValidationInput{Request: r, PathParams: vars, Route: route, Options: o}
 	if w.Code/100 != 4 {

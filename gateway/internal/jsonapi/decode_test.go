@@ -9,8 +9,16 @@ import (
 
 // escapes maps JSON escape sequences to whether they are valid Unicode.
 var escapes = map[string]bool{
-	`\ud83d\ude00`: true, `\\ud83d`: true, `\ufffd`: true, `\u0000\n\\`: true,
-	`\ud83d`: false, `\ude00`: false, `\ud83d\n`: false, `\ude00\ud83d`: false, `\ud83d\ude00\ude00`: false, `\\\ud83d`: false,
+	`\ud83d\ude00`:       true,
+	`\\ud83d`:            true,
+	`\ufffd`:             true,
+	`\u0000\n\\`:         true,
+	`\ud83d`:             false,
+	`\ude00`:             false,
+	`\ud83d\n`:           false,
+	`\ude00\ud83d`:       false,
+	`\ud83d\ude00\ude00`: false,
+	`\\\ud83d`:           false,
 }
 
 func TestUnpairedSurrogatesAreRejected(t *testing.T) {

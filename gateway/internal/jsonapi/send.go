@@ -58,7 +58,12 @@ func (r SendRequest) Check(q *engine.Queue, sender string, maxBytes int64) (mess
 // ResultOf returns the API response entry for a message sent to q: its ID, its sequence number, and
 // whether it was delayed or deduplicated.
 func ResultOf(q *engine.Queue, m *engine.NewMessage, sent engine.Sent) SentMessage {
-	out := SentMessage{MessageID: sent.ID.String(), Sequence: strconv.FormatUint(sent.Sequence, 10), State: "visible", Deduplicated: sent.Duplicate}
+	out := SentMessage{
+		MessageID:    sent.ID.String(),
+		Sequence:     strconv.FormatUint(sent.Sequence, 10),
+		State:        "visible",
+		Deduplicated: sent.Duplicate,
+	}
 	delay := q.Delay
 	if m.Delay != nil {
 		delay = *m.Delay

@@ -92,5 +92,10 @@ func Upload(x *gateway.Exchange, g engine.Grant, in NewMessage, sender string) (
 	case err != nil:
 		return nil, err
 	}
-	return &Uploaded{SentMessage: ResultOf(g.Queue, &m, sent.Sent), Size: sent.Bytes, SHA256: hex.EncodeToString([]byte(sent.Digest)), ID: sent.ID}, nil
+	return &Uploaded{
+		SentMessage: ResultOf(g.Queue, &m, sent.Sent),
+		Size:        sent.Bytes,
+		SHA256:      hex.EncodeToString([]byte(sent.Digest)),
+		ID:          sent.ID,
+	}, nil
 }

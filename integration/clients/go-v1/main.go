@@ -17,7 +17,9 @@ import (
 const missing = "AWS.SimpleQueueService.NonExistentQueue"
 
 var client = sqs.New(session.Must(session.NewSession(&aws.Config{
-	Endpoint: &endpoint, Region: aws.String("us-east-1"), Credentials: credentials.NewStaticCredentials("test", "test", ""),
+	Endpoint:    &endpoint,
+	Region:      aws.String("us-east-1"),
+	Credentials: credentials.NewStaticCredentials("test", "test", ""),
 })))
 
 // code returns the code of an error.
@@ -40,8 +42,11 @@ func send(url, body string) *sqs.SendMessageOutput {
 // receive takes messages with all attributes, waiting some seconds.
 func receive(url string, wait, n int64, more ...func(*sqs.ReceiveMessageInput)) []*sqs.Message {
 	in := &sqs.ReceiveMessageInput{
-		QueueUrl: &url, WaitTimeSeconds: &wait, MaxNumberOfMessages: &n,
-		AttributeNames: aws.StringSlice([]string{"All"}), MessageAttributeNames: aws.StringSlice([]string{"All"}),
+		QueueUrl:              &url,
+		WaitTimeSeconds:       &wait,
+		MaxNumberOfMessages:   &n,
+		AttributeNames:        aws.StringSlice([]string{"All"}),
+		MessageAttributeNames: aws.StringSlice([]string{"All"}),
 	}
 	for _, f := range more {
 		f(in)
@@ -68,7 +73,8 @@ func bodies(list []*sqs.Message) []string {
 
 func read(url string) map[string]string {
 	return aws.StringValueMap(must(client.GetQueueAttributes(&sqs.GetQueueAttributesInput{
-		QueueUrl: &url, AttributeNames: aws.StringSlice([]string{"All"}),
+		QueueUrl:       &url,
+		AttributeNames: aws.StringSlice([]string{"All"}),
 	})).Attributes)
 }
 

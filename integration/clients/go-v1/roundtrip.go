@@ -24,7 +24,8 @@ func queue() {
 		same("url", jobs, endpoint+"/000000000000/jobs")
 
 		must(client.SetQueueAttributes(&sqs.SetQueueAttributesInput{
-			QueueUrl: &jobs, Attributes: aws.StringMap(map[string]string{"MessageRetentionPeriod": "3600"}),
+			QueueUrl:   &jobs,
+			Attributes: aws.StringMap(map[string]string{"MessageRetentionPeriod": "3600"}),
 		}))
 		same("timeout", read(jobs)["VisibilityTimeout"], "60")
 		same("retention", read(jobs)["MessageRetentionPeriod"], "3600")
@@ -70,13 +71,16 @@ func messages() {
 
 	step("visibility", func() {
 		must(client.ChangeMessageVisibility(&sqs.ChangeMessageVisibilityInput{
-			QueueUrl: &jobs, ReceiptHandle: m.ReceiptHandle, VisibilityTimeout: aws.Int64(0),
+			QueueUrl:          &jobs,
+			ReceiptHandle:     m.ReceiptHandle,
+			VisibilityTimeout: aws.Int64(0),
 		}))
 		m = one(receive(jobs, 5, 1))
 		same("receive count", *m.Attributes["ApproximateReceiveCount"], "2")
 
 		out := must(client.ChangeMessageVisibilityBatch(&sqs.ChangeMessageVisibilityBatchInput{
-			QueueUrl: &jobs, Entries: []*sqs.ChangeMessageVisibilityBatchRequestEntry{
+			QueueUrl: &jobs,
+			Entries: []*sqs.ChangeMessageVisibilityBatchRequestEntry{
 				{Id: aws.String("good"), ReceiptHandle: m.ReceiptHandle, VisibilityTimeout: aws.Int64(120)},
 				{Id: aws.String("bad"), ReceiptHandle: aws.String("nonsense"), VisibilityTimeout: aws.Int64(120)},
 			},
@@ -93,7 +97,8 @@ func messages() {
 
 	step("batch", func() {
 		out := must(client.SendMessageBatch(&sqs.SendMessageBatchInput{
-			QueueUrl: &jobs, Entries: []*sqs.SendMessageBatchRequestEntry{
+			QueueUrl: &jobs,
+			Entries: []*sqs.SendMessageBatchRequestEntry{
 				{Id: aws.String("a"), MessageBody: &body, MessageAttributes: values},
 				{Id: aws.String("late"), MessageBody: aws.String("x"), DelaySeconds: aws.Int64(901)},
 			},
@@ -105,7 +110,8 @@ func messages() {
 		same("body", *got.Body, body)
 
 		gone := must(client.DeleteMessageBatch(&sqs.DeleteMessageBatchInput{
-			QueueUrl: &jobs, Entries: []*sqs.DeleteMessageBatchRequestEntry{{Id: aws.String("0"), ReceiptHandle: got.ReceiptHandle}},
+			QueueUrl: &jobs,
+			Entries:  []*sqs.DeleteMessageBatchRequestEntry{{Id: aws.String("0"), ReceiptHandle: got.ReceiptHandle}},
 		}))
 		same("deleted", []int{len(gone.Successful), len(gone.Failed)}, []int{1, 0})
 	})

@@ -77,7 +77,10 @@ func send(url, body string) *sqs.SendMessageOutput {
 // receive takes a message with all attributes, waiting some seconds.
 func receive(url string, wait int32, more ...func(*sqs.ReceiveMessageInput)) []types.Message {
 	in := &sqs.ReceiveMessageInput{
-		QueueUrl: &url, WaitTimeSeconds: wait, AttributeNames: []types.QueueAttributeName{"All"}, MessageAttributeNames: []string{"All"},
+		QueueUrl:              &url,
+		WaitTimeSeconds:       wait,
+		AttributeNames:        []types.QueueAttributeName{"All"},
+		MessageAttributeNames: []string{"All"},
 	}
 	for _, f := range more {
 		f(in)
@@ -103,7 +106,8 @@ func bodies(list []types.Message) []string {
 
 func read(url string) map[string]string {
 	return must(client.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{
-		QueueUrl: &url, AttributeNames: []types.QueueAttributeName{"All"},
+		QueueUrl:       &url,
+		AttributeNames: []types.QueueAttributeName{"All"},
 	})).Attributes
 }
 

@@ -18,13 +18,16 @@ var jobs string
 func queue() {
 	step("create", func() {
 		out := must(client.CreateQueue(ctx, &sqs.CreateQueueInput{
-			QueueName: aws.String("jobs"), Attributes: map[string]string{"VisibilityTimeout": "60"}, Tags: map[string]string{"team": "a"},
+			QueueName:  aws.String("jobs"),
+			Attributes: map[string]string{"VisibilityTimeout": "60"},
+			Tags:       map[string]string{"team": "a"},
 		}))
 		jobs = *out.QueueUrl
 		same("url", jobs, endpoint+"/000000000000/jobs")
 
 		must(client.SetQueueAttributes(ctx, &sqs.SetQueueAttributesInput{
-			QueueUrl: &jobs, Attributes: map[string]string{"MessageRetentionPeriod": "3600"},
+			QueueUrl:   &jobs,
+			Attributes: map[string]string{"MessageRetentionPeriod": "3600"},
 		}))
 		same("timeout", read(jobs)["VisibilityTimeout"], "60")
 		same("retention", read(jobs)["MessageRetentionPeriod"], "3600")
@@ -79,7 +82,8 @@ func messages() {
 		same("receive count", m.Attributes["ApproximateReceiveCount"], "2")
 
 		out := must(client.ChangeMessageVisibilityBatch(ctx, &sqs.ChangeMessageVisibilityBatchInput{
-			QueueUrl: &jobs, Entries: []types.ChangeMessageVisibilityBatchRequestEntry{
+			QueueUrl: &jobs,
+			Entries: []types.ChangeMessageVisibilityBatchRequestEntry{
 				{Id: aws.String("good"), ReceiptHandle: m.ReceiptHandle, VisibilityTimeout: 120},
 				{Id: aws.String("bad"), ReceiptHandle: aws.String("nonsense"), VisibilityTimeout: 120},
 			},
@@ -96,7 +100,8 @@ func messages() {
 
 	step("batch", func() {
 		out := must(client.SendMessageBatch(ctx, &sqs.SendMessageBatchInput{
-			QueueUrl: &jobs, Entries: []types.SendMessageBatchRequestEntry{
+			QueueUrl: &jobs,
+			Entries: []types.SendMessageBatchRequestEntry{
 				{Id: aws.String("a"), MessageBody: &body, MessageAttributes: values},
 				{Id: aws.String("late"), MessageBody: aws.String("x"), DelaySeconds: 901},
 				{Id: aws.String("b"), MessageBody: aws.String("second")},
@@ -127,9 +132,12 @@ func messages() {
 		gone := must(client.DeleteMessageBatch(ctx, &sqs.DeleteMessageBatchInput{QueueUrl: &jobs, Entries: entries}))
 		same("deleted", []int{len(gone.Successful), len(gone.Failed)}, []int{2, 0})
 
-		_, err := client.SendMessageBatch(ctx, &sqs.SendMessageBatchInput{QueueUrl: &jobs, Entries: []types.SendMessageBatchRequestEntry{
-			{Id: aws.String("i"), MessageBody: aws.String("x")}, {Id: aws.String("i"), MessageBody: aws.String("x")},
-		}})
+		_, err := client.SendMessageBatch(ctx, &sqs.SendMessageBatchInput{
+			QueueUrl: &jobs,
+			Entries: []types.SendMessageBatchRequestEntry{
+				{Id: aws.String("i"), MessageBody: aws.String("x")}, {Id: aws.String("i"), MessageBody: aws.String("x")},
+			},
+		})
 		same("code", code(err), "AWS.SimpleQueueService.BatchEntryIdsNotDistinct")
 	})
 }
@@ -165,7 +173,10 @@ func kinds() {
 		url := create("orders.fifo", map[string]string{"FifoQueue": "true", "ContentBasedDeduplication": "true"})
 		put := func(body string, id *string) *sqs.SendMessageOutput {
 			return must(client.SendMessage(ctx, &sqs.SendMessageInput{
-				QueueUrl: &url, MessageBody: &body, MessageGroupId: aws.String("g"), MessageDeduplicationId: id,
+				QueueUrl:               &url,
+				MessageBody:            &body,
+				MessageGroupId:         aws.String("g"),
+				MessageDeduplicationId: id,
 			}))
 		}
 
@@ -184,7 +195,8 @@ func kinds() {
 		dead := create("dead", map[string]string{"VisibilityTimeout": "0"})
 		arn = read(dead)["QueueArn"]
 		source = create("source", map[string]string{
-			"RedrivePolicy": fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":1}`, arn), "VisibilityTimeout": "0",
+			"RedrivePolicy":     fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":1}`, arn),
+			"VisibilityTimeout": "0",
 		})
 
 		send(source, "poison")

@@ -57,7 +57,10 @@ func subscribe(topic, queue string, attributes map[string]string) string {
 	}
 	url := create(queue, settings)
 	out := must(snsClient.Subscribe(ctx, &sns.SubscribeInput{
-		TopicArn: &topic, Protocol: aws.String("sqs"), Endpoint: aws.String(queuePrefix + queue), Attributes: attributes,
+		TopicArn:   &topic,
+		Protocol:   aws.String("sqs"),
+		Endpoint:   aws.String(queuePrefix + queue),
+		Attributes: attributes,
 	}))
 	same("the subscription is the topic's", strings.HasPrefix(*out.SubscriptionArn, topic+":"), true)
 	return url
@@ -99,18 +102,24 @@ func fanOut() {
 
 	step("publish", func() {
 		out := must(snsClient.Publish(ctx, &sns.PublishInput{
-			TopicArn: &events, Subject: aws.String("New"), Message: &body, MessageAttributes: bookValues,
+			TopicArn:          &events,
+			Subject:           aws.String("New"),
+			Message:           &body,
+			MessageAttributes: bookValues,
 		}))
 		same("envelopes", envelopes(everything), []envelope{{Type: "Notification", MessageID: *out.MessageId, Subject: "New", Message: body}})
 		onlyBook(books, body)
 	})
 
 	step("publish-batch", func() {
-		out := must(snsClient.PublishBatch(ctx, &sns.PublishBatchInput{TopicArn: &events, PublishBatchRequestEntries: []types.PublishBatchRequestEntry{
-			{Id: aws.String("a"), Message: aws.String("book"), MessageAttributes: bookValues},
-			{Id: aws.String("bad"), Message: aws.String("x"), Subject: aws.String("two\nlines")},
-			{Id: aws.String("b"), Message: aws.String("other")},
-		}}))
+		out := must(snsClient.PublishBatch(ctx, &sns.PublishBatchInput{
+			TopicArn: &events,
+			PublishBatchRequestEntries: []types.PublishBatchRequestEntry{
+				{Id: aws.String("a"), Message: aws.String("book"), MessageAttributes: bookValues},
+				{Id: aws.String("bad"), Message: aws.String("x"), Subject: aws.String("two\nlines")},
+				{Id: aws.String("b"), Message: aws.String("other")},
+			},
+		}))
 		same("published and failed", []int{len(out.Successful), len(out.Failed)}, []int{2, 1})
 		failure := out.Failed[0]
 		same("failure", []any{*failure.Id, *failure.Code, failure.SenderFault}, []any{"bad", "InvalidParameter", true})

@@ -56,7 +56,9 @@ func (h *topicHarness) CreateSubscription(ctx context.Context, t driver.Topic, _
 	}
 
 	_, err = snsClient.Subscribe(ctx, &sns.SubscribeInput{
-		TopicArn: &topic, Protocol: aws.String("sqs"), Endpoint: aws.String("arn:aws:sqs:us-east-1:000000000000:" + name),
+		TopicArn:   &topic,
+		Protocol:   aws.String("sqs"),
+		Endpoint:   aws.String("arn:aws:sqs:us-east-1:000000000000:" + name),
 		Attributes: map[string]string{"RawMessageDelivery": strconv.FormatBool(h.raw)},
 	})
 	if err != nil {

@@ -131,8 +131,13 @@ var findRemoteEndpoint = sync.OnceValues(func() (*endpoint, error) {
 	fmt.Printf("Testing %s in account %s. The names of this run's queues and topics start with %s.\n", sqsURL, probe.AccountID, runPrefix)
 
 	return &endpoint{
-		sqsURL: sqsURL, snsURL: snsURL, transport: transport,
-		partition: probe.Partition, region: settings.Region, account: probe.AccountID, credentials: settings.Credentials,
+		sqsURL:      sqsURL,
+		snsURL:      snsURL,
+		transport:   transport,
+		partition:   probe.Partition,
+		region:      settings.Region,
+		account:     probe.AccountID,
+		credentials: settings.Credentials,
 	}, nil
 })
 

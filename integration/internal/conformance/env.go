@@ -57,8 +57,14 @@ var (
 
 func newEnv(t *testing.T, at *endpoint, service string, protocol Protocol, c testCase) *Env {
 	e := Env{
-		Protocol: protocol, Account: at.account, Region: at.region, Prefix: fmt.Sprintf("%s%d-", runPrefix, lastID.Add(1)),
-		endpoint: at, service: service, evidence: c.evidence, credentials: at.credentials,
+		Protocol:    protocol,
+		Account:     at.account,
+		Region:      at.region,
+		Prefix:      fmt.Sprintf("%s%d-", runPrefix, lastID.Add(1)),
+		endpoint:    at,
+		service:     service,
+		evidence:    c.evidence,
+		credentials: at.credentials,
 	}
 	if !e.Remote() {
 		e.useAccount(newAccount())
@@ -94,12 +100,20 @@ func (e Env) connect(t *testing.T) *Env {
 
 	apiOptions := []func(*middleware.Stack) error{removeValidation}
 	e.SNS = sns.New(sns.Options{
-		BaseEndpoint: &e.endpoint.snsURL, Region: e.Region, Credentials: e.credentials,
-		HTTPClient: e.client, Retryer: e.retryer(), APIOptions: apiOptions,
+		BaseEndpoint: &e.endpoint.snsURL,
+		Region:       e.Region,
+		Credentials:  e.credentials,
+		HTTPClient:   e.client,
+		Retryer:      e.retryer(),
+		APIOptions:   apiOptions,
 	})
 	e.SQS = sqs.New(sqs.Options{
-		BaseEndpoint: &e.endpoint.sqsURL, Region: e.Region, Credentials: e.credentials,
-		HTTPClient: e.client, Retryer: e.retryer(), APIOptions: apiOptions,
+		BaseEndpoint: &e.endpoint.sqsURL,
+		Region:       e.Region,
+		Credentials:  e.credentials,
+		HTTPClient:   e.client,
+		Retryer:      e.retryer(),
+		APIOptions:   apiOptions,
 	}, func(o *sqs.Options) {
 		if e.service == "sqs" && e.Protocol == Query {
 			o.Protocol = awsquery.New(schemas.AmazonSQS)

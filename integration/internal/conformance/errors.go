@@ -49,8 +49,13 @@ const (
 
 // statuses has the HTTP status of each code whose status is not 400.
 var statuses = map[string]int{
-	OverLimit: 403, PurgeQueueInProgress: 403, AuthorizationError: 403,
-	ReceiptHandleIsInvalid: 404, ResourceNotFoundException: 404, NotFound: 404, ResourceNotFound: 404,
+	OverLimit:                 403,
+	PurgeQueueInProgress:      403,
+	AuthorizationError:        403,
+	ReceiptHandleIsInvalid:    404,
+	ResourceNotFoundException: 404,
+	NotFound:                  404,
+	ResourceNotFound:          404,
 }
 
 // jsonTypes has the member __type of SQS's errors in the JSON protocol.

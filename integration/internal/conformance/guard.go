@@ -246,7 +246,10 @@ var attributeNameParameter = strings.NewReplacer("Value", "Name", "value", "key"
 
 // createdMembers has the member of each action's response that identifies what the action created.
 var createdMembers = map[string]string{
-	"CreateQueue": "QueueUrl", "CreateTopic": "TopicArn", "Subscribe": "SubscriptionArn", "StartMessageMoveTask": "TaskHandle",
+	"CreateQueue":          "QueueUrl",
+	"CreateTopic":          "TopicArn",
+	"Subscribe":            "SubscriptionArn",
+	"StartMessageMoveTask": "TaskHandle",
 }
 
 func (g *guard) recordCreated(action string, response *Response) {

@@ -102,7 +102,8 @@ func (iam *IAM) CreateRole(t *testing.T, name string) *Principal {
 		Env:       session.WithKey(t, "ASIAKNOWNONLYTOAWS00", keySecret),
 		ARN:       "arn:aws:iam::" + session.Account + ":role/" + name,
 		callerARN: "arn:aws:sts::" + session.Account + ":assumed-role/" + name + "/…",
-		iam:       iam, entry: entry,
+		iam:       iam,
+		entry:     entry,
 	}
 }
 
@@ -129,8 +130,9 @@ func (iam *IAM) save(t *testing.T) {
 func (iam *IAM) write(t *testing.T, versionKey string) {
 	t.Helper()
 	root := keysEntry{
-		"name": "root", "account": iam.root.Account,
-		"keys": []keysEntry{{"id": "root-key", "secret": keySecret}, {"id": versionKey, "secret": keySecret}},
+		"name":    "root",
+		"account": iam.root.Account,
+		"keys":    []keysEntry{{"id": "root-key", "secret": keySecret}, {"id": versionKey, "secret": keySecret}},
 	}
 
 	data, err := json.Marshal(keysEntry{"principals": append([]keysEntry{root}, iam.entries...)})

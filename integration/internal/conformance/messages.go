@@ -132,7 +132,9 @@ func (e *Env) Delete(t *testing.T, queue Queue, messages ...types.Message) {
 func (e *Env) ChangeVisibility(t *testing.T, queue Queue, message types.Message, seconds int32) {
 	t.Helper()
 	_, err := e.SQS.ChangeMessageVisibility(t.Context(), &sqs.ChangeMessageVisibilityInput{
-		QueueUrl: &queue.URL, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout: seconds,
+		QueueUrl:          &queue.URL,
+		ReceiptHandle:     message.ReceiptHandle,
+		VisibilityTimeout: seconds,
 	})
 	e.WantSuccess(t, err)
 }

@@ -43,9 +43,16 @@ type Behavior struct {
 // Realistic returns the behavior of AWS on a good day, on which no call fails.
 func Realistic() Behavior {
 	return Behavior{
-		MinLatency: 20 * time.Millisecond, MaxLatency: 80 * time.Millisecond, MinBatch: 1, MaxBatch: 10,
-		EmptyShortPollRate: 0.3, DuplicateRate: 0.004, CountsLag: time.Minute, AttributesLag: 5 * time.Second,
-		FanOutDelay: 200 * time.Millisecond, PageSize: 3,
+		MinLatency:         20 * time.Millisecond,
+		MaxLatency:         80 * time.Millisecond,
+		MinBatch:           1,
+		MaxBatch:           10,
+		EmptyShortPollRate: 0.3,
+		DuplicateRate:      0.004,
+		CountsLag:          time.Minute,
+		AttributesLag:      5 * time.Second,
+		FanOutDelay:        200 * time.Millisecond,
+		PageSize:           3,
 	}
 }
 

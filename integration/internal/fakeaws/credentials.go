@@ -30,7 +30,9 @@ func keysFile(serverActions []string) string {
 	principal := func(name string, key aws.Credentials, actions []string) object {
 		statement := object{"Effect": "Allow", "Resource": "*", "Action": append([]string{"queue:Operate"}, actions...)}
 		return object{
-			"name": name, "account": Account, "keys": []object{{"id": key.AccessKeyID, "secret": key.SecretAccessKey}},
+			"name":     name,
+			"account":  Account,
+			"keys":     []object{{"id": key.AccessKeyID, "secret": key.SecretAccessKey}},
 			"policies": []object{{"Version": "2012-10-17", "Statement": statement}},
 		}
 	}
@@ -68,7 +70,11 @@ func (k *keyIssuer) find(id string) *sigv4.Key {
 
 // authenticate sets the service and the backend key of a call, or returns why its signature is rejected.
 func (k *keyIssuer) authenticate(r *http.Request, c *call) *Fault {
-	verifier := sigv4.Verifier{Services: []string{"sqs", "sns", "sts"}, IsRegion: func(region string) bool { return region == Region }, Key: k.find}
+	verifier := sigv4.Verifier{
+		Services: []string{"sqs", "sns", "sts"},
+		IsRegion: func(region string) bool { return region == Region },
+		Key:      k.find,
+	}
 	claim, err := verifier.Claim(r, time.Now())
 	if claim.Key != nil {
 		err = claim.Verify(c.Body)

@@ -77,9 +77,14 @@ func Start(t testing.TB, o Options) *AWS {
 
 	running, stop := context.WithCancel(context.WithoutCancel(t.Context())) // cleanups may still make calls
 	a := &AWS{
-		CertificateFile: save(t, "certificate.pem", string(certificate)), running: running, behavior: o.Behavior,
-		keys:  &keyIssuer{lifetime: cmp.Or(o.CredentialLifetime, time.Minute)},
-		calls: map[string]int{}, reads: map[string]cachedRead{}, duplicates: map[string]object{}, duplicated: map[string]bool{},
+		CertificateFile: save(t, "certificate.pem", string(certificate)),
+		running:         running,
+		behavior:        o.Behavior,
+		keys:            &keyIssuer{lifetime: cmp.Or(o.CredentialLifetime, time.Minute)},
+		calls:           map[string]int{},
+		reads:           map[string]cachedRead{},
+		duplicates:      map[string]object{},
+		duplicated:      map[string]bool{},
 	}
 
 	issuer := httptest.NewServer(a.keys)
@@ -139,8 +144,11 @@ func (a *AWS) ServerEnv() []string {
 // The server under test does not know these credentials, so they can also stand for an application's IAM role.
 func (a *AWS) Config() aws.Config {
 	return aws.Config{
-		Region: Region, BaseEndpoint: new(a.URL), HTTPClient: a.client, Credentials: credentials.StaticCredentialsProvider{Value: rootKey},
-		Retryer: func() aws.Retryer { return aws.NopRetryer{} },
+		Region:       Region,
+		BaseEndpoint: new(a.URL),
+		HTTPClient:   a.client,
+		Credentials:  credentials.StaticCredentialsProvider{Value: rootKey},
+		Retryer:      func() aws.Retryer { return aws.NopRetryer{} },
 	}
 }
 

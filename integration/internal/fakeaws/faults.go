@@ -29,7 +29,11 @@ func (f *Fault) responseTo(c *call) response {
 	const message = "The fake has failed this call."
 	if c.isJSON {
 		header := http.Header{"Content-Type": {jsonType}}
-		return response{status: f.status, header: header, body: encode(object{"__type": "com.amazonaws.sqs#" + f.sqsCode, "message": message})}
+		return response{
+			status: f.status,
+			header: header,
+			body:   encode(object{"__type": "com.amazonaws.sqs#" + f.sqsCode, "message": message}),
+		}
 	}
 	body := fmt.Appendf(nil, "<ErrorResponse><Error><Code>%s</Code><Message>%s</Message></Error></ErrorResponse>", f.snsCode, message)
 	return response{status: f.status, header: http.Header{"Content-Type": {"text/xml"}}, body: body}

@@ -58,8 +58,13 @@ func (a *AWS) recordReceives(c *call, began time.Time, result response) {
 	}
 	for _, m := range out.Messages {
 		a.receives = append(a.receives, Receive{
-			Began: began, Ended: time.Now(), HasFailed: hasFailed,
-			queue: path.Base(in.QueueURL), body: m.Body, handle: m.ReceiptHandle, count: m.Attributes.ApproximateReceiveCount,
+			Began:     began,
+			Ended:     time.Now(),
+			HasFailed: hasFailed,
+			queue:     path.Base(in.QueueURL),
+			body:      m.Body,
+			handle:    m.ReceiptHandle,
+			count:     m.Attributes.ApproximateReceiveCount,
 		})
 	}
 }

@@ -42,11 +42,17 @@ func Form(action string, in Args) url.Values {
 
 // params are the Query parameters that differ from their JSON members.
 var params = map[string]string{
-	"AttributeNames": "AttributeName", "MessageAttributeNames": "MessageAttributeName",
-	"MessageSystemAttributeNames": "MessageSystemAttributeName", "TagKeys": "TagKey",
-	"AWSAccountIds": "AWSAccountId", "Actions": "ActionName", "Attributes": "Attribute",
-	"tags": "Tag", "Tags": "Tag", "MessageAttributes": "MessageAttribute",
-	"MessageSystemAttributes": "MessageSystemAttribute",
+	"AttributeNames":              "AttributeName",
+	"MessageAttributeNames":       "MessageAttributeName",
+	"MessageSystemAttributeNames": "MessageSystemAttributeName",
+	"TagKeys":                     "TagKey",
+	"AWSAccountIds":               "AWSAccountId",
+	"Actions":                     "ActionName",
+	"Attributes":                  "Attribute",
+	"tags":                        "Tag",
+	"Tags":                        "Tag",
+	"MessageAttributes":           "MessageAttribute",
+	"MessageSystemAttributes":     "MessageSystemAttribute",
 }
 
 func paramOf(member string) string {

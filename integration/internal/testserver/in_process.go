@@ -41,7 +41,13 @@ func Shared(t *testing.T) *PipeListener {
 
 var sharedInProcess = sync.OnceValues(func() (*PipeListener, error) {
 	listener := NewPipeListener()
-	config := server.Config{Data: filepath.Join(tempDir, "shared"), Sync: "off", Listener: listener, Admin: "off", PushDial: DialTestHost}
+	config := server.Config{
+		Data:     filepath.Join(tempDir, "shared"),
+		Sync:     "off",
+		Listener: listener,
+		Admin:    "off",
+		PushDial: DialTestHost,
+	}
 	if StoreURL() != "" {
 		config = withSchema(config, schemaOf(config.Data))
 	}

@@ -100,10 +100,13 @@ func (r *reader) read(ctx context.Context) error {
 
 	for _, q := range list.Queues {
 		// This receive must not turn messages into dead letters.
-		_, err := s.UpdateQueue(ctx, engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-			q.Redrive = nil
-			return nil
-		}})
+		_, err := s.UpdateQueue(ctx, engine.UpdateQueueParams{
+			Queue: q.ID,
+			Change: func(q *engine.Queue) error {
+				q.Redrive = nil
+				return nil
+			},
+		})
 		if err != nil {
 			return err
 		}

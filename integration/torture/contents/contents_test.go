@@ -28,9 +28,13 @@ func TestFindsMessagesInEveryState(t *testing.T) {
 	t.Cleanup(func() { _ = s.Close() })
 
 	name := engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: "q"}
-	r, err := s.CreateQueue(t.Context(), engine.CreateQueueParams{Name: name, Settings: engine.Settings{
-		Retention: 4 * 24 * time.Hour, Redrive: &engine.Redrive{Target: name, MaxReceives: 1},
-	}})
+	r, err := s.CreateQueue(t.Context(), engine.CreateQueueParams{
+		Name: name,
+		Settings: engine.Settings{
+			Retention: 4 * 24 * time.Hour,
+			Redrive:   &engine.Redrive{Target: name, MaxReceives: 1},
+		},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

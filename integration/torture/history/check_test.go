@@ -104,7 +104,18 @@ func TestViolationsAreDetected(t *testing.T) {
 			s.send("f.fifo", "a", Done)
 			s.send("f.fifo", "b", Done)
 			for i, key := range []string{"b", "a"} {
-				s.Add(Event{Op: Deliver, Queue: "f.fifo", Key: key, ID: "id-" + key, Handle: s.NewHandle(), Call: 1, Position: i, Start: s.at, End: s.at + second, Outcome: Done})
+				s.Add(Event{
+					Op:       Deliver,
+					Queue:    "f.fifo",
+					Key:      key,
+					ID:       "id-" + key,
+					Handle:   s.NewHandle(),
+					Call:     1,
+					Position: i,
+					Start:    s.at,
+					End:      s.at + second,
+					Outcome:  Done,
+				})
 			}
 		}},
 		"StoredInWrongOrder": {Reordered, func(s *script) {
@@ -130,7 +141,14 @@ func TestViolationsAreDetected(t *testing.T) {
 		}},
 		"GoodHandleRefused": {BadHandle, func(s *script) {
 			s.send("q", "a", Done)
-			s.do(Event{Op: Delete, Queue: "q", Key: "a", Handle: s.deliver("q", "a", hour), Outcome: Refused, Error: "ReceiptHandleIsInvalid"})
+			s.do(Event{
+				Op:      Delete,
+				Queue:   "q",
+				Key:     "a",
+				Handle:  s.deliver("q", "a", hour),
+				Outcome: Refused,
+				Error:   "ReceiptHandleIsInvalid",
+			})
 			s.state(contents{"q": {"a"}})
 		}},
 		"QueueMissingAfterAnOutage": {BadHandle, func(s *script) {
@@ -194,7 +212,17 @@ func TestViolationsAreDetected(t *testing.T) {
 			s.send("f.fifo", "a", Done)
 			s.attempt("a", 1)
 			s.do(Event{Op: Receive, Queue: "f.fifo", Attempt: "try", Outcome: Unknown})
-			s.do(Event{Op: Deliver, Queue: "f.fifo", Key: "a", ID: "id-a", Handle: 9, Call: 99, Hidden: hour, Outcome: Done, Attempt: "try"})
+			s.do(Event{
+				Op:      Deliver,
+				Queue:   "f.fifo",
+				Key:     "a",
+				ID:      "id-a",
+				Handle:  9,
+				Call:    99,
+				Hidden:  hour,
+				Outcome: Done,
+				Attempt: "try",
+			})
 		}},
 		"ExpiredEarly": {Retention, func(s *script) {
 			s.send("brief", "a", Done)
@@ -384,7 +412,10 @@ func TestUntil(t *testing.T) {
 		at   time.Duration
 		want int
 	}{
-		"Before": {second, 0}, "Between": {1500 * time.Millisecond, 1}, "DuringTheSecond": {2*second + second/20, 1}, "After": {3 * second, 2},
+		"Before":          {second, 0},
+		"Between":         {1500 * time.Millisecond, 1},
+		"DuringTheSecond": {2*second + second/20, 1},
+		"After":           {3 * second, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

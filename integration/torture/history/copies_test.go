@@ -101,8 +101,10 @@ func TestPublishes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := &script{History: New(map[string]Queue{
-				"left": {Topic: "t"}, "right": {Topic: "t"},
-				"left.fifo": {FIFO: true, Topic: "t.fifo"}, "right.fifo": {FIFO: true, Topic: "t.fifo"},
+				"left":       {Topic: "t"},
+				"right":      {Topic: "t"},
+				"left.fifo":  {FIFO: true, Topic: "t.fifo"},
+				"right.fifo": {FIFO: true, Topic: "t.fifo"},
 			})}
 			tc.build(s)
 

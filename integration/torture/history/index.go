@@ -51,9 +51,14 @@ type index struct {
 
 func newIndex(h *History) *index {
 	x := &index{
-		h: h, messages: make(map[string]*message), handles: make(map[int]*Event),
-		wipes: make(map[string][]*Event), lost: make(map[string][]*Event), groups: make(map[string][]*message),
-		subscribers: make(map[string][]string), copies: make(map[string][]*message),
+		h:           h,
+		messages:    make(map[string]*message),
+		handles:     make(map[int]*Event),
+		wipes:       make(map[string][]*Event),
+		lost:        make(map[string][]*Event),
+		groups:      make(map[string][]*message),
+		subscribers: make(map[string][]string),
+		copies:      make(map[string][]*message),
 	}
 	for queue, rule := range h.Queues {
 		x.subscribers[rule.Topic] = append(x.subscribers[rule.Topic], queue)

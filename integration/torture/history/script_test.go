@@ -52,7 +52,17 @@ func (s *script) pushAfterRelease(lead time.Duration) {
 	s.send("q", "a", Done)
 	s.change("q", "a", s.deliver("q", "a", second/2), 0, Done)
 	s.at += second
-	s.do(Event{Op: Deliver, Queue: "q", Key: "a", ID: "id-a", Handle: s.NewHandle(), Call: s.NewCall(), Hidden: hour, Lead: lead, Outcome: Done})
+	s.do(Event{
+		Op:      Deliver,
+		Queue:   "q",
+		Key:     "a",
+		ID:      "id-a",
+		Handle:  s.NewHandle(),
+		Call:    s.NewCall(),
+		Hidden:  hour,
+		Lead:    lead,
+		Outcome: Done,
+	})
 	s.deliver("q", "a", hour)
 }
 
@@ -61,7 +71,19 @@ func (s *script) attempt(key string, handle int) {
 	call := s.NewCall()
 	e := s.do(Event{Op: Receive, Queue: "f.fifo", Attempt: "try", Call: call, Outcome: Done})
 	if key != "" {
-		s.Add(Event{Op: Deliver, Queue: "f.fifo", Key: key, ID: "id-" + key, Handle: handle, Call: call, Hidden: hour / 2, Attempt: "try", Outcome: Done, Start: e.Start, End: e.End})
+		s.Add(Event{
+			Op:      Deliver,
+			Queue:   "f.fifo",
+			Key:     key,
+			ID:      "id-" + key,
+			Handle:  handle,
+			Call:    call,
+			Hidden:  hour / 2,
+			Attempt: "try",
+			Outcome: Done,
+			Start:   e.Start,
+			End:     e.End,
+		})
 	}
 }
 

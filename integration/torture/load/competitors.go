@@ -61,8 +61,11 @@ func NewCompetitors(client *wire.Client, seed uint64) *Competitors {
 func (r *Competitors) Subscribe(ctx context.Context, endpoint string) error {
 	for _, queue := range Contested {
 		a := r.Client.Native(ctx, wire.Queues+"/"+queue+"/subscription", wire.Args{
-			"endpoint": endpoint + "/" + queue, "batchTimeoutSeconds": 0, "maxConcurrency": 3, "requestTimeoutSeconds": int(BatchTimeout / time.Second),
-			"retryDelaySeconds": 1, // by default, a message that fails three times would wait for minutes
+			"endpoint":              endpoint + "/" + queue,
+			"batchTimeoutSeconds":   0,
+			"maxConcurrency":        3,
+			"requestTimeoutSeconds": int(BatchTimeout / time.Second),
+			"retryDelaySeconds":     1, // by default, a message that fails three times would wait for minutes
 		}, &struct{}{})
 		if a.Outcome != history.Done {
 			return fmt.Errorf("cannot subscribe to %s: status %d %s %s", queue, a.Status, a.Code, a.Message)

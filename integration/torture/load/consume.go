@@ -89,8 +89,9 @@ func cycler(queue string) func(*worker) {
 // call and reports whether it succeeded.
 func (w *worker) receive(queue string, hidden time.Duration, attempt string) ([]delivery, bool) {
 	in := wire.Args{
-		"QueueUrl": wire.QueueURL(queue), "MaxNumberOfMessages": 1 + w.random.IntN(10),
-		"VisibilityTimeout": int(hidden / time.Second),
+		"QueueUrl":            wire.QueueURL(queue),
+		"MaxNumberOfMessages": 1 + w.random.IntN(10),
+		"VisibilityTimeout":   int(hidden / time.Second),
 	}
 	if w.chance(4) {
 		in["WaitTimeSeconds"] = 1
@@ -105,7 +106,16 @@ func (w *worker) receive(queue string, hidden time.Duration, attempt string) ([]
 	}
 
 	call := w.History.NewCall()
-	events := []history.Event{{Op: history.Receive, Queue: queue, Start: start, End: end, Outcome: a.Outcome, Call: call, Error: a.Code, Attempt: attempt}}
+	events := []history.Event{{
+		Op:      history.Receive,
+		Queue:   queue,
+		Start:   start,
+		End:     end,
+		Outcome: a.Outcome,
+		Call:    call,
+		Error:   a.Code,
+		Attempt: attempt,
+	}}
 	got := make([]delivery, len(a.Messages))
 	for i, m := range a.Messages {
 		content := Identify(queue, m.Body)
@@ -119,8 +129,20 @@ func (w *worker) receive(queue string, hidden time.Duration, attempt string) ([]
 
 		got[i] = delivery{queue: queue, key: content.Key, handle: m.ReceiptHandle, number: number}
 		events = append(events, history.Event{
-			Op: history.Deliver, Queue: queue, Key: content.Key, ID: m.MessageId, Sequence: content.Sequence, Start: start, End: end, Outcome: history.Done,
-			Call: call, Position: i, Handle: number, Hidden: hidden, Altered: content.Altered, Attempt: attempt,
+			Op:       history.Deliver,
+			Queue:    queue,
+			Key:      content.Key,
+			ID:       m.MessageId,
+			Sequence: content.Sequence,
+			Start:    start,
+			End:      end,
+			Outcome:  history.Done,
+			Call:     call,
+			Position: i,
+			Handle:   number,
+			Hidden:   hidden,
+			Altered:  content.Altered,
+			Attempt:  attempt,
 		})
 	}
 

@@ -45,8 +45,19 @@ func (r *Competitors) handle(queue, way string, batch []wire.Message, deadline t
 			failed = append(failed, m.MessageId)
 		}
 		r.History.Add(settled, history.Event{
-			Op: history.Deliver, Queue: queue, Key: key, ID: m.MessageId, Start: sent, End: arrived, Outcome: history.Done,
-			Call: call, Position: i, Handle: settled.Handle, Hidden: BatchTimeout, Lead: claimLead, Altered: altered,
+			Op:       history.Deliver,
+			Queue:    queue,
+			Key:      key,
+			ID:       m.MessageId,
+			Start:    sent,
+			End:      arrived,
+			Outcome:  history.Done,
+			Call:     call,
+			Position: i,
+			Handle:   settled.Handle,
+			Hidden:   BatchTimeout,
+			Lead:     claimLead,
+			Altered:  altered,
 		})
 	}
 

@@ -56,8 +56,10 @@ func NewEncrypted(client *wire.Client, seed uint64) *Load {
 
 func hugeQueues() map[string]history.Queue {
 	return map[string]history.Queue{
-		huge: {Lasting: true, DeadLetters: dead(huge), MaxReceives: 2}, dead(huge): {Lasting: true},
-		hugeOrders: {Lasting: true, FIFO: true}, hugePurged: {Lasting: true},
+		huge:       {Lasting: true, DeadLetters: dead(huge), MaxReceives: 2},
+		dead(huge): {Lasting: true},
+		hugeOrders: {Lasting: true, FIFO: true},
+		hugePurged: {Lasting: true},
 	}
 }
 

@@ -60,9 +60,14 @@ func New(client *wire.Client, seed uint64) *Load { return newLoad(queues(), clie
 
 func newLoad(queues map[string]history.Queue, client *wire.Client, seed uint64) *Load {
 	l := &Load{
-		Client: client, History: history.New(queues), Interval: 8 * time.Millisecond,
-		perform: client.Call, groupLife: math.MaxInt,
-		gate: newGate(), seed: seed, live: make(map[string]*atomic.Int64),
+		Client:    client,
+		History:   history.New(queues),
+		Interval:  8 * time.Millisecond,
+		perform:   client.Call,
+		groupLife: math.MaxInt,
+		gate:      newGate(),
+		seed:      seed,
+		live:      make(map[string]*atomic.Int64),
 	}
 	for queue := range l.History.Queues {
 		l.live[queue] = new(atomic.Int64)

@@ -47,13 +47,27 @@ func dead(queue string) string {
 // queues are all queues, as the checker knows them.
 func queues() map[string]history.Queue {
 	all := map[string]history.Queue{
-		plain: {}, fair: {}, orders: {FIFO: true}, purged: {}, recreated: {},
-		letters: {DeadLetters: dead(letters), MaxReceives: 2}, dead(letters): {},
-		failures: {FIFO: true, DeadLetters: dead(failures), MaxReceives: 3}, dead(failures): {FIFO: true},
-		round: {DeadLetters: dead(round), MaxReceives: 1}, dead(round): {MovesTo: round},
-		drainOwner: {DeadLetters: drain, MaxReceives: 1}, drain: {MovesTo: drained}, drained: {},
-		settings: {}, tagged: {}, attempts: {FIFO: true}, byContent: {FIFO: true}, brief: {Retention: time.Minute},
-		large: {}, busy: {},
+		plain:          {},
+		fair:           {},
+		orders:         {FIFO: true},
+		purged:         {},
+		recreated:      {},
+		letters:        {DeadLetters: dead(letters), MaxReceives: 2},
+		dead(letters):  {},
+		failures:       {FIFO: true, DeadLetters: dead(failures), MaxReceives: 3},
+		dead(failures): {FIFO: true},
+		round:          {DeadLetters: dead(round), MaxReceives: 1},
+		dead(round):    {MovesTo: round},
+		drainOwner:     {DeadLetters: drain, MaxReceives: 1},
+		drain:          {MovesTo: drained},
+		drained:        {},
+		settings:       {},
+		tagged:         {},
+		attempts:       {FIFO: true},
+		byContent:      {FIFO: true},
+		brief:          {Retention: time.Minute},
+		large:          {},
+		busy:           {},
 	}
 	for queue, s := range subscribers {
 		all[queue] = history.Queue{FIFO: strings.HasSuffix(queue, ".fifo"), Topic: s.topic}
@@ -179,7 +193,8 @@ func setter(queue string) func(*worker) {
 				e.Op = history.Set
 				e.Value = value
 				a, e.Start, e.End, ok = w.call("SetQueueAttributes", wire.Args{
-					"QueueUrl": wire.QueueURL(queue), "Attributes": map[string]string{"VisibilityTimeout": strconv.Itoa(value)},
+					"QueueUrl":   wire.QueueURL(queue),
+					"Attributes": map[string]string{"VisibilityTimeout": strconv.Itoa(value)},
 				})
 			} else {
 				a, e.Start, e.End, ok = w.call("GetQueueAttributes", wire.Args{"QueueUrl": wire.QueueURL(queue), "AttributeNames": []string{"VisibilityTimeout"}})

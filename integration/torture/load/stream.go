@@ -69,8 +69,10 @@ func (l *Load) stream(ctx context.Context, id string, hangUp bool, body string, 
 	cut := max(len(body)-1-rand.IntN(largeSize/2), min(len(body)-1, largeSize+1))
 	key, _, _ := strings.Cut(body, "|")
 	s := wire.Stream{
-		Body:   io.MultiReader(strings.NewReader(body[:cut]), pause, strings.NewReader(body[cut:])),
-		Length: []int64{-1, int64(len(body))}[rand.IntN(2)], Dedup: key, Attributes: map[string]string{AttributeName: Attribute(key)},
+		Body:       io.MultiReader(strings.NewReader(body[:cut]), pause, strings.NewReader(body[cut:])),
+		Length:     []int64{-1, int64(len(body))}[rand.IntN(2)],
+		Dedup:      key,
+		Attributes: map[string]string{AttributeName: Attribute(key)},
 	}
 	s.Group, _ = in["MessageGroupId"].(string)
 

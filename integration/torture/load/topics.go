@@ -30,9 +30,12 @@ type subscriber struct {
 
 // subscribers are the queues that get copies.
 var subscribers = map[string]subscriber{
-	"events-a": {topic: eventsTopic}, "events-b": {topic: eventsTopic}, "events-c": {topic: eventsTopic},
-	"ledger-raw.fifo": {topic: ledgerTopic}, "ledger-envelopes.fifo": {topic: ledgerTopic, envelope: true},
-	"ledger-unordered": {topic: ledgerTopic, envelope: true},
+	"events-a":              {topic: eventsTopic},
+	"events-b":              {topic: eventsTopic},
+	"events-c":              {topic: eventsTopic},
+	"ledger-raw.fifo":       {topic: ledgerTopic},
+	"ledger-envelopes.fifo": {topic: ledgerTopic, envelope: true},
+	"ledger-unordered":      {topic: ledgerTopic, envelope: true},
 }
 
 // createTopics makes the topics and subscribes their queues.
@@ -46,7 +49,9 @@ func createTopics(ctx context.Context, c *wire.Client) error {
 		for _, a := range []wire.Response{
 			c.Call(ctx, "CreateTopic", wire.ForSNS(wire.Args{"Name": s.topic, "Attributes.entry": attributes})),
 			c.Call(ctx, "Subscribe", wire.ForSNS(wire.Args{
-				"TopicArn": wire.TopicARN(s.topic), "Protocol": "sqs", "Endpoint": wire.QueueARN(queue),
+				"TopicArn":         wire.TopicARN(s.topic),
+				"Protocol":         "sqs",
+				"Endpoint":         wire.QueueARN(queue),
 				"Attributes.entry": []wire.Args{{"key": "RawMessageDelivery", "value": !s.envelope}},
 			})),
 		} {

@@ -55,8 +55,10 @@ type mark struct {
 // NewFileSystem returns an empty directory.
 func NewFileSystem() *FileSystem {
 	return &FileSystem{
-		names: make(map[string]*file), byID: make(map[uint64]*file),
-		durable: make(map[string]*file), syncs: make(map[uint64]mark),
+		names:   make(map[string]*file),
+		byID:    make(map[uint64]*file),
+		durable: make(map[string]*file),
+		syncs:   make(map[uint64]mark),
 	}
 }
 

@@ -93,8 +93,14 @@ func Read(file string) ([]Record, error) {
 
 		data := log[at+headLen+pathLen : end]
 		r := Record{
-			Kind: Kind(n.Uint32(h)), File: n.Uint64(h[16:]), Path: string(log[at+headLen : at+headLen+pathLen]),
-			Offset: int64(n.Uint64(h[24:])), Result: int64(n.Uint64(h[32:])), ID: n.Uint64(h[40:]), Data: data, End: int64(end),
+			Kind:   Kind(n.Uint32(h)),
+			File:   n.Uint64(h[16:]),
+			Path:   string(log[at+headLen : at+headLen+pathLen]),
+			Offset: int64(n.Uint64(h[24:])),
+			Result: int64(n.Uint64(h[32:])),
+			ID:     n.Uint64(h[40:]),
+			Data:   data,
+			End:    int64(end),
 		}
 		if r.Kind == Rename || r.Kind == Link {
 			r.Target = string(data)

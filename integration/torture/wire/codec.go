@@ -100,9 +100,15 @@ func (a *Response) decode(text []byte, query bool) error {
 	a.Code = x.Error.Code
 	a.Message = x.Error.Message
 	a.Result = Result{
-		MessageId: r.MessageId, SequenceNumber: r.SequenceNumber, TaskHandle: r.TaskHandle, Messages: r.Messages,
-		Successful: slices.Concat(r.Sent, r.Deleted, r.Changed, r.Published), Failed: slices.Concat(r.Failed, r.Unpublished), Results: r.Results,
-		Attributes: make(map[string]string, len(r.Attributes)), Tags: make(map[string]string, len(r.Tags)),
+		MessageId:      r.MessageId,
+		SequenceNumber: r.SequenceNumber,
+		TaskHandle:     r.TaskHandle,
+		Messages:       r.Messages,
+		Successful:     slices.Concat(r.Sent, r.Deleted, r.Changed, r.Published),
+		Failed:         slices.Concat(r.Failed, r.Unpublished),
+		Results:        r.Results,
+		Attributes:     make(map[string]string, len(r.Attributes)),
+		Tags:           make(map[string]string, len(r.Tags)),
 	}
 	for _, tag := range r.Tags {
 		a.Tags[tag.Key] = tag.Value

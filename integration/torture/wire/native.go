@@ -18,9 +18,14 @@ const Queues = "/v1/projects/default/queues"
 
 // nativeNames maps SQS parameter names to their names in the Queues API.
 var nativeNames = map[string]string{
-	"MessageBody": "body", "MessageGroupId": "groupId", "MessageDeduplicationId": "dedupId", "DelaySeconds": "delaySeconds",
-	"MaxNumberOfMessages": "maxMessages", "VisibilityTimeout": "visibilityTimeoutSeconds", "WaitTimeSeconds": "waitSeconds",
-	"ReceiptHandle": "receiptHandle",
+	"MessageBody":            "body",
+	"MessageGroupId":         "groupId",
+	"MessageDeduplicationId": "dedupId",
+	"DelaySeconds":           "delaySeconds",
+	"MaxNumberOfMessages":    "maxMessages",
+	"VisibilityTimeout":      "visibilityTimeoutSeconds",
+	"WaitTimeSeconds":        "waitSeconds",
+	"ReceiptHandle":          "receiptHandle",
 }
 
 type nativeError struct {

@@ -113,7 +113,9 @@ func (c Caller) Batch(ctx context.Context, action, queue string, entries []Args)
 // Receive receives up to n messages with a visibility timeout in seconds.
 func (c Caller) Receive(ctx context.Context, queue string, n, seconds int) ([]Message, error) {
 	out, err := c.Call(ctx, "ReceiveMessage", queue, Args{
-		"MaxNumberOfMessages": n, "VisibilityTimeout": seconds, "MessageSystemAttributeNames": []string{"ApproximateReceiveCount"},
+		"MaxNumberOfMessages":         n,
+		"VisibilityTimeout":           seconds,
+		"MessageSystemAttributeNames": []string{"ApproximateReceiveCount"},
 	})
 	return out.Messages, err
 }

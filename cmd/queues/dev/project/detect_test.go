@@ -49,8 +49,16 @@ const (
 func TestDetect(t *testing.T) {
 	for want, files := range map[string]tree{
 		"queues.yaml cdk.out/manifest.json template.yml serverless.yml mq.conf sqs.json serverless.ts docker-compose.yml init.sh": {
-			"queues.yaml": "", "cdk.out/manifest.json": jobsManifest, "template.yml": "", "serverless.yml": "", "docker-compose.yml": onlyLocalStack,
-			"mq.conf": "queues {}", "nginx.conf": "http {}", "init.sh": jobsScript, "sqs.json": jobsTemplate, "serverless.ts": "",
+			"queues.yaml":           "",
+			"cdk.out/manifest.json": jobsManifest,
+			"template.yml":          "",
+			"serverless.yml":        "",
+			"docker-compose.yml":    onlyLocalStack,
+			"mq.conf":               "queues {}",
+			"nginx.conf":            "http {}",
+			"init.sh":               jobsScript,
+			"sqs.json":              jobsTemplate,
+			"serverless.ts":         "",
 		},
 		"build/manifest.json": {"cdk.json": `{"output": "build"}`, "node_modules/a/init.sh": jobsScript},
 		"manifest.json":       {"manifest.json": jobsManifest, "A.template.json": jobsTemplate},
@@ -91,8 +99,11 @@ func TestProjectErrors(t *testing.T) {
 
 func TestAllStacksOfAProjectAreRead(t *testing.T) {
 	tree{
-		"cdk.json": "{}", "cdk.out/manifest.json": jobsManifest, "cdk.out/A.template.json": jobsTemplate,
-		"stacks/a.json": jobsTemplate, "stacks/b.json": strings.ReplaceAll(jobsTemplate, "jobs", "mails"),
+		"cdk.json":                "{}",
+		"cdk.out/manifest.json":   jobsManifest,
+		"cdk.out/A.template.json": jobsTemplate,
+		"stacks/a.json":           jobsTemplate,
+		"stacks/b.json":           strings.ReplaceAll(jobsTemplate, "jobs", "mails"),
 	}.enter(t)
 	for path, want := range map[string]string{".": "[jobs]", "cdk.json": "[jobs]", "cdk.out": "[jobs]", "stacks": "[jobs mails]", "stacks/b.json": "[mails]"} {
 		r, err := detectAndRead(path, Project)

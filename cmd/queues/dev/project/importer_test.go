@@ -20,10 +20,13 @@ import (
 var update = flag.Bool("update", false, "write the golden files")
 
 func options() Options {
-	return Options{Scope: Trusted, LookupEnv: func(name string) (string, bool) {
-		value, ok := map[string]string{"API_PORT": "7000", "STAGE": "qa"}[name]
-		return value, ok
-	}}
+	return Options{
+		Scope: Trusted,
+		LookupEnv: func(name string) (string, bool) {
+			value, ok := map[string]string{"API_PORT": "7000", "STAGE": "qa"}[name]
+			return value, ok
+		},
+	}
 }
 
 func samples(t testing.TB) []string {
@@ -138,8 +141,15 @@ func TestElasticMQServerSettings(t *testing.T) {
 	r.Server.Notes = nil
 	r.Server.Storage = nil
 	want := &elasticmq.Server{
-		Protocol: "https", Host: "*", Port: 7000, ContextPath: "mq", BindHost: "0.0.0.0", BindPort: 7000, StatsPort: 9325,
-		Account: "001122334455", Region: "eu-north-1",
+		Protocol:    "https",
+		Host:        "*",
+		Port:        7000,
+		ContextPath: "mq",
+		BindHost:    "0.0.0.0",
+		BindPort:    7000,
+		StatsPort:   9325,
+		Account:     "001122334455",
+		Region:      "eu-north-1",
 	}
 	if diff := cmp.Diff(want, r.Server); diff != "" {
 		t.Errorf("server settings from Read (-want +got):\n%s", diff)

@@ -210,10 +210,13 @@ func resetNotices(ctx context.Context, store engine.Store, q *engine.Queue) erro
 	if q.Dismissed == clean {
 		return nil
 	}
-	_, err = store.UpdateQueue(ctx, engine.UpdateQueueParams{Queue: q.ID, Change: func(q *engine.Queue) error {
-		q.Dismissed = clean
-		return nil
-	}})
+	_, err = store.UpdateQueue(ctx, engine.UpdateQueueParams{
+		Queue: q.ID,
+		Change: func(q *engine.Queue) error {
+			q.Dismissed = clean
+			return nil
+		},
+	})
 	return err
 }
 
@@ -232,7 +235,11 @@ func (s *State) wake() {
 func (s *State) applyFile() error {
 	s.File.Revert()
 	if err := s.File.Err(); err != nil {
-		return &apitypes.Error{Status: http.StatusConflict, Code: "file_not_applied", Message: "The reset completed, but the configuration file could not be applied: " + err.Error()}
+		return &apitypes.Error{
+			Status:  http.StatusConflict,
+			Code:    "file_not_applied",
+			Message: "The reset completed, but the configuration file could not be applied: " + err.Error(),
+		}
 	}
 	return nil
 }

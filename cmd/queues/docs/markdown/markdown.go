@@ -66,8 +66,14 @@ type converter struct {
 
 // tags has the elements that need no attributes.
 var tags = map[ast.NodeKind]string{
-	ast.KindParagraph: "p", ast.KindTextBlock: "p", ast.KindBlockquote: "blockquote", ast.KindListItem: "li",
-	ast.KindThematicBreak: "hr", gfm.KindTableHeader: "tr", gfm.KindTableRow: "tr", gfm.KindTableCell: "td",
+	ast.KindParagraph:     "p",
+	ast.KindTextBlock:     "p",
+	ast.KindBlockquote:    "blockquote",
+	ast.KindListItem:      "li",
+	ast.KindThematicBreak: "hr",
+	gfm.KindTableHeader:   "tr",
+	gfm.KindTableRow:      "tr",
+	gfm.KindTableCell:     "td",
 }
 
 func (c converter) children(parent ast.Node) (nodes []Node) {

@@ -102,7 +102,11 @@ func (t *Ticket) Await(ctx context.Context, name string, mustFinish bool) error 
 		return ctx.Err()
 	}
 	if !mustFinish && t.phase.CompareAndSwap(taken, callerLeft) {
-		return &engine.Error{Code: engine.OutcomeUnknown, Text: name + " was canceled while in progress, and may have taken effect", Err: ctx.Err()}
+		return &engine.Error{
+			Code: engine.OutcomeUnknown,
+			Text: name + " was canceled while in progress, and may have taken effect",
+			Err:  ctx.Err(),
+		}
 	}
 
 	<-t.done
@@ -181,7 +185,11 @@ func (b *Inbox[R]) checkCapacity(size int, settles bool) error {
 	case b.closed != nil:
 		return b.closed
 	case full:
-		return &engine.Error{Code: engine.Overloaded, Limit: engine.LimitPendingWrites, Text: "too many requests are waiting for the disk; nothing was done, try again"}
+		return &engine.Error{
+			Code:  engine.Overloaded,
+			Limit: engine.LimitPendingWrites,
+			Text:  "too many requests are waiting for the disk; nothing was done, try again",
+		}
 	}
 	return nil
 }

@@ -58,8 +58,12 @@ func (q *queue) fifo() bool { return q.Kind == engine.FIFO }
 // store has allocated from its counter for queue numbers and epochs.
 func New(lastNumber int64) *Checker {
 	return &Checker{
-		lastNumber: lastNumber, byNumber: map[rules.Number]*queue{}, byEpoch: map[rules.Epoch]*queue{},
-		garbage: map[rules.Epoch]bool{}, bodies: map[engine.BodyID]*body{}, broken: map[string]int{},
+		lastNumber: lastNumber,
+		byNumber:   map[rules.Number]*queue{},
+		byEpoch:    map[rules.Epoch]*queue{},
+		garbage:    map[rules.Epoch]bool{},
+		bodies:     map[engine.BodyID]*body{},
+		broken:     map[string]int{},
 	}
 }
 
@@ -82,8 +86,12 @@ func (c *Checker) Queue(number rules.Number, revision int64, settings *engine.Qu
 	name := settings.Name
 	for index := range settings.Partitions() {
 		c.byNumber[number.Partition(index)] = &queue{
-			Queue: *settings, name: name.Account + "/" + name.Region + "/" + name.Name, index: index, revision: revision,
-			counted: rules.NewState(0, 0, 0), parked: map[rules.Parking]rules.Extent{},
+			Queue:    *settings,
+			name:     name.Account + "/" + name.Region + "/" + name.Name,
+			index:    index,
+			revision: revision,
+			counted:  rules.NewState(0, 0, 0),
+			parked:   map[rules.Parking]rules.Extent{},
 		}
 	}
 

@@ -83,8 +83,15 @@ func (q *Queue) Changes(replicated bool) Changes {
 	rows := &q.rows
 	minute := q.History().record()
 	changes := Changes{
-		Queue: q.Number, Kind: q.Kind, Now: q.now, Before: &q.stored, Assumed: rows.dedup.assumed,
-		Messages: rows.changedMessages, Bodies: q.bodies, Minute: minute, Report: q.report,
+		Queue:    q.Number,
+		Kind:     q.Kind,
+		Now:      q.now,
+		Before:   &q.stored,
+		Assumed:  rows.dedup.assumed,
+		Messages: rows.changedMessages,
+		Bodies:   q.bodies,
+		Minute:   minute,
+		Report:   q.report,
 	}
 
 	for _, g := range rows.changedGroups {

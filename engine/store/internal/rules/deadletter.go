@@ -149,8 +149,14 @@ func moveDeadLetter(from, to *Queue, m *Message) *Message {
 	origin := m.history()
 	origin.Source = from.Name
 	letter := &Message{
-		Sent: min(m.Sent, to.now), Group: m.Group, Origin: &origin, DataKey: m.DataKey, Large: m.Large,
-		Meta: m.Meta, Body: m.Body, SavedBytes: m.SavedBytes,
+		Sent:       min(m.Sent, to.now),
+		Group:      m.Group,
+		Origin:     &origin,
+		DataKey:    m.DataKey,
+		Large:      m.Large,
+		Meta:       m.Meta,
+		Body:       m.Body,
+		SavedBytes: m.SavedBytes,
 	}
 	if to.fifo() {
 		origin.Sent = m.sentTimestamp()

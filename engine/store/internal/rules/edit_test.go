@@ -107,8 +107,10 @@ func TestEveryKindOfMoveTakesTheLargeBodyAlong(t *testing.T) {
 		damaged bool
 		keepsID bool
 	}{
-		"a move": {engine.EditMove, false, false}, "a damaged move": {engine.EditMove, true, false},
-		"a dead letter": {engine.EditDeadLetter, false, true}, "a damaged dead letter": {engine.EditDeadLetter, true, false},
+		"a move":                {engine.EditMove, false, false},
+		"a damaged move":        {engine.EditMove, true, false},
+		"a dead letter":         {engine.EditDeadLetter, false, true},
+		"a damaged dead letter": {engine.EditDeadLetter, true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			forEachCacheMode(t, func(store *fakeStore) {

@@ -30,7 +30,13 @@ type Work struct {
 
 // Work returns what the transaction has done.
 func (tx *Tx) Work() Work {
-	return Work{Settled: tx.settled, Searched: tx.searched, Skipped: tx.skipped, ExpiredBytes: tx.expiredBytes, MovedBytes: tx.movedBytes}
+	return Work{
+		Settled:      tx.settled,
+		Searched:     tx.searched,
+		Skipped:      tx.skipped,
+		ExpiredBytes: tx.expiredBytes,
+		MovedBytes:   tx.movedBytes,
+	}
 }
 
 // SetWork pretends that other queues have done some work.

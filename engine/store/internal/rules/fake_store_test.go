@@ -118,7 +118,14 @@ func (store *fakeStore) Read(queries []*rules.Query) error {
 func (store *fakeStore) newTx() *rules.Tx {
 	store.trips = 0
 	store.rows = 0
-	tx := &rules.Tx{Reader: store, QueueByName: store.named, Now: store.now, MayExpire: !store.distrusted, Limits: store.limits, FreeSpace: store.room}
+	tx := &rules.Tx{
+		Reader:      store,
+		QueueByName: store.named,
+		Now:         store.now,
+		MayExpire:   !store.distrusted,
+		Limits:      store.limits,
+		FreeSpace:   store.room,
+	}
 	tx.SetWork(store.before)
 	return tx
 }
@@ -210,13 +217,17 @@ func (store *fakeStore) create(kind engine.Kind, rows ...row) *queue {
 	n := len(store.queues) + 1
 	q := &queue{store: store, number: rules.Number(n)}
 	q.settings = &engine.Queue{
-		ID: engine.QueueID{byte(n)}, Slug: "slug", Kind: kind,
+		ID:       engine.QueueID{byte(n)},
+		Slug:     "slug",
+		Kind:     kind,
 		Name:     engine.QueueName{Namespace: engine.Namespace{Account: "account", Region: "region"}, Name: fmt.Sprint("queue", n)},
 		Settings: engine.Settings{Retention: retention, VisibilityTimeout: timeout},
 	}
 	q.tables = tables{
-		kind: kind, state: rules.NewState(rules.Epoch(100*n), 1, store.now),
-		groups: make(map[rules.Key]rules.Group), dedupEntries: make(map[dedupRow]rules.DedupEntry),
+		kind:         kind,
+		state:        rules.NewState(rules.Epoch(100*n), 1, store.now),
+		groups:       make(map[rules.Key]rules.Group),
+		dedupEntries: make(map[dedupRow]rules.DedupEntry),
 	}
 	q.fill(rows)
 	store.queues = append(store.queues, q)

@@ -48,8 +48,14 @@ func (r row) message(kind engine.Kind, id rules.ID, now rules.Time) *rules.Messa
 	}
 
 	m := &rules.Message{
-		ID: id, Arrived: now.Back(r.age), Sent: now.Back(max(r.age, r.sentAge)), Group: rules.GroupKey(kind, content.Group),
-		DataKey: r.key, Large: r.large, Meta: codec.EncodeMessage(&content), Body: "body",
+		ID:      id,
+		Arrived: now.Back(r.age),
+		Sent:    now.Back(max(r.age, r.sentAge)),
+		Group:   rules.GroupKey(kind, content.Group),
+		DataKey: r.key,
+		Large:   r.large,
+		Meta:    codec.EncodeMessage(&content),
+		Body:    "body",
 	}
 	if r.size > 0 {
 		m.Body = strings.Repeat("x", r.size-len(m.Meta))

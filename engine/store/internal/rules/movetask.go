@@ -65,7 +65,9 @@ func (ts *MoveTasks) Start(source *Queue, p engine.StartMoveParams) error {
 	partitions := AllPartitions(source)
 	task := MoveTask{
 		MoveTask: engine.MoveTask{
-			ID: engine.MoveID(uuid.New()), Source: source.Name, Rate: p.Rate,
+			ID:      engine.MoveID(uuid.New()),
+			Source:  source.Name,
+			Rate:    p.Rate,
 			Started: source.now.UTC(),
 		},
 		LastID: AlignIDs(partitions),

@@ -180,7 +180,9 @@ func TestMoveTaskFailsAtTheFirstMessageThatCannotMove(t *testing.T) {
 	source := store.standard()
 	source.settings.MaxMessageBytes = 1024
 	for want, r := range map[engine.MoveFailure]row{
-		engine.SourceUnknown: {}, engine.TargetGone: {source: store.fifo()}, engine.TooLarge: {source: source, large: largeBody(1)},
+		engine.SourceUnknown: {},
+		engine.TargetGone:    {source: store.fifo()},
+		engine.TooLarge:      {source: source, large: largeBody(1)},
 	} {
 		q := store.standard(row{source: source, group: "a"}, r, row{source: source, group: "a"})
 		task := startMove(q, nil, 0)

@@ -212,7 +212,11 @@ func (v View) BlockedGroups(limit int) (blocked []engine.BlockedGroup) {
 
 		head := v.describe([]*Message{m}, 0)[0]
 		blocked = append(blocked, engine.BlockedGroup{
-			Group: head.Group, Head: head.Sequence, Receives: head.ReceivesHere, Behind: len(members) - 1, Since: members[1].Arrived.UTC(),
+			Group:    head.Group,
+			Head:     head.Sequence,
+			Receives: head.ReceivesHere,
+			Behind:   len(members) - 1,
+			Since:    members[1].Arrived.UTC(),
 		})
 	}
 

@@ -179,7 +179,13 @@ type content struct {
 }
 
 func (m *Message) content(kind engine.Kind) content {
-	return content{meta: m.Meta, body: m.Body, saved: m.SavedBytes, dedupByID: kind == engine.FIFO && m.isDeadLetter(), originErr: m.OriginErr}
+	return content{
+		meta:      m.Meta,
+		body:      m.Body,
+		saved:     m.SavedBytes,
+		dedupByID: kind == engine.FIFO && m.isDeadLetter(),
+		originErr: m.OriginErr,
+	}
 }
 
 func (c content) decode() (engine.Message, error) {

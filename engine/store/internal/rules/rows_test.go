@@ -35,8 +35,13 @@ func TestPlaceValid(t *testing.T) {
 
 func TestStoredPlaceSaysWhetherAMessageIsParked(t *testing.T) {
 	for stored, want := range map[int64]rules.Delivery{
-		0: {}, 1: {Place: rules.Delayed}, 2: {Place: rules.InFlight}, 3: {Place: rules.Ready}, 4: {Place: rules.Late},
-		11: {Place: rules.Ready, Parked: true}, 12: {Place: rules.Late, Parked: true},
+		0:  {},
+		1:  {Place: rules.Delayed},
+		2:  {Place: rules.InFlight},
+		3:  {Place: rules.Ready},
+		4:  {Place: rules.Late},
+		11: {Place: rules.Ready, Parked: true},
+		12: {Place: rules.Late, Parked: true},
 	} {
 		got := rules.Delivery{Place: rules.Late, Parked: true}
 		got.SetStoredPlace(stored)

@@ -64,8 +64,10 @@ func TestSendMayFillAQueueAndItsAccountToTheLastByte(t *testing.T) {
 	sized.sendAll(message("", ""), message("", ""))
 	full := sized.state.Bytes
 	for limits, want := range map[engine.ByteLimits]engine.Code{
-		{Queue: full}: noError, {Queue: full - 1}: engine.QueueFull,
-		{Account: others + full}: noError, {Account: others + full - 1}: engine.AccountFull,
+		{Queue: full}:                noError,
+		{Queue: full - 1}:            engine.QueueFull,
+		{Account: others + full}:     noError,
+		{Account: others + full - 1}: engine.AccountFull,
 	} {
 		t.Run(fmt.Sprintf("%+v", limits), func(t *testing.T) {
 			q := newFakeStore(t).standard(row{size: 100})

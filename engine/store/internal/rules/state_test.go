@@ -23,15 +23,36 @@ const (
 
 func TestStoredState(t *testing.T) {
 	want := State{
-		Version: 1, Token: 2, Epoch: 3, Revision: 4, Committed: 5, Purged: 6, LastID: 7, LastPosition: 8, RenewedID: 9, Bytes: 300,
-		Oldest: 11, Expired: Watermark{12, 13}, Redelay: Redelay{14, 15}, DeadLettersPending: true, MoveFrom: 17, SweepAt: Never,
-		Count: [...]int64{Fresh: 19, Delayed: 20, InFlight: 21, Ready: 22, Late: 23},
+		Version:            1,
+		Token:              2,
+		Epoch:              3,
+		Revision:           4,
+		Committed:          5,
+		Purged:             6,
+		LastID:             7,
+		LastPosition:       8,
+		RenewedID:          9,
+		Bytes:              300,
+		Oldest:             11,
+		Expired:            Watermark{12, 13},
+		Redelay:            Redelay{14, 15},
+		DeadLettersPending: true,
+		MoveFrom:           17,
+		SweepAt:            Never,
+		Count:              [...]int64{Fresh: 19, Delayed: 20, InFlight: 21, Ready: 22, Late: 23},
 		Lists: [...]Extent{
-			AllList: {24, 25}, AgedList: {26, 27}, DueList: {28, 29}, FreshList: {30, 31}, ReadyList: {32, 33}, LateList: {34, 35}, ReadyGroupList: {36, 37},
+			AllList:        {24, 25},
+			AgedList:       {26, 27},
+			DueList:        {28, 29},
+			FreshList:      {30, 31},
+			ReadyList:      {32, 33},
+			LateList:       {34, 35},
+			ReadyGroupList: {36, 37},
 		},
 		Lifetime:   engine.LifetimeTotals{Deduplicated: 49, Purged: 50, Removed: 51, Redriven: 52},
 		LateRounds: LateRounds{Quiet: LateRound{53, 54}, Noisy: LateRound{55, 56}},
-		Parked:     storedParked, Ledger: codec.Counters{LastSendMS: 38, Open: codec.Minute{Number: 39}},
+		Parked:     storedParked,
+		Ledger:     codec.Counters{LastSendMS: 38, Open: codec.Minute{Number: 39}},
 	}
 
 	if got, err := DecodeState([]byte(storedState)); err != nil || got != want {
@@ -57,7 +78,11 @@ func TestStoredParkings(t *testing.T) {
 }
 
 func TestStoredOrigin(t *testing.T) {
-	want := Origin{Source: engine.QueueName{Namespace: engine.Namespace{Account: "account", Region: "region"}, Name: "name"}, Receives: 3, FirstReceived: 300}
+	want := Origin{
+		Source:        engine.QueueName{Namespace: engine.Namespace{Account: "account", Region: "region"}, Name: "name"},
+		Receives:      3,
+		FirstReceived: 300,
+	}
 	if got, err := DecodeOrigin([]byte(storedOrigin)); err != nil || *got != want {
 		t.Errorf("DecodeOrigin = %+v, %v; want %+v", got, err, want)
 	}

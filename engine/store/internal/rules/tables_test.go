@@ -43,8 +43,16 @@ func (db *tables) message(id rules.ID) *rules.Message {
 // rowOf copies what a database keeps of a message.
 func rowOf(m *rules.Message, withContent bool) *rules.Message {
 	row := &rules.Message{
-		ID: m.ID, Arrived: m.Arrived, Sent: m.Sent, Size: m.Size, Group: m.Group, Origin: m.Origin,
-		DataKey: m.DataKey, Large: m.Large, OriginErr: m.OriginErr, Delivery: m.Delivery,
+		ID:        m.ID,
+		Arrived:   m.Arrived,
+		Sent:      m.Sent,
+		Size:      m.Size,
+		Group:     m.Group,
+		Origin:    m.Origin,
+		DataKey:   m.DataKey,
+		Large:     m.Large,
+		OriginErr: m.OriginErr,
+		Delivery:  m.Delivery,
 	}
 	if withContent {
 		row.Meta = m.Meta
@@ -257,7 +265,13 @@ func (db *tables) findings(number rules.Number, settings *engine.Queue) error {
 
 	members := make(map[rules.Key][]*rules.Message)
 	for _, m := range db.messages {
-		row := check.MessageRow{Epoch: state.Epoch, Message: *m, HasDelivery: m.Place != rules.Fresh, Aged: m.IsAged(), ListKey: m.ListKey(db.kind)}
+		row := check.MessageRow{
+			Epoch:       state.Epoch,
+			Message:     *m,
+			HasDelivery: m.Place != rules.Fresh,
+			Aged:        m.IsAged(),
+			ListKey:     m.ListKey(db.kind),
+		}
 		if db.kind == engine.FIFO {
 			row.FIFOGroup = m.Group
 		} else {

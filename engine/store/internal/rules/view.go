@@ -162,10 +162,20 @@ func (v View) peeked(m *Message, bodyBytes int) engine.Peeked {
 	history := m.history()
 	inlineBody := int(m.Size) - len(m.Meta)
 	result := engine.Peeked{
-		Message: message, Sequence: uint64(m.ID), State: state, Until: until.UTC(),
-		BodyBytes: inlineBody + message.BodySize(), Bytes: inlineBody + message.Size(),
-		SentTimestamp: m.sentTimestamp().UTC(), Sent: m.Sent.UTC(), Arrived: m.Arrived.UTC(), Source: history.Source, LastError: history.LastError,
-		Receives: int(history.Receives), ReceivesHere: int(m.Receives), FirstReceived: history.FirstReceived.UTC(),
+		Message:       message,
+		Sequence:      uint64(m.ID),
+		State:         state,
+		Until:         until.UTC(),
+		BodyBytes:     inlineBody + message.BodySize(),
+		Bytes:         inlineBody + message.Size(),
+		SentTimestamp: m.sentTimestamp().UTC(),
+		Sent:          m.Sent.UTC(),
+		Arrived:       m.Arrived.UTC(),
+		Source:        history.Source,
+		LastError:     history.LastError,
+		Receives:      int(history.Receives),
+		ReceivesHere:  int(m.Receives),
+		FirstReceived: history.FirstReceived.UTC(),
 	}
 	result.Body = prefix
 	if errors.Is(err, codec.ErrBody) {
@@ -198,8 +208,13 @@ func (s *State) Stats(oldest []*Query, agesFrom Time) engine.QueueStats {
 	}
 
 	stats := engine.QueueStats{
-		Counts: s.Counts(), Bytes: s.Bytes, Totals: s.Ledger.Totals, Lifetime: s.Lifetime, LastPurge: s.Purged.UTC(),
-		LastSend: Time(s.Ledger.LastSendMS).UTC(), LastReceive: Time(s.Ledger.LastReceiveMS).UTC(),
+		Counts:      s.Counts(),
+		Bytes:       s.Bytes,
+		Totals:      s.Ledger.Totals,
+		Lifetime:    s.Lifetime,
+		LastPurge:   s.Purged.UTC(),
+		LastSend:    Time(s.Ledger.LastSendMS).UTC(),
+		LastReceive: Time(s.Ledger.LastReceiveMS).UTC(),
 	}
 	stats.Counts.Oldest = max(first, agesFrom).UTC()
 	return stats

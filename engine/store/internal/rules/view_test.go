@@ -103,10 +103,20 @@ func TestPeekDescribesAMessage(t *testing.T) {
 	source := store.standard()
 	q := store.standard(row{group: "a", age: time.Minute, sentAge: time.Hour, source: source, large: largeBody(1), inFlight: time.Second})
 	want := engine.Peeked{
-		Message:  engine.Message{ID: messageID(1), Group: "a", Large: largeBody(1)},
-		Sequence: 1, BodyBytes: engine.ChunkBytes + 5, Bytes: engine.ChunkBytes + 5, State: engine.StateInFlight, Until: store.in(time.Second),
-		Sent: store.in(-time.Hour), SentTimestamp: store.in(-time.Hour), Arrived: store.in(-time.Minute), Receives: 3, ReceivesHere: 1,
-		FirstReceived: store.in(-time.Hour), LastReceived: store.in(-time.Minute), Source: source.settings.Name,
+		Message:       engine.Message{ID: messageID(1), Group: "a", Large: largeBody(1)},
+		Sequence:      1,
+		BodyBytes:     engine.ChunkBytes + 5,
+		Bytes:         engine.ChunkBytes + 5,
+		State:         engine.StateInFlight,
+		Until:         store.in(time.Second),
+		Sent:          store.in(-time.Hour),
+		SentTimestamp: store.in(-time.Hour),
+		Arrived:       store.in(-time.Minute),
+		Receives:      3,
+		ReceivesHere:  1,
+		FirstReceived: store.in(-time.Hour),
+		LastReceived:  store.in(-time.Minute),
+		Source:        source.settings.Name,
 	}
 	for bytes, body := range map[int]string{-1: "", 0: "", 1: "b", math.MaxInt: "body"} {
 		want.Body = body

@@ -67,11 +67,19 @@ func options(dir string) (api.BuildOptions, error) {
 		},
 		// Ignore the JSX runtime that tsconfig.json selects for type checking, because calls to
 		// createElement make the compressed bundle 1 KB smaller.
-		TsconfigRaw: "{}", JSXFactory: "createElement", JSXFragment: "Fragment", Inject: []string{"./src/jsx.ts"},
-		External: []string{"/assets/*"},
-		Footer:   map[string]string{"js": strings.Join(licenses, "\n")},
-		Outdir:   "assets", Bundle: true, Format: api.FormatESModule, Target: api.ES2023,
-		MinifyWhitespace: true, MinifyIdentifiers: true, MinifySyntax: true,
+		TsconfigRaw:       "{}",
+		JSXFactory:        "createElement",
+		JSXFragment:       "Fragment",
+		Inject:            []string{"./src/jsx.ts"},
+		External:          []string{"/assets/*"},
+		Footer:            map[string]string{"js": strings.Join(licenses, "\n")},
+		Outdir:            "assets",
+		Bundle:            true,
+		Format:            api.FormatESModule,
+		Target:            api.ES2023,
+		MinifyWhitespace:  true,
+		MinifyIdentifiers: true,
+		MinifySyntax:      true,
 	}, nil
 }
 

@@ -50,7 +50,9 @@ func TestDevServerServesSourcesAndForwardsAPI(t *testing.T) {
 	defer stop()
 
 	for path, want := range map[string]string{
-		"/assets/console.js": reloadScript, "/assets/console.css": "src/styles/", "/api/queues": "server at localhost:9326",
+		"/assets/console.js":  reloadScript,
+		"/assets/console.css": "src/styles/",
+		"/api/queues":         "server at localhost:9326",
 	} {
 		w := httptest.NewRecorder()
 		handler.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost:9326"+path, nil))

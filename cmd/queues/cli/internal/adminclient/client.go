@@ -51,8 +51,12 @@ func New(address, token string) (*Client, error) {
 
 	// Use no proxy and follow no redirects: either would expose the token.
 	transport := &http.Transport{
-		DialContext: (&net.Dialer{Timeout: ConnectTimeout}).DialContext, TLSHandshakeTimeout: ConnectTimeout,
-		IdleConnTimeout: time.Second, ExpectContinueTimeout: ConnectTimeout, DisableCompression: true, MaxIdleConnsPerHost: relay.MaxConcurrency,
+		DialContext:           (&net.Dialer{Timeout: ConnectTimeout}).DialContext,
+		TLSHandshakeTimeout:   ConnectTimeout,
+		IdleConnTimeout:       time.Second,
+		ExpectContinueTimeout: ConnectTimeout,
+		DisableCompression:    true,
+		MaxIdleConnsPerHost:   relay.MaxConcurrency,
 	}
 	return &Client{address: address, base: u.String(), token: token, transport: transport, isLocal: isLocal}, nil
 }

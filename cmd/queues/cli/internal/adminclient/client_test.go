@@ -44,8 +44,13 @@ func TestUntrustedCertificateIsNamedAndNotRetried(t *testing.T) {
 func TestTokenIsNotSentUnencrypted(t *testing.T) {
 	t.Parallel()
 	for address, refused := range map[string]bool{
-		"192.0.2.1:9325": true, "queues.invalid:9325": true, "localhost.queues.invalid:9325": true,
-		"127.0.0.1:1": false, "localhost:1": false, "[::1]:1": false, ":1": false,
+		"192.0.2.1:9325":                true,
+		"queues.invalid:9325":           true,
+		"localhost.queues.invalid:9325": true,
+		"127.0.0.1:1":                   false,
+		"localhost:1":                   false,
+		"[::1]:1":                       false,
+		":1":                            false,
 	} {
 		_, err := CallOnce(t.Context(), address, "token", http.MethodPost, "/api/backup", "made none")
 		if err == nil || strings.Contains(err.Error(), "refusing to send the token") != refused {

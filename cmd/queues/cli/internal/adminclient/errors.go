@@ -118,7 +118,12 @@ func (c *Client) errorOf(resp *http.Response) *Error {
 	}
 	err := json.NewDecoder(io.LimitReader(resp.Body, maxResponseBytes)).Decode(&body)
 
-	e := &Error{Code: body.Error.Code, Text: cmp.Or(body.Error.Message, body.Reason), Status: resp.StatusCode, index: body.Error.Details.Index}
+	e := &Error{
+		Code:   body.Error.Code,
+		Text:   cmp.Or(body.Error.Message, body.Reason),
+		Status: resp.StatusCode,
+		index:  body.Error.Details.Index,
+	}
 	if strings.HasPrefix(e.Text, "There is no such path.") { // the code is also used for other things that are missing
 		e.Text = "The server runs another version of Queues, which does not support this command. Use the queues binary of the server's version."
 	}

@@ -47,7 +47,10 @@ func TestComplete(t *testing.T) {
 func TestPage(t *testing.T) {
 	page := manual.Page(model(), "v1")
 	for text, want := range map[string]bool{
-		".SS queues keys list": true, `\&.fifo \e ends`: true, "Size (automatic). Variable: SIZE.": true, "secret": false,
+		".SS queues keys list":              true,
+		`\&.fifo \e ends`:                   true,
+		"Size (automatic). Variable: SIZE.": true,
+		"secret":                            false,
 	} {
 		if strings.Contains(page, text) != want {
 			t.Errorf("Page() contains %q: %t, want %t:\n%s", text, !want, want, page)

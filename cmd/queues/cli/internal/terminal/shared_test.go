@@ -30,9 +30,10 @@ func TestSharedLabelsEveryLine(t *testing.T) {
 func TestSharedShortensLabelsThatStayDistinct(t *testing.T) {
 	t.Parallel()
 	want := map[string]string{
-		"short": "short", "order-service-production-eu-sendInvoice": "order-…on-eu-sendInvoice",
-		"shop-dev-createOrderQueueProcessor": "shop-dev-createOrderQueueProcessor",
-		"shop-dev-deleteOrderQueueProcessor": "shop-dev-deleteOrderQueueProcessor",
+		"short": "short",
+		"order-service-production-eu-sendInvoice": "order-…on-eu-sendInvoice",
+		"shop-dev-createOrderQueueProcessor":      "shop-dev-createOrderQueueProcessor",
+		"shop-dev-deleteOrderQueueProcessor":      "shop-dev-deleteOrderQueueProcessor",
 	}
 	got := terminal.NewShared(io.Discard).Align(slices.Collect(maps.Keys(want)))
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -124,7 +124,8 @@ func (e *export) add(ctx context.Context, url string) error {
 
 func (e *export) read(ctx context.Context, url string) (*queuefile.Queue, error) {
 	got, err := e.client.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{
-		QueueUrl: &url, AttributeNames: []types.QueueAttributeName{types.QueueAttributeNameAll},
+		QueueUrl:       &url,
+		AttributeNames: []types.QueueAttributeName{types.QueueAttributeNameAll},
 	})
 	if err != nil {
 		return nil, err

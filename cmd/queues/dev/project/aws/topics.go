@@ -122,7 +122,11 @@ func (e *export) addSubscribers(ctx context.Context, name topic.Name, t *queuefi
 }
 
 func (e *export) addSubscriber(ctx context.Context, name topic.Name, t *queuefile.Topic, listed types.Subscription) error {
-	s := topics.Subscription{Topic: name, Protocol: topic.Protocol(sdk.ToString(listed.Protocol)), Endpoint: sdk.ToString(listed.Endpoint)}
+	s := topics.Subscription{
+		Topic:    name,
+		Protocol: topic.Protocol(sdk.ToString(listed.Protocol)),
+		Endpoint: sdk.ToString(listed.Endpoint),
+	}
 	if s.Protocol.IsHTTP() {
 		s.Endpoint = queuefile.HideSecrets(s.Endpoint)
 	}

@@ -103,7 +103,14 @@ func (d *deployment) readManifest(path string) ([]*template, error) {
 		switch a.Type {
 		case "aws:cloudformation:stack":
 			name := cmp.Or(a.Properties.StackName, id)
-			t := &template{path: at.Beside(a.Properties.TemplateFile), name: name, prefix: name + "-", home: a.namespace(), configured: a.Properties.Parameters, assets: assets}
+			t := &template{
+				path:       at.Beside(a.Properties.TemplateFile),
+				name:       name,
+				prefix:     name + "-",
+				home:       a.namespace(),
+				configured: a.Properties.Parameters,
+				assets:     assets,
+			}
 			t.root, err = d.parseFile(t.path)
 			stacks = append(stacks, t)
 		case "cdk:cloud-assembly":

@@ -195,11 +195,16 @@ func TestReferencesBetweenStacks(t *testing.T) {
 			files: files{"a.yaml": resources(inbox, feed("!Ref P")) + "Parameters: {P: {Type: AWS::SSM::Parameter::Value<String>, Default: /us-east-1/news}}", "b.yaml": ssm},
 			want:  "Inbox, News > Inbox",
 		},
-		"missing export": {files: files{"a.yaml": resources(inbox, feed("!ImportValue a:news"))}, want: "Inbox, a-news > Inbox", note: "--parameter a:news=VALUE"},
+		"missing export": {
+			files: files{"a.yaml": resources(inbox, feed("!ImportValue a:news"))},
+			want:  "Inbox, a-news > Inbox",
+			note:  "--parameter a:news=VALUE",
+		},
 		"given export": {
 			files:      files{"a.yaml": resources(consumer("!ImportValue jobs-arn"))},
 			parameters: map[string]string{"jobs-arn": "arn:aws:sqs:us-east-1:000000000000:jobs"},
-			want:       "jobs > Worker", note: `"jobs" is not declared`,
+			want:       "jobs > Worker",
+			note:       `"jobs" is not declared`,
 		},
 		"missing part of an ARN": {
 			files: files{"a.yaml": resources(consumer("!Sub 'arn:aws:sqs:::${Stage}-jobs'")) + "Parameters: {Stage: {Type: String}}"},
@@ -213,7 +218,11 @@ func TestReferencesBetweenStacks(t *testing.T) {
 			},
 			want: "One-Inbox, Two-Inbox > Worker, News > One-Inbox > Two-Inbox",
 		},
-		"remote nested stack": {files: files{"a.yaml": resources(news, nested("One", "https://example.com/a"))}, want: "News", note: "may have queues"},
+		"remote nested stack": {
+			files: files{"a.yaml": resources(news, nested("One", "https://example.com/a"))},
+			want:  "News",
+			note:  "may have queues",
+		},
 		"unknown function property": {
 			files: files{"a.yaml": resources("F: {Type: AWS::Serverless::Function, Properties: {Event: {}}}")},
 			note:  "skipped Event:",

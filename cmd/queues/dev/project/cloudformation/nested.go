@@ -54,9 +54,14 @@ func (t *template) addNestedStack(id, resource *yaml.Node) error {
 	}
 
 	child := &template{
-		path: path, root: root, home: t.home, assets: t.assets,
-		name: t.shortID(id.Value), prefix: t.prefix + t.shortID(id.Value) + "-",
-		parent: t, passed: propertyOf(resource, "Parameters"),
+		path:   path,
+		root:   root,
+		home:   t.home,
+		assets: t.assets,
+		name:   t.shortID(id.Value),
+		prefix: t.prefix + t.shortID(id.Value) + "-",
+		parent: t,
+		passed: propertyOf(resource, "Parameters"),
 	}
 	t.nested[id.Value] = child
 	t.add(child)

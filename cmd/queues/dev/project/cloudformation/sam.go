@@ -250,7 +250,11 @@ func (g generator) connectorEnd(n *yaml.Node) (connectorEnd, error) {
 		return connectorEnd{kind: g.typeOf(id), arn: arnOf(id), url: ref(id)}, nil
 	}
 
-	end := connectorEnd{kind: configfile.Text(n, "Type"), arn: configfile.Field(n, "Arn"), url: cmp.Or(configfile.Field(n, "QueueUrl"), configfile.Field(n, "Arn"))}
+	end := connectorEnd{
+		kind: configfile.Text(n, "Type"),
+		arn:  configfile.Field(n, "Arn"),
+		url:  cmp.Or(configfile.Field(n, "QueueUrl"), configfile.Field(n, "Arn")),
+	}
 	if end.kind == queueType || end.kind == topicType || end.kind == ruleType {
 		return end, requireFields(n, "Arn")
 	}
@@ -259,8 +263,14 @@ func (g generator) connectorEnd(n *yaml.Node) (connectorEnd, error) {
 
 // allowSource returns a policy that allows an action on behalf of one topic or rule.
 func allowSource(principal any, action string, resourceARN, sourceARN any) object {
-	return object{"Version": "2012-10-17", "Statement": []any{object{
-		"Effect": "Allow", "Principal": principal, "Action": action, "Resource": resourceARN,
-		"Condition": object{"ArnEquals": object{"aws:SourceArn": sourceARN}},
-	}}}
+	return object{
+		"Version": "2012-10-17",
+		"Statement": []any{object{
+			"Effect":    "Allow",
+			"Principal": principal,
+			"Action":    action,
+			"Resource":  resourceARN,
+			"Condition": object{"ArnEquals": object{"aws:SourceArn": sourceARN}},
+		}},
+	}
 }

@@ -184,7 +184,14 @@ func (d *Draft) DeclareIn(at Place, in engine.Namespace, name string) *Queue {
 		return q
 	}
 	full := engine.QueueName{Namespace: in, Name: name}
-	q := &Queue{resource: newResource(at), Namespace: in, Name: name, ARN: compat.QueueARN(full), URL: QueueURL(in, name), Functions: map[string]queuefile.Function{}}
+	q := &Queue{
+		resource:  newResource(at),
+		Namespace: in,
+		Name:      name,
+		ARN:       compat.QueueARN(full),
+		URL:       QueueURL(in, name),
+		Functions: map[string]queuefile.Function{},
+	}
 	if d.queues == nil {
 		d.queues = map[engine.QueueName]*Queue{}
 	}

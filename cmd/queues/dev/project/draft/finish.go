@@ -67,7 +67,12 @@ func (d *Draft) skipPolicy(r *resource, name string, reason error) {
 func (d *Draft) emptyFile() *queuefile.File { return &queuefile.File{Namespace: emptySection(d.Home)} }
 
 func emptySection(in engine.Namespace) queuefile.Namespace {
-	return queuefile.Namespace{Account: in.Account, Region: in.Region, Queues: map[string]*queuefile.Queue{}, Topics: map[string]*queuefile.Topic{}}
+	return queuefile.Namespace{
+		Account: in.Account,
+		Region:  in.Region,
+		Queues:  map[string]*queuefile.Queue{},
+		Topics:  map[string]*queuefile.Topic{},
+	}
 }
 
 // section returns the part of file for an account and region, and adds it if necessary. The

@@ -92,8 +92,15 @@ func TestUnits(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]time.Duration{
-		"250": 250 * time.Millisecond, "1.1s": 1100 * time.Millisecond, "2 m": 2 * time.Minute, "1 day": 24 * time.Hour,
-		"": invalid, "-1s": invalid, "1 S": invalid, "1m 5s": invalid, "999999 days": invalid,
+		"250":         250 * time.Millisecond,
+		"1.1s":        1100 * time.Millisecond,
+		"2 m":         2 * time.Minute,
+		"1 day":       24 * time.Hour,
+		"":            invalid,
+		"-1s":         invalid,
+		"1 S":         invalid,
+		"1m 5s":       invalid,
+		"999999 days": invalid,
 	} {
 		check(text, durationUnits, int64(want))
 	}

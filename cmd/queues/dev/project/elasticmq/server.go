@@ -10,9 +10,16 @@ import (
 
 // defaults are the settings of ElasticMQ's reference.conf to which a file may refer.
 var defaults = map[string]string{
-	"node-address.protocol": "http", "node-address.host": "localhost", "node-address.port": "9324", "node-address.context-path": "",
-	"rest-sqs.bind-port": "9324", "rest-sqs.bind-hostname": "0.0.0.0", "rest-stats.bind-port": "9325", "rest-stats.bind-hostname": "0.0.0.0",
-	"aws.region": "elasticmq", "aws.accountId": "000000000000",
+	"node-address.protocol":     "http",
+	"node-address.host":         "localhost",
+	"node-address.port":         "9324",
+	"node-address.context-path": "",
+	"rest-sqs.bind-port":        "9324",
+	"rest-sqs.bind-hostname":    "0.0.0.0",
+	"rest-stats.bind-port":      "9325",
+	"rest-stats.bind-hostname":  "0.0.0.0",
+	"aws.region":                "elasticmq",
+	"aws.accountId":             "000000000000",
 }
 
 var regionForm = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,31}$`)
@@ -40,8 +47,13 @@ type Server struct {
 func (r *reader) server() *Server {
 	s := &Server{}
 	texts := map[string]*string{
-		"node-address.protocol": &s.Protocol, "node-address.host": &s.Host, "node-address.context-path": &s.ContextPath,
-		"rest-sqs.bind-hostname": &s.BindHost, "aws.accountId": &s.Account, "aws.account-id": &s.Account, "aws.region": &s.Region,
+		"node-address.protocol":     &s.Protocol,
+		"node-address.host":         &s.Host,
+		"node-address.context-path": &s.ContextPath,
+		"rest-sqs.bind-hostname":    &s.BindHost,
+		"aws.accountId":             &s.Account,
+		"aws.account-id":            &s.Account,
+		"aws.region":                &s.Region,
 	}
 	ports := map[string]*int{"node-address.port": &s.Port, "rest-sqs.bind-port": &s.BindPort, "rest-stats.bind-port": &s.StatsPort}
 

@@ -53,8 +53,12 @@ func generate() (map[string]string, error) {
 	}
 
 	all, err := template.New("").Funcs(template.FuncMap{
-		"commands": commands, "commonFlags": commonFlags, "serverFlags": serverFlags, "commandVariables": commandVariables,
-		"fileKeys": fileKeys, "metrics": serverMetrics,
+		"commands":         commands,
+		"commonFlags":      commonFlags,
+		"serverFlags":      serverFlags,
+		"commandVariables": commandVariables,
+		"fileKeys":         fileKeys,
+		"metrics":          serverMetrics,
 	}).ParseFS(templates, "*.tmpl")
 	if err != nil {
 		return nil, err

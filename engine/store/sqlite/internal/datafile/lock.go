@@ -63,7 +63,12 @@ func lockDirectory(o Options, create bool) (*Directory, error) {
 	}
 
 	text, _ := io.ReadAll(io.LimitReader(file, maxLockText))
-	f := &Directory{options: o, lock: file, createdLock: absent && len(text) == 0, unclean: strings.HasSuffix(string(text), "\n"+openMark)}
+	f := &Directory{
+		options:     o,
+		lock:        file,
+		createdLock: absent && len(text) == 0,
+		unclean:     strings.HasSuffix(string(text), "\n"+openMark),
+	}
 	if !f.hasLock() {
 		// A failed restore removed the file after we opened it.
 		return nil, errors.Join(&engine.Error{

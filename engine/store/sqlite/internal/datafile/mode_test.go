@@ -20,7 +20,10 @@ func TestDirectory(t *testing.T) {
 	f := open(t, options(dir))
 
 	for path, want := range map[string]os.FileMode{
-		dir: 0o700, f.Path(): 0o600, f.Path() + "-wal": 0o600, filepath.Join(dir, LockName): 0o600,
+		dir:                          0o700,
+		f.Path():                     0o600,
+		f.Path() + "-wal":            0o600,
+		filepath.Join(dir, LockName): 0o600,
 	} {
 		info, err := os.Stat(path)
 		if err != nil {

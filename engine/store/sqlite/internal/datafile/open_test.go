@@ -18,7 +18,9 @@ import (
 // options returns options that accept any rows.
 func options(dir string) Options {
 	return Options{
-		Dir: dir, Synced: true, Log: slog.New(slog.DiscardHandler),
+		Dir:       dir,
+		Synced:    true,
+		Log:       slog.New(slog.DiscardHandler),
 		Now:       func() time.Time { return time.UnixMilli(1_772_600_767_089) },
 		Configure: func(c *sqlitedb.Conn) error { return c.Exec("PRAGMA wal_autocheckpoint = 0") },
 		Rules: Rules{

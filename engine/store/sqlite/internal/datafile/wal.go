@@ -37,8 +37,10 @@ func readWALHeader(r io.Reader) (walHeader, error) {
 	}
 
 	h := walHeader{
-		order: binary.LittleEndian, pageSize: int64(binary.BigEndian.Uint32(b[8:])),
-		salt: binary.BigEndian.Uint64(b[16:]), sum: binary.BigEndian.Uint64(b[24:]),
+		order:    binary.LittleEndian,
+		pageSize: int64(binary.BigEndian.Uint32(b[8:])),
+		salt:     binary.BigEndian.Uint64(b[16:]),
+		sum:      binary.BigEndian.Uint64(b[24:]),
 	}
 	magic := binary.BigEndian.Uint32(b)
 	if magic == walMagic+1 {

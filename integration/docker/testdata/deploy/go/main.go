@@ -35,7 +35,8 @@ func handle(ctx context.Context, event events.SQSEvent) error {
 		}
 		key := lambdacontext.FunctionName + "/" + record.Body
 		item := map[string]types.AttributeValue{
-			"id": &types.AttributeValueMemberS{Value: key}, "release": &types.AttributeValueMemberS{Value: string(release)},
+			"id":      &types.AttributeValueMemberS{Value: key},
+			"release": &types.AttributeValueMemberS{Value: string(release)},
 		}
 		if _, err := dynamodb.NewFromConfig(settings).PutItem(ctx, &dynamodb.PutItemInput{TableName: &store, Item: item}); err != nil {
 			return err
