@@ -48,26 +48,26 @@ func pageSize(n *int32) (limit int, paged bool, err *protocol.Error) {
 
 // page returns the URLs of the queues in res. It also returns a NextToken if paged is true and more queues
 // follow.
-func (l paginator) page(c Caller, res engine.ListQueuesResult, paged bool) (urls []string, next *string) {
+func (p paginator) page(c Caller, res engine.ListQueuesResult, paged bool) (urls []string, next *string) {
 	for _, q := range res.Queues {
 		urls = append(urls, c.QueueURL(q.Name))
 	}
 	if paged && res.More && len(res.Queues) > 0 {
-		token := l.token(res.Queues[len(res.Queues)-1].Name.Name)
+		token := p.token(res.Queues[len(res.Queues)-1].Name.Name)
 		next = &token
 	}
 	return urls, next
 }
 
 // token returns the token for the page after the last name.
-func (l paginator) token(last string) string {
-	content := append([]byte{byte(len(l.subject))}, l.subject+last...)
-	return base64.RawURLEncoding.EncodeToString(append(l.checksum(content), content...))
+func (p paginator) token(last string) string {
+	content := append([]byte{byte(len(p.subject))}, p.subject+last...)
+	return base64.RawURLEncoding.EncodeToString(append(p.checksum(content), content...))
 }
 
 // parseToken validates a NextToken and returns the last queue name of the previous page, or "" if there is no
 // token.
-func (l paginator) parseToken(token *string) (string, *protocol.Error) {
+func (p paginator) parseToken(token *string) (string, *protocol.Error) {
 	if deref(token) == "" {
 		return "", nil
 	}
@@ -85,19 +85,19 @@ func (l paginator) parseToken(token *string) (string, *protocol.Error) {
 
 	content := b[tokenChecksumBytes:]
 	size := int(content[0])
-	if subtle.ConstantTimeCompare(b[:tokenChecksumBytes], l.checksum(content)) != 1 || len(content) < 1+size {
+	if subtle.ConstantTimeCompare(b[:tokenChecksumBytes], p.checksum(content)) != 1 || len(content) < 1+size {
 		return "", bad
 	}
-	if string(content[1:1+size]) != l.subject {
+	if string(content[1:1+size]) != p.subject {
 		return "", protocol.InvalidParameterValue.New(textTokenMismatch)
 	}
 	return string(content[1+size:]), nil
 }
 
 // checksum returns the checksum of a token's content.
-func (l paginator) checksum(content []byte) []byte {
+func (p paginator) checksum(content []byte) []byte {
 	h := sha256.New()
-	h.Write([]byte(string(l.operation) + "\x00" + l.Account + "\x00" + l.Region + "\x00"))
+	h.Write([]byte(string(p.operation) + "\x00" + p.Account + "\x00" + p.Region + "\x00"))
 	h.Write(content)
 	return h.Sum(nil)[:tokenChecksumBytes]
 }

@@ -131,10 +131,10 @@ func checkDelay(q *engine.Queue, seconds *int32) *protocol.Error {
 }
 
 // digests returns the MD5 digests of the message's parts, nil for absent parts. msg is the result of
-// newMessage for m.
-func (m outgoing) digests(msg *engine.NewMessage) (body, attributes, system *string) {
+// newMessage for o.
+func (o outgoing) digests(msg *engine.NewMessage) (body, attributes, system *string) {
 	sum := msg.BodyMD5()
-	return &sum, optional(sqs.MD5OfAttributes(m.Attributes)), optional(sqs.MD5OfAttributes(m.SystemAttributes))
+	return &sum, optional(sqs.MD5OfAttributes(o.Attributes)), optional(sqs.MD5OfAttributes(o.SystemAttributes))
 }
 
 // optional returns a pointer to s, or nil if s is empty.

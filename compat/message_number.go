@@ -35,16 +35,16 @@ func ParseDecimal(s string) (n Decimal, ok bool) {
 	return Decimal{Negative: negative, Digits: strings.TrimRight(digits, "0"), Power: power}, true
 }
 
-// TooPrecise reports whether n has more than the 38 significant digits that SQS and SNS allow.
-func (n Decimal) TooPrecise() bool { return len(n.Digits) > maxNumberDigits }
+// TooPrecise reports whether d has more than the 38 significant digits that SQS and SNS allow.
+func (d Decimal) TooPrecise() bool { return len(d.Digits) > maxNumberDigits }
 
-// inQueueRange reports whether n lies between -10^128 and 10^126.
-func (n Decimal) inQueueRange() bool {
+// inQueueRange reports whether d lies between -10^128 and 10^126.
+func (d Decimal) inQueueRange() bool {
 	limit := maxNumberExponent
-	if n.Negative {
+	if d.Negative {
 		limit = maxNegativeExponent
 	}
-	return n.Power < limit || (n.Power == limit && n.Digits == "1")
+	return d.Power < limit || (d.Power == limit && d.Digits == "1")
 }
 
 // IsNumber reports whether SQS accepts s as the value of a Number attribute. It must have at most 38 significant

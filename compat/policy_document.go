@@ -173,20 +173,20 @@ func (p *PolicyDocument) HasExactly(granted Permission) bool {
 }
 
 // statement returns the permission as a policy statement in compact JSON.
-func (granted Permission) statement() string {
-	resource, _ := arn.Parse(granted.Resource)
+func (p Permission) statement() string {
+	resource, _ := arn.Parse(p.Resource)
 	var principals, actions []string
-	for _, account := range granted.Accounts {
+	for _, account := range p.Accounts {
 		root := arn.Root(account)
 		root.Partition = resource.Partition
 		principals = append(principals, root.String())
 	}
-	for _, action := range granted.Actions {
-		actions = append(actions, granted.Service+":"+action)
+	for _, action := range p.Actions {
+		actions = append(actions, p.Service+":"+action)
 	}
 
-	return `{"Sid":"` + granted.Label + `","Effect":"Allow","Principal":{"AWS":` + oneOrList(principals) +
-		`},"Action":` + oneOrList(actions) + `,"Resource":"` + granted.Resource + `"}`
+	return `{"Sid":"` + p.Label + `","Effect":"Allow","Principal":{"AWS":` + oneOrList(principals) +
+		`},"Action":` + oneOrList(actions) + `,"Resource":"` + p.Resource + `"}`
 }
 
 // oneOrList encodes one text as a JSON string and several as an array. It escapes

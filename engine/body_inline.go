@@ -147,13 +147,13 @@ func (e *Engine) releaseSurplus(ctx context.Context, queue QueueID, surplus []De
 
 // inlineBytes returns the size of the delivery's chunked body if it will be returned inline, and zero
 // otherwise.
-func (c *BodyOptions) inlineBytes(d *Delivery) int64 {
-	if d.Large == nil || d.Large.Bytes > c.MaxInline {
+func (o *BodyOptions) inlineBytes(d *Delivery) int64 {
+	if d.Large == nil || d.Large.Bytes > o.MaxInline {
 		return 0
 	}
 
 	carried := d.Large.Text
-	if c.AcceptsBinary && d.ContentType() == ContentBytes {
+	if o.AcceptsBinary && d.ContentType() == ContentBytes {
 		carried = d.Large.Bytes <= MaxInlineBytes
 	}
 	if !carried {
@@ -165,16 +165,16 @@ func (c *BodyOptions) inlineBytes(d *Delivery) int64 {
 // reserveInline returns how many of the leading deliveries fit in the response, and reserves memory from r
 // for their inline bodies. If a response with several messages includes a chunked body, its total size
 // stays within MaxInline.
-func (c *BodyOptions) reserveInline(all []Delivery, r Receiver) (n int) {
+func (o *BodyOptions) reserveInline(all []Delivery, r Receiver) (n int) {
 	var held, need, kept int64
 	for i := range all {
 		held += int64(all[i].MemorySize())
 	}
 
 	for ; n < len(all); n++ {
-		inline := c.inlineBytes(&all[n])
+		inline := o.inlineBytes(&all[n])
 		small := int64(all[n].MemorySize())
-		if n > 0 && need+inline > 0 && need+inline+kept+small > c.MaxInline {
+		if n > 0 && need+inline > 0 && need+inline+kept+small > o.MaxInline {
 			break
 		}
 		need += inline
@@ -183,7 +183,7 @@ func (c *BodyOptions) reserveInline(all []Delivery, r Receiver) (n int) {
 
 	// Memory that the store reserved for the surplus messages is reused for the remaining messages.
 	for ; r != nil && n > 0 && need+kept > held && !r.Take(need+kept-held); n-- {
-		need -= c.inlineBytes(&all[n-1])
+		need -= o.inlineBytes(&all[n-1])
 		kept -= int64(all[n-1].MemorySize())
 	}
 	return n
@@ -192,14 +192,14 @@ func (c *BodyOptions) reserveInline(all []Delivery, r Receiver) (n int) {
 // fill loads a delivery's chunked body into d.Body and clears d.Large. If the consumer cannot accept the
 // body inline, d.Body gets a [Pointer] with a download URL instead. It does nothing if the body is not
 // chunked.
-func (c *BodyOptions) fill(ctx context.Context, store Store, d *Delivery) error {
+func (o *BodyOptions) fill(ctx context.Context, store Store, d *Delivery) error {
 	large := d.Large
 	if large == nil {
 		return nil
 	}
 
 	body := newBody(store, &d.Message)
-	isInline := c.inlineBytes(d) > 0
+	isInline := o.inlineBytes(d) > 0
 	d.Large = nil
 	d.Binary = !large.Text
 
@@ -209,12 +209,12 @@ func (c *BodyOptions) fill(ctx context.Context, store Store, d *Delivery) error 
 			return err
 		}
 		d.Body = text
-		if c.Fits == nil || c.Fits(d) {
+		if o.Fits == nil || o.Fits(d) {
 			return nil
 		}
 	}
 
-	d.Pointer = PointerTo(large, c.BaseURL)
+	d.Pointer = PointerTo(large, o.BaseURL)
 	d.Body = d.Pointer.Body()
 	return nil
 }

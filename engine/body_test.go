@@ -227,11 +227,11 @@ func TestStreamsAndSendsShareContentIDs(t *testing.T) {
 // memoryBudget is an [engine.Receiver] with a memory budget in bytes.
 type memoryBudget int64
 
-func (r *memoryBudget) Take(n int64) bool {
-	if n > int64(*r) {
+func (b *memoryBudget) Take(n int64) bool {
+	if n > int64(*b) {
 		return false
 	}
-	*r -= memoryBudget(n)
+	*b -= memoryBudget(n)
 	return true
 }
 

@@ -40,45 +40,45 @@ func newHandleKeyring(clock Clock, secret [32]byte) *handleKeyring {
 	return s
 }
 
-func (s *handleKeyring) set(keys []HandleKey) {
+func (h *handleKeyring) set(keys []HandleKey) {
 	all := make([]timedSigner, len(keys))
 	for i, k := range keys {
 		all[i] = timedSigner{handleSigner: newHandleSigner(k.Secret), from: k.From, until: k.Until}
 	}
-	s.all.Store(&all)
+	h.all.Store(&all)
 }
 
 // signAll sets the Handle of each delivery to a signed receipt handle with the given permissions.
-func (s *handleKeyring) signAll(deliveries []Delivery, permissions handlePermissions) {
+func (h *handleKeyring) signAll(deliveries []Delivery, permissions handlePermissions) {
 	if len(deliveries) == 0 {
 		return
 	}
-	signer := s.signer()
+	signer := h.signer()
 	for i := range deliveries {
 		deliveries[i].Handle = signer.sign(deliveries[i].Ref, permissions)
 	}
 }
 
 // signer returns the key that signs new handles. See [Engine.SetHandleKeys].
-func (s *handleKeyring) signer() *handleSigner {
-	all := *s.all.Load()
+func (h *handleKeyring) signer() *handleSigner {
+	all := *h.all.Load()
 	for _, k := range all {
-		begun := k.from.IsZero() || !s.clock.Now().Before(k.from)
-		if begun && !s.expired(k) {
+		begun := k.from.IsZero() || !h.clock.Now().Before(k.from)
+		if begun && !h.expired(k) {
 			return k.handleSigner
 		}
 	}
 	return all[0].handleSigner
 }
 
-func (s *handleKeyring) expired(k timedSigner) bool {
-	return !k.until.IsZero() && !s.clock.Now().Before(k.until)
+func (h *handleKeyring) expired(k timedSigner) bool {
+	return !k.until.IsZero() && !h.clock.Now().Before(k.until)
 }
 
 // verifyLocal verifies the receipt handle of a local message and returns its reference and permissions, or
 // UnknownReceipt.
-func (s *handleKeyring) verifyLocal(handle string) (Ref, handlePermissions, error) {
-	ref, permissions, err := s.verify(handle)
+func (h *handleKeyring) verifyLocal(handle string) (Ref, handlePermissions, error) {
+	ref, permissions, err := h.verify(handle)
 	if permissions&wrapsUpstream != 0 {
 		return "", 0, errNotIssued()
 	}
@@ -86,9 +86,9 @@ func (s *handleKeyring) verifyLocal(handle string) (Ref, handlePermissions, erro
 }
 
 // verify checks a receipt handle against every unexpired key and returns its contents, or UnknownReceipt.
-func (s *handleKeyring) verify(handle string) (Ref, handlePermissions, error) {
-	for _, k := range *s.all.Load() {
-		if s.expired(k) {
+func (h *handleKeyring) verify(handle string) (Ref, handlePermissions, error) {
+	for _, k := range *h.all.Load() {
+		if h.expired(k) {
 			continue
 		}
 		if ref, permissions, err := k.verify(handle); err == nil {

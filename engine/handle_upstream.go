@@ -24,17 +24,17 @@ func (w wrappedHandle) ref() Ref {
 }
 
 // wrap returns the upstream's receipt handle with a signed local prefix.
-func (s *handleKeyring) wrap(w wrappedHandle) string {
-	return s.signer().sign(w.ref(), w.permissions|wrapsUpstream) + "." + w.upstream
+func (h *handleKeyring) wrap(w wrappedHandle) string {
+	return h.signer().sign(w.ref(), w.permissions|wrapsUpstream) + "." + w.upstream
 }
 
 // unwrap verifies and decodes a handle that wrap produced. It returns false for any other handle.
-func (s *handleKeyring) unwrap(handle string) (w wrappedHandle, isWrapped bool) {
+func (h *handleKeyring) unwrap(handle string) (w wrappedHandle, isWrapped bool) {
 	ours, theirs, hasDot := strings.Cut(handle, ".")
 	if !hasDot {
 		return w, false
 	}
-	ref, permissions, err := s.verify(ours)
+	ref, permissions, err := h.verify(ours)
 	w = wrappedHandle{permissions: permissions, upstream: theirs}
 	copy(w.queue[:], ref)
 	return w, err == nil && permissions&wrapsUpstream != 0 && ref == w.ref()
@@ -42,8 +42,8 @@ func (s *handleKeyring) unwrap(handle string) (w wrappedHandle, isWrapped bool) 
 
 // upstreamHandle removes the local prefix from a wrapped receipt handle. It returns other handles
 // unchanged.
-func (s *handleKeyring) upstreamHandle(handle string) string {
-	w, isWrapped := s.unwrap(handle)
+func (h *handleKeyring) upstreamHandle(handle string) string {
+	w, isWrapped := h.unwrap(handle)
 	if !isWrapped {
 		return handle
 	}

@@ -106,32 +106,32 @@ func (e *Engine) LimitLog() *LimitLog { return &e.limitLog }
 
 // Record notes that a limit has just delayed or rejected a call, and logs it unless the limit already
 // counts as reached. It ignores the zero Limit.
-func (r *LimitLog) Record(l Limit) {
-	if r == nil || l == 0 {
+func (ll *LimitLog) Record(l Limit) {
+	if ll == nil || l == 0 {
 		return
 	}
 
-	now := r.clock.Now()
-	r.mu.Lock()
-	isNew := !r.until[l].After(now)
-	r.until[l] = now.Add(limitWindow)
-	r.mu.Unlock()
+	now := ll.clock.Now()
+	ll.mu.Lock()
+	isNew := !ll.until[l].After(now)
+	ll.until[l] = now.Add(limitWindow)
+	ll.mu.Unlock()
 
 	switch {
 	case isNew && l.IsQuota():
-		r.log.Info("a quota was reached", slog.String("limit", l.String()), slog.String("advice", l.Advice()))
+		ll.log.Info("a quota was reached", slog.String("limit", l.String()), slog.String("advice", l.Advice()))
 	case isNew:
-		r.log.Warn("a limit was reached", slog.String("limit", l.String()), slog.String("advice", l.Advice()))
+		ll.log.Warn("a limit was reached", slog.String("limit", l.String()), slog.String("advice", l.Advice()))
 	}
 }
 
 // Reached returns the limits that were recorded in the last five minutes, with the quotas last.
-func (r *LimitLog) Reached() (limits []Limit) {
-	now := r.clock.Now()
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (ll *LimitLog) Reached() (limits []Limit) {
+	now := ll.clock.Now()
+	ll.mu.Lock()
+	defer ll.mu.Unlock()
 	for l := range LimitEnd {
-		if r.until[l].After(now) {
+		if ll.until[l].After(now) {
 			limits = append(limits, l)
 		}
 	}

@@ -61,12 +61,12 @@ func (g Grant) EmbedPermissions(ctx context.Context, who Principal, deliveries [
 }
 
 // queueOf returns the queue that issued a handle, and the handle's permissions.
-func (s *handleKeyring) queueOf(handle string) (QueueKey, handlePermissions, error) {
-	w, isWrapped := s.unwrap(handle)
+func (h *handleKeyring) queueOf(handle string) (QueueKey, handlePermissions, error) {
+	w, isWrapped := h.unwrap(handle)
 	if isWrapped {
 		return QueueKey{ID: w.queue}, w.permissions, nil
 	}
-	ref, permissions, err := s.verifyLocal(handle)
+	ref, permissions, err := h.verifyLocal(handle)
 	return QueueKey{Ref: ref}, permissions, err
 }
 

@@ -224,7 +224,7 @@ func (l *waitList) wakeNext() {
 }
 
 // notify wakes the waiter's goroutine without blocking.
-func (x *Waiter) notify() { signal(x.wake) }
+func (w *Waiter) notify() { signal(w.wake) }
 
 // arm sets the wait list's timer to due, unless due is zero or the timer would fire by then anyway.
 func (w *Wakeups) arm(l *waitList, due time.Time) {

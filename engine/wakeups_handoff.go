@@ -11,27 +11,27 @@ type Handoff interface {
 }
 
 // Park lets the store repeat the receive p, which has found no messages, through [Wakeups.HandOff]. It does
-// nothing if x is nil.
-func (x *Waiter) Park(p *ReceiveParams) {
-	if x == nil {
+// nothing if w is nil.
+func (w *Waiter) Park(p *ReceiveParams) {
+	if w == nil {
 		return
 	}
-	x.wakeups.mu.Lock()
-	defer x.wakeups.mu.Unlock()
-	x.parked = new(*p)
+	w.wakeups.mu.Lock()
+	defer w.wakeups.mu.Unlock()
+	w.parked = new(*p)
 }
 
 // Unpark reverses [Waiter.Park]. It returns the receive that the store has begun in the meantime, or nil if
-// there is none or x is nil. The caller must deliver or release the messages of that receive.
-func (x *Waiter) Unpark() Handoff {
-	if x == nil {
+// there is none or w is nil. The caller must deliver or release the messages of that receive.
+func (w *Waiter) Unpark() Handoff {
+	if w == nil {
 		return nil
 	}
-	x.wakeups.mu.Lock()
-	defer x.wakeups.mu.Unlock()
-	h := x.handoff
-	x.parked = nil
-	x.handoff = nil
+	w.wakeups.mu.Lock()
+	defer w.wakeups.mu.Unlock()
+	h := w.handoff
+	w.parked = nil
+	w.handoff = nil
 	return h
 }
 

@@ -21,11 +21,11 @@ type API interface {
 // again if the request is rejected.
 type APISelector func(x *Exchange) API
 
-// Serve calls c to select an API for the request, and has that API serve the request.
-func (c APISelector) Serve(x *Exchange) { c(x).Serve(x) }
+// Serve calls s to select an API for the request, and has that API serve the request.
+func (s APISelector) Serve(x *Exchange) { s(x).Serve(x) }
 
-// Reject calls c to select an API for the request, and has that API write the error response for r.
-func (c APISelector) Reject(x *Exchange, r *Rejection) { c(x).Reject(x, r) }
+// Reject calls s to select an API for the request, and has that API write the error response for r.
+func (s APISelector) Reject(x *Exchange, r *Rejection) { s(x).Reject(x, r) }
 
 // FaultyAPI wraps an API so that the test bench can inject faults into its requests.
 type FaultyAPI struct {
@@ -36,22 +36,22 @@ type FaultyAPI struct {
 }
 
 // Serve enables fault injection for the request if any fault is armed, and calls the wrapped API.
-func (d FaultyAPI) Serve(x *Exchange) {
-	if d.Faults.HasRules() {
-		x.Request = x.Request.WithContext(fault.WithCall(x.Request.Context(), fault.Call{Client: x, PartialSends: d.PartialSends}))
+func (f FaultyAPI) Serve(x *Exchange) {
+	if f.Faults.HasRules() {
+		x.Request = x.Request.WithContext(fault.WithCall(x.Request.Context(), fault.Call{Client: x, PartialSends: f.PartialSends}))
 	}
-	d.API.Serve(x)
+	f.API.Serve(x)
 }
 
 // Injected implements [fault.Client]. It records a fault for the logs, and drops the response if the fault
 // is a lost response.
-func (x *Exchange) Injected(kind fault.Kind) {
-	if x.injected == nil {
-		x.injected = &requestlog.Injected{}
+func (ex *Exchange) Injected(kind fault.Kind) {
+	if ex.injected == nil {
+		ex.injected = &requestlog.Injected{}
 	}
-	if !slices.Contains(x.injected.Faults, string(kind)) {
-		x.injected.Faults = append(x.injected.Faults, string(kind))
+	if !slices.Contains(ex.injected.Faults, string(kind)) {
+		ex.injected.Faults = append(ex.injected.Faults, string(kind))
 	}
-	x.injected.Failed = x.injected.Failed || kind.Fails()
-	x.dropsResponse = x.dropsResponse || kind == fault.LostResponse
+	ex.injected.Failed = ex.injected.Failed || kind.Fails()
+	ex.dropsResponse = ex.dropsResponse || kind == fault.LostResponse
 }

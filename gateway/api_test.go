@@ -17,15 +17,15 @@ import (
 // paths is a stub API whose behavior is selected by the request's path.
 type paths struct{ name string }
 
-func (d paths) Serve(x *gateway.Exchange) {
-	x.Entry.Action = d.name
+func (p paths) Serve(x *gateway.Exchange) {
+	x.Entry.Action = p.name
 	w := x.Stream()
 	switch x.Request.URL.Path {
 	case "/whole":
-		x.Write(gateway.Response{Status: http.StatusOK, Body: []byte(d.name)})
+		x.Write(gateway.Response{Status: http.StatusOK, Body: []byte(p.name)})
 	case "/stream":
 		w.WriteHeader(http.StatusAccepted)
-		for _, part := range []string{d.name, " part 2"} {
+		for _, part := range []string{p.name, " part 2"} {
 			_, _ = io.WriteString(w, part)
 			_ = http.NewResponseController(w).Flush()
 		}
@@ -42,9 +42,9 @@ func (d paths) Serve(x *gateway.Exchange) {
 	}
 }
 
-func (d paths) Reject(x *gateway.Exchange, r *gateway.Rejection) {
+func (p paths) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 	x.Entry.Code = "refused"
-	x.Write(gateway.Response{Status: r.Status, Body: []byte(d.name + ": " + r.Text)})
+	x.Write(gateway.Response{Status: r.Status, Body: []byte(p.name + ": " + r.Text)})
 }
 
 // APIs share a port and may stream. A panic fails one response, and aborts it if it

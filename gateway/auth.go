@@ -43,7 +43,7 @@ type Identity struct {
 }
 
 // Token returns the request's bearer token.
-func (x *Exchange) Token() (token string, sent bool) { return bearerToken(x.Request) }
+func (ex *Exchange) Token() (token string, sent bool) { return bearerToken(ex.Request) }
 
 func bearerToken(r *http.Request) (token string, sent bool) {
 	return strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
@@ -74,20 +74,20 @@ func (s *Server) checkToken(x *Exchange) *Rejection {
 
 // RequireToken authenticates the caller by bearer token and applies the rate limit of the token's owner.
 // It returns nil for every request if [Options.Tokens] is not set.
-func (x *Exchange) RequireToken() *Rejection {
-	if x.server.options.Tokens == nil {
+func (ex *Exchange) RequireToken() *Rejection {
+	if ex.server.options.Tokens == nil {
 		return nil
 	}
 
-	if _, sent := x.Token(); !sent {
+	if _, sent := ex.Token(); !sent {
 		return noToken
 	}
-	if rejection := x.server.checkToken(x); rejection != nil {
+	if rejection := ex.server.checkToken(ex); rejection != nil {
 		return rejection
 	}
 
-	id := x.Caller.Identity()
-	rejection := x.throttle(id.ARN, id.Rate, nil)
+	id := ex.Caller.Identity()
+	rejection := ex.throttle(id.ARN, id.Rate, nil)
 	if rejection != nil {
 		rejection.Text = fmt.Sprintf("The tokens of %s are over their limit of %d requests per second.", id.ARN, id.Rate.PerSecond)
 	}
@@ -96,30 +96,30 @@ func (x *Exchange) RequireToken() *Rejection {
 
 // Reidentify reports whether the access key, token or session of a long-running request is still
 // valid, and refreshes the caller.
-func (x *Exchange) Reidentify() bool {
-	before := x.Caller.proof
+func (ex *Exchange) Reidentify() bool {
+	before := ex.Caller.proof
 	switch {
-	case x.Caller.Identity() == nil:
+	case ex.Caller.Identity() == nil:
 		return true
 	case before.claim.Key != nil:
-		key := x.server.options.Signatures.CurrentKey(&before.claim)
+		key := ex.server.options.Signatures.CurrentKey(&before.claim)
 		if key != nil {
 			before.identity = key.Holder.(*Identity)
 		}
 		return key != nil
 	case before.endpointToken != "":
-		return x.server.readEndpointToken(x, before.endpointToken) == nil
+		return ex.server.readEndpointToken(ex, before.endpointToken) == nil
 	}
 
 	// An expired session is not rejected, but leaves the proof unchanged.
-	return x.server.readToken(x) == nil && x.Caller.proof != before
+	return ex.server.readToken(ex) == nil && ex.Caller.proof != before
 }
 
 // Identify sets the request's caller to the verified owner of a token or session.
-func (x *Exchange) Identify(id *Identity) {
-	x.Caller = Caller{
+func (ex *Exchange) Identify(id *Identity) {
+	ex.Caller = Caller{
 		Account:   id.Account,
-		Region:    x.server.options.Region,
+		Region:    ex.server.options.Region,
 		Principal: id.ID,
 		Signed:    true,
 		proof:     &proof{identity: id},
@@ -155,33 +155,33 @@ func (s *Server) readSignature(x *Exchange) *Rejection {
 // verify checks the request's signature against the body, sets the verified caller and applies its rate
 // limit. It does nothing if the request is unsigned or already verified. For a caller with an endpoint
 // token, it only applies the rate limit.
-func (x *Exchange) verify(body []byte) *Rejection {
-	pending := x.Caller.proof
-	if pending != nil && x.hasEndpointToken && x.server.options.EndpointTokens != nil {
-		return x.throttle(pending.identity.KeyID, pending.identity.Rate, body)
+func (ex *Exchange) verify(body []byte) *Rejection {
+	pending := ex.Caller.proof
+	if pending != nil && ex.hasEndpointToken && ex.server.options.EndpointTokens != nil {
+		return ex.throttle(pending.identity.KeyID, pending.identity.Rate, body)
 	}
 	if pending == nil || pending.identity != nil {
 		return nil
 	}
 
-	x.Caller.proof = nil
+	ex.Caller.proof = nil
 	claim := &pending.claim
-	if hasDotSegments(x.Request.URL.Path) {
+	if hasDotSegments(ex.Request.URL.Path) {
 		return badSignature(&sigv4.Error{Code: sigv4.Invalid, Message: "The path of a signed request must have no segments of dots."}, claim.KeyID)
 	}
 
-	if err := claim.Verify(body, x.server.signedHosts(x.peer, x.Request.Host)...); err != nil {
-		log := x.server.log
+	if err := claim.Verify(body, ex.server.signedHosts(ex.peer, ex.Request.Host)...); err != nil {
+		log := ex.server.log
 		if err.Code == sigv4.Invalid && log.Enabled(context.Background(), slog.LevelDebug) {
 			writeLine(log, slog.LevelDebug, "signature does not match: compare with what the client signed",
-				[]slog.Attr{slog.String("request_id", x.ID), slog.String("canonical_request", claim.Explain(body))})
+				[]slog.Attr{slog.String("request_id", ex.ID), slog.String("canonical_request", claim.Explain(body))})
 		}
 
-		refused := x.refuse(body)
+		refused := ex.refuse(body)
 		refused.holder = claim.Key.Holder.(*Identity)
 		refused.isProven = err.Code != sigv4.Invalid // the signature is correct, but not the session token
 		if !refused.isProven {
-			x.examineRevokedKey() // the key's secret may have been replaced
+			ex.examineRevokedKey() // the key's secret may have been replaced
 		}
 		return badSignature(err, claim.KeyID)
 	}
@@ -191,9 +191,9 @@ func (x *Exchange) verify(body []byte) *Rejection {
 		id.Verified()
 	}
 	pending.identity = id
-	x.releaseUnverified()
-	x.Caller = Caller{Account: id.Account, Region: x.server.regionFor(claim.Region), Principal: id.ID, Signed: true, proof: pending}
-	return x.throttle(cmp.Or(id.Role, claim.KeyID), id.Rate, body) // limit by role, because a role can get any number of keys
+	ex.releaseUnverified()
+	ex.Caller = Caller{Account: id.Account, Region: ex.server.regionFor(claim.Region), Principal: id.ID, Signed: true, proof: pending}
+	return ex.throttle(cmp.Or(id.Role, claim.KeyID), id.Rate, body) // limit by role, because a role can get any number of keys
 }
 
 // throttle counts a request against a key's rate limit, and returns a rejection if the limit is exceeded.
@@ -201,14 +201,14 @@ func (x *Exchange) verify(body []byte) *Rejection {
 //
 // A consumer's polls could use up the limit, so that its deletes fail and its jobs repeat. Deletes and
 // visibility changes therefore overdraw the limit, which slows down the receives that cause them.
-func (x *Exchange) throttle(key string, rate engine.Rate, body []byte) *Rejection {
+func (ex *Exchange) throttle(key string, rate engine.Rate, body []byte) *Rejection {
 	if rate.PerSecond == 0 {
 		return nil
 	}
 
-	s := x.server
+	s := ex.server
 	take := s.keyRates.Take
-	if s.options.Settles != nil && s.options.Settles(x.Request, body) {
+	if s.options.Settles != nil && s.options.Settles(ex.Request, body) {
 		take = s.keyRates.Overdraw
 	}
 	wait := take(key, rate, time.Now())
@@ -217,7 +217,7 @@ func (x *Exchange) throttle(key string, rate engine.Rate, body []byte) *Rejectio
 	}
 
 	s.options.LimitLog.Record(engine.LimitKeyRate)
-	x.refuse(body).advice = overKeyRate
+	ex.refuse(body).advice = overKeyRate
 	return rateLimitExceeded(key, rate.PerSecond, wait)
 }
 
@@ -275,7 +275,7 @@ func badSignature(err *sigv4.Error, key string) *Rejection {
 }
 
 // Info returns the request's properties for policy conditions.
-func (x *Exchange) Info() engine.RequestInfo { return (*requestInfo)(x) }
+func (ex *Exchange) Info() engine.RequestInfo { return (*requestInfo)(ex) }
 
 // requestInfo provides the condition keys that derive from the request alone. It omits
 // the keys that AWS services set, which no header may forge.

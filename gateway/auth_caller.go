@@ -63,12 +63,12 @@ func (c *Caller) Name() string {
 }
 
 // callerOf builds a Caller from a credential and the server's defaults.
-func (x *Exchange) callerOf(c credential) Caller {
-	caller := Caller{Account: x.server.options.Account, Region: x.server.regionFor(c.region), Signed: c.signed, key: c.key}
+func (ex *Exchange) callerOf(c credential) Caller {
+	caller := Caller{Account: ex.server.options.Account, Region: ex.server.regionFor(c.region), Signed: c.signed, key: c.key}
 	if engine.IsAccount(c.key) {
 		caller.Account = c.key
 	}
-	caller.Principal = x.conn.principalOf(c.key, caller.Account)
+	caller.Principal = ex.conn.principalOf(c.key, caller.Account)
 	return caller
 }
 
@@ -82,15 +82,15 @@ func (s *Server) regionFor(signed string) string {
 
 // ReadFormCredential identifies the caller by the Signature Version 2 access key in a form body, unless the
 // headers or the URL have a credential. If the server verifies signatures, it rejects such a form.
-func (x *Exchange) ReadFormCredential(form []byte) *Rejection {
-	if x.Caller.Signed {
+func (ex *Exchange) ReadFormCredential(form []byte) *Rejection {
+	if ex.Caller.Signed {
 		return nil
 	}
 	if key, ok := Param(form, "AWSAccessKeyId"); ok {
-		if x.server.options.Signatures != nil {
+		if ex.server.options.Signatures != nil {
 			return badSignature(sigv4.ErrOutdated, truncate(cleanKey(key), maxUnknownKey))
 		}
-		x.Caller = x.callerOf(credential{key: cleanKey(key)})
+		ex.Caller = ex.callerOf(credential{key: cleanKey(key)})
 	}
 	return nil
 }

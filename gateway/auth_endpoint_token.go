@@ -71,17 +71,17 @@ func (s *Server) cutEndpointToken(r *http.Request) (_ *http.Request, token strin
 
 // cutFormToken removes a token from the start of the request's form and returns it. If there is none, it returns
 // inURL, the result of [Server.cutEndpointToken].
-func (x *Exchange) cutFormToken(inURL string) (token string, _ *Rejection) {
-	r := x.Request
-	if x.server.options.EndpointTokens == nil || !HasForm(r) || r.ContentLength == 0 || r.ContentLength > x.server.limits.MaxBody {
+func (ex *Exchange) cutFormToken(inURL string) (token string, _ *Rejection) {
+	r := ex.Request
+	if ex.server.options.EndpointTokens == nil || !HasForm(r) || r.ContentLength == 0 || r.ContentLength > ex.server.limits.MaxBody {
 		return inURL, nil
 	}
-	if _, isBearer := x.Token(); isBearer { // the body may be a message for the Queues API
+	if _, isBearer := ex.Token(); isBearer { // the body may be a message for the Queues API
 		return inURL, nil
 	}
 
-	rc := http.NewResponseController(x.w)
-	_ = rc.SetReadDeadline(time.Now().Add(min(x.server.limits.BodyTimeout, stallTimeout)))
+	rc := http.NewResponseController(ex.w)
+	_ = rc.SetReadDeadline(time.Now().Add(min(ex.server.limits.BodyTimeout, stallTimeout)))
 	form := bufio.NewReaderSize(r.Body, maxTokenField)
 	start, err := form.Peek(maxTokenField)
 	switch {
@@ -92,18 +92,18 @@ func (x *Exchange) cutFormToken(inURL string) (token string, _ *Rejection) {
 	}
 	_ = rc.SetReadDeadline(time.Time{})
 
-	x.Request = r.WithContext(r.Context())
-	x.Request.Body = io.NopCloser(form) // net/http closes the original
+	ex.Request = r.WithContext(r.Context())
+	ex.Request.Body = io.NopCloser(form) // net/http closes the original
 	field := tokenField.FindSubmatch(start)
 	if field == nil {
 		return inURL, nil
 	}
 
-	x.hasEndpointToken = true
+	ex.hasEndpointToken = true
 	token = string(field[1])
 	n, _ := form.Discard(len(field[0])) // it cannot fail, because the bytes are buffered
 	if r.ContentLength > 0 {
-		x.Request.ContentLength -= int64(n)
+		ex.Request.ContentLength -= int64(n)
 	}
 	return token, nil
 }
@@ -115,7 +115,7 @@ func HasForm(r *http.Request) bool {
 }
 
 // HasEndpointToken reports whether the request's URL or form had a token. Only SQS and SNS may serve such a request.
-func (x *Exchange) HasEndpointToken() bool { return x.hasEndpointToken }
+func (ex *Exchange) HasEndpointToken() bool { return ex.hasEndpointToken }
 
 // readEndpointToken makes the token's owner the caller. The request's signature supplies only the region,
 // because nobody but AWS can verify the signature of an IAM role.

@@ -15,9 +15,9 @@ var crossSiteSession = &Rejection{
 
 // SessionCookie returns a session cookie with the given value. The caller sets Path and MaxAge. The
 // cookie's name includes the port, because browsers share cookies among all ports of a host.
-func (x *Exchange) SessionCookie(value string) *http.Cookie {
+func (ex *Exchange) SessionCookie(value string) *http.Cookie {
 	name := "queues_session"
-	if _, port, ok := splitHost(x.peer.host); ok && port != "" {
+	if _, port, ok := splitHost(ex.peer.host); ok && port != "" {
 		name += "_" + port
 	}
 	return &http.Cookie{
@@ -25,12 +25,12 @@ func (x *Exchange) SessionCookie(value string) *http.Cookie {
 		Value:    value,
 		HttpOnly: true,
 		SameSite: http.SameSiteStrictMode,
-		Secure:   x.peer.scheme == "https",
+		Secure:   ex.peer.scheme == "https",
 	}
 }
 
 // SetCookie adds a cookie to the response.
-func (x *Exchange) SetCookie(c *http.Cookie) { http.SetCookie(x.w, c) }
+func (ex *Exchange) SetCookie(c *http.Cookie) { http.SetCookie(ex.w, c) }
 
 // readSession identifies the caller by a session cookie. It ignores an invalid cookie, because the user
 // cannot remove the cookie and must be able to sign in again.
@@ -58,8 +58,8 @@ func (s *Server) readSession(x *Exchange) *Rejection {
 // server's origin, made the request. SameSite is not enough: other ports and sibling
 // domains are the same site. Browsers send Sec-Fetch-Site only over TLS and to
 // localhost. Otherwise a page can hide its origin, so missing headers prove nothing.
-func (x *Exchange) isFromOwnPage() bool {
-	h := x.Request.Header
+func (ex *Exchange) isFromOwnPage() bool {
+	h := ex.Request.Header
 	if site := FetchSite(h); site != "" {
 		return site == "same-origin" || site == "none"
 	}
@@ -67,5 +67,5 @@ func (x *Exchange) isFromOwnPage() bool {
 	if origin == "" {
 		origin = originOf(h.Get("Referer"))
 	}
-	return strings.EqualFold(origin, x.peer.scheme+"://"+x.peer.host)
+	return strings.EqualFold(origin, ex.peer.scheme+"://"+ex.peer.host)
 }

@@ -28,39 +28,39 @@ const (
 // Body reads the whole body. APIs must call it even for a request without one, because
 // it marks the start of the server's work. Only the first call returns the body, so
 // that it can be freed after decoding.
-func (x *Exchange) Body() ([]byte, *Rejection) {
-	body, rejection := x.PeekBody()
-	x.body = nil
+func (ex *Exchange) Body() ([]byte, *Rejection) {
+	body, rejection := ex.PeekBody()
+	ex.body = nil
 	return body, rejection
 }
 
 // PeekBody reads the whole request body, verifies any signature, and keeps the body for a later call of
 // Body. It is meant for routing. A rejected request has no body.
-func (x *Exchange) PeekBody() ([]byte, *Rejection) {
-	if x.read || x.rejection != nil {
-		return x.body, x.rejection
+func (ex *Exchange) PeekBody() ([]byte, *Rejection) {
+	if ex.read || ex.rejection != nil {
+		return ex.body, ex.rejection
 	}
 
-	body, rejection := x.readBody()
+	body, rejection := ex.readBody()
 	if rejection == nil {
-		rejection = x.verify(body)
+		rejection = ex.verify(body)
 	}
 
-	x.rejection = rejection
+	ex.rejection = rejection
 	if rejection == nil {
-		x.body = body
-		x.read = true
-		x.markAccepted()
-		x.Waiting(false)
+		ex.body = body
+		ex.read = true
+		ex.markAccepted()
+		ex.Waiting(false)
 	}
-	return x.body, rejection
+	return ex.body, rejection
 }
 
 // readBody reads the whole body. It reserves memory in growing steps ahead of each
 // read, so a peer holds at most a few times what it has sent.
-func (x *Exchange) readBody() ([]byte, *Rejection) {
-	length := x.Request.ContentLength
-	limit := x.server.limits.MaxBody
+func (ex *Exchange) readBody() ([]byte, *Rejection) {
+	length := ex.Request.ContentLength
+	limit := ex.server.limits.MaxBody
 	if length == 0 {
 		return nil, nil
 	}
@@ -70,57 +70,57 @@ func (x *Exchange) readBody() ([]byte, *Rejection) {
 
 	// Reject early. Reading and decoding a megabyte on every retry would take CPU from
 	// other requests.
-	if length > largeBodyBytes && x.server.options.Busy != nil && x.server.options.Busy(min(length, maxPayloadBytes)) {
-		x.server.options.LimitLog.Record(engine.LimitPendingWrites)
+	if length > largeBodyBytes && ex.server.options.Busy != nil && ex.server.options.Busy(min(length, maxPayloadBytes)) {
+		ex.server.options.LimitLog.Record(engine.LimitPendingWrites)
 		return nil, busy
 	}
 
-	body, err := x.readAll(length, limit)
+	body, err := ex.readAll(length, limit)
 	if err != nil {
 		return nil, err
 	}
 
 	// net/http now reads ahead to detect a disconnect, and would mistake an expired
 	// deadline for one.
-	_ = http.NewResponseController(x.w).SetReadDeadline(time.Time{})
-	x.unread = false
+	_ = http.NewResponseController(ex.w).SetReadDeadline(time.Time{})
+	ex.unread = false
 	return body, nil
 }
 
 // readAll reads a body of known length, or of at most limit bytes when the length is
 // negative. The buffer's memory stays reserved until the request ends.
-func (x *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
+func (ex *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 	maxBytes := length
 	if length < 0 {
 		maxBytes = limit + 1 // the extra byte detects an oversized body
 	}
 
-	unverified := x.isUnverified()
+	unverified := ex.isUnverified()
 	var body []byte
 	var counted int64 // bytes of the memory budget reserved for the buffer
 	count := func(size int64) bool {
 		if size <= counted {
 			return true
 		}
-		if !x.server.memory.reserveBody(size) {
+		if !ex.server.memory.reserveBody(size) {
 			return false
 		}
-		x.server.memory.release(counted)
-		x.reservedBytes += size - counted
+		ex.server.memory.release(counted)
+		ex.reservedBytes += size - counted
 		counted = size
 		return true
 	}
 
-	rc := http.NewResponseController(x.w)
-	remaining := x.server.limits.BodyTimeout // counts only the time spent waiting for the client
+	rc := http.NewResponseController(ex.w)
+	remaining := ex.server.limits.BodyTimeout // counts only the time spent waiting for the client
 	for filled := int64(0); ; {
 		if filled == int64(len(body)) {
 			needed := min(maxBytes, max(firstBufferBytes, 4*filled))
 			var fits bool
 			switch {
-			case filled > 0 && x.server.limits.WaitForMemory:
+			case filled > 0 && ex.server.limits.WaitForMemory:
 				// Reserve the whole length at once, or partly read bodies could deadlock.
-				fits = x.retryUntil(func() bool { return count(maxBytes) })
+				fits = ex.retryUntil(func() bool { return count(maxBytes) })
 			case !unverified:
 				fits = count(needed)
 			case filled == 0:
@@ -129,7 +129,7 @@ func (x *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 				fits = true
 			default:
 				// Reserve the whole length at once, or partly read bodies could deadlock.
-				fits = x.reserveUnverified(max(needed, length)) && count(needed)
+				fits = ex.reserveUnverified(max(needed, length)) && count(needed)
 			}
 			if !fits {
 				return nil, noMemory
@@ -146,7 +146,7 @@ func (x *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 		}
 		began := time.Now()
 		_ = rc.SetReadDeadline(began.Add(timeout))
-		n, err := x.Request.Body.Read(buffer)
+		n, err := ex.Request.Body.Read(buffer)
 		filled += int64(n)
 
 		switch {
@@ -167,11 +167,11 @@ func (x *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 }
 
 // retryUntil calls done until it returns true, and reports whether it did before the request was canceled.
-func (x *Exchange) retryUntil(done func() bool) bool {
+func (ex *Exchange) retryUntil(done func() bool) bool {
 	for !done() {
 		select {
 		case <-time.After(10 * time.Millisecond):
-		case <-x.Request.Context().Done():
+		case <-ex.Request.Context().Done():
 			return false
 		}
 	}
@@ -180,27 +180,27 @@ func (x *Exchange) retryUntil(done func() bool) bool {
 
 // DiscardBody discards up to maxBytes of the remaining body. Many clients read the response
 // only after sending everything, and would lose it if the connection closed early.
-func (x *Exchange) DiscardBody(maxBytes int64) { x.skip(maxBytes, x.server.limits.BodyTimeout) }
+func (ex *Exchange) DiscardBody(maxBytes int64) { ex.skip(maxBytes, ex.server.limits.BodyTimeout) }
 
-func (x *Exchange) skip(maxBytes int64, within time.Duration) {
-	if !x.unread {
+func (ex *Exchange) skip(maxBytes int64, within time.Duration) {
+	if !ex.unread {
 		return
 	}
-	rc := http.NewResponseController(x.w)
+	rc := http.NewResponseController(ex.w)
 	_ = rc.SetReadDeadline(time.Now().Add(within))
-	if _, err := io.CopyN(io.Discard, x.Request.Body, maxBytes); errors.Is(err, io.EOF) {
+	if _, err := io.CopyN(io.Discard, ex.Request.Body, maxBytes); errors.Is(err, io.EOF) {
 		_ = rc.SetReadDeadline(time.Time{})
-		x.unread = false
+		ex.unread = false
 	}
 }
 
 // linger briefly discards the unread body after the response was sent, so that the client can read the
 // response before the connection closes.
-func (x *Exchange) linger() {
-	maxBytes := 4 * x.server.limits.MaxBody
-	awaitsContinue := x.Request.Header.Get("Expect") != ""
-	if !awaitsContinue && x.Request.ContentLength <= maxBytes {
-		x.skip(maxBytes, min(lingerTimeout, x.server.limits.BodyTimeout))
+func (ex *Exchange) linger() {
+	maxBytes := 4 * ex.server.limits.MaxBody
+	awaitsContinue := ex.Request.Header.Get("Expect") != ""
+	if !awaitsContinue && ex.Request.ContentLength <= maxBytes {
+		ex.skip(maxBytes, min(lingerTimeout, ex.server.limits.BodyTimeout))
 	}
 }
 
@@ -210,67 +210,67 @@ const responseCopies = 3
 
 // Take reserves memory for a response's messages before they are read. It returns false
 // if the budget is exhausted or the request has ended.
-func (x *Exchange) Take(size int64) bool {
-	x.memoryMu.Lock()
-	defer x.memoryMu.Unlock()
+func (ex *Exchange) Take(size int64) bool {
+	ex.memoryMu.Lock()
+	defer ex.memoryMu.Unlock()
 
-	if x.ended {
+	if ex.ended {
 		return false
 	}
 
 	needed := responseCopies * size
-	if !x.server.memory.reserve(needed) {
+	if !ex.server.memory.reserve(needed) {
 		return false
 	}
-	x.reservedBytes += needed
-	x.responseBytes += needed - size
+	ex.reservedBytes += needed
+	ex.responseBytes += needed - size
 	return true
 }
 
 // ReserveResponse reserves memory for a response of size bytes, beyond what Take has reserved. Write calls
-// it, but an API should call it earlier if it knows the size before encoding. On failure it calls x.Undo
+// it, but an API should call it earlier if it knows the size before encoding. On failure it calls ex.Undo
 // to release the received messages, and returns a rejection. It never fails for a small response or if
-// x.Undo is nil.
-func (x *Exchange) ReserveResponse(size int) *Rejection {
-	if x.reserveForResponse(int64(size)) {
+// ex.Undo is nil.
+func (ex *Exchange) ReserveResponse(size int) *Rejection {
+	if ex.reserveForResponse(int64(size)) {
 		return nil
 	}
-	x.undo()
-	x.rejection = noMemory
+	ex.undo()
+	ex.rejection = noMemory
 	return noMemory
 }
 
 // reserveForResponse reserves the part of a response's size that Take has not reserved, and reports whether it
 // succeeded. It locks because a store may still call Take for an abandoned receive.
-func (x *Exchange) reserveForResponse(size int64) bool {
-	x.memoryMu.Lock()
-	defer x.memoryMu.Unlock()
+func (ex *Exchange) reserveForResponse(size int64) bool {
+	ex.memoryMu.Lock()
+	defer ex.memoryMu.Unlock()
 
-	n := max(0, size-x.responseBytes)
-	if n <= maxUnreservedBytes || x.Undo == nil {
-		x.server.memory.force(n)
-	} else if !x.server.memory.reserve(n) {
+	n := max(0, size-ex.responseBytes)
+	if n <= maxUnreservedBytes || ex.Undo == nil {
+		ex.server.memory.force(n)
+	} else if !ex.server.memory.reserve(n) {
 		return false
 	}
 
-	x.reservedBytes += n
-	x.responseBytes += n
+	ex.reservedBytes += n
+	ex.responseBytes += n
 	return true
 }
 
 // ReserveMemory reserves n bytes of the memory budget until [Exchange.ReleaseMemory] is called or the request ends. It
 // returns a rejection if the budget is exhausted.
-func (x *Exchange) ReserveMemory(n int64) *Rejection {
-	if !x.server.memory.reserve(n) {
-		x.rejection = noMemory
+func (ex *Exchange) ReserveMemory(n int64) *Rejection {
+	if !ex.server.memory.reserve(n) {
+		ex.rejection = noMemory
 		return noMemory
 	}
-	x.reservedBytes += n
+	ex.reservedBytes += n
 	return nil
 }
 
 // ReleaseMemory releases n bytes reserved by [Exchange.ReserveMemory].
-func (x *Exchange) ReleaseMemory(n int64) {
-	x.reservedBytes -= n
-	x.server.memory.release(n)
+func (ex *Exchange) ReleaseMemory(n int64) {
+	ex.reservedBytes -= n
+	ex.server.memory.release(n)
 }

@@ -19,41 +19,41 @@ const transferBytes = 2 * engine.ChunkBytes
 var ErrRejected = errors.New("the server has rejected the request")
 
 // Rejection returns why the server has rejected the request; nil if it has not.
-func (x *Exchange) Rejection() *Rejection { return x.rejection }
+func (ex *Exchange) Rejection() *Rejection { return ex.rejection }
 
 // BeginTransfer reserves memory for a streamed upload or download of length bytes. A negative length means
 // unknown. Call it instead of Body, and only after authentication, because signatures are not verified
 // against streamed bodies.
-func (x *Exchange) BeginTransfer(length int64) *Rejection {
+func (ex *Exchange) BeginTransfer(length int64) *Rejection {
 	needed := int64(transferBytes)
 	if length >= 0 {
 		needed = 2 * min(length, engine.ChunkBytes)
 	}
-	if x.rejection == nil && !x.server.memory.reserveBody(needed) {
-		x.rejection = noMemory
+	if ex.rejection == nil && !ex.server.memory.reserveBody(needed) {
+		ex.rejection = noMemory
 	}
 
-	if x.rejection == nil {
-		x.reservedBytes += needed
-		x.markAccepted()
-		x.HoldConnection() // the transfer proceeds even if the connection must close afterwards
-		x.Waiting(false)
+	if ex.rejection == nil {
+		ex.reservedBytes += needed
+		ex.markAccepted()
+		ex.HoldConnection() // the transfer proceeds even if the connection must close afterwards
+		ex.Waiting(false)
 	}
-	return x.rejection
+	return ex.rejection
 }
 
 // Upload returns a reader for the request body, which fails with [ErrRejected] if the body is empty,
 // incomplete or too slow. The client has Limits.BodyTimeout for each MiB. The first read responds to
 // "Expect: 100-continue". Call done before responding.
-func (x *Exchange) Upload() (body io.Reader, done func()) {
-	u := &upload{exchange: x, control: http.NewResponseController(x.w)}
-	return u, x.onAbort(func() { _ = u.control.SetReadDeadline(time.Unix(1, 0)) })
+func (ex *Exchange) Upload() (body io.Reader, done func()) {
+	u := &upload{exchange: ex, control: http.NewResponseController(ex.w)}
+	return u, ex.onAbort(func() { _ = u.control.SetReadDeadline(time.Unix(1, 0)) })
 }
 
 // onAbort arranges for abort to be called if shutdown cancels streamed transfers before done is called.
-func (x *Exchange) onAbort(abort func()) (done func()) {
+func (ex *Exchange) onAbort(abort func()) (done func()) {
 	called := make(chan struct{})
-	stop := context.AfterFunc(x.server.transfers, func() {
+	stop := context.AfterFunc(ex.server.transfers, func() {
 		defer close(called)
 		abort()
 	})
@@ -129,25 +129,25 @@ func (u *upload) end() error {
 // Limits.WriteTimeout for each piece. The first write calls begin, which sets the headers and returns the
 // status. If write fails before then, Download returns the error for the API to report. If it fails later,
 // Download panics with [http.ErrAbortHandler] to close the connection.
-func (x *Exchange) Download(begin func() (status int), write func(io.Writer) error) error {
-	defer x.onAbort(func() {
-		if x.conn != nil {
-			_ = x.conn.Close()
+func (ex *Exchange) Download(begin func() (status int), write func(io.Writer) error) error {
+	defer ex.onAbort(func() {
+		if ex.conn != nil {
+			_ = ex.conn.Close()
 		}
 	})()
 
-	err := write(&download{exchange: x, w: x.Stream(), begin: begin})
-	if err == nil || !x.written {
+	err := write(&download{exchange: ex, w: ex.Stream(), begin: begin})
+	if err == nil || !ex.written {
 		return err
 	}
 
-	x.clientGone = x.clientGone || x.Request.Context().Err() != nil
-	if !x.clientGone {
-		x.Entry.Code = "cut_off"
-		x.Entry.Text = "The body could not be read to its end."
-		x.Entry.Cause = err
+	ex.clientGone = ex.clientGone || ex.Request.Context().Err() != nil
+	if !ex.clientGone {
+		ex.Entry.Code = "cut_off"
+		ex.Entry.Text = "The body could not be read to its end."
+		ex.Entry.Cause = err
 		if engine.ErrorCode(err) == engine.Internal {
-			x.status = http.StatusInternalServerError // for the log
+			ex.status = http.StatusInternalServerError // for the log
 		}
 	}
 	panic(http.ErrAbortHandler)

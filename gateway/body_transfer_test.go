@@ -20,9 +20,9 @@ const mebibyte = 1 << 20
 // transfers is a stub API that counts the bytes of a POST, and responds to a GET with 100 MiB.
 type transfers struct{}
 
-func (d transfers) Serve(x *gateway.Exchange) {
+func (tr transfers) Serve(x *gateway.Exchange) {
 	if rejection := x.BeginTransfer(-1); rejection != nil {
-		d.Reject(x, rejection)
+		tr.Reject(x, rejection)
 		return
 	}
 
@@ -40,7 +40,7 @@ func (d transfers) Serve(x *gateway.Exchange) {
 	n, err := io.Copy(io.Discard, body)
 	done()
 	if err != nil {
-		d.Reject(x, x.Rejection())
+		tr.Reject(x, x.Rejection())
 		return
 	}
 	x.Write(gateway.Response{Status: 200, Body: fmt.Append(nil, n)})

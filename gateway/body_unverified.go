@@ -22,54 +22,54 @@ const (
 
 // isUnverified reports whether the server authenticates callers and has not authenticated this caller so
 // far.
-func (x *Exchange) isUnverified() bool {
-	return (x.server.options.Signatures != nil || x.server.options.Tokens != nil) && x.Caller.Identity() == nil
+func (ex *Exchange) isUnverified() bool {
+	return (ex.server.options.Signatures != nil || ex.server.options.Tokens != nil) && ex.Caller.Identity() == nil
 }
 
 // markAccepted gives the request all of Limits.StopTimeout during a shutdown, unless its caller is unverified.
-func (x *Exchange) markAccepted() {
-	if x.conn != nil && !x.isUnverified() {
-		x.conn.isAccepted.Store(true)
+func (ex *Exchange) markAccepted() {
+	if ex.conn != nil && !ex.isUnverified() {
+		ex.conn.isAccepted.Store(true)
 	}
 }
 
 // reserveUnverified grows the request's part of the memory for unverified bodies to at least size bytes, and
 // reports whether it succeeded. Requests wait in the order of their arrival. A body that exceeds the whole
 // share must be signed, and is read alone.
-func (x *Exchange) reserveUnverified(size int64) bool {
-	share := x.server.limits.MaxRequestMemory / unverifiedShare
-	isSigned := x.Caller.proof != nil
+func (ex *Exchange) reserveUnverified(size int64) bool {
+	share := ex.server.limits.MaxRequestMemory / unverifiedShare
+	isSigned := ex.Caller.proof != nil
 	if size > share && !isSigned {
 		return false
 	}
 
-	if x.Request.ContentLength < 0 {
+	if ex.Request.ContentLength < 0 {
 		size = max(size, assumedBodyBytes)
 	}
-	more := min(size, share) - x.unverifiedBytes
+	more := min(size, share) - ex.unverifiedBytes
 	if more <= 0 {
 		return true
 	}
 
-	if !x.server.unverified.TryAcquire(more) {
-		x.server.options.LimitLog.Record(engine.LimitMemory)
-		if x.unverifiedBytes > 0 { // partly read bodies would wait for each other
+	if !ex.server.unverified.TryAcquire(more) {
+		ex.server.options.LimitLog.Record(engine.LimitMemory)
+		if ex.unverifiedBytes > 0 { // partly read bodies would wait for each other
 			return false
 		}
-		ctx, cancel := context.WithTimeout(x.Request.Context(), memoryTimeout)
+		ctx, cancel := context.WithTimeout(ex.Request.Context(), memoryTimeout)
 		defer cancel()
-		if x.server.unverified.Acquire(ctx, more) != nil {
+		if ex.server.unverified.Acquire(ctx, more) != nil {
 			return false
 		}
 	}
-	x.unverifiedBytes += more
+	ex.unverifiedBytes += more
 	return true
 }
 
 // releaseUnverified frees what reserveUnverified has reserved.
-func (x *Exchange) releaseUnverified() {
-	if x.unverifiedBytes > 0 {
-		x.server.unverified.Release(x.unverifiedBytes)
-		x.unverifiedBytes = 0
+func (ex *Exchange) releaseUnverified() {
+	if ex.unverifiedBytes > 0 {
+		ex.server.unverified.Release(ex.unverifiedBytes)
+		ex.unverifiedBytes = 0
 	}
 }

@@ -320,9 +320,9 @@ func (c *countedConn) hungUp() bool {
 
 // Connection returns a context that ends when the request's connection is closed. It is
 // the same for all requests on that connection, and may be kept.
-func (x *Exchange) Connection() context.Context {
-	if x.conn == nil {
-		return x.Request.Context()
+func (ex *Exchange) Connection() context.Context {
+	if ex.conn == nil {
+		return ex.Request.Context()
 	}
-	return x.conn.lifetime
+	return ex.conn.lifetime
 }

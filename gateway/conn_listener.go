@@ -148,9 +148,9 @@ func (c *connections) makePersistent(conn *countedConn, limit int) bool {
 // HoldConnection makes the request's connection persistent if there is room, and reports whether it is
 // persistent. If it is not, the request must end soon, because other clients may be waiting to connect. Call it
 // only for an authorized request. It implements [engine.Poller].
-func (x *Exchange) HoldConnection() bool {
-	c := x.server.conns
-	held := c.makePersistent(x.conn, c.maxPersistent)
+func (ex *Exchange) HoldConnection() bool {
+	c := ex.server.conns
+	held := c.makePersistent(ex.conn, c.maxPersistent)
 	if !held {
 		c.limitLog.Record(engine.LimitConnections)
 	}
@@ -158,15 +158,15 @@ func (x *Exchange) HoldConnection() bool {
 }
 
 // keepsConnection reports whether the connection stays open after the response.
-func (x *Exchange) keepsConnection() bool {
-	if x.Request.Close {
+func (ex *Exchange) keepsConnection() bool {
+	if ex.Request.Close {
 		return false
 	}
-	if c := x.server.conns; x.isUnverified() {
+	if c := ex.server.conns; ex.isUnverified() {
 		// Some correct calls need no credentials, but strangers must not take all persistent connections.
-		return c.makePersistent(x.conn, c.maxPersistent/4)
+		return c.makePersistent(ex.conn, c.maxPersistent/4)
 	}
-	return x.HoldConnection()
+	return ex.HoldConnection()
 }
 
 // closeUnused closes the connections that have never carried a request. Most Go

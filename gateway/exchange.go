@@ -175,13 +175,13 @@ func (s *Server) authenticate(x *Exchange, endpointToken string) *Rejection {
 
 // admit checks the origin, Host, TLS, URL length and shutdown state before any work is
 // done. It returns nil if the request may proceed.
-func (x *Exchange) admit() *Rejection {
-	s := x.server
+func (ex *Exchange) admit() *Rejection {
+	s := ex.server
 	if !s.options.APIChecksOrigin {
-		if !x.admitOrigin() && !followsLink(x.Request) {
+		if !ex.admitOrigin() && !followsLink(ex.Request) {
 			return crossSite
 		}
-		if !IsHost(x.peer.host) {
+		if !IsHost(ex.peer.host) {
 			return badHost
 		}
 	}
@@ -189,123 +189,123 @@ func (x *Exchange) admit() *Rejection {
 	if s.draining.Load() && !s.keepsPort.Load() {
 		return stopping
 	}
-	if len(x.Request.RequestURI) > s.limits.MaxHeader {
+	if len(ex.Request.RequestURI) > s.limits.MaxHeader {
 		return longURL(s.limits.MaxHeader)
 	}
-	if x.lacksRequiredTLS() {
+	if ex.lacksRequiredTLS() {
 		return tlsRequired
 	}
 
 	if s.options.APIChecksOrigin {
 		return nil
 	}
-	return x.checkReadWithoutOrigin() // last, because an API may overrule it
+	return ex.checkReadWithoutOrigin() // last, because an API may overrule it
 }
 
 // reject has the API write the rejection.
-func (x *Exchange) reject(r *Rejection) {
-	x.rejection = r
-	x.server.options.API.Reject(x, r)
+func (ex *Exchange) reject(r *Rejection) {
+	ex.rejection = r
+	ex.server.options.API.Reject(ex, r)
 }
 
 // Host returns the host[:port] that the caller used to reach the server.
-func (x *Exchange) Host() string { return x.peer.host }
+func (ex *Exchange) Host() string { return ex.peer.host }
 
 // BaseURL returns the prefix of this server's URLs for the caller, such as
 // "http://localhost:9324", with no trailing slash.
-func (x *Exchange) BaseURL() string { return x.conn.baseURLOf(x.server, x.peer) }
+func (ex *Exchange) BaseURL() string { return ex.conn.baseURLOf(ex.server, ex.peer) }
 
 // Waiting records that the request starts or stops waiting, for example for messages.
 // Waiting does not count as working time.
-func (x *Exchange) Waiting(waits bool) {
-	if x.working != waits {
+func (ex *Exchange) Waiting(waits bool) {
+	if ex.working != waits {
 		return
 	}
 
-	x.working = !waits
-	now := x.server.work.now()
+	ex.working = !waits
+	now := ex.server.work.now()
 	if waits {
-		x.worked += now - x.resumed
-		x.server.work.leave(now)
+		ex.worked += now - ex.resumed
+		ex.server.work.leave(now)
 		return
 	}
-	x.resumed = now
-	x.server.work.enter(now)
+	ex.resumed = now
+	ex.server.work.enter(now)
 }
 
 // IgnoreDisconnect disables disconnect detection for a request that neither receives nor waits for messages. This
 // saves CPU time, but the request continues if the client disconnects. Call it before reading the body.
-func (x *Exchange) IgnoreDisconnect() {
-	if x.Request.ContentLength != 0 {
-		x.conn.unwatch(x.start)
+func (ex *Exchange) IgnoreDisconnect() {
+	if ex.Request.ContentLength != 0 {
+		ex.conn.unwatch(ex.start)
 	}
 }
 
-// undo releases the messages that the request received by calling x.Undo, if set, at most once. The call
+// undo releases the messages that the request received by calling ex.Undo, if set, at most once. The call
 // has its own timeout and runs even if the request was canceled.
-func (x *Exchange) undo() {
-	release := x.Undo
+func (ex *Exchange) undo() {
+	release := ex.Undo
 	if release == nil {
 		return
 	}
-	x.Undo = nil
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(x.Request.Context()), undoTimeout)
+	ex.Undo = nil
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ex.Request.Context()), undoTimeout)
 	defer cancel()
 	release(ctx)
 }
 
 // recoverPanic logs a panic, undoes the request and responds with an internal error. If the response has
 // already begun, it aborts the connection.
-func (x *Exchange) recoverPanic() {
+func (ex *Exchange) recoverPanic() {
 	recovered := recover()
 	if recovered == nil {
 		return
 	}
 
-	x.aborted = x.written
+	ex.aborted = ex.written
 	if err, ok := recovered.(error); ok && errors.Is(err, http.ErrAbortHandler) { // the API aborts its own response
-		x.undo()
+		ex.undo()
 		panic(recovered)
 	}
 
-	x.server.log.LogAttrs(context.WithoutCancel(x.Request.Context()), slog.LevelError, "request panicked",
-		slog.String("request_id", x.ID),
-		slog.String("action", x.Entry.Action),
-		slog.String("region", x.Caller.Region),
-		slog.String("account", x.Caller.Account),
+	ex.server.log.LogAttrs(context.WithoutCancel(ex.Request.Context()), slog.LevelError, "request panicked",
+		slog.String("request_id", ex.ID),
+		slog.String("action", ex.Entry.Action),
+		slog.String("region", ex.Caller.Region),
+		slog.String("account", ex.Caller.Account),
 		slog.Any("panic", recovered),
 		slog.String("stack", string(debug.Stack())))
 
 	// A second panic, in the undo or the rejection, is left to net/http, which closes the
 	// connection.
-	x.undo()
-	if x.written {
+	ex.undo()
+	if ex.written {
 		panic(http.ErrAbortHandler)
 	}
-	x.reject(internal)
+	ex.reject(internal)
 }
 
 // finish releases the request's resources and logs it.
-func (x *Exchange) finish() {
-	x.conn.watch()
-	x.Waiting(true) // in case a panic skipped Write
+func (ex *Exchange) finish() {
+	ex.conn.watch()
+	ex.Waiting(true) // in case a panic skipped Write
 
-	x.memoryMu.Lock()
-	x.ended = true
-	x.server.memory.release(x.reservedBytes)
-	x.memoryMu.Unlock()
-	x.releaseUnverified()
+	ex.memoryMu.Lock()
+	ex.ended = true
+	ex.server.memory.release(ex.reservedBytes)
+	ex.memoryMu.Unlock()
+	ex.releaseUnverified()
 
-	if !x.written && !x.clientGone && !x.keepsConnection() { // net/http sends an empty response
-		x.SetHeader("Connection", "close")
+	if !ex.written && !ex.clientGone && !ex.keepsConnection() { // net/http sends an empty response
+		ex.SetHeader("Connection", "close")
 	}
 
-	x.server.options.LimitLog.Record(engine.LimitOf(x.Entry.Cause))
-	x.record()
-	x.writeAudit()
-	x.writeLog()
+	ex.server.options.LimitLog.Record(engine.LimitOf(ex.Entry.Cause))
+	ex.record()
+	ex.writeAudit()
+	ex.writeLog()
 
-	if x.clientGone {
+	if ex.clientGone {
 		// Otherwise net/http would send an empty 200, which a half-closed client would take
 		// for success.
 		panic(http.ErrAbortHandler)

@@ -168,9 +168,9 @@ type writeCounter struct {
 	writes atomic.Int64
 }
 
-func (l *writeCounter) Accept() (net.Conn, error) {
-	c, err := l.Listener.Accept()
-	return &countingConn{c, &l.writes}, err
+func (w *writeCounter) Accept() (net.Conn, error) {
+	c, err := w.Listener.Accept()
+	return &countingConn{c, &w.writes}, err
 }
 
 type countingConn struct {

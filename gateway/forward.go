@@ -77,17 +77,17 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request, hasEndpointToke
 }
 
 // openRoute identifies the sender of a request, and opens the route for that sender.
-func (x *Exchange) openRoute(route *Route) (http.Handler, *Rejection) {
-	r := x.Request
-	rejection := x.checkForwarded()
+func (ex *Exchange) openRoute(route *Route) (http.Handler, *Rejection) {
+	r := ex.Request
+	rejection := ex.checkForwarded()
 	if rejection == nil && r.Header["Origin"] == nil && r.Header["Sec-Fetch-Site"] == nil {
 		return route.Open(nil)
 	}
 
 	origin := pageOrigin(r)
-	allowed := rejection == nil || x.server.allowsOrigin(origin)
+	allowed := rejection == nil || ex.server.allowsOrigin(origin)
 	// After DNS rebinding a page has the origin of the response, so it could read everything that it may request.
-	if !allowed && (x.mayBeRebound() || x.mayBeReboundNearby()) {
+	if !allowed && (ex.mayBeRebound() || ex.mayBeReboundNearby()) {
 		return nil, reboundHost
 	}
 	return route.Open(&Page{Origin: origin, Allowed: allowed})
@@ -95,12 +95,12 @@ func (x *Exchange) openRoute(route *Route) (http.Handler, *Rejection) {
 
 // checkForwarded rejects requests from web pages whose origin is not allowed. It makes no exception
 // for the path of the welcome page, because in S3 that path lists buckets or objects.
-func (x *Exchange) checkForwarded() *Rejection {
-	if !x.admitOrigin() {
+func (ex *Exchange) checkForwarded() *Rejection {
+	if !ex.admitOrigin() {
 		return crossSite
 	}
-	if isRead(x.Request) {
-		return x.rejectUnidentifiedPage()
+	if isRead(ex.Request) {
+		return ex.rejectUnidentifiedPage()
 	}
 	return nil
 }

@@ -73,63 +73,63 @@ type Entry struct {
 // writeLog logs the request. Changes to queues always get a line, and at debug level so does
 // every request. Otherwise successes are summarized, and each distinct error or slow
 // call is logged once a minute.
-func (x *Exchange) writeLog() {
-	if x.Entry.ReadsBodies && !x.Entry.Changes && x.status < http.StatusBadRequest {
-		x.writeLogOnce(x.server.reads, slog.LevelInfo)
+func (ex *Exchange) writeLog() {
+	if ex.Entry.ReadsBodies && !ex.Entry.Changes && ex.status < http.StatusBadRequest {
+		ex.writeLogOnce(ex.server.reads, slog.LevelInfo)
 		return
 	}
-	if x.Entry.Unlogged {
+	if ex.Entry.Unlogged {
 		return
 	}
 
-	log := x.server.log
-	sum := x.server.summary
-	ctx := x.Request.Context()
-	isError := x.Entry.Code != ""
-	failed := isError || x.clientGone
-	slow := x.worked >= slowCall
+	log := ex.server.log
+	sum := ex.server.summary
+	ctx := ex.Request.Context()
+	isError := ex.Entry.Code != ""
+	failed := isError || ex.clientGone
+	slow := ex.worked >= slowCall
 	// A rejection changes nothing, and must not crowd real changes out of the log.
-	change := x.Entry.Changes && (!isError || x.status >= 500)
+	change := ex.Entry.Changes && (!isError || ex.status >= 500)
 
-	if x.Entry.Action != "" && !failed && !change && log.Enabled(ctx, slog.LevelInfo) {
-		sum.addSuccess(x.Entry.Action, x.worked)
+	if ex.Entry.Action != "" && !failed && !change && log.Enabled(ctx, slog.LevelInfo) {
+		sum.addSuccess(ex.Entry.Action, ex.worked)
 	}
-	if x.clientGone && !change { // for a change, the real status matters more
-		x.status = statusGone
+	if ex.clientGone && !change { // for a change, the real status matters more
+		ex.status = statusGone
 	}
 
-	level := x.logLevel(failed, slow)
+	level := ex.logLevel(failed, slow)
 	switch {
 	case change:
-		writeLine(x.server.changes, max(level, slog.LevelInfo), "request", append(x.logAttrs(x.logEvent()), x.logDetails()...))
+		writeLine(ex.server.changes, max(level, slog.LevelInfo), "request", append(ex.logAttrs(ex.logEvent()), ex.logDetails()...))
 	case log.Enabled(ctx, slog.LevelDebug):
-		writeLine(log, level, "request", append(x.logAttrs(x.logEvent()), x.logDetails()...))
+		writeLine(log, level, "request", append(ex.logAttrs(ex.logEvent()), ex.logDetails()...))
 	case (failed || slow) && log.Enabled(ctx, level):
-		x.writeLogOnce(sum, level)
+		ex.writeLogOnce(sum, level)
 	}
 }
 
 // writeLogOnce logs the request, unless an identical event was logged recently. In that case it only
 // counts the request in sum.
-func (x *Exchange) writeLogOnce(sum *summary, level slog.Level) {
-	e := x.logEvent()
-	r := sum.observe(e, x.ID)
+func (ex *Exchange) writeLogOnce(sum *summary, level slog.Level) {
+	e := ex.logEvent()
+	r := sum.observe(e, ex.ID)
 	if r == nil {
 		return
 	}
-	attrs := x.logAttrs(e.clone()) // they outlive the request
+	attrs := ex.logAttrs(e.clone()) // they outlive the request
 	sum.saveAttrs(r, level, attrs)
-	writeLine(sum.log, level, "request", append(attrs, x.logDetails()...))
+	writeLine(sum.log, level, "request", append(attrs, ex.logDetails()...))
 }
 
 // logLevel returns the request's log level.
-func (x *Exchange) logLevel(failed, slow bool) slog.Level {
+func (ex *Exchange) logLevel(failed, slow bool) slog.Level {
 	switch {
-	case x.injected.ExplainsError():
+	case ex.injected.ExplainsError():
 		return slog.LevelInfo
-	case x.status >= 500 && x.status != http.StatusServiceUnavailable:
+	case ex.status >= 500 && ex.status != http.StatusServiceUnavailable:
 		return slog.LevelError
-	case x.status >= 500, slow, !failed && x.Entry.Cause != nil: // the cause of a success is a warning
+	case ex.status >= 500, slow, !failed && ex.Entry.Cause != nil: // the cause of a success is a warning
 		return slog.LevelWarn
 	case failed:
 		return slog.LevelInfo
@@ -157,24 +157,24 @@ type event struct {
 	remote    string
 }
 
-func (x *Exchange) logEvent() event {
+func (ex *Exchange) logEvent() event {
 	e := event{
-		action:    x.Entry.Action,
-		code:      x.Entry.Code,
-		slow:      x.worked >= slowCall,
-		gone:      x.clientGone,
-		injected:  x.injected.String(),
-		region:    x.Caller.Region,
-		account:   x.Caller.Account,
-		principal: x.Caller.Name(),
-		remote:    x.server.clientAddress(x.Request),
+		action:    ex.Entry.Action,
+		code:      ex.Entry.Code,
+		slow:      ex.worked >= slowCall,
+		gone:      ex.clientGone,
+		injected:  ex.injected.String(),
+		region:    ex.Caller.Region,
+		account:   ex.Caller.Account,
+		principal: ex.Caller.Name(),
+		remote:    ex.server.clientAddress(ex.Request),
 	}
-	if x.Entry.Queue != nil {
-		e.queue = requestlog.SafeQueue(x.Entry.Queue.String())
+	if ex.Entry.Queue != nil {
+		e.queue = requestlog.SafeQueue(ex.Entry.Queue.String())
 	}
-	e.topic = truncate(requestlog.SafeTopic(x.Entry.Topic), maxLoggedName)
-	if x.Entry.Cause != nil {
-		e.cause = fingerprint(x.Entry.Cause.Error())
+	e.topic = truncate(requestlog.SafeTopic(ex.Entry.Topic), maxLoggedName)
+	if ex.Entry.Cause != nil {
+		e.cause = fingerprint(ex.Entry.Cause.Error())
 	}
 	return e
 }
@@ -209,25 +209,25 @@ func (e event) subject() slog.Attr {
 }
 
 // logAttrs returns the log attributes that all repeats of an event share.
-func (x *Exchange) logAttrs(e event) []slog.Attr {
+func (ex *Exchange) logAttrs(e event) []slog.Attr {
 	attrs := make([]slog.Attr, 0, 16) // with the details
 	attrs = append(attrs,
 		slog.String("action", e.action),
-		slog.String("protocol", x.Entry.Protocol),
+		slog.String("protocol", ex.Entry.Protocol),
 		e.subject(),
 		slog.String("region", e.region),
 		slog.String("account", e.account),
 		slog.String("principal", e.principal),
 		slog.String("remote", e.remote),
-		slog.Int("status", x.status))
+		slog.Int("status", ex.status))
 
-	if e.gone && x.status != statusGone {
+	if e.gone && ex.status != statusGone {
 		attrs = append(attrs, slog.Bool("client_gone", true))
 	}
 	if e.injected != "" {
 		attrs = append(attrs, slog.String("injected", e.injected))
 	}
-	if x.Entry.ReadsBodies {
+	if ex.Entry.ReadsBodies {
 		attrs = append(attrs, slog.Bool("reads_bodies", true))
 	}
 	if e.slow {
@@ -235,21 +235,21 @@ func (x *Exchange) logAttrs(e event) []slog.Attr {
 	}
 
 	if e.code == "" {
-		if warning := x.Entry.Cause; warning != nil {
+		if warning := ex.Entry.Cause; warning != nil {
 			attrs = append(attrs, slog.String("warning", truncate(warning.Error(), maxLoggedCause)))
 		}
-		if x.Entry.Hint != nil {
-			attrs = append(attrs, slog.String("detail", truncate(x.Entry.Hint(), maxLoggedCause)))
+		if ex.Entry.Hint != nil {
+			attrs = append(attrs, slog.String("detail", truncate(ex.Entry.Hint(), maxLoggedCause)))
 		}
 		return attrs
 	}
 
 	attrs = append(attrs, slog.String("code", e.code))
-	if cause := x.Entry.Cause; cause != nil {
+	if cause := ex.Entry.Cause; cause != nil {
 		attrs = append(attrs, slog.String("cause", truncate(cause.Error(), maxLoggedCause)))
 	}
-	if x.Entry.Hint != nil {
-		if hint := x.Entry.Hint(); hint != "" {
+	if ex.Entry.Hint != nil {
+		if hint := ex.Entry.Hint(); hint != "" {
 			attrs = append(attrs, slog.String("hint", hint))
 		}
 	}
@@ -257,11 +257,11 @@ func (x *Exchange) logAttrs(e event) []slog.Attr {
 }
 
 // logDetails returns the log attributes specific to this request.
-func (x *Exchange) logDetails() []slog.Attr {
+func (ex *Exchange) logDetails() []slog.Attr {
 	return []slog.Attr{
-		milliseconds("duration_ms", time.Since(x.start)),
-		milliseconds("worked_ms", x.worked),
-		slog.String("request_id", x.ID),
+		milliseconds("duration_ms", time.Since(ex.start)),
+		milliseconds("worked_ms", ex.worked),
+		slog.String("request_id", ex.ID),
 	}
 }
 

@@ -30,52 +30,52 @@ type auditDetails struct {
 }
 
 // AuditsMessages reports whether ordinary sends, publishes and receives must call [Exchange.AuditMessage].
-func (x *Exchange) AuditsMessages() bool {
-	if x.audit == nil {
+func (ex *Exchange) AuditsMessages() bool {
+	if ex.audit == nil {
 		return false
 	}
-	if id := x.Caller.Identity(); id != nil && id.AuditMessages {
+	if id := ex.Caller.Identity(); id != nil && id.AuditMessages {
 		return true
 	}
-	return x.server.options.Audit.Messages
+	return ex.server.options.Audit.Messages
 }
 
 // AuditMessage adds the ID of a sent, received or displayed message to the request's audit record, which
 // causes the request to be audited. It does nothing without an audit log.
-func (x *Exchange) AuditMessage(id string) {
-	if x.audit != nil {
-		x.audit.messageIDs = append(x.audit.messageIDs, id)
+func (ex *Exchange) AuditMessage(id string) {
+	if ex.audit != nil {
+		ex.audit.messageIDs = append(ex.audit.messageIDs, id)
 	}
 }
 
 // AuditNamespace sets the account and region in the request's audit record. Call it for a topic, or for a
 // queue that the request does not open in the engine.
-func (x *Exchange) AuditNamespace(space engine.Namespace) {
-	if x.audit != nil {
-		x.audit.space = space
+func (ex *Exchange) AuditNamespace(space engine.Namespace) {
+	if ex.audit != nil {
+		ex.audit.space = space
 	}
 }
 
 // AuditSubject records the subject of a user who authenticated with an identity provider but was denied a
 // session. Unlike failures of unauthenticated clients, each such denial gets its own audit record.
-func (x *Exchange) AuditSubject(subject string) {
-	if x.audit != nil {
-		x.audit.subject = subject
+func (ex *Exchange) AuditSubject(subject string) {
+	if ex.audit != nil {
+		ex.audit.subject = subject
 	}
 }
 
 // AuditRead records that the caller is about to read message bodies, and waits until the record is
 // written. If it returns a rejection, the API must not send the bodies. After one successful call, further
 // calls do nothing.
-func (x *Exchange) AuditRead() *Rejection {
-	if x.audit == nil || x.audit.reads {
+func (ex *Exchange) AuditRead() *Rejection {
+	if ex.audit == nil || ex.audit.reads {
 		return nil
 	}
 
-	err := x.server.options.Audit.Confirm("read", x.auditRequestAttrs()...)
-	x.audit.messageIDs = nil
+	err := ex.server.options.Audit.Confirm("read", ex.auditRequestAttrs()...)
+	ex.audit.messageIDs = nil
 	if err != nil {
-		x.Entry.ReadsBodies = true // so that the rejection is recorded
+		ex.Entry.ReadsBodies = true // so that the rejection is recorded
 		return &Rejection{
 			Reason: Unavailable,
 			Status: http.StatusServiceUnavailable,
@@ -84,7 +84,7 @@ func (x *Exchange) AuditRead() *Rejection {
 		}
 	}
 
-	x.audit.reads = true
+	ex.audit.reads = true
 	return nil
 }
 
@@ -92,124 +92,124 @@ func (x *Exchange) AuditRead() *Rejection {
 // the caller. It is not inlined, because its locals would enlarge the stack of every waiting receive.
 //
 //go:noinline
-func (x *Exchange) beginAudit() {
-	if x.server.options.Audit == nil {
+func (ex *Exchange) beginAudit() {
+	if ex.server.options.Audit == nil {
 		return
 	}
-	x.audit = &auditDetails{}
-	x.Request = x.Request.WithContext(audit.WithActor(x.Request.Context(), x.auditActorAttrs))
+	ex.audit = &auditDetails{}
+	ex.Request = ex.Request.WithContext(audit.WithActor(ex.Request.Context(), ex.auditActorAttrs))
 }
 
 // writeAudit writes a finished request to the audit log if it changed something, read or transferred
 // audited messages, or was denied.
-func (x *Exchange) writeAudit() {
-	if x.audit == nil {
+func (ex *Exchange) writeAudit() {
+	if ex.audit == nil {
 		return
 	}
 
-	entry := &x.Entry
-	log := x.server.options.Audit
-	denied := x.isDenied()
+	entry := &ex.Entry
+	log := ex.server.options.Audit
+	denied := ex.isDenied()
 	// Unauthenticated clients must not be able to fill the disk.
-	unauthenticatedFailure := x.failed() && x.isUnverified() && (entry.Changes || !entry.Unlogged)
+	unauthenticatedFailure := ex.failed() && ex.isUnverified() && (entry.Changes || !entry.Unlogged)
 
 	switch {
-	case x.audit.reads:
-		writeLine(log.Changes, slog.LevelInfo, "request", x.auditOutcomeAttrs())
-	case x.audit.subject != "":
-		writeLine(log.Traffic, slog.LevelInfo, "request", x.auditOutcomeAttrs())
-	case unauthenticatedFailure, denied && x.Caller.Identity() == nil:
-		x.auditOncePerAddress()
+	case ex.audit.reads:
+		writeLine(log.Changes, slog.LevelInfo, "request", ex.auditOutcomeAttrs())
+	case ex.audit.subject != "":
+		writeLine(log.Traffic, slog.LevelInfo, "request", ex.auditOutcomeAttrs())
+	case unauthenticatedFailure, denied && ex.Caller.Identity() == nil:
+		ex.auditOncePerAddress()
 	case entry.Changes && !denied:
-		writeLine(log.Changes, slog.LevelInfo, "request", x.auditOutcomeAttrs())
-	case denied, entry.ReadsBodies, len(x.audit.messageIDs) > 0:
-		writeLine(log.Traffic, slog.LevelInfo, "request", x.auditOutcomeAttrs())
+		writeLine(log.Changes, slog.LevelInfo, "request", ex.auditOutcomeAttrs())
+	case denied, entry.ReadsBodies, len(ex.audit.messageIDs) > 0:
+		writeLine(log.Traffic, slog.LevelInfo, "request", ex.auditOutcomeAttrs())
 	}
 }
 
 // auditOncePerAddress audits the first failed request from a client address. Later failures from that
 // address are only counted.
-func (x *Exchange) auditOncePerAddress() {
-	sum := x.server.unauthenticated
-	from := event{remote: x.server.clientAddress(x.Request)}.clone()
-	r := sum.observe(from, x.ID)
+func (ex *Exchange) auditOncePerAddress() {
+	sum := ex.server.unauthenticated
+	from := event{remote: ex.server.clientAddress(ex.Request)}.clone()
+	r := sum.observe(from, ex.ID)
 	if r != nil {
 		sum.saveAttrs(r, slog.LevelInfo, []slog.Attr{slog.String("remote", from.remote)})
-		writeLine(sum.log, slog.LevelInfo, "request", x.auditOutcomeAttrs())
+		writeLine(sum.log, slog.LevelInfo, "request", ex.auditOutcomeAttrs())
 	}
 }
 
-func (x *Exchange) failed() bool { return x.Entry.Code != "" || x.status >= http.StatusBadRequest }
+func (ex *Exchange) failed() bool { return ex.Entry.Code != "" || ex.status >= http.StatusBadRequest }
 
 // isDenied reports whether the request failed authentication or authorization. The status alone is not
 // enough, because SQS reports some denials as a missing queue, and some limits as 403.
-func (x *Exchange) isDenied() bool {
-	if !x.failed() {
+func (ex *Exchange) isDenied() bool {
+	if !ex.failed() {
 		return false
 	}
-	_, lacksPermission := errors.AsType[*auth.DeniedError](x.Entry.Cause)
-	forbidden := x.status == http.StatusForbidden && !x.Entry.NoDenial
-	return lacksPermission || forbidden || x.status == http.StatusUnauthorized
+	_, lacksPermission := errors.AsType[*auth.DeniedError](ex.Entry.Cause)
+	forbidden := ex.status == http.StatusForbidden && !ex.Entry.NoDenial
+	return lacksPermission || forbidden || ex.status == http.StatusUnauthorized
 }
 
-func (x *Exchange) auditResult() string {
+func (ex *Exchange) auditResult() string {
 	switch {
-	case x.isDenied():
+	case ex.isDenied():
 		return "denied"
-	case x.aborted, x.status == 0:
+	case ex.aborted, ex.status == 0:
 		return "interrupted"
-	case x.failed():
+	case ex.failed():
 		return "failed"
 	}
 	return "ok"
 }
 
 // auditActorAttrs returns the audit attributes that identify the caller, its key and its address.
-func (x *Exchange) auditActorAttrs() []slog.Attr {
-	principal := cmp.Or(x.Caller.Name(), anonymous)
-	subject := x.audit.subject
+func (ex *Exchange) auditActorAttrs() []slog.Attr {
+	principal := cmp.Or(ex.Caller.Name(), anonymous)
+	subject := ex.audit.subject
 	var keyID string
-	id := x.Caller.Identity()
+	id := ex.Caller.Identity()
 	switch {
 	case id != nil:
 		keyID = id.KeyID
 		subject = id.Subject
-	case x.isUnverified(): // the claimed identity cannot be trusted
+	case ex.isUnverified(): // the claimed identity cannot be trusted
 		principal = anonymous
-	case len(x.Caller.key) <= maxUnknownKey:
-		keyID = x.Caller.key
+	case len(ex.Caller.key) <= maxUnknownKey:
+		keyID = ex.Caller.key
 	}
 
 	return appendNonEmpty(make([]slog.Attr, 0, 24), // leaves capacity for the rest of the record
 		slog.String("principal", principal),
 		slog.String("subject", subject),
 		slog.String("key_id", keyID),
-		slog.String("remote", x.server.clientAddress(x.Request)),
-		slog.String("action", truncate(x.Entry.Action, maxLoggedName)),
-		slog.String("request_id", x.ID))
+		slog.String("remote", ex.server.clientAddress(ex.Request)),
+		slog.String("action", truncate(ex.Entry.Action, maxLoggedName)),
+		slog.String("request_id", ex.ID))
 }
 
 // auditRequestAttrs returns the audit attributes for the caller and the requested resource. It omits the
 // query string, which may contain part of a message body or a signature.
-func (x *Exchange) auditRequestAttrs() []slog.Attr {
-	e := x.logEvent()
-	space := requestlog.SafeNamespace(x.audit.space)
+func (ex *Exchange) auditRequestAttrs() []slog.Attr {
+	e := ex.logEvent()
+	space := requestlog.SafeNamespace(ex.audit.space)
 	// Prefer the queue that the engine opened, because a crafted URL can appear to name another queue.
-	opened, ok := x.trace.Queue()
-	if ok && !x.Entry.SNS {
+	opened, ok := ex.trace.Queue()
+	if ok && !ex.Entry.SNS {
 		e.queue = truncate(opened.Name, maxLoggedName)
 		space = opened.Namespace
 	}
 
-	attrs := appendNonEmpty(x.auditActorAttrs(),
-		slog.String("protocol", x.Entry.Protocol),
-		slog.String("method", truncate(x.Request.Method, maxLoggedName)),
-		slog.String("path", x.auditedPath(e)),
+	attrs := appendNonEmpty(ex.auditActorAttrs(),
+		slog.String("protocol", ex.Entry.Protocol),
+		slog.String("method", truncate(ex.Request.Method, maxLoggedName)),
+		slog.String("path", ex.auditedPath(e)),
 		e.subject(),
 		slog.String("region", truncate(cmp.Or(space.Region, e.region), maxLoggedName)),
 		slog.String("account", truncate(cmp.Or(space.Account, e.account), maxLoggedName)))
-	if len(x.audit.messageIDs) > 0 {
-		attrs = append(attrs, slog.Any("message_ids", x.audit.messageIDs))
+	if len(ex.audit.messageIDs) > 0 {
+		attrs = append(attrs, slog.Any("message_ids", ex.audit.messageIDs))
 	}
 	return attrs
 }
@@ -218,9 +218,9 @@ func (x *Exchange) auditRequestAttrs() []slog.Attr {
 var plainPath = regexp.MustCompile(`^[\w./-]*$`)
 
 // auditedPath returns the request's path, unless the request has failed and may have a message body in place of a name.
-func (x *Exchange) auditedPath(e event) string {
-	path := truncate(x.Request.URL.Path, maxLoggedPath)
-	if !x.failed() || path == "/" {
+func (ex *Exchange) auditedPath(e event) string {
+	path := truncate(ex.Request.URL.Path, maxLoggedPath)
+	if !ex.failed() || path == "/" {
 		return path
 	}
 
@@ -231,19 +231,19 @@ func (x *Exchange) auditedPath(e event) string {
 }
 
 // auditOutcomeAttrs returns auditRequestAttrs plus the result, status and duration of the request.
-func (x *Exchange) auditOutcomeAttrs() []slog.Attr {
-	e := &x.Entry
-	attrs := appendNonEmpty(x.auditRequestAttrs(), slog.String("result", x.auditResult()), slog.Int("status", x.status), slog.String("code", e.Code))
-	if e.Cause != nil && x.failed() {
+func (ex *Exchange) auditOutcomeAttrs() []slog.Attr {
+	e := &ex.Entry
+	attrs := appendNonEmpty(ex.auditRequestAttrs(), slog.String("result", ex.auditResult()), slog.Int("status", ex.status), slog.String("code", e.Code))
+	if e.Cause != nil && ex.failed() {
 		attrs = append(attrs, slog.String("cause", truncate(e.Cause.Error(), maxLoggedCause)))
 	}
 	if e.Hint != nil {
 		attrs = appendNonEmpty(attrs, slog.String("detail", truncate(e.Hint(), maxLoggedCause)))
 	}
-	if x.clientGone {
+	if ex.clientGone {
 		attrs = append(attrs, slog.Bool("client_gone", true))
 	}
-	return append(attrs, milliseconds("duration_ms", time.Since(x.start)))
+	return append(attrs, milliseconds("duration_ms", time.Since(ex.start)))
 }
 
 // appendNonEmpty appends the attributes that are not empty.

@@ -14,11 +14,11 @@ const maxCORSHeaders = 2 << 10
 // admitOrigin returns false for cross-site browser requests of any method, because
 // forms and images need no preflight. It admits a listed origin and sets its CORS
 // header. Clients other than browsers send none of the headers checked here.
-func (x *Exchange) admitOrigin() bool {
-	origins := x.Request.Header["Origin"]
-	sites := x.Request.Header["Sec-Fetch-Site"]
-	if len(x.server.origins) > 0 {
-		x.w.Header().Add("Vary", "Origin")
+func (ex *Exchange) admitOrigin() bool {
+	origins := ex.Request.Header["Origin"]
+	sites := ex.Request.Header["Sec-Fetch-Site"]
+	if len(ex.server.origins) > 0 {
+		ex.w.Header().Add("Vary", "Origin")
 	}
 
 	if len(origins) == 0 && len(sites) == 0 {
@@ -28,20 +28,20 @@ func (x *Exchange) admitOrigin() bool {
 		return false
 	}
 
-	if len(origins) == 1 && x.server.allowsOrigin(origins[0]) {
-		x.w.Header().Set("Access-Control-Allow-Origin", origins[0])
-		x.originAllowed = true
+	if len(origins) == 1 && ex.server.allowsOrigin(origins[0]) {
+		ex.w.Header().Set("Access-Control-Allow-Origin", origins[0])
+		ex.originAllowed = true
 		return true
 	}
 
-	site := FetchSite(x.Request.Header)
+	site := FetchSite(ex.Request.Header)
 	if len(sites) == 1 && site != "same-origin" && site != "none" {
 		return false
 	}
 	if len(origins) == 1 {
-		return x.server.isOwnOrigin(origins[0], x.peer)
+		return ex.server.isOwnOrigin(origins[0], ex.peer)
 	}
-	return site != "same-origin" || x.server.isOwnOrigin("http://"+x.peer.host, x.peer)
+	return site != "same-origin" || ex.server.isOwnOrigin("http://"+ex.peer.host, ex.peer)
 }
 
 func (s *Server) allowsOrigin(origin string) bool {
@@ -92,9 +92,9 @@ func followsLink(r *http.Request) bool {
 }
 
 // ExposeHeaders lets web pages of an allowed origin read the response headers in names, a comma-separated list.
-func (x *Exchange) ExposeHeaders(names string) {
-	if x.originAllowed {
-		x.w.Header().Set("Access-Control-Expose-Headers", names)
+func (ex *Exchange) ExposeHeaders(names string) {
+	if ex.originAllowed {
+		ex.w.Header().Set("Access-Control-Expose-Headers", names)
 	}
 }
 
@@ -139,13 +139,13 @@ func IsPreflight(r *http.Request) bool {
 // Preflight reports whether the request is a CORS preflight, and if so sets the
 // response headers. The origin is already admitted, so it allows the given methods and
 // any well-formed list of requested headers.
-func (x *Exchange) Preflight(methods string) bool {
-	r := x.Request
+func (ex *Exchange) Preflight(methods string) bool {
+	r := ex.Request
 	if !IsPreflight(r) {
 		return false
 	}
 
-	h := x.w.Header()
+	h := ex.w.Header()
 	h.Set("Access-Control-Allow-Methods", methods)
 	if asked := r.Header.Get("Access-Control-Request-Headers"); asked != "" && isHeaderList(asked) {
 		h.Set("Access-Control-Allow-Headers", asked)

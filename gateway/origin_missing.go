@@ -12,22 +12,22 @@ import (
 // checkReadWithoutOrigin rejects a GET or HEAD request that a web page may have sent without an Origin header.
 // Browsers send Origin with every other method, but send Sec-Fetch-Site only over TLS and to localhost. It
 // returns nil if the request may proceed.
-func (x *Exchange) checkReadWithoutOrigin() *Rejection {
-	r := x.Request
+func (ex *Exchange) checkReadWithoutOrigin() *Rejection {
+	r := ex.Request
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		return nil
 	}
 	// With access keys, a page can do nothing unless it has a secret.
-	if isHarmless(r) || x.server.options.Signatures != nil {
+	if isHarmless(r) || ex.server.options.Signatures != nil {
 		return nil
 	}
-	return x.rejectUnidentifiedPage()
+	return ex.rejectUnidentifiedPage()
 }
 
 // rejectUnidentifiedPage returns a rejection if a GET request may come from an unidentified web page. It returns nil
 // if the request identifies its origin or cannot come from a page.
-func (x *Exchange) rejectUnidentifiedPage() *Rejection {
-	r := x.Request
+func (ex *Exchange) rejectUnidentifiedPage() *Rejection {
+	r := ex.Request
 	site := FetchSite(r.Header)
 	switch {
 	case r.Header["Origin"] != nil:
@@ -39,7 +39,7 @@ func (x *Exchange) rejectUnidentifiedPage() *Rejection {
 		return nil
 	case IsFromBrowser(r):
 		return unidentifiedPage
-	case !x.mayBeRebound():
+	case !ex.mayBeRebound():
 		return nil
 	}
 
@@ -97,22 +97,22 @@ func isEmulatorDomain(name string) bool {
 
 // mayBeRebound reports whether an attacker could have pointed the request's Host at this server by DNS
 // rebinding. That is impossible over TLS, because the certificate would not match.
-func (x *Exchange) mayBeRebound() bool {
-	return IsPublicName(HostName(x.Request.Host)) && !x.hasTrustedHost()
+func (ex *Exchange) mayBeRebound() bool {
+	return IsPublicName(HostName(ex.Request.Host)) && !ex.hasTrustedHost()
 }
 
 // mayBeReboundNearby is like mayBeRebound for an attacker on the local network, where any machine can claim a name in
 // .local (RFC 6762). Programs use such names too, so it applies only to known pages.
-func (x *Exchange) mayBeReboundNearby() bool {
-	return strings.HasSuffix(HostName(x.Request.Host), ".local") && !x.hasTrustedHost()
+func (ex *Exchange) mayBeReboundNearby() bool {
+	return strings.HasSuffix(HostName(ex.Request.Host), ".local") && !ex.hasTrustedHost()
 }
 
 // hasTrustedHost reports whether a certificate, an emulator's owner or the operator vouches for the request's Host.
-func (x *Exchange) hasTrustedHost() bool {
-	name := HostName(x.Request.Host)
-	if x.peer.scheme == "https" || isEmulatorDomain(name) || strings.EqualFold(name, x.server.options.OwnHost) {
+func (ex *Exchange) hasTrustedHost() bool {
+	name := HostName(ex.Request.Host)
+	if ex.peer.scheme == "https" || isEmulatorDomain(name) || strings.EqualFold(name, ex.server.options.OwnHost) {
 		return true
 	}
-	own, err := url.Parse(x.server.options.PublicURL)
+	own, err := url.Parse(ex.server.options.PublicURL)
 	return err == nil && name == HostName(own.Host)
 }

@@ -33,26 +33,26 @@ func (i *requestInfo) IsFromDownstream() bool { return i.Request.Header.Get(Down
 
 // requestTrace returns the request's trace. The trace is started on first use, because it needs the
 // authenticated caller.
-func (x *Exchange) requestTrace() *requestlog.Trace {
-	if !x.trace.Begun() {
-		x.beginTrace()
+func (ex *Exchange) requestTrace() *requestlog.Trace {
+	if !ex.trace.Begun() {
+		ex.beginTrace()
 	}
-	return &x.trace
+	return &ex.trace
 }
 
 // claimedCaller returns the owner and the ID of the key or token that the request names. Either may be missing.
-func (x *Exchange) claimedCaller() (id *Identity, key string) {
-	id = x.Caller.Identity()
-	if id == nil && x.refusal != nil {
-		id = x.refusal.holder
+func (ex *Exchange) claimedCaller() (id *Identity, key string) {
+	id = ex.Caller.Identity()
+	if id == nil && ex.refusal != nil {
+		id = ex.refusal.holder
 	}
 	if id != nil {
 		return id, id.KeyID
 	}
 
 	// A long ID, or a part of a malformed credential, may be a misplaced secret.
-	if x.rejection != nil && x.rejection.Reason == UnknownKey {
-		if key = credentialOf(x.Request).key; len(key) <= maxUnknownKey {
+	if ex.rejection != nil && ex.rejection.Reason == UnknownKey {
+		if key = credentialOf(ex.Request).key; len(key) <= maxUnknownKey {
 			return nil, key
 		}
 	}
@@ -60,21 +60,21 @@ func (x *Exchange) claimedCaller() (id *Identity, key string) {
 }
 
 // home returns the caller's account and region, also if the caller was refused before it was identified.
-func (x *Exchange) home(id *Identity) engine.Namespace {
-	home := engine.Namespace{Account: cmp.Or(x.Caller.Account, x.server.options.Account), Region: x.Caller.Region}
+func (ex *Exchange) home(id *Identity) engine.Namespace {
+	home := engine.Namespace{Account: cmp.Or(ex.Caller.Account, ex.server.options.Account), Region: ex.Caller.Region}
 	if id != nil {
 		home.Account = id.Account
 	}
-	if x.refusal != nil && x.Caller.Identity() == nil {
-		home.Region = x.server.regionFor(credentialOf(x.Request).region)
+	if ex.refusal != nil && ex.Caller.Identity() == nil {
+		home.Region = ex.server.regionFor(credentialOf(ex.Request).region)
 	}
 	return home
 }
 
-func (x *Exchange) beginTrace() {
-	c := &x.Caller
-	id, callerID := x.claimedCaller()
-	who := requestlog.Who{Name: c.key, ID: c.Principal, Address: x.server.clientAddress(x.Request), Namespace: x.home(id)}
+func (ex *Exchange) beginTrace() {
+	c := &ex.Caller
+	id, callerID := ex.claimedCaller()
+	who := requestlog.Who{Name: c.key, ID: c.Principal, Address: ex.server.clientAddress(ex.Request), Namespace: ex.home(id)}
 	if id != nil {
 		who.ID = id.ID
 		arn := cmp.Or(id.Role, id.ARN) // prefer the role, because SDKs put a timestamp into session names
@@ -83,90 +83,90 @@ func (x *Exchange) beginTrace() {
 	} else if len(c.key) > maxUnknownKey {
 		who.Name = c.Principal
 	}
-	if agent := x.Request.Header["User-Agent"]; len(agent) > 0 {
+	if agent := ex.Request.Header["User-Agent"]; len(agent) > 0 {
 		who.Client = requestlog.ClientOf(agent[0])
 	}
 
-	x.trace = cmp.Or(x.server.options.Calls, x.server.options.Refusals.Log).Begin(who)
-	x.trace.CallerID = cmp.Or(callerID, who.Name, who.Address)
+	ex.trace = cmp.Or(ex.server.options.Calls, ex.server.options.Refusals.Log).Begin(who)
+	ex.trace.CallerID = cmp.Or(callerID, who.Name, who.Address)
 }
 
 // record adds the finished request to [Options.Calls], or else to the failing calls of [Refusals].Log.
-func (x *Exchange) record() {
-	entry := &x.Entry
-	options := &x.server.options
+func (ex *Exchange) record() {
+	entry := &ex.Entry
+	options := &ex.server.options
 	if options.Calls == nil {
-		x.recordUnlisted()
+		ex.recordUnlisted()
 		return
 	}
 	if entry.Unlogged {
 		return
 	}
 
-	trace := x.requestTrace()
+	trace := ex.requestTrace()
 	if entry.SNS {
 		trace.SetSNS(entry.Topic, entry.Published)
 	}
 
-	action, status := entry.Action, x.status
+	action, status := entry.Action, ex.status
 	var failure *requestlog.Failure
-	if x.clientGone { // a disconnect is not a server error
+	if ex.clientGone { // a disconnect is not a server error
 		status = statusGone
 	} else if entry.Code != "" || entry.Partial != nil {
-		action = x.findTarget()
-		failure = x.failure(action)
+		action = ex.findTarget()
+		failure = ex.failure(action)
 	}
 
-	trace.Injected = x.injected
-	trace.End(action, status, x.worked, failure)
+	trace.Injected = ex.injected
+	trace.End(action, status, ex.worked, failure)
 }
 
 // recordUnlisted tracks the producers and consumers on a port without [Options.Calls]. Only requests with a token
 // count, because a person at the console sees each error.
-func (x *Exchange) recordUnlisted() {
-	refusals := &x.server.options.Refusals
-	if refusals.Log == nil || x.clientGone {
+func (ex *Exchange) recordUnlisted() {
+	refusals := &ex.server.options.Refusals
+	if refusals.Log == nil || ex.clientGone {
 		return
 	}
 
-	_, hasToken := x.Token()
-	failed := x.Entry.Code != ""
+	_, hasToken := ex.Token()
+	failed := ex.Entry.Code != ""
 	mayChangeTable := failed || refusals.Log.HasFailures()
 	if !hasToken || !mayChangeTable {
 		return
 	}
 
-	id, _ := x.claimedCaller()
-	action, target := refusals.Target(x, x.home(id), nil)
+	id, _ := ex.claimedCaller()
+	action, target := refusals.Target(ex, ex.home(id), nil)
 	if action == "" {
 		return
 	}
 
 	var failure *requestlog.Failure
 	if failed {
-		failure = x.failure(action)
+		failure = ex.failure(action)
 	}
-	trace := x.requestTrace()
+	trace := ex.requestTrace()
 	trace.Unlisted = true
 	trace.SetTarget(target)
-	trace.End(action, x.status, x.worked, failure)
+	trace.End(action, ex.status, ex.worked, failure)
 }
 
 // findTarget gives the trace of a failed request its target, if the request failed before it reached the engine. It
 // returns the request's action.
-func (x *Exchange) findTarget() string {
-	entry := &x.Entry
-	id, _ := x.claimedCaller()
-	target := requestlog.Target{Name: engine.QueueName{Namespace: x.home(id)}, IsTopic: entry.SNS}
+func (ex *Exchange) findTarget() string {
+	entry := &ex.Entry
+	id, _ := ex.claimedCaller()
+	target := requestlog.Target{Name: engine.QueueName{Namespace: ex.home(id)}, IsTopic: entry.SNS}
 	action := entry.Action
 
-	switch _, isKnown := x.trace.Queue(); {
-	case x.rejection != nil && !isKnown && x.server.options.Refusals.Target != nil:
+	switch _, isKnown := ex.trace.Queue(); {
+	case ex.rejection != nil && !isKnown && ex.server.options.Refusals.Target != nil:
 		var body []byte
-		if r := x.refusal; r != nil && len(r.body) <= largeBodyBytes { // refusing must stay cheap
+		if r := ex.refusal; r != nil && len(r.body) <= largeBodyBytes { // refusing must stay cheap
 			body = r.body
 		}
-		action, target = x.server.options.Refusals.Target(x, target.Name.Namespace, body)
+		action, target = ex.server.options.Refusals.Target(ex, target.Name.Namespace, body)
 	case entry.SNS:
 		target.Name = engine.QueueName{Namespace: cmp.Or(entry.TopicNamespace, target.Name.Namespace), Name: entry.Topic}
 	case isKnown || entry.Queue == nil:
@@ -175,13 +175,13 @@ func (x *Exchange) findTarget() string {
 		target.Name.Name = entry.Queue.String()
 	}
 
-	x.trace.SetTarget(target)
+	ex.trace.SetTarget(target)
 	return cmp.Or(entry.Action, action)
 }
 
 // failure describes the error of the request, or of the first failed entry of its batch.
-func (x *Exchange) failure(action string) *requestlog.Failure {
-	entry := &x.Entry
+func (ex *Exchange) failure(action string) *requestlog.Failure {
+	entry := &ex.Entry
 	result := entry.Partial
 	if entry.Code != "" {
 		result = &requestlog.Failure{Code: entry.Code, Text: entry.Text, Mistake: entry.Mistake}
@@ -194,23 +194,23 @@ func (x *Exchange) failure(action string) *requestlog.Failure {
 	if result.Limit == 0 && result.Cause == engine.Overloaded {
 		result.Limit = engine.LimitMemory
 	}
-	if x.rejection != nil {
-		result.Advice = advice[x.rejection.Reason]
-		result.Mistake = x.rejection.mistake
+	if ex.rejection != nil {
+		result.Advice = advice[ex.rejection.Reason]
+		result.Mistake = ex.rejection.mistake
 	}
 
-	id, key := x.claimedCaller()
+	id, key := ex.claimedCaller()
 	if id != nil {
 		result.Principal = cmp.Or(id.Role, id.ARN)
 	}
 	result.Key = key
-	result.Authenticated = !x.isUnverified() || entry.HasReceipt
-	if r := x.refusal; r != nil {
+	result.Authenticated = !ex.isUnverified() || entry.HasReceipt
+	if r := ex.refusal; r != nil {
 		result.Advice = cmp.Or(r.advice, result.Advice)
 		result.Authenticated = result.Authenticated || r.isProven
 	}
 
-	hasCredential := x.hasEndpointToken || credentialOf(x.Request).signed
+	hasCredential := ex.hasEndpointToken || credentialOf(ex.Request).signed
 	result.Stray = !hasCredential && (action == "" || action == ProbeAction)
 	return result
 }

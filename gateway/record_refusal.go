@@ -39,64 +39,64 @@ type refusal struct {
 	triedBody bool
 }
 
-// refuse returns x.refusal, which it creates if necessary. body is the request's body, or nil if it is unread.
-func (x *Exchange) refuse(body []byte) *refusal {
-	if x.refusal == nil {
-		x.refusal = &refusal{body: body, triedBody: body != nil}
+// refuse returns ex.refusal, which it creates if necessary. body is the request's body, or nil if it is unread.
+func (ex *Exchange) refuse(body []byte) *refusal {
+	if ex.refusal == nil {
+		ex.refusal = &refusal{body: body, triedBody: body != nil}
 	}
-	return x.refusal
+	return ex.refusal
 }
 
-// readRefusedBody reads the body of a refused request, at most once. It reports whether x.refusal has the body.
-func (x *Exchange) readRefusedBody() bool {
-	r := x.refuse(nil)
+// readRefusedBody reads the body of a refused request, at most once. It reports whether ex.refusal has the body.
+func (ex *Exchange) readRefusedBody() bool {
+	r := ex.refuse(nil)
 	if !r.triedBody {
 		r.triedBody = true
-		r.body, _ = x.readBody() // the request is refused for another reason
+		r.body, _ = ex.readBody() // the request is refused for another reason
 	}
-	return r.body != nil || x.Request.ContentLength == 0
+	return r.body != nil || ex.Request.ContentLength == 0
 }
 
 // readSmallRefusedBody reads the body of a refused AWS call, which names its target, if that needs neither the memory
 // budget nor a "100 Continue".
-func (x *Exchange) readSmallRefusedBody() {
-	x.refuse(nil)
-	r := x.Request
-	_, hasToken := x.Token()
+func (ex *Exchange) readSmallRefusedBody() {
+	ex.refuse(nil)
+	r := ex.Request
+	_, hasToken := ex.Token()
 	isSmall := r.ContentLength > 0 && r.ContentLength <= firstBufferBytes
-	if x.server.options.Calls != nil && isSmall && !hasToken && r.Header.Get("Expect") == "" {
-		x.readRefusedBody()
+	if ex.server.options.Calls != nil && isSmall && !hasToken && r.Header.Get("Expect") == "" {
+		ex.readRefusedBody()
 	}
 }
 
 // examinePlaintext identifies the caller of a request that lacks TLS, if its token or signature is genuine.
-func (x *Exchange) examinePlaintext(endpointToken string) {
-	o := &x.server.options
-	token, hasToken := x.Token()
-	if hasToken && !x.hasEndpointToken && o.Tokens != nil {
-		x.examineToken(token, false, "")
+func (ex *Exchange) examinePlaintext(endpointToken string) {
+	o := &ex.server.options
+	token, hasToken := ex.Token()
+	if hasToken && !ex.hasEndpointToken && o.Tokens != nil {
+		ex.examineToken(token, false, "")
 		return
 	}
 
-	if x.Request.Header.Get("Expect") != "" { // reading the body would ask the client to send it unencrypted
+	if ex.Request.Header.Get("Expect") != "" { // reading the body would ask the client to send it unencrypted
 		return
 	}
-	endpointToken, unreadable := x.cutFormToken(endpointToken)
+	endpointToken, unreadable := ex.cutFormToken(endpointToken)
 	switch {
 	case unreadable != nil:
 		return
-	case x.hasEndpointToken && o.EndpointTokens != nil:
-		x.examineToken(endpointToken, true, "")
+	case ex.hasEndpointToken && o.EndpointTokens != nil:
+		ex.examineToken(endpointToken, true, "")
 	case o.Signatures != nil:
-		x.examineSignature(o.Signatures, x.start)
+		ex.examineSignature(o.Signatures, ex.start)
 	}
-	x.readSmallRefusedBody()
+	ex.readSmallRefusedBody()
 }
 
 // examineRevokedKey identifies the caller of a request whose signature was rejected, if a key that is no longer
 // accepted has signed it.
-func (x *Exchange) examineRevokedKey() {
-	s := x.server
+func (ex *Exchange) examineRevokedKey() {
+	s := ex.server
 	var advice string
 	revoked := sigv4.Verifier{
 		Services: s.options.Signatures.Services,
@@ -106,38 +106,38 @@ func (x *Exchange) examineRevokedKey() {
 			return key
 		},
 	}
-	if x.examineSignature(&revoked, x.start) {
-		x.refusal.advice = advice
+	if ex.examineSignature(&revoked, ex.start) {
+		ex.refusal.advice = advice
 	}
 }
 
 // examineSignature identifies the caller of a refused request, and reports whether v accepts its signature at the
 // given time.
-func (x *Exchange) examineSignature(v *sigv4.Verifier, at time.Time) bool {
-	s := x.server
+func (ex *Exchange) examineSignature(v *sigv4.Verifier, at time.Time) bool {
+	s := ex.server
 	if s.options.Refusals.Log == nil {
 		return false
 	}
 
-	claim, err := v.Claim(x.Request, at)
+	claim, err := v.Claim(ex.Request, at)
 	if err != nil || claim.Key == nil {
 		return false
 	}
 
-	r := x.refuse(nil)
+	r := ex.refuse(nil)
 	r.holder = claim.Key.Holder.(*Identity)
-	r.isProven = x.readRefusedBody() && claim.Verify(r.body, s.signedHosts(x.peer, x.Request.Host)...) == nil
+	r.isProven = ex.readRefusedBody() && claim.Verify(r.body, s.signedHosts(ex.peer, ex.Request.Host)...) == nil
 	return r.isProven
 }
 
 // examineToken identifies the caller of a request whose bearer token or endpoint token was rejected, if the token
 // is genuine. ifValid is the advice for a token that is still accepted.
-func (x *Exchange) examineToken(token string, inEndpoint bool, ifValid string) {
-	if x.server.options.Refusals.Log == nil {
+func (ex *Exchange) examineToken(token string, inEndpoint bool, ifValid string) {
+	if ex.server.options.Refusals.Log == nil {
 		return
 	}
-	if id, advice := x.server.options.Refusals.Token(token, inEndpoint); id != nil {
-		r := x.refuse(nil)
+	if id, advice := ex.server.options.Refusals.Token(token, inEndpoint); id != nil {
+		r := ex.refuse(nil)
 		r.holder, r.isProven, r.advice = id, true, cmp.Or(advice, ifValid)
 	}
 }

@@ -18,62 +18,62 @@ type Response struct {
 
 // SetHeader sets a response header. Unlike http.Header.Set, it keeps the name's
 // spelling and avoids allocating a slice per value.
-func (x *Exchange) SetHeader(name, value string) {
-	if x.headerCount == len(x.headers) {
-		x.w.Header()[name] = []string{value}
+func (ex *Exchange) SetHeader(name, value string) {
+	if ex.headerCount == len(ex.headers) {
+		ex.w.Header()[name] = []string{value}
 		return
 	}
-	x.headers[x.headerCount] = value
-	x.headerCount++
-	x.w.Header()[name] = x.headers[x.headerCount-1 : x.headerCount : x.headerCount]
+	ex.headers[ex.headerCount] = value
+	ex.headerCount++
+	ex.w.Header()[name] = ex.headers[ex.headerCount-1 : ex.headerCount : ex.headerCount]
 }
 
-// Write sends a complete response. If the client has disconnected, it calls x.Undo to release the received
+// Write sends a complete response. If the client has disconnected, it calls ex.Undo to release the received
 // messages. It cannot detect a client that disconnects after the write but before reading the response. If
 // there is no memory for the response, it sends an error instead.
-func (x *Exchange) Write(response Response) {
-	if x.rejection == nil { // a rejection is short, and its connection may linger
-		if rejection := x.ReserveResponse(len(response.Body)); rejection != nil {
-			x.reject(rejection)
+func (ex *Exchange) Write(response Response) {
+	if ex.rejection == nil { // a rejection is short, and its connection may linger
+		if rejection := ex.ReserveResponse(len(response.Body)); rejection != nil {
+			ex.reject(rejection)
 			return
 		}
 	}
 
-	x.Waiting(true) // now waiting for the client
-	x.status = response.Status
-	if x.dropsResponse {
-		x.clientGone = true
+	ex.Waiting(true) // now waiting for the client
+	ex.status = response.Status
+	if ex.dropsResponse {
+		ex.clientGone = true
 		return
 	}
-	if x.clientIsGone() {
-		x.clientGone = true
-		x.undo()
+	if ex.clientIsGone() {
+		ex.clientGone = true
+		ex.undo()
 		return
 	}
 
 	if response.Status != http.StatusNoContent {
-		x.SetHeader("Content-Length", strconv.Itoa(len(response.Body)))
+		ex.SetHeader("Content-Length", strconv.Itoa(len(response.Body)))
 	}
 	if response.ContentType != "" {
-		x.SetHeader("Content-Type", response.ContentType)
+		ex.SetHeader("Content-Type", response.ContentType)
 	}
-	x.addRetryAfter(response.Status)
+	ex.addRetryAfter(response.Status)
 
-	rc := http.NewResponseController(x.w)
-	if x.unread {
+	rc := http.NewResponseController(ex.w)
+	if ex.unread {
 		// Respond without waiting for the body. The connection cannot be reused, because
 		// the start of the next request is unknown.
 		_ = rc.EnableFullDuplex()
 	}
-	if x.unread || x.server.draining.Load() || !x.keepsConnection() {
-		x.SetHeader("Connection", "close")
+	if ex.unread || ex.server.draining.Load() || !ex.keepsConnection() {
+		ex.SetHeader("Connection", "close")
 	}
 
-	x.written = true
-	x.w.WriteHeader(response.Status)
+	ex.written = true
+	ex.w.WriteHeader(response.Status)
 	var err error
-	if len(response.Body) > 0 && x.Request.Method != http.MethodHead {
-		_, err = x.w.Write(response.Body)
+	if len(response.Body) > 0 && ex.Request.Method != http.MethodHead {
+		_, err = ex.w.Write(response.Body)
 	}
 
 	// net/http buffers small responses until the handler returns, which is too late to
@@ -83,36 +83,36 @@ func (x *Exchange) Write(response Response) {
 		err = errors.Join(err, flushed)
 	}
 	if err != nil {
-		x.clientGone = true
-		x.undo()
+		ex.clientGone = true
+		ex.undo()
 		return
 	}
 
-	x.Undo = nil
-	if x.unread && x.rejection != transferAborted {
-		x.linger()
+	ex.Undo = nil
+	if ex.unread && ex.rejection != transferAborted {
+		ex.linger()
 	}
 }
 
 // clientIsGone reports whether the client has disconnected. Asking the socket costs a system
 // call, which is worth it only if the request has something to undo.
-func (x *Exchange) clientIsGone() bool {
+func (ex *Exchange) clientIsGone() bool {
 	// A body timeout also cancels the context, though the client is still there.
-	bodyTimedOut := x.rejection == slowBody || x.rejection == transferAborted
-	if x.Request.Context().Err() != nil && !bodyTimedOut {
+	bodyTimedOut := ex.rejection == slowBody || ex.rejection == transferAborted
+	if ex.Request.Context().Err() != nil && !bodyTimedOut {
 		return true
 	}
-	return x.Undo != nil && x.conn.hungUp()
+	return ex.Undo != nil && ex.conn.hungUp()
 }
 
 // Stream returns a writer for a streamed response, which does not count against the
 // memory budget. Limits.WriteTimeout applies to each write.
-func (x *Exchange) Stream() http.ResponseWriter {
-	if x.unread {
+func (ex *Exchange) Stream() http.ResponseWriter {
+	if ex.unread {
 		// net/http drains any unread body before it responds.
-		_ = http.NewResponseController(x.w).SetReadDeadline(time.Now().Add(x.server.limits.BodyTimeout))
+		_ = http.NewResponseController(ex.w).SetReadDeadline(time.Now().Add(ex.server.limits.BodyTimeout))
 	}
-	return &stream{x.w, x}
+	return &stream{ex.w, ex}
 }
 
 // stream records the status of a response.
@@ -169,8 +169,8 @@ var retryDelays = map[Reason][2]time.Duration{
 
 // SetRetryAfter sets the response's retry headers. If after is zero, it picks a delay that
 // suits the reason. Responses with status 503 or 429 get the headers automatically.
-func (x *Exchange) SetRetryAfter(r Reason, after time.Duration) {
-	if x.injected.ExplainsError() { // an injected error should exercise the client's own backoff
+func (ex *Exchange) SetRetryAfter(r Reason, after time.Duration) {
+	if ex.injected.ExplainsError() { // an injected error should exercise the client's own backoff
 		return
 	}
 
@@ -183,23 +183,23 @@ func (x *Exchange) SetRetryAfter(r Reason, after time.Duration) {
 	}
 
 	after = (after + time.Millisecond - 1).Truncate(time.Millisecond) // round up
-	x.SetHeader("x-amz-retry-after", strconv.FormatInt(after.Milliseconds(), 10))
-	x.SetHeader("Retry-After", strconv.Itoa(int((after+time.Second-1)/time.Second)))
+	ex.SetHeader("x-amz-retry-after", strconv.FormatInt(after.Milliseconds(), 10))
+	ex.SetHeader("Retry-After", strconv.Itoa(int((after+time.Second-1)/time.Second)))
 }
 
 // addRetryAfter sets the retry headers on a 503 or 429 response that lacks them.
-func (x *Exchange) addRetryAfter(status int) {
+func (ex *Exchange) addRetryAfter(status int) {
 	retryable := status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests
-	if !retryable || x.w.Header()["Retry-After"] != nil {
+	if !retryable || ex.w.Header()["Retry-After"] != nil {
 		return
 	}
 
 	switch {
-	case x.rejection != nil:
-		x.SetRetryAfter(x.rejection.Reason, x.rejection.RetryAfter)
-	case x.server.draining.Load():
-		x.SetRetryAfter(Stopping, 0)
+	case ex.rejection != nil:
+		ex.SetRetryAfter(ex.rejection.Reason, ex.rejection.RetryAfter)
+	case ex.server.draining.Load():
+		ex.SetRetryAfter(Stopping, 0)
 	default:
-		x.SetRetryAfter(Unavailable, 0)
+		ex.SetRetryAfter(Unavailable, 0)
 	}
 }

@@ -40,21 +40,21 @@ func newReceiver() *receiver {
 	}
 }
 
-func (s *receiver) Do(ctx context.Context, _ compat.Caller, _ protocol.Call) (compat.Result, *protocol.Error) {
-	s.waiting <- struct{}{}
-	if s.deaf {
-		<-s.claim
+func (r *receiver) Do(ctx context.Context, _ compat.Caller, _ protocol.Call) (compat.Result, *protocol.Error) {
+	r.waiting <- struct{}{}
+	if r.deaf {
+		<-r.claim
 	} else {
 		select {
-		case <-s.claim:
+		case <-r.claim:
 		case <-ctx.Done():
-			s.gone <- struct{}{}
+			r.gone <- struct{}{}
 			return compat.Result{}, protocol.ServiceUnavailable.New("")
 		}
 	}
 	return compat.Result{
-		Output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &s.body}}},
-		Undo:   func(ctx context.Context) { s.undone <- ctx.Err() },
+		Output: &sqs.ReceiveMessageOutput{Messages: []sqs.Message{{Body: &r.body}}},
+		Undo:   func(ctx context.Context) { r.undone <- ctx.Err() },
 	}, nil
 }
 

@@ -151,12 +151,12 @@ func (c *countedConn) isSecure() bool {
 
 // lacksRequiredTLS reports whether a plaintext request reached a server that requires TLS. It
 // honors the scheme that a trusted proxy forwards.
-func (x *Exchange) lacksRequiredTLS() bool {
-	if x.peer.scheme == "https" {
-		return x.server.options.StrictTLS && !x.conn.isSecure() && !addrOf(x.Request.RemoteAddr).IsLoopback()
+func (ex *Exchange) lacksRequiredTLS() bool {
+	if ex.peer.scheme == "https" {
+		return ex.server.options.StrictTLS && !ex.conn.isSecure() && !addrOf(ex.Request.RemoteAddr).IsLoopback()
 	}
-	plainOnTLSPort := x.server.options.Certificate != nil && !x.server.options.OptionalTLS && !x.conn.isSecure()
-	return x.server.options.RequireTLS || plainOnTLSPort
+	plainOnTLSPort := ex.server.options.Certificate != nil && !ex.server.options.OptionalTLS && !ex.conn.isSecure()
+	return ex.server.options.RequireTLS || plainOnTLSPort
 }
 
 // onFirstRead logs TLS problems in a connection's first read. The client's own error

@@ -70,9 +70,9 @@ func startFaulty(t *testing.T, w wire) faulty {
 	}
 }
 
-func (e faulty) inject(t *testing.T, rule string) {
+func (f faulty) inject(t *testing.T, rule string) {
 	t.Helper()
-	client := &http.Client{Transport: &http.Transport{DialContext: e.admin.Dial, DisableKeepAlives: true}}
+	client := &http.Client{Transport: &http.Transport{DialContext: f.admin.Dial, DisableKeepAlives: true}}
 	resp, err := client.Post("http://localhost/test/faults", "", strings.NewReader(rule))
 	if err != nil || resp.StatusCode != http.StatusOK {
 		t.Fatalf("POST /test/faults = %v, %v; want status 200 for %s", resp, err, rule)
@@ -80,35 +80,35 @@ func (e faulty) inject(t *testing.T, rule string) {
 	resp.Body.Close()
 }
 
-func (e faulty) trySend(t *testing.T, url, body string) error {
-	_, err := e.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: &url, MessageBody: &body, MessageGroupId: new("g")})
+func (f faulty) trySend(t *testing.T, url, body string) error {
+	_, err := f.sqs.SendMessage(t.Context(), &sqs.SendMessageInput{QueueUrl: &url, MessageBody: &body, MessageGroupId: new("g")})
 	return err
 }
 
-func (e faulty) tryBatch(t *testing.T, url string, bodies ...string) (*sqs.SendMessageBatchOutput, error) {
+func (f faulty) tryBatch(t *testing.T, url string, bodies ...string) (*sqs.SendMessageBatchOutput, error) {
 	in := &sqs.SendMessageBatchInput{QueueUrl: &url}
 	for _, body := range bodies {
 		in.Entries = append(in.Entries, types.SendMessageBatchRequestEntry{Id: &body, MessageBody: &body, MessageGroupId: new("g")})
 	}
-	return e.sqs.SendMessageBatch(t.Context(), in)
+	return f.sqs.SendMessageBatch(t.Context(), in)
 }
 
-func (e faulty) tryDelete(t *testing.T, url string, messages []types.Message) (*sqs.DeleteMessageBatchOutput, error) {
+func (f faulty) tryDelete(t *testing.T, url string, messages []types.Message) (*sqs.DeleteMessageBatchOutput, error) {
 	in := &sqs.DeleteMessageBatchInput{QueueUrl: &url}
 	for i, m := range messages {
 		in.Entries = append(in.Entries, types.DeleteMessageBatchRequestEntry{Id: new(strconv.Itoa(i)), ReceiptHandle: m.ReceiptHandle})
 	}
-	return e.sqs.DeleteMessageBatch(t.Context(), in)
+	return f.sqs.DeleteMessageBatch(t.Context(), in)
 }
 
 // wantConsumed requires one receive to return these bodies in this order, and deletes them.
-func (e faulty) wantConsumed(t *testing.T, url, want string, opts ...func(*sqs.ReceiveMessageInput)) []types.Message {
+func (f faulty) wantConsumed(t *testing.T, url, want string, opts ...func(*sqs.ReceiveMessageInput)) []types.Message {
 	t.Helper()
-	messages := e.receive(t, url, opts...)
+	messages := f.receive(t, url, opts...)
 	var got []string
 	for _, m := range messages {
 		got = append(got, *m.Body)
-		e.delete(t, url, m)
+		f.delete(t, url, m)
 	}
 	if strings.Join(got, " ") != want {
 		t.Fatalf("received %q, want %q", got, want)

@@ -48,16 +48,16 @@ type principal struct {
 	policy  string
 }
 
-func (h principal) keyID() string { return "AKIA" + strings.ToUpper(h.name) + h.account }
+func (p principal) keyID() string { return "AKIA" + strings.ToUpper(p.name) + p.account }
 
-func (h principal) secret() string { return "secret-of-" + h.name + "-in-" + h.account }
+func (p principal) secret() string { return "secret-of-" + p.name + "-in-" + p.account }
 
 // arn returns the principal's ARN, as it appears in error messages.
-func (h principal) arn() string {
-	if h.name == "root" {
-		return "arn:aws:iam::" + h.account + ":root"
+func (p principal) arn() string {
+	if p.name == "root" {
+		return "arn:aws:iam::" + p.account + ":root"
 	}
-	return "arn:aws:iam::" + h.account + ":user/" + h.name
+	return "arn:aws:iam::" + p.account + ":user/" + p.name
 }
 
 // allowPolicy returns an identity policy that allows actions on all queues.

@@ -167,6 +167,6 @@ func (w *rawWorker) post(call invocation, verb, body string) {
 }
 
 // failing returns a function result that reports record i as failed.
-func (c invocation) failing(i int) string {
-	return `{"batchItemFailures":[{"itemIdentifier":"` + c.Records[i].MessageID + `"}]}`
+func (inv invocation) failing(i int) string {
+	return `{"batchItemFailures":[{"itemIdentifier":"` + inv.Records[i].MessageID + `"}]}`
 }

@@ -32,15 +32,15 @@ func startRestartable(t *testing.T, w wire) *restartableServer {
 }
 
 // restart kills the server or stops it gracefully, and starts it again.
-func (k *restartableServer) restart(t *testing.T, kill bool) {
+func (s *restartableServer) restart(t *testing.T, kill bool) {
 	t.Helper()
 	if kill {
-		k.p.Kill()
-	} else if err := k.p.Stop(); err != nil {
+		s.p.Kill()
+	} else if err := s.p.Stop(); err != nil {
 		t.Error(err)
 	}
-	k.p = startBinary(t, serveArgs(k.data)...)
-	k.env = k.p.testServer().client(t, k.wire, k.account, k.region)
+	s.p = startBinary(t, serveArgs(s.data)...)
+	s.env = s.p.testServer().client(t, s.wire, s.account, s.region)
 }
 
 // totalMessages returns how many messages a queue holds.

@@ -140,37 +140,37 @@ var stressActions = []struct {
 	{"UntagQueue", func(c *stressWorker, action string) { c.call(action, c.anyQueue(), args{"TagKeys": list{c.label()}}) }},
 }
 
-func (c *stressWorker) one(of []string) string { return of[c.random.IntN(len(of))] }
-func (c *stressWorker) transientQueue() string { return c.one(transientQueues) }
-func (c *stressWorker) anyQueue() string {
-	return c.one(slices.Concat(stableQueues, stableQueues, transientQueues))
+func (w *stressWorker) one(of []string) string { return of[w.random.IntN(len(of))] }
+func (w *stressWorker) transientQueue() string { return w.one(transientQueues) }
+func (w *stressWorker) anyQueue() string {
+	return w.one(slices.Concat(stableQueues, stableQueues, transientQueues))
 }
-func (c *stressWorker) dead() string  { return c.one([]string{"dead", "dead.fifo"}) }
-func (c *stressWorker) label() string { return fmt.Sprint("l", c.random.IntN(4)) }
+func (w *stressWorker) dead() string  { return w.one([]string{"dead", "dead.fifo"}) }
+func (w *stressWorker) label() string { return fmt.Sprint("l", w.random.IntN(4)) }
 
 // task returns the handle of a recent move task, or "" if none has started.
-func (c *stressWorker) task() string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	all := c.tasks["all"]
+func (w *stressWorker) task() string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	all := w.tasks["all"]
 	if len(all) == 0 {
 		return ""
 	}
-	return all[max(0, len(all)-1-c.random.IntN(3))]
+	return all[max(0, len(all)-1-w.random.IntN(3))]
 }
 
 // recentMessages returns up to limit messages that were recently received from a queue.
-func (c *stressWorker) recentMessages(queue string, limit int) []message {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	all := c.handles[queue]
+func (w *stressWorker) recentMessages(queue string, limit int) []message {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	all := w.handles[queue]
 	n := min(limit, len(all))
-	from := max(0, len(all)-n-c.random.IntN(20))
+	from := max(0, len(all)-n-w.random.IntN(20))
 	return slices.Clone(all[from : from+n])
 }
 
 // entries returns a batch entry for each message. Unless name is empty, each entry gets that member too.
-func (c *stressWorker) entries(messages []message, name string, value int) (entries list) {
+func (w *stressWorker) entries(messages []message, name string, value int) (entries list) {
 	for i, m := range messages {
 		e := args{"Id": fmt.Sprint(i), "ReceiptHandle": m.ReceiptHandle}
 		if name != "" {
@@ -182,17 +182,17 @@ func (c *stressWorker) entries(messages []message, name string, value int) (entr
 }
 
 // remove notes a delete that may have removed its message.
-func (c *stressWorker) remove(m message, code string) {
+func (w *stressWorker) remove(m message, code string) {
 	if code == "" {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.removed[m.Body] = true
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.removed[m.Body] = true
 	}
 }
 
 // missingQueueCodes returns the error code for a missing queue if the queue is transient, and nil
 // otherwise.
-func (c *stressWorker) missingQueueCodes(queue string) []string {
+func (w *stressWorker) missingQueueCodes(queue string) []string {
 	if slices.Contains(transientQueues, queue) {
 		return []string{noQueue}
 	}
@@ -211,22 +211,22 @@ var failedEntries = regexp.MustCompile(`"Code":"([^"]+)"|<Code>([^<]+)</Code>`)
 
 // call performs an action, and checks that the call and each batch entry either succeeded or failed with a
 // code in may. A transient queue may also be missing, or reject the handle of a deleted predecessor.
-func (c *stressWorker) call(action, queue string, in args, may ...string) *reply {
+func (w *stressWorker) call(action, queue string, in args, may ...string) *reply {
 	if queue != "" {
-		all := args{"QueueUrl": c.e.url + "/" + c.e.account + "/" + queue}
+		all := args{"QueueUrl": w.e.url + "/" + w.e.account + "/" + queue}
 		for name, value := range in {
 			all[name] = value
 		}
 		in = all
-		may = append(slices.Clone(may), c.missingQueueCodes(queue)...)
+		may = append(slices.Clone(may), w.missingQueueCodes(queue)...)
 		if len(may) > 0 && slices.Contains(transientQueues, queue) {
 			may = append(may, badHandle)
 		}
 	}
 
-	called := c.tick()
-	r := c.e.call(c.t, action, in)
-	c.recordLifecycle(action, queue, in, r, called)
+	called := w.tick()
+	r := w.e.call(w.t, action, in)
+	w.recordLifecycle(action, queue, in, r, called)
 
 	codes := []string{r.Code}
 	if r.Status == 200 && strings.HasSuffix(action, "Batch") {
@@ -236,132 +236,132 @@ func (c *stressWorker) call(action, queue string, in args, may ...string) *reply
 	}
 	for _, code := range codes {
 		if code != "" && !slices.Contains(may, code) || r.Status >= 500 {
-			c.t.Errorf("%s of %s %v returned %d %s: %s; want success or one of %q", action, queue, in, r.Status, code, r.Body, may)
+			w.t.Errorf("%s of %s %v returned %d %s: %s; want success or one of %q", action, queue, in, r.Status, code, r.Body, may)
 		}
 	}
 
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	key := action
 	if r.Code != "" {
 		key += " " + r.Code
 	}
-	c.responses[key]++
+	w.responses[key]++
 	return r
 }
 
 // receive receives from a random queue. One in four calls abandons a long poll instead.
-func (c *stressWorker) receive(action string) {
-	queue := c.anyQueue()
-	in := args{"MaxNumberOfMessages": 1 + c.random.IntN(10), "WaitTimeSeconds": c.random.IntN(8) / 7, "VisibilityTimeout": c.random.IntN(3)}
+func (w *stressWorker) receive(action string) {
+	queue := w.anyQueue()
+	in := args{"MaxNumberOfMessages": 1 + w.random.IntN(10), "WaitTimeSeconds": w.random.IntN(8) / 7, "VisibilityTimeout": w.random.IntN(3)}
 	var may []string
-	if strings.HasSuffix(queue, ".fifo") && c.random.IntN(2) == 0 {
+	if strings.HasSuffix(queue, ".fifo") && w.random.IntN(2) == 0 {
 		// An ID is rejected once one of its messages has changed, so each second has its own IDs.
-		in["ReceiveRequestAttemptId"] = fmt.Sprint("try-", time.Now().Unix(), "-", c.random.IntN(3))
+		in["ReceiveRequestAttemptId"] = fmt.Sprint("try-", time.Now().Unix(), "-", w.random.IntN(3))
 		may = []string{badParam}
 	}
-	if c.random.IntN(4) == 0 {
+	if w.random.IntN(4) == 0 {
 		in["WaitTimeSeconds"] = 20
-		c.callAndDisconnect(action, queue, in)
+		w.callAndDisconnect(action, queue, in)
 		return
 	}
 
-	r := c.call(action, queue, in, may...)
+	r := w.call(action, queue, in, may...)
 	if r.Status != 200 {
 		return
 	}
 
-	got := r.messages(c.t)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.handles[queue] = append(c.handles[queue], got...)
+	got := r.messages(w.t)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.handles[queue] = append(w.handles[queue], got...)
 }
 
 // callAndDisconnect starts a call and disconnects within 50 ms, ignoring any response.
-func (c *stressWorker) callAndDisconnect(action, queue string, in args) {
-	in["QueueUrl"] = c.e.url + "/" + c.e.account + "/" + queue
-	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(c.random.IntN(int(50*time.Millisecond))))
+func (w *stressWorker) callAndDisconnect(action, queue string, in args) {
+	in["QueueUrl"] = w.e.url + "/" + w.e.account + "/" + queue
+	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(w.random.IntN(int(50*time.Millisecond))))
 	defer cancel()
 
-	body, header, err := request.Encode(action, in, c.random.IntN(2) == 0)
+	body, header, err := request.Encode(action, in, w.random.IntN(2) == 0)
 	if err != nil {
-		c.t.Error(err)
+		w.t.Error(err)
 		return
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.e.url+"/", bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.e.url+"/", bytes.NewReader(body))
 	if err != nil {
-		c.t.Error(err)
+		w.t.Error(err)
 		return
 	}
 	req.Header = header
-	req.Header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+c.e.account+"/20260101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=00")
+	req.Header.Set("Authorization", "AWS4-HMAC-SHA256 Credential="+w.e.account+"/20260101/us-east-1/sqs/aws4_request, SignedHeaders=host, Signature=00")
 
-	if res, err := c.e.http.Do(req); err == nil {
+	if res, err := w.e.http.Do(req); err == nil {
 		_, _ = io.Copy(io.Discard, res.Body) // it may be cut off
 		_ = res.Body.Close()
 	}
 
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.responses["(hung up)"]++
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.responses["(hung up)"]++
 }
 
 // message makes the members of a new message.
-func (c *stressWorker) message(queue string) args {
-	c.made++
-	in := args{"MessageBody": fmt.Sprintf("%s/%s/%d", queue, c.name, c.made)}
+func (w *stressWorker) message(queue string) args {
+	w.made++
+	in := args{"MessageBody": fmt.Sprintf("%s/%s/%d", queue, w.name, w.made)}
 	switch {
 	case strings.HasSuffix(queue, ".fifo"):
-		in["MessageGroupId"] = fmt.Sprint("g", c.random.IntN(5))
+		in["MessageGroupId"] = fmt.Sprint("g", w.random.IntN(5))
 		in["MessageDeduplicationId"] = in["MessageBody"]
 	case queue == "fair":
-		in["MessageGroupId"] = fmt.Sprint("g", c.random.IntN(5))
-	case c.random.IntN(5) == 0:
-		in["DelaySeconds"] = c.random.IntN(2)
+		in["MessageGroupId"] = fmt.Sprint("g", w.random.IntN(5))
+	case w.random.IntN(5) == 0:
+		in["DelaySeconds"] = w.random.IntN(2)
 	}
 	return in
 }
 
 // recordSent records an accepted message, if its queue is stable.
-func (c *stressWorker) recordSent(queue string, in args) {
+func (w *stressWorker) recordSent(queue string, in args) {
 	if slices.Contains(stableQueues, queue) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.sent[in["MessageBody"].(string)] = true
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.sent[in["MessageBody"].(string)] = true
 	}
 }
 
 // sendOne sends a message. It sometimes repeats the last send to a FIFO queue, which a stable queue must
 // deduplicate.
-func (c *stressWorker) sendOne(action string) {
-	queue := c.anyQueue()
-	before, ok := c.last[queue]
-	if ok && c.random.IntN(4) == 0 {
-		if r := c.call(action, queue, before.in); r.Status == 200 && slices.Contains(stableQueues, queue) && r.text(c.t, "MessageId") != before.id {
-			c.t.Errorf("%v was stored as %s, but its duplicate returned %s; want the same MessageId", before.in, before.id, r.Body)
+func (w *stressWorker) sendOne(action string) {
+	queue := w.anyQueue()
+	before, ok := w.last[queue]
+	if ok && w.random.IntN(4) == 0 {
+		if r := w.call(action, queue, before.in); r.Status == 200 && slices.Contains(stableQueues, queue) && r.text(w.t, "MessageId") != before.id {
+			w.t.Errorf("%v was stored as %s, but its duplicate returned %s; want the same MessageId", before.in, before.id, r.Body)
 		}
 		return
 	}
-	in := c.message(queue)
-	r := c.call(action, queue, in)
+	in := w.message(queue)
+	r := w.call(action, queue, in)
 	if r.Status != 200 {
 		return
 	}
-	c.recordSent(queue, in)
+	w.recordSent(queue, in)
 	if strings.HasSuffix(queue, ".fifo") {
-		if c.last == nil {
-			c.last = map[string]stressSend{}
+		if w.last == nil {
+			w.last = map[string]stressSend{}
 		}
-		c.last[queue] = stressSend{in, r.text(c.t, "MessageId")}
+		w.last[queue] = stressSend{in, r.text(w.t, "MessageId")}
 	}
 }
 
-func (c *stressWorker) sendMany(action string) {
-	queue := c.anyQueue()
+func (w *stressWorker) sendMany(action string) {
+	queue := w.anyQueue()
 	var all []args
 	entries := list{}
-	for i := range 1 + c.random.IntN(10) {
-		in := c.message(queue)
+	for i := range 1 + w.random.IntN(10) {
+		in := w.message(queue)
 		all = append(all, in)
 		entry := args{"Id": fmt.Sprint(i)}
 		for name, value := range in {
@@ -369,9 +369,9 @@ func (c *stressWorker) sendMany(action string) {
 		}
 		entries = append(entries, entry)
 	}
-	if r := c.call(action, queue, args{"Entries": entries}); r.Status == 200 {
+	if r := w.call(action, queue, args{"Entries": entries}); r.Status == 200 {
 		for _, in := range all {
-			c.recordSent(queue, in)
+			w.recordSent(queue, in)
 		}
 	}
 }

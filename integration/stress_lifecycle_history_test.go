@@ -72,11 +72,11 @@ func (s *stressTest) tick() int64 {
 }
 
 // recordLifecycle adds a call to the history, if its queue is transient.
-func (c *stressWorker) recordLifecycle(action, queue string, in args, r *reply, called int64) {
+func (w *stressWorker) recordLifecycle(action, queue string, in args, r *reply, called int64) {
 	if !slices.Contains(transientQueues, queue) {
 		return
 	}
-	at := span{called, c.tick()}
+	at := span{called, w.tick()}
 	entries, batch := in["Entries"].(list)
 	if !batch {
 		entries = list{in}
@@ -87,20 +87,20 @@ func (c *stressWorker) recordLifecycle(action, queue string, in args, r *reply, 
 	if r.Status == 200 {
 		switch {
 		case batch:
-			results = r.outcomes(c.t, len(entries))
+			results = r.outcomes(w.t, len(entries))
 		case action == "SendMessage":
-			results = []entryResult{{id: r.text(c.t, "MessageId")}}
+			results = []entryResult{{id: r.text(w.t, "MessageId")}}
 		case action == "ReceiveMessage":
-			got = r.messages(c.t)
+			got = r.messages(w.t)
 		}
 	}
 	if results == nil {
 		results = slices.Repeat([]entryResult{{code: r.Code}}, len(entries))
 	}
 
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	l := c.lifecycle
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := w.lifecycle
 	switch strings.TrimSuffix(action, "Batch") {
 	case "DeleteQueue", "PurgeQueue":
 		if r.Status == 200 {

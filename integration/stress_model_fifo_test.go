@@ -32,13 +32,13 @@ type attemptEntry struct {
 	changed bool
 }
 
-func (q *fifoModel) clone() queueModel {
+func (f *fifoModel) clone() queueModel {
 	n := &fifoModel{
-		baseQueue:   q.baseQueue.copy(),
-		readyGroups: slices.Clone(q.readyGroups),
-		sent:        maps.Clone(q.sent),
-		tries:       maps.Clone(q.tries),
-		number:      q.number,
+		baseQueue:   f.baseQueue.copy(),
+		readyGroups: slices.Clone(f.readyGroups),
+		sent:        maps.Clone(f.sent),
+		tries:       maps.Clone(f.tries),
+		number:      f.number,
 		unordered:   0,
 	}
 	if n.sent == nil {
@@ -48,29 +48,29 @@ func (q *fifoModel) clone() queueModel {
 	return n
 }
 
-func (q *fifoModel) base() *baseQueue { return &q.baseQueue }
+func (f *fifoModel) base() *baseQueue { return &f.baseQueue }
 
-func (q *fifoModel) text() string {
+func (f *fifoModel) text() string {
 	var b strings.Builder
-	q.write(&b)
-	fmt.Fprint(&b, q.number, q.readyGroups)
-	for _, dedup := range names(q.sent) {
-		b.WriteString(dedup + q.sent[dedup].number)
+	f.write(&b)
+	fmt.Fprint(&b, f.number, f.readyGroups)
+	for _, dedup := range names(f.sent) {
+		b.WriteString(dedup + f.sent[dedup].number)
 	}
-	if len(q.tries) > 0 {
-		fmt.Fprint(&b, q.tries)
+	if len(f.tries) > 0 {
+		fmt.Fprint(&b, f.tries)
 	}
 	return b.String()
 }
 
-func (q *fifoModel) next(s step, a stepResult) (sequential, bool) {
-	n := q.clone().(*fifoModel)
+func (f *fifoModel) next(s step, a stepResult) (sequential, bool) {
+	n := f.clone().(*fifoModel)
 	switch s.do {
 	case "send":
 		return n, n.send(s, a)
 	case "receive":
 		if a.code == badParam { // only an attempt that cannot be repeated may be rejected
-			return n, !q.untouched(q.tries[s.attempt])
+			return n, !f.untouched(f.tries[s.attempt])
 		}
 		return n, a.code == "" && n.receive(s, a)
 	case "delete", "change":
@@ -79,12 +79,12 @@ func (q *fifoModel) next(s step, a stepResult) (sequential, bool) {
 				return nil, false
 			}
 		}
-		n.unordered = len(n.readyGroups) - len(q.readyGroups)
+		n.unordered = len(n.readyGroups) - len(f.readyGroups)
 		return n, true
 	case "count":
-		return n, a.code == "" && a.counts == countByState(q.messages)
+		return n, a.code == "" && a.counts == countByState(f.messages)
 	case "end":
-		return n, q.noneMissed()
+		return n, f.noneMissed()
 	case "purge":
 		n.messages = nil
 		n.readyGroups = nil
@@ -95,7 +95,7 @@ func (q *fifoModel) next(s step, a stepResult) (sequential, bool) {
 
 // send stores the entries in order, except duplicates, and reports whether the response is valid. One bad
 // entry fails the whole batch.
-func (q *fifoModel) send(s step, a stepResult) bool {
+func (f *fifoModel) send(s step, a stepResult) bool {
 	if slices.ContainsFunc(s.entries, func(e outgoing) bool { return e.bad }) {
 		return a.code == badParam
 	}
@@ -104,48 +104,48 @@ func (q *fifoModel) send(s step, a stepResult) bool {
 		if o.code != "" {
 			return false
 		}
-		if first, ok := q.sent[e.dedup]; ok {
+		if first, ok := f.sent[e.dedup]; ok {
 			if o != first {
 				return false
 			}
 			continue
 		}
-		if o.number <= q.number { // all have 20 digits
+		if o.number <= f.number { // all have 20 digits
 			return false
 		}
-		q.number = o.number
-		q.sent[e.dedup] = o
-		q.arrive(modelMessage{body: e.body, key: e.body, id: o.id, group: e.group})
+		f.number = o.number
+		f.sent[e.dedup] = o
+		f.arrive(modelMessage{body: e.body, key: e.body, id: o.id, group: e.group})
 	}
 	return true
 }
 
 // orders returns a model for every permutation of the unordered groups.
-func (q *fifoModel) orders() (all []queueModel) {
-	if q.unordered < 2 {
-		return []queueModel{q}
+func (f *fifoModel) orders() (all []queueModel) {
+	if f.unordered < 2 {
+		return []queueModel{f}
 	}
-	for i := len(q.readyGroups) - q.unordered; i < len(q.readyGroups); i++ {
-		rest := q.clone().(*fifoModel)
+	for i := len(f.readyGroups) - f.unordered; i < len(f.readyGroups); i++ {
+		rest := f.clone().(*fifoModel)
 		rest.readyGroups = slices.Delete(rest.readyGroups, i, i+1)
-		rest.unordered = q.unordered - 1
+		rest.unordered = f.unordered - 1
 		for _, o := range rest.orders() {
 			o := o.clone().(*fifoModel)
-			o.readyGroups = append(o.readyGroups, q.readyGroups[i])
+			o.readyGroups = append(o.readyGroups, f.readyGroups[i])
 			all = append(all, o)
 		}
 	}
 	return all
 }
 
-func (q *fifoModel) arrive(m modelMessage) {
-	q.messages = append(q.messages, m)
-	q.updateReadiness(m.group)
+func (f *fifoModel) arrive(m modelMessage) {
+	f.messages = append(f.messages, m)
+	f.updateReadiness(m.group)
 }
 
-func (q *fifoModel) movable() (places []int) {
+func (f *fifoModel) movable() (places []int) {
 	seen := map[string]bool{}
-	for i, m := range q.messages {
+	for i, m := range f.messages {
 		if !seen[m.group] && m.inMoveTask && !m.hidden {
 			places = append(places, i)
 		}
@@ -154,81 +154,81 @@ func (q *fifoModel) movable() (places []int) {
 	return places
 }
 
-func (q *fifoModel) leave(at int) modelMessage {
-	m := q.messages[at]
-	q.messages = slices.Delete(q.messages, at, at+1)
-	q.updateReadiness(m.group)
+func (f *fifoModel) leave(at int) modelMessage {
+	m := f.messages[at]
+	f.messages = slices.Delete(f.messages, at, at+1)
+	f.updateReadiness(m.group)
 	return m
 }
 
 // updateReadiness adds a group to readyGroups or removes it, depending on whether its oldest message is
 // visible. A group that stays ready keeps its position.
-func (q *fifoModel) updateReadiness(group string) {
-	i := slices.IndexFunc(q.messages, func(m modelMessage) bool { return m.group == group })
-	available := i >= 0 && !q.messages[i].hidden
-	at := slices.Index(q.readyGroups, group)
+func (f *fifoModel) updateReadiness(group string) {
+	i := slices.IndexFunc(f.messages, func(m modelMessage) bool { return m.group == group })
+	available := i >= 0 && !f.messages[i].hidden
+	at := slices.Index(f.readyGroups, group)
 	switch {
 	case available && at < 0:
-		q.readyGroups = append(q.readyGroups, group)
+		f.readyGroups = append(f.readyGroups, group)
 	case !available && at >= 0:
-		q.readyGroups = slices.Delete(q.readyGroups, at, at+1)
+		f.readyGroups = slices.Delete(f.readyGroups, at, at+1)
 	}
 }
 
 // settle deletes a message or changes its visibility, and returns the expected error code. It needs the
 // latest handle of an in-flight message.
-func (q *fifoModel) settle(s step, handle int) string {
+func (f *fifoModel) settle(s step, handle int) string {
 	refused := badParam
 	if s.do == "change" && len(s.handles) > 1 {
 		refused = badHandle
 	}
 
-	at := q.indexOf(q.handles[handle])
+	at := f.indexOf(f.handles[handle])
 	if at < 0 {
 		if s.do == "delete" {
 			return ""
 		}
 		return refused
 	}
-	if m := q.messages[at]; !m.hidden || m.handle != handle {
+	if m := f.messages[at]; !m.hidden || m.handle != handle {
 		return refused
 	}
 
-	group := q.messages[at].group
-	for try, got := range q.tries { // an attempt that returned this message can no longer be repeated
-		if slices.ContainsFunc(got, func(g attemptEntry) bool { return g.key == q.messages[at].key }) {
-			q.tries[try] = []attemptEntry{{changed: true}}
+	group := f.messages[at].group
+	for try, got := range f.tries { // an attempt that returned this message can no longer be repeated
+		if slices.ContainsFunc(got, func(g attemptEntry) bool { return g.key == f.messages[at].key }) {
+			f.tries[try] = []attemptEntry{{changed: true}}
 		}
 	}
 
 	if s.do == "delete" {
-		q.messages = slices.Delete(q.messages, at, at+1)
+		f.messages = slices.Delete(f.messages, at, at+1)
 	} else {
-		q.messages[at].hidden = s.hidden
+		f.messages[at].hidden = s.hidden
 	}
-	q.updateReadiness(group)
+	f.updateReadiness(group)
 	return ""
 }
 
 // receive applies a receive and reports whether the response is valid. It dead-letters the exhausted
 // messages that it passes in each group.
-func (q *fifoModel) receive(s step, a stepResult) bool {
-	if before, ok := q.tries[s.attempt]; ok && q.untouched(before) {
-		return q.repeatAttempt(s, before, a.got)
+func (f *fifoModel) receive(s step, a stepResult) bool {
+	if before, ok := f.tries[s.attempt]; ok && f.untouched(before) {
+		return f.repeatAttempt(s, before, a.got)
 	}
 
 	var order, letters []int
 	var served, shorter []string
-	for _, group := range q.readyGroups {
+	for _, group := range f.readyGroups {
 		before := len(order)
-		for i, m := range q.messages {
+		for i, m := range f.messages {
 			if m.group != group {
 				continue
 			}
 			if m.hidden || len(order) == s.maxMessages {
 				break
 			}
-			if q.isExhausted(m) {
+			if f.isExhausted(m) {
 				letters = append(letters, i)
 				shorter = append(shorter, group)
 				continue
@@ -242,9 +242,9 @@ func (q *fifoModel) receive(s step, a stepResult) bool {
 
 	var want []*modelMessage
 	for _, at := range order {
-		want = append(want, &q.messages[at])
+		want = append(want, &f.messages[at])
 	}
-	if !q.deliver(s, want, a.got) {
+	if !f.deliver(s, want, a.got) {
 		return false
 	}
 
@@ -253,31 +253,31 @@ func (q *fifoModel) receive(s step, a stepResult) bool {
 		for _, m := range want {
 			all = append(all, attemptEntry{key: m.key, handle: m.handle})
 		}
-		q.tries[s.attempt] = all
+		f.tries[s.attempt] = all
 	}
 
-	q.deadLetter(letters)
+	f.deadLetter(letters)
 	for _, group := range served {
-		q.readyGroups = slices.DeleteFunc(q.readyGroups, func(g string) bool { return g == group })
-		q.updateReadiness(group)
+		f.readyGroups = slices.DeleteFunc(f.readyGroups, func(g string) bool { return g == group })
+		f.updateReadiness(group)
 	}
 	for _, group := range shorter {
-		q.updateReadiness(group)
+		f.updateReadiness(group)
 	}
 	return true
 }
 
 // repeatAttempt reports whether a repeated receive attempt returned the same messages as before.
-func (q *fifoModel) repeatAttempt(s step, before []attemptEntry, got []delivery) bool {
+func (f *fifoModel) repeatAttempt(s step, before []attemptEntry, got []delivery) bool {
 	before = slices.Clone(before)
-	q.tries[s.attempt] = before
+	f.tries[s.attempt] = before
 	for i, b := range before {
-		m := &q.messages[q.indexOf(b.key)]
+		m := &f.messages[f.indexOf(b.key)]
 		switch {
 		case len(got) > 0 && got[0].body == m.body && b.handle == 0: // the first time it was missed
 			m.handle = got[0].handle
 			before[i].handle = got[0].handle
-			q.handles[m.handle] = m.key
+			f.handles[m.handle] = m.key
 			got = got[1:]
 		case len(got) > 0 && got[0].body == m.body && got[0].handle == b.handle && m.matchesID(got[0].id):
 			got = got[1:]
@@ -291,9 +291,9 @@ func (q *fifoModel) repeatAttempt(s step, before []attemptEntry, got []delivery)
 }
 
 // untouched reports whether all messages of an attempt are still in flight with the same handles.
-func (q *fifoModel) untouched(all []attemptEntry) bool {
+func (f *fifoModel) untouched(all []attemptEntry) bool {
 	return !slices.ContainsFunc(all, func(g attemptEntry) bool {
-		at := q.indexOf(g.key)
-		return g.changed || at < 0 || !q.messages[at].hidden || q.messages[at].handle != g.handle
+		at := f.indexOf(g.key)
+		return g.changed || at < 0 || !f.messages[at].hidden || f.messages[at].handle != g.handle
 	})
 }

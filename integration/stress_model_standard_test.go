@@ -17,34 +17,34 @@ type standardModel struct {
 	turn int
 }
 
-func (q *standardModel) clone() queueModel {
-	return &standardModel{q.baseQueue.copy(), q.absent, q.turn}
+func (sm *standardModel) clone() queueModel {
+	return &standardModel{sm.baseQueue.copy(), sm.absent, sm.turn}
 }
-func (q *standardModel) base() *baseQueue { return &q.baseQueue }
+func (sm *standardModel) base() *baseQueue { return &sm.baseQueue }
 
-func (q *standardModel) text() string {
+func (sm *standardModel) text() string {
 	var b strings.Builder
-	if q.absent {
+	if sm.absent {
 		b.WriteString("absent ")
 	}
-	fmt.Fprint(&b, q.turn, " ")
-	q.write(&b)
+	fmt.Fprint(&b, sm.turn, " ")
+	sm.write(&b)
 	return b.String()
 }
 
-func (q *standardModel) next(s step, a stepResult) (sequential, bool) {
-	n := q.clone().(*standardModel)
+func (sm *standardModel) next(s step, a stepResult) (sequential, bool) {
+	n := sm.clone().(*standardModel)
 	switch {
 	case s.do == "create":
 		n.absent = false
-		if q.absent {
+		if sm.absent {
 			n.messages = nil
 			n.handles = map[int]string{}
 		}
 		return n, a.code == ""
 	case s.do == "end":
-		return n, q.noneMissed()
-	case q.absent:
+		return n, sm.noneMissed()
+	case sm.absent:
 		return n, a.code == noQueue
 	}
 
@@ -61,7 +61,7 @@ func (q *standardModel) next(s step, a stepResult) (sequential, bool) {
 		}
 		return n, true
 	case "count":
-		return n, a.code == "" && a.counts == countByState(q.messages)
+		return n, a.code == "" && a.counts == countByState(sm.messages)
 	case "purge":
 		n.messages = nil
 	case "remove":
@@ -72,52 +72,52 @@ func (q *standardModel) next(s step, a stepResult) (sequential, bool) {
 }
 
 // send stores the valid entries in order, and reports whether exactly the bad entries failed.
-func (q *standardModel) send(s step, a stepResult) bool {
+func (sm *standardModel) send(s step, a stepResult) bool {
 	for i, o := range a.each(len(s.entries)) {
 		e := s.entries[i]
 		switch {
 		case e.bad && o.code != badParam, !e.bad && o.code != "":
 			return false
 		case !e.bad:
-			q.messages = append(q.messages, modelMessage{body: e.body, key: e.body, id: o.id, delayed: s.delayed})
+			sm.messages = append(sm.messages, modelMessage{body: e.body, key: e.body, id: o.id, delayed: s.delayed})
 		}
 	}
 	return true
 }
 
 // settle deletes a message or changes its visibility, and returns the expected error code.
-func (q *standardModel) settle(s step, handle int) string {
-	key, ok := q.handles[handle]
+func (sm *standardModel) settle(s step, handle int) string {
+	key, ok := sm.handles[handle]
 	if !ok {
 		return badHandle // the handle belongs to a deleted queue of the same name
 	}
-	at := q.indexOf(key)
+	at := sm.indexOf(key)
 	switch {
 	case s.do == "delete":
 		if at >= 0 {
-			q.messages = slices.Delete(q.messages, at, at+1)
+			sm.messages = slices.Delete(sm.messages, at, at+1)
 		}
 	case at < 0 && len(s.handles) > 1:
 		return badHandle
 	case at < 0:
 		return badParam
 	default:
-		q.messages[at].hidden = s.hidden
+		sm.messages[at].hidden = s.hidden
 	}
 	return ""
 }
 
 // receive applies a receive and reports whether the response is valid. It dead-letters the exhausted
 // messages that it passes.
-func (q *standardModel) receive(s step, a stepResult) bool {
+func (sm *standardModel) receive(s step, a stepResult) bool {
 	var order, letters []int
-	regular, late := q.visibleIndexes()
-	turn := min(q.turn, len(late))
+	regular, late := sm.visibleIndexes()
+	turn := min(sm.turn, len(late))
 	for _, i := range slices.Concat(regular, late[turn:], late[:turn]) {
 		if len(order) == s.maxMessages {
 			break
 		}
-		if q.isExhausted(q.messages[i]) {
+		if sm.isExhausted(sm.messages[i]) {
 			letters = append(letters, i)
 		} else {
 			order = append(order, i)
@@ -125,17 +125,17 @@ func (q *standardModel) receive(s step, a stepResult) bool {
 	}
 	var want []*modelMessage
 	for _, at := range order {
-		want = append(want, &q.messages[at])
+		want = append(want, &sm.messages[at])
 	}
-	ok := q.deliver(s, want, a.got)
-	q.deadLetter(letters)
+	ok := sm.deliver(s, want, a.got)
+	sm.deadLetter(letters)
 	return ok
 }
 
 // visibleIndexes returns the indexes of the visible messages. late has those that were received three times
 // or more.
-func (q *standardModel) visibleIndexes() (regular, late []int) {
-	for i, m := range q.messages {
+func (sm *standardModel) visibleIndexes() (regular, late []int) {
+	for i, m := range sm.messages {
 		if m.hidden || m.delayed {
 			continue
 		}
@@ -148,28 +148,28 @@ func (q *standardModel) visibleIndexes() (regular, late []int) {
 	return regular, late
 }
 
-func (q *standardModel) orders() (all []queueModel) {
-	_, late := q.visibleIndexes()
+func (sm *standardModel) orders() (all []queueModel) {
+	_, late := sm.visibleIndexes()
 	for turn := range max(1, len(late)) {
-		n := *q
+		n := *sm
 		n.turn = turn
 		all = append(all, &n)
 	}
 	return all
 }
 
-func (q *standardModel) arrive(m modelMessage) { q.messages = append(q.messages, m) }
+func (sm *standardModel) arrive(m modelMessage) { sm.messages = append(sm.messages, m) }
 
-func (q *standardModel) movable() []int {
-	at := slices.IndexFunc(q.messages, func(m modelMessage) bool { return m.inMoveTask && !m.hidden && !m.delayed })
+func (sm *standardModel) movable() []int {
+	at := slices.IndexFunc(sm.messages, func(m modelMessage) bool { return m.inMoveTask && !m.hidden && !m.delayed })
 	if at < 0 {
 		return nil
 	}
 	return []int{at}
 }
 
-func (q *standardModel) leave(at int) modelMessage {
-	m := q.messages[at]
-	q.messages = slices.Delete(q.messages, at, at+1)
+func (sm *standardModel) leave(at int) modelMessage {
+	m := sm.messages[at]
+	sm.messages = slices.Delete(sm.messages, at, at+1)
 	return m
 }

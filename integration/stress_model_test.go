@@ -72,16 +72,16 @@ type stepResult struct {
 }
 
 // String formats a response on one line.
-func (a stepResult) String() string {
-	text := a.code
-	for _, o := range a.entries {
+func (r stepResult) String() string {
+	text := r.code
+	for _, o := range r.entries {
 		text += fmt.Sprint(" ", o)
 	}
-	for _, m := range a.got {
+	for _, m := range r.got {
 		text += fmt.Sprint(" ", m.body, "#", m.handle, " ", m.id)
 	}
-	if a.counts != [3]int{} || a.task != (taskProgress{}) {
-		text += fmt.Sprint(" ", a.counts, a.task)
+	if r.counts != [3]int{} || r.task != (taskProgress{}) {
+		text += fmt.Sprint(" ", r.counts, r.task)
 	}
 	return text
 }
@@ -95,11 +95,11 @@ type entryResult struct {
 
 // each returns the outcomes of n entries. An outcome of the whole call applies
 // to each entry.
-func (a stepResult) each(n int) []entryResult {
-	if len(a.entries) == n {
-		return a.entries
+func (r stepResult) each(n int) []entryResult {
+	if len(r.entries) == n {
+		return r.entries
 	}
-	return slices.Repeat([]entryResult{{code: a.code}}, n)
+	return slices.Repeat([]entryResult{{code: r.code}}, n)
 }
 
 // delivery is a received message. An empty ID means that the ID is unknown.

@@ -183,17 +183,17 @@ func (s step) args(e *env, handles []string) args {
 }
 
 // args are the members of a message.
-func (m outgoing) args(delayed bool) args {
-	in := args{"MessageBody": m.body}
+func (o outgoing) args(delayed bool) args {
+	in := args{"MessageBody": o.body}
 	switch {
-	case m.bad:
+	case o.bad:
 		in["DelaySeconds"] = 9999
 	case delayed:
 		in["DelaySeconds"] = 900
 	}
-	if m.group != "" {
-		in["MessageGroupId"] = m.group
-		in["MessageDeduplicationId"] = m.dedup
+	if o.group != "" {
+		in["MessageGroupId"] = o.group
+		in["MessageDeduplicationId"] = o.dedup
 	}
 	return in
 }

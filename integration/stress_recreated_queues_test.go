@@ -36,31 +36,31 @@ func (s *stressTest) drainTransientQueues() map[string]int {
 
 // checkStaleHandle checks that a recreated queue rejects a receipt handle of the deleted queue, even if
 // both queues had identical messages.
-func (c *stressWorker) checkStaleHandle(queue string) {
-	c.t.Helper()
+func (w *stressWorker) checkStaleHandle(queue string) {
+	w.t.Helper()
 	var handles [2]string
 	for i := range handles {
 		// Recreate the queue the first time too, because the stress test has changed its attributes.
-		c.call("DeleteQueue", queue, nil).wantOK(c.t)
-		c.call("CreateQueue", "", args{"QueueName": queue, "Attributes": c.attributes(queue)}).wantOK(c.t)
+		w.call("DeleteQueue", queue, nil).wantOK(w.t)
+		w.call("CreateQueue", "", args{"QueueName": queue, "Attributes": w.attributes(queue)}).wantOK(w.t)
 		in := args{"MessageBody": "message of " + queue}
 		if strings.HasSuffix(queue, ".fifo") {
 			in["MessageGroupId"] = "g"
 			in["MessageDeduplicationId"] = "same"
 		}
-		c.call("SendMessage", queue, in).wantOK(c.t)
-		got := c.call("ReceiveMessage", queue, args{"VisibilityTimeout": 60}).messages(c.t)
+		w.call("SendMessage", queue, in).wantOK(w.t)
+		got := w.call("ReceiveMessage", queue, args{"VisibilityTimeout": 60}).messages(w.t)
 		if len(got) != 1 {
-			c.t.Fatalf("%s gave %d messages, want 1", queue, len(got))
+			w.t.Fatalf("%s gave %d messages, want 1", queue, len(got))
 		}
 		handles[i] = got[0].ReceiptHandle
 	}
-	c.call("ChangeMessageVisibility", queue, args{"ReceiptHandle": handles[0], "VisibilityTimeout": 0}).wantCode(c.t, badHandle)
-	c.call("DeleteMessage", queue, args{"ReceiptHandle": handles[0]}).wantCode(c.t, badHandle)
-	if n := c.call("GetQueueAttributes", queue, args{"AttributeNames": list{"All"}}).messageCounts(c.t); n != [3]int{0, 1, 0} {
-		c.t.Errorf("%s counts %v after an old handle was used, want its message in flight", queue, n)
+	w.call("ChangeMessageVisibility", queue, args{"ReceiptHandle": handles[0], "VisibilityTimeout": 0}).wantCode(w.t, badHandle)
+	w.call("DeleteMessage", queue, args{"ReceiptHandle": handles[0]}).wantCode(w.t, badHandle)
+	if n := w.call("GetQueueAttributes", queue, args{"AttributeNames": list{"All"}}).messageCounts(w.t); n != [3]int{0, 1, 0} {
+		w.t.Errorf("%s counts %v after an old handle was used, want its message in flight", queue, n)
 	}
-	c.call("DeleteMessage", queue, args{"ReceiptHandle": handles[1]}).wantOK(c.t)
+	w.call("DeleteMessage", queue, args{"ReceiptHandle": handles[1]}).wantOK(w.t)
 }
 
 // Data that outlives its queue, or is lost after a deletion, is a fault. Calls

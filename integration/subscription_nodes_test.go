@@ -17,11 +17,11 @@ func subscriptionNode(t *testing.T, schema string) *process {
 // propagationTime is a generous bound on how long a change takes to reach another node.
 const propagationTime = 2 * time.Second
 
-func (u *subscriber) wantSilence() {
-	u.t.Helper()
+func (sub *subscriber) wantSilence() {
+	sub.t.Helper()
 	select {
-	case call := <-u.calls:
-		u.t.Fatalf("the endpoint received %s, want no delivery", call.body)
+	case call := <-sub.calls:
+		sub.t.Fatalf("the endpoint received %s, want no delivery", call.body)
 	case <-time.After(propagationTime):
 	}
 }

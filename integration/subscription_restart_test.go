@@ -54,58 +54,58 @@ func newSubscriber(t *testing.T, s *testServer) *subscriber {
 	return u
 }
 
-func (u *subscriber) at(s *testServer) apiClient {
-	return s.client(u.t, wireJSON, u.env.account, u.env.region).api()
+func (sub *subscriber) at(s *testServer) apiClient {
+	return s.client(sub.t, wireJSON, sub.env.account, sub.env.region).api()
 }
 
-func (u *subscriber) call(s *testServer, method, path string, body any) apiResponse {
-	return u.at(s).call(u.t, method, u.queue.path+"/subscription"+path, body)
+func (sub *subscriber) call(s *testServer, method, path string, body any) apiResponse {
+	return sub.at(s).call(sub.t, method, sub.queue.path+"/subscription"+path, body)
 }
 
-func (u *subscriber) send(s *testServer, body string) {
-	u.at(s).send(u.t, u.queue, fmt.Sprintf(`{"body":%q}`, body))
+func (sub *subscriber) send(s *testServer, body string) {
+	sub.at(s).send(sub.t, sub.queue, fmt.Sprintf(`{"body":%q}`, body))
 }
 
-func (u *subscriber) wantState(s *testServer, want string) {
-	u.t.Helper()
+func (sub *subscriber) wantState(s *testServer, want string) {
+	sub.t.Helper()
 	var got struct{ State string }
-	u.call(s, "GET", "", nil).want(u.t, 200, &got)
+	sub.call(s, "GET", "", nil).want(sub.t, 200, &got)
 	if got.State != want {
-		u.t.Fatalf("the subscription is %s, want %s", got.State, want)
+		sub.t.Fatalf("the subscription is %s, want %s", got.State, want)
 	}
 }
 
 // awaitDelivery waits for the first delivery of a message and checks its signature. Close the returned
 // channel to respond.
-func (u *subscriber) awaitDelivery(body string) chan<- struct{} {
-	u.t.Helper()
+func (sub *subscriber) awaitDelivery(body string) chan<- struct{} {
+	sub.t.Helper()
 	select {
-	case call := <-u.calls:
-		verifier, err := webhooks.NewWebhook(u.secret)
+	case call := <-sub.calls:
+		verifier, err := webhooks.NewWebhook(sub.secret)
 		if err != nil || verifier.Verify(call.body, call.header) != nil {
-			u.t.Fatalf("the secret does not sign %s: %v", call.body, err)
+			sub.t.Fatalf("the secret does not sign %s: %v", call.body, err)
 		}
 		var got struct{ Messages []apiMessage }
 		if json.Unmarshal(call.body, &got) != nil || got.Messages[0].Body != body || got.Messages[0].ReceiveCount != 1 {
-			u.t.Fatalf("the endpoint received %s, want the first delivery of %q", call.body, body)
+			sub.t.Fatalf("the endpoint received %s, want the first delivery of %q", call.body, body)
 		}
 		return call.done
 	case <-time.After(harness.StartTimeout):
-		u.t.Fatalf("%q was not delivered", body)
+		sub.t.Fatalf("%q was not delivered", body)
 		return nil
 	}
 }
 
 // awaitCounts waits until the given number of messages is visible and none is in flight.
-func (u *subscriber) awaitCounts(s *testServer, visible int) {
-	u.t.Helper()
-	c := u.at(s)
-	polltest.Succeeds(u.t, func() error {
+func (sub *subscriber) awaitCounts(s *testServer, visible int) {
+	sub.t.Helper()
+	c := sub.at(s)
+	polltest.Succeeds(sub.t, func() error {
 		var got struct {
 			Visible  int
 			InFlight int
 		}
-		c.call(u.t, "GET", u.queue.path+"/counts", nil).want(u.t, 200, &got)
+		c.call(sub.t, "GET", sub.queue.path+"/counts", nil).want(sub.t, 200, &got)
 		if got.Visible != visible || got.InFlight != 0 {
 			return fmt.Errorf("the queue has %+v, want %d visible and none in flight", got, visible)
 		}
@@ -114,28 +114,28 @@ func (u *subscriber) awaitCounts(s *testServer, visible int) {
 }
 
 // pause leaves a paused subscription with a message, and resume finds them on another server.
-func (u *subscriber) pause(s *testServer) {
-	u.t.Helper()
-	u.call(s, "POST", "/pause", nil).want(u.t, 200, nil)
-	u.send(s, "in the pause")
+func (sub *subscriber) pause(s *testServer) {
+	sub.t.Helper()
+	sub.call(s, "POST", "/pause", nil).want(sub.t, 200, nil)
+	sub.send(s, "in the pause")
 }
 
-func (u *subscriber) resume(s *testServer) {
-	u.t.Helper()
-	u.wantState(s, "paused")
-	u.awaitCounts(s, 1)
-	u.call(s, "POST", "/resume", nil).want(u.t, 200, nil)
-	close(u.awaitDelivery("in the pause"))
-	u.awaitCounts(s, 0)
+func (sub *subscriber) resume(s *testServer) {
+	sub.t.Helper()
+	sub.wantState(s, "paused")
+	sub.awaitCounts(s, 1)
+	sub.call(s, "POST", "/resume", nil).want(sub.t, 200, nil)
+	close(sub.awaitDelivery("in the pause"))
+	sub.awaitCounts(s, 0)
 }
 
 // wantDelivering checks that the subscription is active, and delivers a new message.
-func (u *subscriber) wantDelivering(s *testServer) {
-	u.t.Helper()
-	u.wantState(s, "active")
-	u.send(s, "new")
-	close(u.awaitDelivery("new"))
-	u.awaitCounts(s, 0)
+func (sub *subscriber) wantDelivering(s *testServer) {
+	sub.t.Helper()
+	sub.wantState(s, "active")
+	sub.send(s, "new")
+	close(sub.awaitDelivery("new"))
+	sub.awaitCounts(s, 0)
 }
 
 func TestSubscriptionSurvivesAKill(t *testing.T) {

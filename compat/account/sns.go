@@ -20,15 +20,15 @@ func (s *Service) SNS() SNS { return SNS{s} }
 
 // Do serves an SNS call like [topics.Service.Do], and forwards it to AWS where the attached account
 // requires that.
-func (a SNS) Do(ctx context.Context, c topics.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
-	if !a.s.engine.HasAttached() {
-		return a.s.options.SNS.Do(ctx, c, call)
+func (svc SNS) Do(ctx context.Context, c topics.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
+	if !svc.s.engine.HasAttached() {
+		return svc.s.options.SNS.Do(ctx, c, call)
 	}
-	return a.route(ctx, c, call)
+	return svc.route(ctx, c, call)
 }
 
-func (a SNS) route(ctx context.Context, c topics.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
-	s := a.s
+func (svc SNS) route(ctx context.Context, c topics.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
+	s := svc.s
 	if isFromDownstream(c.Caller) {
 		return compat.Result{}, errLoop()
 	}

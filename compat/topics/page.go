@@ -22,20 +22,20 @@ type paginator string
 const checksumBytes = 8
 
 // token returns the NextToken for the page that follows the entry last.
-func (l paginator) token(last string) *string {
-	sum := sha256.Sum256([]byte(string(l) + "\x00" + last))
+func (p paginator) token(last string) *string {
+	sum := sha256.Sum256([]byte(string(p) + "\x00" + last))
 	return new(base64.StdEncoding.EncodeToString(append(sum[:checksumBytes], last...)))
 }
 
 // parseToken validates a NextToken and returns the last entry of the previous page, or "" if there is no token.
-func (l paginator) parseToken(token *string) (last string, err error) {
+func (p paginator) parseToken(token *string) (last string, err error) {
 	if deref(token) == "" {
 		return "", nil
 	}
 	// A token that is too long or does not decode fails the comparison below.
 	decoded, _ := base64.StdEncoding.DecodeString((*token)[:min(len(*token), maxReference)])
 	last = string(decoded[min(checksumBytes, len(decoded)):])
-	if *l.token(last) != *token {
+	if *p.token(last) != *token {
 		return "", sns.Invalid("NextToken")
 	}
 	return last, nil

@@ -92,24 +92,24 @@ func (s *Service) createForSubscription(ctx context.Context, c Caller, a *subscr
 
 // repairEndpoint rewrites two legacy forms of SQS endpoint to a valid queue ARN, with a warning: a queue
 // URL, and an ARN in the region "elasticmq". LocalStack accepted both before version 1.
-func (a *subscriptionChange) repairEndpoint(c Caller) {
-	queue, isARN := compat.ParseQueueARN(a.endpoint)
+func (s *subscriptionChange) repairEndpoint(c Caller) {
+	queue, isARN := compat.ParseQueueARN(s.endpoint)
 	switch {
 	case isARN && queue.Region == "elasticmq" && c.Region != queue.Region:
 		queue.Region = c.Region
-	case strings.Contains(a.endpoint, "://"):
-		queue, _ = c.ParseQueueURL(a.endpoint)
+	case strings.Contains(s.endpoint, "://"):
+		queue, _ = c.ParseQueueURL(s.endpoint)
 	default:
 		return
 	}
 
-	a.endpoint = compat.QueueARN(queue)
-	a.warning = "the endpoint is changed to " + a.endpoint + ", the only form that AWS accepts"
+	s.endpoint = compat.QueueARN(queue)
+	s.warning = "the endpoint is changed to " + s.endpoint + ", the only form that AWS accepts"
 }
 
 // checkSame returns an error if setting the given attributes would change a subscription.
-func (a *subscriptionChange) checkSame(existing *topic.Subscription, given map[string]string) error {
-	again := *a
+func (s *subscriptionChange) checkSame(existing *topic.Subscription, given map[string]string) error {
+	again := *s
 	again.attributes = map[string]string{}
 	maps.Copy(again.attributes, existing.Attributes)
 	if again.setAll(given) != nil || !maps.Equal(again.attributes, existing.Attributes) {

@@ -23,69 +23,69 @@ type subscriptionChange struct {
 }
 
 // setAll validates and sets all attributes of a Subscribe request.
-func (a *subscriptionChange) setAll(given map[string]string) error {
+func (s *subscriptionChange) setAll(given map[string]string) error {
 	// Set the scope and raw delivery first, because they affect how the other attributes are validated.
 	first := maps.Clone(given)
 	maps.DeleteFunc(first, func(name, _ string) bool { return name != topic.FilterPolicyScope && name != topic.RawMessageDelivery })
-	if err := setAll(first, a.set); err != nil {
+	if err := setAll(first, s.set); err != nil {
 		return err
 	}
-	return setAll(given, a.set)
+	return setAll(given, s.set)
 }
 
 // set validates one attribute and stores its normalized value. Any error is a rejection.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_SetSubscriptionAttributes.html
-func (a *subscriptionChange) set(name, value string) error {
-	normal, err := a.read(name, value)
-	removesFilter := name == topic.FilterPolicy && normal == "" && a.attributes[name] != ""
+func (s *subscriptionChange) set(name, value string) error {
+	normal, err := s.read(name, value)
+	removesFilter := name == topic.FilterPolicy && normal == "" && s.attributes[name] != ""
 	if err == nil && removesFilter {
-		delete(a.attributes, topic.FilterPolicyScope)
+		delete(s.attributes, topic.FilterPolicyScope)
 	}
-	return a.store(name, normal, err)
+	return s.store(name, normal, err)
 }
 
 // read validates a subscription attribute and returns its normalized value.
-func (a *subscriptionChange) read(name, value string) (string, error) {
+func (s *subscriptionChange) read(name, value string) (string, error) {
 	switch name {
 	case topic.RawMessageDelivery:
-		return a.readRaw(value)
+		return s.readRaw(value)
 	case topic.FilterPolicy:
-		p, err := filterpolicy.Parse(value, filterpolicy.Scope(a.attributes[topic.FilterPolicyScope]))
+		p, err := filterpolicy.Parse(value, filterpolicy.Scope(s.attributes[topic.FilterPolicyScope]))
 		return p.String(), rejectionOf("", err)
 	case topic.FilterPolicyScope:
-		return a.readScope(filterpolicy.Scope(value))
+		return s.readScope(filterpolicy.Scope(value))
 	case topic.RedrivePolicy:
-		normal, err := a.readRedrive(value)
+		normal, err := s.readRedrive(value)
 		return normal, rejectionOf(name+": ", err)
 	case topic.DeliveryPolicy: // stored for every protocol, although it affects only HTTP
-		p, err := deliverypolicy.ParseSubscription(value, a.attributes[topic.RawMessageDelivery] != "")
+		p, err := deliverypolicy.ParseSubscription(value, s.attributes[topic.RawMessageDelivery] != "")
 		return p.String(), rejectionOf(name+": ", err)
 	case "SubscriptionRoleArn":
 		return value, rejectUnless(len(value) <= maxReference, name)
 	case "ReplayPolicy":
-		return a.readUnsupportedPolicy(name, value)
+		return s.readUnsupportedPolicy(name, value)
 	}
 	return "", errUnknownAttribute
 }
 
 // readRaw parses RawMessageDelivery, and rejects true if the protocol does not support raw delivery.
-func (a *subscriptionChange) readRaw(value string) (string, error) {
+func (s *subscriptionChange) readRaw(value string) (string, error) {
 	flag, err := readFlag(topic.RawMessageDelivery, value)
-	canBeRaw := a.protocol == topic.SQS || a.protocol == topic.Firehose || a.protocol.IsHTTP()
+	canBeRaw := s.protocol == topic.SQS || s.protocol == topic.Firehose || s.protocol.IsHTTP()
 	if flag != "" && !canBeRaw {
-		return "", rejection("Delivery protocol [" + a.protocol + "] does not support raw message delivery.")
+		return "", rejection("Delivery protocol [" + s.protocol + "] does not support raw message delivery.")
 	}
 	return flag, err
 }
 
 // readScope validates FilterPolicyScope and returns the value to store, which is "" for the default. The
 // existing filter policy must be valid in the new scope.
-func (a *subscriptionChange) readScope(scope filterpolicy.Scope) (string, error) {
+func (s *subscriptionChange) readScope(scope filterpolicy.Scope) (string, error) {
 	if scope != filterpolicy.MessageAttributes && scope != filterpolicy.MessageBody {
 		return "", rejection(invalidValue(topic.FilterPolicyScope, string(scope)) + "Please use either MessageBody or MessageAttributes")
 	}
-	_, err := filterpolicy.Parse(a.attributes[topic.FilterPolicy], scope)
+	_, err := filterpolicy.Parse(s.attributes[topic.FilterPolicy], scope)
 	if scope == filterpolicy.MessageAttributes {
 		scope = ""
 	}
@@ -94,7 +94,7 @@ func (a *subscriptionChange) readScope(scope filterpolicy.Scope) (string, error)
 
 // readRedrive validates a subscription's RedrivePolicy and returns it as compact JSON. The dead-letter
 // queue does not have to exist.
-func (a *subscriptionChange) readRedrive(value string) (string, error) {
+func (s *subscriptionChange) readRedrive(value string) (string, error) {
 	const errNoTarget rejection = "missing required value"
 	if value == "" {
 		return "", errNoTarget
@@ -117,7 +117,7 @@ func (a *subscriptionChange) readRedrive(value string) (string, error) {
 
 	_, isARN := arn.Parse(text)
 	target, isQueue := compat.ParseQueueARN(text)
-	wantsFIFO := a.topic.FIFO() && strings.HasSuffix(a.endpoint, ".fifo")
+	wantsFIFO := s.topic.FIFO() && strings.HasSuffix(s.endpoint, ".fifo")
 	isFIFO := strings.HasSuffix(target.Name, ".fifo")
 	switch {
 	case !given:
@@ -126,9 +126,9 @@ func (a *subscriptionChange) readRedrive(value string) (string, error) {
 		return "", rejection("deadLetterTargetArn is an invalid arn")
 	case !isQueue || !compat.IsIdentifier(target.Region):
 		return "", rejection("deadLetterTargetArn must be a SQS queue")
-	case target.Region != a.topic.Region:
+	case target.Region != s.topic.Region:
 		return "", rejection("deadLetterTargetArn must be in the same region as the subscription")
-	case target.Account != a.owner:
+	case target.Account != s.owner:
 		return "", rejection("deadLetterTargetArn must belong to the same account as the subscription")
 	case wantsFIFO && !isFIFO:
 		return "", rejection("must use a FIFO queue as DLQ for a FIFO Subscription to a FIFO Topic.")

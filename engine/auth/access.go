@@ -42,7 +42,7 @@ func New(log *slog.Logger) *Authorizer {
 
 // SetCacheBytes limits the memory of the compiled policies of queues and topics. The default is 16 MiB.
 // Call it before the authorizer is used.
-func (z *Authorizer) SetCacheBytes(limit int64) { z.compiled.maxBytes = limit }
+func (authz *Authorizer) SetCacheBytes(limit int64) { authz.compiled.maxBytes = limit }
 
 // needs are the permissions that each action requires.
 var needs = func() map[engine.Action]policy.Needs {
@@ -81,7 +81,7 @@ var topicNeeds = map[engine.Action]policy.Needs{
 
 // Authorize returns nil if the access is allowed, and AccessDenied otherwise. A denial by policy wraps a
 // [DeniedError] unless a.Quiet is set.
-func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
+func (authz *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 	if _, ok := a.Who.Identity.(Server); ok {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 		return reader.authorize(a.Action)
 	}
 	if a.Action == engine.ActionTarget {
-		return z.authorizeTarget(a)
+		return authz.authorizeTarget(a)
 	}
 
 	table := needs
@@ -101,7 +101,7 @@ func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 		return &engine.Error{Code: engine.Internal, Text: "no permission is known to " + string(a.Action)}
 	}
 
-	r := z.request(&a, need)
+	r := authz.request(&a, need)
 	if a.UnlessDenied {
 		if d, isDenied := policy.ExplicitDenial(&r); isDenied {
 			return deny(&r, d)
@@ -110,8 +110,8 @@ func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 	}
 
 	d := policy.Decide(&r)
-	if !a.Quiet && z.log.Enabled(ctx, slog.LevelDebug) {
-		z.logDecision(ctx, &r, d)
+	if !a.Quiet && authz.log.Enabled(ctx, slog.LevelDebug) {
+		authz.logDecision(ctx, &r, d)
 	}
 	if d.Allowed {
 		return nil
@@ -123,13 +123,13 @@ func (z *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 }
 
 // request translates an access check into a policy request.
-func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request {
+func (authz *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request {
 	r := policy.Request{
 		Actions:  need.Queue,
 		Resource: policy.Resource{Partition: arn.Partition(a.Name.Region), Region: a.Name.Region, Account: a.Name.Account, Name: a.Name.Name},
 		Tags:     a.Tags,
 		TagKeys:  a.TagKeys,
-		Accounts: z.accounts(),
+		Accounts: authz.accounts(),
 	}
 
 	if a.Topic {
@@ -152,31 +152,31 @@ func (z *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request
 
 	if a.Queue != nil {
 		r.Resource.Tags = a.Queue.Tags
-		r.Queue = z.compiled.of(a.Queue.Extra[engine.ExtraPolicy])
+		r.Queue = authz.compiled.of(a.Queue.Extra[engine.ExtraPolicy])
 	}
 	return r
 }
 
-func (z *Authorizer) accounts() policy.Accounts {
-	if z.Accounts == nil {
+func (authz *Authorizer) accounts() policy.Accounts {
+	if authz.Accounts == nil {
 		return nil
 	}
-	return z.Accounts()
+	return authz.Accounts()
 }
 
 // AuthorizeOperate returns AccessDenied unless the caller has queue:Operate, the permission to administer the
 // whole server.
-func (z *Authorizer) AuthorizeOperate(ctx context.Context, who *Identity, request engine.RequestInfo) error {
-	return z.authorizeServerAction(ctx, who, policy.Operate, request)
+func (authz *Authorizer) AuthorizeOperate(ctx context.Context, who *Identity, request engine.RequestInfo) error {
+	return authz.authorizeServerAction(ctx, who, policy.Operate, request)
 }
 
 // AuthorizeReadMetrics returns AccessDenied unless the caller has queue:ReadMetrics.
-func (z *Authorizer) AuthorizeReadMetrics(ctx context.Context, who *Identity, request engine.RequestInfo) error {
-	return z.authorizeServerAction(ctx, who, policy.ReadMetrics, request)
+func (authz *Authorizer) AuthorizeReadMetrics(ctx context.Context, who *Identity, request engine.RequestInfo) error {
+	return authz.authorizeServerAction(ctx, who, policy.ReadMetrics, request)
 }
 
 // authorizeServerAction authorizes an action that applies to the whole server instead of a queue or topic.
-func (z *Authorizer) authorizeServerAction(ctx context.Context, who *Identity, action policy.Actions, request engine.RequestInfo) error {
+func (authz *Authorizer) authorizeServerAction(ctx context.Context, who *Identity, action policy.Actions, request engine.RequestInfo) error {
 	r := policy.Request{
 		Principal: who.Who,
 		Identity:  who.Policies,
@@ -184,14 +184,14 @@ func (z *Authorizer) authorizeServerAction(ctx context.Context, who *Identity, a
 		Resource:  policy.Resource{Partition: arn.Partition("")},
 		Time:      request.Time(),
 		Values:    request,
-		Accounts:  z.accounts(),
+		Accounts:  authz.accounts(),
 	}
 	if who.NeverOperates {
 		r.Identity = nil
 	}
 
 	d := policy.Decide(&r)
-	z.logDecision(ctx, &r, d)
+	authz.logDecision(ctx, &r, d)
 	if d.Allowed {
 		return nil
 	}
@@ -199,12 +199,12 @@ func (z *Authorizer) authorizeServerAction(ctx context.Context, who *Identity, a
 }
 
 // logDecision logs an access decision, with the deciding statement, at the debug level.
-func (z *Authorizer) logDecision(ctx context.Context, r *policy.Request, d policy.Decision) {
+func (authz *Authorizer) logDecision(ctx context.Context, r *policy.Request, d policy.Decision) {
 	statement := ""
 	if d.Statement != nil {
 		statement = d.Statement.String()
 	}
-	z.log.LogAttrs(ctx, slog.LevelDebug, "access", slog.Bool("allowed", d.Allowed), slog.String("principal", r.Principal.ARN),
+	authz.log.LogAttrs(ctx, slog.LevelDebug, "access", slog.Bool("allowed", d.Allowed), slog.String("principal", r.Principal.ARN),
 		slog.String("permission", d.Action.String()), slog.String("resource", r.Resource.ARN()),
 		slog.String("reason", d.Reason.StringFor(r.Resource.Service)), slog.String("statement", statement))
 }

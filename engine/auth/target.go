@@ -12,8 +12,8 @@ import (
 // or a subscribed queue, so policies written for AWS grant none, and a missing Allow is not enough
 // to reject the call. It is rejected if a policy explicitly denies the caller sqs:SendMessage, or if
 // the queue is outside the caller's narrowed roles and no policy allows sending to it.
-func (z *Authorizer) authorizeTarget(a engine.Access) error {
-	r := z.request(&a, policy.Needs{Queue: policy.SendMessage})
+func (authz *Authorizer) authorizeTarget(a engine.Access) error {
+	r := authz.request(&a, policy.Needs{Queue: policy.SendMessage})
 	if !r.EveryAccount && r.Principal.Account != a.Name.Account {
 		// The result must not reveal anything about another account's queue. Only a topic can
 		// target such a queue, and each delivery is checked against the queue's policy.

@@ -395,10 +395,10 @@ func after(d time.Duration, h handler) handler {
 // byBody is a handler that chooses the outcome of each message by its body.
 type byBody map[string]consumer.Outcome
 
-func (outcomes byBody) answer(_ context.Context, b consumer.Batch) consumer.Result {
+func (bb byBody) answer(_ context.Context, b consumer.Batch) consumer.Result {
 	res := consumer.Result{Kind: consumer.Answered, Outcomes: map[engine.MessageID]consumer.Outcome{}}
 	for _, m := range b.Messages {
-		if o, ok := outcomes[m.Body]; ok {
+		if o, ok := bb[m.Body]; ok {
 			res.Outcomes[m.ID] = o
 		}
 	}

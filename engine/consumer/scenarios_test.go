@@ -36,8 +36,8 @@ type incident struct {
 	wantBadGone time.Duration
 }
 
-func (c incident) kind() engine.Kind {
-	if c.groups > 0 {
+func (inc incident) kind() engine.Kind {
+	if inc.groups > 0 {
 		return engine.FIFO
 	}
 	return engine.Standard
@@ -171,18 +171,18 @@ func tolerated(d time.Duration) time.Duration {
 	return d*12/10 + 5*incidentLatency + 200*time.Millisecond
 }
 
-func (p *incidentRun) play() {
-	r := p.rig
-	subscribe := func() { r.consume(subscription.Default().ConsumerSettings(), after(incidentLatency, p.respond)) }
-	p.send("!", p.bad)
-	p.send("healthy", p.backlog)
+func (ir *incidentRun) play() {
+	r := ir.rig
+	subscribe := func() { r.consume(subscription.Default().ConsumerSettings(), after(incidentLatency, ir.respond)) }
+	ir.send("!", ir.bad)
+	ir.send("healthy", ir.backlog)
 	subscribe()
 
-	for time.Since(r.start) < p.traffic {
-		p.send("healthy", 1)
-		advance(p.interval)
+	for time.Since(r.start) < ir.traffic {
+		ir.send("healthy", 1)
+		advance(ir.interval)
 	}
-	for range p.crashes {
+	for range ir.crashes {
 		advance(3 * time.Minute)
 		for r.status().Busy > 0 { // the guide exempts a crash during a last attempt
 			advance(time.Millisecond)
@@ -191,46 +191,46 @@ func (p *incidentRun) play() {
 		subscribe()
 	}
 
-	advance(time.Until(r.start.Add(max(p.outage, p.traffic) + 2*max(p.wantDelay, p.wantBadGone))))
+	advance(time.Until(r.start.Add(max(ir.outage, ir.traffic) + 2*max(ir.wantDelay, ir.wantBadGone))))
 	r.Stop(r.t.Context())
 }
 
-func (p *incidentRun) send(body string, count int) {
+func (ir *incidentRun) send(body string, count int) {
 	messages := make([]engine.NewMessage, count)
 	for i := range messages {
-		p.sent++
+		ir.sent++
 		messages[i].Body = body
-		if p.groups > 0 {
-			messages[i].Group = strconv.Itoa(p.sent % p.groups)
-			messages[i].Dedup = strconv.Itoa(p.sent)
+		if ir.groups > 0 {
+			messages[i].Group = strconv.Itoa(ir.sent % ir.groups)
+			messages[i].Dedup = strconv.Itoa(ir.sent)
 		}
 	}
 	if count > 0 {
-		must(p.rig.open("q", engine.ActionSend).Send(p.rig.t.Context(), messages))
+		must(ir.rig.open("q", engine.ActionSend).Send(ir.rig.t.Context(), messages))
 	}
 }
 
-func (p *incidentRun) respond(ctx context.Context, b consumer.Batch) consumer.Result {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	outageEnd := p.rig.start.Add(p.outage)
-	respond := poisoned(p.failure)
+func (ir *incidentRun) respond(ctx context.Context, b consumer.Batch) consumer.Result {
+	ir.mu.Lock()
+	defer ir.mu.Unlock()
+	outageEnd := ir.rig.start.Add(ir.outage)
+	respond := poisoned(ir.failure)
 	if time.Now().Before(outageEnd) {
-		respond = p.failure
+		respond = ir.failure
 	}
 
 	res := respond(ctx, b)
 	for _, m := range b.Messages {
 		if res.Kind == consumer.Answered && res.Outcomes[m.ID].Action == consumer.Ack {
-			p.processed++
-			p.worstDelay = max(p.worstDelay, time.Since(engine.Latest(m.Sent, outageEnd)))
+			ir.processed++
+			ir.worstDelay = max(ir.worstDelay, time.Since(engine.Latest(m.Sent, outageEnd)))
 		}
 	}
 	return res
 }
 
-func (p *incidentRun) wantOutcome() {
-	r := p.rig
+func (ir *incidentRun) wantOutcome() {
+	r := ir.rig
 	var healthyDead, badDead int
 	var badGone time.Duration
 	for _, m := range r.peek("dead") {
@@ -242,15 +242,15 @@ func (p *incidentRun) wantOutcome() {
 		badGone = max(badGone, m.Arrived.Sub(r.start))
 	}
 
-	r.t.Logf("%d healthy dead letters, delay %v, bad messages gone after %v", healthyDead, p.worstDelay, badGone)
-	if healthyDead > p.wantDead || p.worstDelay > tolerated(p.wantDelay) || badGone > tolerated(p.wantBadGone) {
+	r.t.Logf("%d healthy dead letters, delay %v, bad messages gone after %v", healthyDead, ir.worstDelay, badGone)
+	if healthyDead > ir.wantDead || ir.worstDelay > tolerated(ir.wantDelay) || badGone > tolerated(ir.wantBadGone) {
 		r.t.Errorf("got %d healthy dead letters, a delay of %v, and bad messages gone after %v; want at most %d, %v and %v",
-			healthyDead, p.worstDelay, badGone, p.wantDead, tolerated(p.wantDelay), tolerated(p.wantBadGone))
+			healthyDead, ir.worstDelay, badGone, ir.wantDead, tolerated(ir.wantDelay), tolerated(ir.wantBadGone))
 	}
 
-	r.wantEqual("healthy messages that have ended", p.processed+healthyDead, p.sent-p.bad)
-	if p.wantBadGone > 0 {
-		r.wantEqual("bad dead letters", badDead, p.bad)
+	r.wantEqual("healthy messages that have ended", ir.processed+healthyDead, ir.sent-ir.bad)
+	if ir.wantBadGone > 0 {
+		r.wantEqual("bad dead letters", badDead, ir.bad)
 	}
-	r.wantEqual("messages left", len(r.peek("q")), p.bad-badDead)
+	r.wantEqual("messages left", len(r.peek("q")), ir.bad-badDead)
 }

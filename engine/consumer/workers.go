@@ -76,42 +76,42 @@ func NewSharedWorkers(clock engine.Clock, id string) *Workers {
 	return &Workers{clock: clock, id: id, running: map[string]*Call{}, changed: make(chan struct{})}
 }
 
-func (p *Workers) pool() *Workers { return p }
+func (ws *Workers) pool() *Workers { return ws }
 
 // SetLimits sets the pool's limits, such as its timeout and maximum concurrency. Running batches are not
 // affected.
-func (p *Workers) SetLimits(l WorkerLimits) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if l.PerNode != p.limits.PerNode {
-		closeAndRenew(&p.changed)
+func (ws *Workers) SetLimits(l WorkerLimits) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	if l.PerNode != ws.limits.PerNode {
+		closeAndRenew(&ws.changed)
 	}
-	p.limits = l
-	p.grant()
+	ws.limits = l
+	ws.grant()
 }
 
 // Limits returns the value passed to SetLimits.
-func (p *Workers) Limits() WorkerLimits {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.limits
+func (ws *Workers) Limits() WorkerLimits {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	return ws.limits
 }
 
 // busy reports whether any of the pool's workers is reserved for a batch or is processing a batch.
-func (p *Workers) busy() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.reserved+len(p.running) > 0
+func (ws *Workers) busy() bool {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	return ws.reserved+len(ws.running) > 0
 }
 
 // Join adds a worker. The client and address are for display.
-func (p *Workers) Join(client, address string) *Worker {
-	w := &Worker{pool: p, info: WorkerInfo{Client: client, Address: address, Since: p.clock.Now()}, left: make(chan struct{})}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.joined = append(p.joined, w)
-	if len(p.joined) == 1 {
-		closeAndRenew(&p.changed)
+func (ws *Workers) Join(client, address string) *Worker {
+	w := &Worker{pool: ws, info: WorkerInfo{Client: client, Address: address, Since: ws.clock.Now()}, left: make(chan struct{})}
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	ws.joined = append(ws.joined, w)
+	if len(ws.joined) == 1 {
+		closeAndRenew(&ws.changed)
 	}
 	return w
 }
@@ -124,29 +124,29 @@ func (w *Worker) SetProblem(text string) {
 }
 
 // problem returns the oldest worker's problem if every worker has a problem, and otherwise "".
-func (p *Workers) problem() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if len(p.joined) == 0 || slices.ContainsFunc(p.joined, func(w *Worker) bool { return w.problem == "" }) {
+func (ws *Workers) problem() string {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	if len(ws.joined) == 0 || slices.ContainsFunc(ws.joined, func(w *Worker) bool { return w.problem == "" }) {
 		return ""
 	}
-	return p.joined[0].problem
+	return ws.joined[0].problem
 }
 
 // CountWorkers returns the number of workers in the pool, and a channel that is closed when the first
 // worker joins, the last worker leaves or [WorkerLimits].PerNode changes.
-func (p *Workers) CountWorkers() (int, <-chan struct{}) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return len(p.joined), p.changed
+func (ws *Workers) CountWorkers() (int, <-chan struct{}) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	return len(ws.joined), ws.changed
 }
 
 // List describes the workers, oldest first.
-func (p *Workers) List() []WorkerInfo {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	list := make([]WorkerInfo, len(p.joined))
-	for i, w := range p.joined {
+func (ws *Workers) List() []WorkerInfo {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	list := make([]WorkerInfo, len(ws.joined))
+	for i, w := range ws.joined {
 		list[i] = w.info
 		list[i].Busy = w.calls > 0
 	}
@@ -154,47 +154,47 @@ func (p *Workers) List() []WorkerInfo {
 }
 
 // Find returns the [Call] for a batch that a worker is still processing, or nil.
-func (p *Workers) Find(batchID string) *Call {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.running[batchID]
+func (ws *Workers) Find(batchID string) *Call {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	return ws.running[batchID]
 }
 
 // Reserve blocks until there are more waiting workers than reserved slots, within the limits.
 // Callers get their slots in the order of their calls.
-func (p *Workers) Reserve(ctx context.Context) (Slot, error) {
+func (ws *Workers) Reserve(ctx context.Context) (Slot, error) {
 	granted := make(chan struct{})
-	p.mu.Lock()
-	p.reserving = append(p.reserving, granted)
-	p.grant()
-	p.mu.Unlock()
+	ws.mu.Lock()
+	ws.reserving = append(ws.reserving, granted)
+	ws.grant()
+	ws.mu.Unlock()
 
 	select {
 	case <-granted:
 	case <-ctx.Done():
 	}
 
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	i := slices.Index(p.reserving, granted)
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	i := slices.Index(ws.reserving, granted)
 	if i < 0 {
-		return workerSlot{p}, nil
+		return workerSlot{ws}, nil
 	}
-	p.reserving = slices.Delete(p.reserving, i, i+1)
+	ws.reserving = slices.Delete(ws.reserving, i, i+1)
 	return nil, ctx.Err()
 }
 
 // grant unblocks one waiting Reserve call for each idle, unreserved worker, oldest call first and within
 // MaxConcurrency. The caller holds mu.
-func (p *Workers) grant() {
-	free := len(p.waiting) - p.reserved
-	if limit := p.limits.MaxConcurrency; limit > 0 {
-		free = min(free, limit-p.reserved-len(p.running))
+func (ws *Workers) grant() {
+	free := len(ws.waiting) - ws.reserved
+	if limit := ws.limits.MaxConcurrency; limit > 0 {
+		free = min(free, limit-ws.reserved-len(ws.running))
 	}
-	for range min(free, len(p.reserving)) {
-		close(p.reserving[0])
-		p.reserving = p.reserving[1:]
-		p.reserved++
+	for range min(free, len(ws.reserving)) {
+		close(ws.reserving[0])
+		ws.reserving = ws.reserving[1:]
+		ws.reserved++
 	}
 }
 
@@ -225,19 +225,19 @@ func (s workerSlot) Deliver(ctx context.Context, b Batch) Result {
 }
 
 // assign hands a batch to the worker that has waited longest; nil if none waits.
-func (p *Workers) assign(b Batch) *Call {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (ws *Workers) assign(b Batch) *Call {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
 
-	p.reserved--
-	if len(p.waiting) == 0 {
+	ws.reserved--
+	if len(ws.waiting) == 0 {
 		return nil
 	}
 
-	c := p.waiting[0]
-	p.waiting = slices.Delete(p.waiting, 0, 1)
+	c := ws.waiting[0]
+	ws.waiting = slices.Delete(ws.waiting, 0, 1)
 	c.Batch = b
-	p.running[b.ID] = c
+	ws.running[b.ID] = c
 	c.worker.calls++
 	close(c.assigned)
 	return c

@@ -159,13 +159,13 @@ func (s *Service) checkAttached(ctx context.Context, old *Topic, next *engine.Qu
 // AccessDenied if the caller is not authorized, and otherwise [engine.ErrAttached], which means that AWS
 // must make the change first. AWS delivers to URLs and functions, so this server's rules for them do not
 // apply.
-func (g Subscriber) rejectAttached(ctx context.Context, p SubscribeParams) error {
-	if g.access.Who.Account != g.Name.Account {
+func (subscriber Subscriber) rejectAttached(ctx context.Context, p SubscribeParams) error {
+	if subscriber.access.Who.Account != subscriber.Name.Account {
 		const text = "this topic belongs to an attached AWS account, so other accounts must subscribe directly on AWS"
 		return &engine.Error{Code: engine.AccessDenied, Text: text}
 	}
-	wanted := &Subscription{Topic: g.Name, Protocol: g.protocol, Endpoint: g.endpoint, Attributes: p.Attributes}
-	if err := g.service.AuthorizeTargets(ctx, g.access.Who, nil, wanted); err != nil {
+	wanted := &Subscription{Topic: subscriber.Name, Protocol: subscriber.protocol, Endpoint: subscriber.endpoint, Attributes: p.Attributes}
+	if err := subscriber.service.AuthorizeTargets(ctx, subscriber.access.Who, nil, wanted); err != nil {
 		return err
 	}
 	return engine.ErrAttached

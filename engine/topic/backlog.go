@@ -76,19 +76,19 @@ func Changes() engine.Channel { return engine.RecordsOf(endpoints.Kind) }
 
 // createBacklog creates the endpoint record and the backlog queue of an HTTP or Lambda subscription,
 // unless they exist. It does nothing for other protocols.
-func (g Subscriber) createBacklog(ctx context.Context, sub *Subscription, trusted bool) error {
+func (subscriber Subscriber) createBacklog(ctx context.Context, sub *Subscription, trusted bool) error {
 	if !sub.Protocol.hasBacklog() {
 		return nil
 	}
 
-	s := g.service
-	t := g.Topic
+	s := subscriber.service
+	t := subscriber.Topic
 	_, err := endpoints.Update(ctx, s.engine, sub.ID, func(e endpoint) (*endpoint, error) {
 		if e.URL == "" {
 			if err := s.options.Consumers.CheckRoom(); err != nil {
 				return nil, err
 			}
-			e = endpoint{Topic: t.Name, TopicID: uuid.UUID(t.ID), Protocol: sub.Protocol, URL: g.endpoint, Created: s.now().UTC()}
+			e = endpoint{Topic: t.Name, TopicID: uuid.UUID(t.ID), Protocol: sub.Protocol, URL: subscriber.endpoint, Created: s.now().UTC()}
 		}
 		e.Trusted = e.Trusted || trusted
 		return &e, nil

@@ -271,12 +271,12 @@ func markDuplicates(matched []Outcome, copies []engine.Copy, stored []engine.Sen
 }
 
 // dedup returns the message's explicit deduplication ID, or the SHA-256 of its body if it has none.
-func (m *outgoing) dedup() string {
-	if m.Dedup == "" && m.digest == "" {
-		sum := sha256.Sum256([]byte(m.Body))
-		m.digest = hex.EncodeToString(sum[:])
+func (o *outgoing) dedup() string {
+	if o.Dedup == "" && o.digest == "" {
+		sum := sha256.Sum256([]byte(o.Body))
+		o.digest = hex.EncodeToString(sum[:])
 	}
-	return cmp.Or(m.Dedup, m.digest)
+	return cmp.Or(o.Dedup, o.digest)
 }
 
 func newMessageID() engine.MessageID { return engine.MessageID(uuid.New()) }

@@ -74,11 +74,11 @@ type numberedEnvelope struct {
 // fifoEnvelope returns the SNS JSON envelope for a FIFO message with the given sequence number. It caches
 // the envelope, because the store would otherwise escape the body again for each subscription, inside its
 // transaction.
-func (t *cachedBody) fifoEnvelope(n envelope.Notification, sequence uint64) *envelope.Envelope {
-	last := t.lastFIFO.Load()
+func (b *cachedBody) fifoEnvelope(n envelope.Notification, sequence uint64) *envelope.Envelope {
+	last := b.lastFIFO.Load()
 	if last == nil || last.sequence != sequence {
 		last = &numberedEnvelope{Envelope: envelope.FIFO(n, SequenceNumber(sequence)), sequence: sequence}
-		t.lastFIFO.Store(last)
+		b.lastFIFO.Store(last)
 	}
 	return last.Envelope
 }
@@ -94,15 +94,15 @@ func (s *Service) newOutgoing(m *Message) *outgoing {
 }
 
 // textOf returns the cached body for a protocol. Protocols with identical bodies share an entry.
-func (m *outgoing) textOf(p Protocol) *cachedBody {
-	body := m.textFor(p)
-	for _, t := range m.texts {
+func (o *outgoing) textOf(p Protocol) *cachedBody {
+	body := o.textFor(p)
+	for _, t := range o.texts {
 		if t.Body == body {
 			return t
 		}
 	}
 	t := &cachedBody{Body: body}
-	m.texts = append(m.texts, t)
+	o.texts = append(o.texts, t)
 	return t
 }
 

@@ -48,21 +48,21 @@ type SubscribeParams struct {
 //
 // It returns InvalidTopic, InvalidEndpoint, TooManySubscriptions, TooManyFilters, or AccessDenied
 // for a function unless the principal is an operator, and for a queue that [Service.AuthorizeTargets] rejects.
-func (g Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (*Subscription, error) {
-	s := g.service
-	if s.engine.IsAttached(g.Name.Namespace) {
-		return nil, g.rejectAttached(ctx, p)
+func (subscriber Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (*Subscription, error) {
+	s := subscriber.service
+	if s.engine.IsAttached(subscriber.Name.Namespace) {
+		return nil, subscriber.rejectAttached(ctx, p)
 	}
 
-	wanted, trusted, err := g.newSubscription(ctx, p)
+	wanted, trusted, err := subscriber.newSubscription(ctx, p)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.AuthorizeTargets(ctx, g.access.Who, nil, wanted); err != nil {
+	if err := s.AuthorizeTargets(ctx, subscriber.access.Who, nil, wanted); err != nil {
 		return nil, err
 	}
 
-	known := g.subscriptionsAt(s.now())
+	known := subscriber.subscriptionsAt(s.now())
 	i, err := p.existingIn(known, wanted)
 	if err != nil {
 		return nil, err
@@ -83,12 +83,12 @@ func (g Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (*Subscrip
 		}
 	}
 
-	secret := newSecret(g.ID, wanted.ID, s.now())
+	secret := newSecret(subscriber.ID, wanted.ID, s.now())
 	var t *Topic
 	var id string
 	var ended bool
-	if err = g.createBacklog(ctx, wanted, trusted); err == nil {
-		t, err = s.update(ctx, g.ID, func(d *Definition) (err error) {
+	if err = subscriber.createBacklog(ctx, wanted, trusted); err == nil {
+		t, err = s.update(ctx, subscriber.ID, func(d *Definition) (err error) {
 			ended = wanted.ID != newID && !slices.ContainsFunc(d.Subscriptions, wanted.canReuse)
 			if ended {
 				return &engine.Error{Code: engine.Unavailable, Text: "the subscription was deleted by a concurrent request; try again"}
@@ -122,46 +122,46 @@ func (g Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (*Subscrip
 
 // newSubscription checks that the endpoint is allowed, and builds a pending or confirmed subscription
 // without storing it. trusted is true if an operator is subscribing a URL or a function.
-func (g Subscriber) newSubscription(ctx context.Context, p SubscribeParams) (_ *Subscription, trusted bool, _ error) {
-	s := g.service
-	who := g.access.Who
+func (subscriber Subscriber) newSubscription(ctx context.Context, p SubscribeParams) (_ *Subscription, trusted bool, _ error) {
+	s := subscriber.service
+	who := subscriber.access.Who
 	sub := &Subscription{
 		ID:         uuid.NewString(),
-		Protocol:   g.protocol,
-		Endpoint:   g.endpoint,
+		Protocol:   subscriber.protocol,
+		Endpoint:   subscriber.endpoint,
 		Owner:      who.Account,
 		Principal:  p.Principal,
 		BaseURL:    p.BaseURL,
 		State:      Pending,
 		Attributes: p.Attributes,
-		Topic:      g.Name,
+		Topic:      subscriber.Name,
 	}
-	if g.protocol.hasBacklog() {
+	if subscriber.protocol.hasBacklog() {
 		_, isServer := who.Identity.(auth.Server)
 		trusted = isServer || s.options.IsOperator(ctx, who)
 	}
 
 	switch {
-	case g.protocol.IsHTTP():
-		if err := s.options.Pusher.CheckSubscriber(g.endpoint, trusted); err != nil {
+	case subscriber.protocol.IsHTTP():
+		if err := s.options.Pusher.CheckSubscriber(subscriber.endpoint, trusted); err != nil {
 			return nil, false, err
 		}
-		if consumer.IsRedactedURL(g.endpoint) {
+		if consumer.IsRedactedURL(subscriber.endpoint) {
 			return nil, false, invalid("Endpoint Reason: the URL was copied from a listing that hides its path; use the full URL")
 		}
 		if s.engine.HasAuthorizer() {
 			sub.BaseURL = "" // all links use the same address as the SubscribeURL
 		}
-		sub.Endpoint = consumer.Origin(g.endpoint)
-		sub.Digest = g.digestOf(g.endpoint)
-	case g.protocol == Lambda && !trusted:
+		sub.Endpoint = consumer.Origin(subscriber.endpoint)
+		sub.Digest = subscriber.digestOf(subscriber.endpoint)
+	case subscriber.protocol == Lambda && !trusted:
 		// Functions have no resource policy that could restrict which topics invoke them.
 		return nil, false, &engine.Error{Code: engine.AccessDenied, Text: "subscribing a function needs queue:Operate"}
 	}
 
-	isEmail := g.protocol == Email || g.protocol == EmailJSON
-	isForeignQueue := g.protocol == SQS && queueOf(g.endpoint).Account != who.Account
-	needsConfirmation := g.protocol.IsHTTP() || isEmail || isForeignQueue
+	isEmail := subscriber.protocol == Email || subscriber.protocol == EmailJSON
+	isForeignQueue := subscriber.protocol == SQS && queueOf(subscriber.endpoint).Account != who.Account
+	needsConfirmation := subscriber.protocol.IsHTTP() || isEmail || isForeignQueue
 	if !needsConfirmation {
 		sub.State = Confirmed
 		sub.Authenticated = true

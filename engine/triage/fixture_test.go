@@ -49,34 +49,34 @@ type spyStore struct {
 	onEdit atomic.Pointer[func(commit func() error) error]
 }
 
-func (p *spyStore) Records(ctx context.Context, r engine.ListRecordsParams) ([]engine.Record, error) {
-	p.reads.Add(1)
-	return p.Store.Records(ctx, r)
+func (s *spyStore) Records(ctx context.Context, r engine.ListRecordsParams) ([]engine.Record, error) {
+	s.reads.Add(1)
+	return s.Store.Records(ctx, r)
 }
 
-func (p *spyStore) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
-	if p.full.Load() {
+func (s *spyStore) PutRecord(ctx context.Context, r engine.Record) (engine.Record, error) {
+	if s.full.Load() {
 		return engine.Record{}, &engine.Error{Code: engine.Unavailable}
 	}
-	return p.Store.PutRecord(ctx, r)
+	return s.Store.PutRecord(ctx, r)
 }
 
-func (p *spyStore) Peek(ctx context.Context, r engine.PeekParams) (engine.PeekResult, error) {
-	p.reads.Add(1)
-	if p.slow.Load() {
+func (s *spyStore) Peek(ctx context.Context, r engine.PeekParams) (engine.PeekResult, error) {
+	s.reads.Add(1)
+	if s.slow.Load() {
 		time.Sleep(time.Second)
 	}
-	return p.Store.Peek(ctx, r)
+	return s.Store.Peek(ctx, r)
 }
 
-func (p *spyStore) Edit(ctx context.Context, e engine.EditParams) (res engine.EditResult, err error) {
-	p.edits.Add(1)
-	f := p.onEdit.Load()
+func (s *spyStore) Edit(ctx context.Context, e engine.EditParams) (res engine.EditResult, err error) {
+	s.edits.Add(1)
+	f := s.onEdit.Load()
 	if f == nil {
-		return p.Store.Edit(ctx, e)
+		return s.Store.Edit(ctx, e)
 	}
 	if err := (*f)(func() error {
-		res, err = p.Store.Edit(ctx, e)
+		res, err = s.Store.Edit(ctx, e)
 		return err
 	}); err != nil {
 		return engine.EditResult{}, err

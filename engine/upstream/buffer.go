@@ -26,28 +26,28 @@ type bufferedBatch struct {
 	emptied chan struct{}
 }
 
-func (s *batchBuffer) add(b *bufferedBatch) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.batches = append(s.batches, b)
-	s.added.notify()
+func (bb *batchBuffer) add(b *bufferedBatch) {
+	bb.mu.Lock()
+	defer bb.mu.Unlock()
+	bb.batches = append(bb.batches, b)
+	bb.added.notify()
 }
 
 // remove ends the buffering of a batch. Its remaining messages then belong to the caller.
-func (s *batchBuffer) remove(b *bufferedBatch) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.batches = slices.DeleteFunc(s.batches, func(other *bufferedBatch) bool { return other == b })
+func (bb *batchBuffer) remove(b *bufferedBatch) {
+	bb.mu.Lock()
+	defer bb.mu.Unlock()
+	bb.batches = slices.DeleteFunc(bb.batches, func(other *bufferedBatch) bool { return other == b })
 }
 
 // take removes and returns up to limit messages from the oldest buffered batch that can supply any without
 // splitting a FIFO group. A batch from the background pull whose groups all exceed limit is returned
 // whole, because consumers may never ask for that many messages.
-func (s *batchBuffer) take(limit int, isFIFO bool) pollResult {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (bb *batchBuffer) take(limit int, isFIFO bool) pollResult {
+	bb.mu.Lock()
+	defer bb.mu.Unlock()
 
-	for _, b := range s.batches {
+	for _, b := range bb.batches {
 		taken, rest := split(b.messages, limit, isFIFO)
 		if len(taken) == 0 && b.isPulled {
 			taken = rest

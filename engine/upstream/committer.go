@@ -85,21 +85,21 @@ const maxCommitBytes = 4 << 20
 
 // commit stores a batch in the local queue. Batches that arrive during a commit are combined into the next
 // commit.
-func (k *committer) commit(ctx context.Context, b *batch) error {
-	k.mu.Lock()
-	k.waiting = append(k.waiting, b)
-	k.mu.Unlock()
+func (c *committer) commit(ctx context.Context, b *batch) error {
+	c.mu.Lock()
+	c.waiting = append(c.waiting, b)
+	c.mu.Unlock()
 
-	k.committing <- struct{}{} // even if ctx ends: another commit may have taken the batch
-	defer k.committing.Release()
+	c.committing <- struct{}{} // even if ctx ends: another commit may have taken the batch
+	defer c.committing.Release()
 
 	for !b.isSettled {
-		group := k.takeWaiting()
-		err := k.commitAll(ctx, group)
+		group := c.takeWaiting()
+		err := c.commitAll(ctx, group)
 		for _, member := range group {
 			failure := err
 			if failure != nil && len(group) > 1 { // a single batch may still fit within the queue's limit
-				failure = k.commitAll(ctx, []*batch{member})
+				failure = c.commitAll(ctx, []*batch{member})
 			}
 			member.err = cmp.Or(failure, member.err) // commitAll may have set it
 			member.isSettled = true
@@ -111,31 +111,31 @@ func (k *committer) commit(ctx context.Context, b *batch) error {
 }
 
 // takeWaiting removes and returns the oldest waiting batches, up to about maxCommitBytes.
-func (k *committer) takeWaiting() []*batch {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (c *committer) takeWaiting() []*batch {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
 	n := 0
-	for size := 0; n < len(k.waiting) && size < maxCommitBytes; n++ {
-		for i := range k.waiting[n].messages {
-			size += k.waiting[n].messages[i].Size()
+	for size := 0; n < len(c.waiting) && size < maxCommitBytes; n++ {
+		for i := range c.waiting[n].messages {
+			size += c.waiting[n].messages[i].Size()
 		}
 	}
 
-	group := slices.Clone(k.waiting[:n])
-	k.waiting = slices.Delete(k.waiting, 0, n)
+	group := slices.Clone(c.waiting[:n])
+	c.waiting = slices.Delete(c.waiting, 0, n)
 	return group
 }
 
 // commitAll stores several batches in one commit, and retries if another node changes the record of pulled
 // IDs. It skips a batch whose claim has expired, and sets that batch's err.
-func (k *committer) commitAll(ctx context.Context, group []*batch) error {
+func (c *committer) commitAll(ctx context.Context, group []*batch) error {
 	for {
-		record, err := k.engine.Record(ctx, pulledKind, k.id.String())
+		record, err := c.engine.Record(ctx, pulledKind, c.id.String())
 		if err != nil {
 			return err
 		}
-		err = k.commitOnto(ctx, record, group)
+		err = c.commitOnto(ctx, record, group)
 		if !engine.HasCode(err, engine.RecordChanged) {
 			return err
 		}
@@ -145,8 +145,8 @@ func (k *committer) commitAll(ctx context.Context, group []*batch) error {
 // commitOnto makes one attempt to store batches of upstream messages in the local queue. It skips the
 // messages whose IDs are in record, and adds the new IDs in the same commit. It skips a batch whose
 // upstream visibility timeout has expired, and sets that batch's err.
-func (k *committer) commitOnto(ctx context.Context, record engine.Record, group []*batch) error {
-	now := k.clock.Now()
+func (c *committer) commitOnto(ctx context.Context, record engine.Record, group []*batch) error {
+	now := c.clock.Now()
 	ids := decodePulledIDs(record.Value)
 	var fresh []engine.NewMessage
 	var owners []*batch
@@ -164,19 +164,19 @@ func (k *committer) commitOnto(ctx context.Context, record engine.Record, group 
 		seen += len(b.messages)
 		for _, m := range b.messages {
 			if m.IsPointer {
-				k.noteOutcome(stepStore, errPointer)
+				c.noteOutcome(stepStore, errPointer)
 				return errPointer
 			}
 			if !ids.has(m.ID) {
 				ids = append(ids, pulledID{id: m.ID, at: now})
-				fresh = append(fresh, k.toLocalMessage(m, now.Sub(b.receivedAt)))
+				fresh = append(fresh, c.toLocalMessage(m, now.Sub(b.receivedAt)))
 				owners = append(owners, b)
 				originals = append(originals, m)
 			}
 		}
 	}
 
-	sent, err := k.store(ctx, fresh, ids, record)
+	sent, err := c.store(ctx, fresh, ids, record)
 	if err != nil {
 		return err
 	}
@@ -188,37 +188,37 @@ func (k *committer) commitOnto(ctx context.Context, record engine.Record, group 
 			stored++
 		}
 	}
-	k.countPulled(stored, seen-stored)
+	c.countPulled(stored, seen-stored)
 	return nil
 }
 
 // store atomically commits messages and the record of pulled IDs, from which it first removes the IDs of
 // messages that were deleted upstream.
-func (k *committer) store(ctx context.Context, messages []engine.NewMessage, ids pulledIDs, record engine.Record) ([]engine.Sent, error) {
+func (c *committer) store(ctx context.Context, messages []engine.NewMessage, ids pulledIDs, record engine.Record) ([]engine.Sent, error) {
 	if len(messages) == 0 {
 		return nil, nil
 	}
 
-	k.mu.Lock()
-	dropped := maps.Clone(k.deleted)
-	k.mu.Unlock()
+	c.mu.Lock()
+	dropped := maps.Clone(c.deleted)
+	c.mu.Unlock()
 	for i := range messages {
 		delete(dropped, messages[i].ID)
 	}
 
-	record.Value = ids.without(dropped, k.clock.Now()).encode()
-	sent, err := k.local().Store(ctx, messages, &record)
-	k.noteOutcome(stepStore, err)
+	record.Value = ids.without(dropped, c.clock.Now()).encode()
+	sent, err := c.local().Store(ctx, messages, &record)
+	c.noteOutcome(stepStore, err)
 	if err == nil {
-		k.mu.Lock()
-		defer k.mu.Unlock()
-		maps.DeleteFunc(k.deleted, func(id engine.MessageID, _ bool) bool { return dropped[id] })
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		maps.DeleteFunc(c.deleted, func(id engine.MessageID, _ bool) bool { return dropped[id] })
 	}
 	return sent, err
 }
 
 // toLocalMessage converts a pulled message for the local store. waited is the time since the upstream's response.
-func (k *committer) toLocalMessage(m Received, waited time.Duration) engine.NewMessage {
+func (c *committer) toLocalMessage(m Received, waited time.Duration) engine.NewMessage {
 	return engine.NewMessage{
 		Message:  m.Message,
 		Delay:    new(time.Duration), // the upstream has already delayed a standard queue's message
@@ -227,24 +227,24 @@ func (k *committer) toLocalMessage(m Received, waited time.Duration) engine.NewM
 			Sent:          m.Sent,
 			Receives:      m.Receives - 1,
 			FirstReceived: m.FirstReceived,
-			Source:        k.localName(m.Source, k.name.Namespace),
+			Source:        c.localName(m.Source, c.name.Namespace),
 		},
 	}
 }
 
 // deleteUpstream deletes a committed batch from the upstream. It returns the messages for which another attempt
 // may succeed, and reports whether all messages are certainly gone. A redelivered message is skipped.
-func (k *committer) deleteUpstream(b *batch) (failed []Received, allGone bool) {
-	outcomes := k.deleteMessages(b.messages)
+func (c *committer) deleteUpstream(b *batch) (failed []Received, allGone bool) {
+	outcomes := c.deleteMessages(b.messages)
 	// After the claim expires, SQS may acknowledge a delete and still redeliver the message.
-	isClaimed := k.clock.Now().Before(b.claimEnds)
+	isClaimed := c.clock.Now().Before(b.claimEnds)
 
-	k.mu.Lock()
-	defer k.mu.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for i, outcome := range outcomes {
 		switch {
 		case outcome == nil && isClaimed:
-			k.deleted[b.messages[i].ID] = true
+			c.deleted[b.messages[i].ID] = true
 		case isTransient(outcome), errors.Is(outcome, ErrDenied):
 			failed = append(failed, b.messages[i])
 		}
@@ -254,6 +254,6 @@ func (k *committer) deleteUpstream(b *batch) (failed []Received, allGone bool) {
 	if !isClaimed && failed == nil { // the upstream may reject expired handles
 		err = nil
 	}
-	k.noteOutcome(stepDelete, err)
+	c.noteOutcome(stepDelete, err)
 	return failed, isClaimed && err == nil
 }

@@ -23,8 +23,8 @@ type fakeBackup struct {
 	closed bool
 }
 
-func (c *fakeBackup) Close() error {
-	c.closed = true
+func (b *fakeBackup) Close() error {
+	b.closed = true
 	return nil
 }
 

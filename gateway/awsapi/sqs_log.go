@@ -30,9 +30,9 @@ type queueName call
 
 // String returns the queue name from the call's input or else the request's path, or "" if there is none.
 // The gateway hides an invalid name.
-func (c *queueName) String() string {
-	inPath, _ := compat.Caller{}.ParseQueueURL(c.req.Path)
-	return cmp.Or(compat.QueueOf(c.decoded), inPath.Name, strings.Trim(c.req.Path, "/"))
+func (n *queueName) String() string {
+	inPath, _ := compat.Caller{}.ParseQueueURL(n.req.Path)
+	return cmp.Or(compat.QueueOf(n.decoded), inPath.Name, strings.Trim(n.req.Path, "/"))
 }
 
 // failedEntries summarizes the failed entries of an SQS batch call, or returns nil if there are none.

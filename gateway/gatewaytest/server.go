@@ -31,8 +31,8 @@ const Timeout = 2 * time.Minute
 type Service func(ctx context.Context, c compat.Caller, call protocol.Call) (compat.Result, *protocol.Error)
 
 // Do calls the function.
-func (f Service) Do(ctx context.Context, c compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
-	return f(ctx, c, call)
+func (s Service) Do(ctx context.Context, c compat.Caller, call protocol.Call) (compat.Result, *protocol.Error) {
+	return s(ctx, c, call)
 }
 
 // Echo is a stub service. It responds to GetQueueUrl with the caller's queue URL, and to other actions

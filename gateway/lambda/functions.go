@@ -58,21 +58,23 @@ func ConsumerID(name string) string { return "function/" + name }
 
 // Workers returns the worker pool of the named function, even if the function has no port yet. All callers
 // get the same pool as long as any of them holds a reference to it.
-func (s *Functions) Workers(name string) *consumer.Workers { return s.pools.get(name, s.node.Clock) }
+func (fns *Functions) Workers(name string) *consumer.Workers {
+	return fns.pools.get(name, fns.node.Clock)
+}
 
 // SetDefaultLimits configures the worker pool named f.Name with f.WorkerLimits(). It does nothing if this
 // node serves a Lambda function of that name, whose settings take precedence.
-func (s *Functions) SetDefaultLimits(f eventsource.Function) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !slices.ContainsFunc(s.ports, func(p Port) bool { return p.Name == f.Name }) {
-		s.Workers(f.Name).SetLimits(f.WorkerLimits())
+func (fns *Functions) SetDefaultLimits(f eventsource.Function) {
+	fns.mu.Lock()
+	defer fns.mu.Unlock()
+	if !slices.ContainsFunc(fns.ports, func(p Port) bool { return p.Name == f.Name }) {
+		fns.Workers(f.Name).SetLimits(f.WorkerLimits())
 	}
 }
 
 // Find returns the function that is being served under a name.
-func (s *Functions) Find(name string) (eventsource.Function, bool) {
-	for _, p := range s.Ports() {
+func (fns *Functions) Find(name string) (eventsource.Function, bool) {
+	for _, p := range fns.Ports() {
 		if p.Name == name {
 			return p.Function, true
 		}
@@ -84,53 +86,53 @@ func (s *Functions) Find(name string) (eventsource.Function, bool) {
 // keeps its workers. The batches in flight of a removed function are redelivered. An
 // invalid list changes nothing, and neither does a list that moves a function to an unavailable address.
 // A new function whose port cannot be opened is skipped and reported.
-func (s *Functions) Apply(functions []eventsource.Function) error {
+func (fns *Functions) Apply(functions []eventsource.Function) error {
 	if err := eventsource.ValidateFunctions(functions); err != nil {
 		return err
 	}
 
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closed {
+	fns.mu.Lock()
+	defer fns.mu.Unlock()
+	if fns.closed {
 		return net.ErrClosed
 	}
-	if err := s.checkNewAddresses(functions); err != nil {
+	if err := fns.checkNewAddresses(functions); err != nil {
 		return err
 	}
 
 	var errs []error
 	kept := map[string]Port{}
-	for _, p := range s.ports {
+	for _, p := range fns.ports {
 		if slices.ContainsFunc(functions, func(f eventsource.Function) bool { return f.Name == p.Name && f.Listen == p.Listen }) {
 			kept[p.Name] = p
 			continue
 		}
-		s.node.Consumers.Remove(ConsumerID(p.Name))
+		fns.node.Consumers.Remove(ConsumerID(p.Name))
 		errs = append(errs, p.close())
 		if !slices.ContainsFunc(functions, func(f eventsource.Function) bool { return f.Name == p.Name }) {
 			p.server.api.pool.SetLimits(eventsource.Function{}.WorkerLimits())
 		}
 	}
 
-	s.ports = nil
+	fns.ports = nil
 	for _, f := range functions {
-		errs = append(errs, s.put(f, kept[f.Name]))
+		errs = append(errs, fns.put(f, kept[f.Name]))
 	}
 	return errors.Join(errs...)
 }
 
 // checkNewAddresses tries the new address of each running function that moves, before its old port is closed.
-// It skips the ports that functions hold, because Apply may free them. s.mu must be held.
-func (s *Functions) checkNewAddresses(functions []eventsource.Function) error {
+// It skips the ports that functions hold, because Apply may free them. fns.mu must be held.
+func (fns *Functions) checkNewAddresses(functions []eventsource.Function) error {
 	for _, f := range functions {
 		_, port, _ := net.SplitHostPort(f.Listen) // it is validated
-		moves := slices.ContainsFunc(s.ports, func(p Port) bool { return p.Name == f.Name && p.Listen != f.Listen })
-		isHeld := slices.ContainsFunc(s.ports, func(p Port) bool { return strings.HasSuffix(p.Listener.Addr().String(), ":"+port) })
+		moves := slices.ContainsFunc(fns.ports, func(p Port) bool { return p.Name == f.Name && p.Listen != f.Listen })
+		isHeld := slices.ContainsFunc(fns.ports, func(p Port) bool { return strings.HasSuffix(p.Listener.Addr().String(), ":"+port) })
 		if !moves || isHeld {
 			continue
 		}
 
-		l, err := s.node.Listen(f)
+		l, err := fns.node.Listen(f)
 		if err != nil {
 			return err
 		}
@@ -140,11 +142,11 @@ func (s *Functions) checkNewAddresses(functions []eventsource.Function) error {
 }
 
 // put applies f's settings to port p and updates f's consumer. It opens a new port if p is the zero value.
-// s.mu must be held.
-func (s *Functions) put(f eventsource.Function, p Port) error {
+// fns.mu must be held.
+func (fns *Functions) put(f eventsource.Function, p Port) error {
 	settings, err := f.ConsumerSettings()
 	if err == nil && p.server == nil {
-		p, err = s.open(f)
+		p, err = fns.open(f)
 	}
 	if err != nil {
 		return err
@@ -155,7 +157,7 @@ func (s *Functions) put(f eventsource.Function, p Port) error {
 		p.server.api.responseOptions.Store(&f.Response)
 		p.server.api.pool.SetLimits(f.WorkerLimits())
 		if f.HasQueue() {
-			s.node.Consumers.Put(consumer.Spec{
+			fns.node.Consumers.Put(consumer.Spec{
 				ID:       ConsumerID(f.Name),
 				Kind:     consumer.KindFunction,
 				Name:     f.Name,
@@ -165,34 +167,34 @@ func (s *Functions) put(f eventsource.Function, p Port) error {
 				Target:   p.server.api.pool,
 			})
 		} else {
-			s.node.Consumers.Remove(ConsumerID(f.Name)) // the function may have had a queue before
+			fns.node.Consumers.Remove(ConsumerID(f.Name)) // the function may have had a queue before
 		}
 	}
 
-	s.ports = append(s.ports, p)
+	fns.ports = append(fns.ports, p)
 	return nil
 }
 
 // open listens on a function's address and serves its Runtime API in the background.
-func (s *Functions) open(f eventsource.Function) (Port, error) {
-	l, err := s.node.Listen(f)
+func (fns *Functions) open(f eventsource.Function) (Port, error) {
+	l, err := fns.node.Listen(f)
 	if err != nil {
 		return Port{}, err
 	}
 
-	access := s.node.Access
+	access := fns.node.Access
 	host, _, _ := net.SplitHostPort(f.Listen) // it is validated
 	access.Hosts = append([]string{host}, access.Hosts...)
 	server := New(Options{
 		Name:    f.Name,
-		Workers: s.Workers(f.Name),
-		Log:     s.node.Log,
-		Audit:   s.node.Audit,
+		Workers: fns.Workers(f.Name),
+		Log:     fns.node.Log,
+		Audit:   fns.node.Audit,
 		Access:  access,
-		Files:   s.node.Files,
+		Files:   fns.node.Files,
 	})
 
-	s.serving.Go(func() {
+	fns.serving.Go(func() {
 		if err := server.Serve(l); err != nil {
 			server.api.log.Error("the port of a function has stopped accepting connections", slog.Any("error", err))
 		}
@@ -204,33 +206,33 @@ func (s *Functions) open(f eventsource.Function) (Port, error) {
 func (p Port) close() error { return errors.Join(ignoreClosed(p.Listener.Close()), p.server.Close()) }
 
 // Ports returns the functions that are being served.
-func (s *Functions) Ports() []Port {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.ports)
+func (fns *Functions) Ports() []Port {
+	fns.mu.Lock()
+	defer fns.mu.Unlock()
+	return slices.Clone(fns.ports)
 }
 
 // List returns the functions that are being served, without their ports.
-func (s *Functions) List() []eventsource.Function {
+func (fns *Functions) List() []eventsource.Function {
 	var list []eventsource.Function
-	for _, p := range s.Ports() {
+	for _, p := range fns.Ports() {
 		list = append(list, p.Function)
 	}
 	return list
 }
 
 // Close closes all ports. Stop the consumers first, so that workers can still respond.
-func (s *Functions) Close() error {
-	s.mu.Lock()
-	ports := s.ports
-	s.ports = nil
-	s.closed = true
-	s.mu.Unlock()
+func (fns *Functions) Close() error {
+	fns.mu.Lock()
+	ports := fns.ports
+	fns.ports = nil
+	fns.closed = true
+	fns.mu.Unlock()
 
 	errs := make([]error, len(ports))
 	for i, p := range ports {
-		s.serving.Go(func() { errs[i] = p.close() })
+		fns.serving.Go(func() { errs[i] = p.close() })
 	}
-	s.serving.Wait()
+	fns.serving.Wait()
 	return errors.Join(errs...)
 }

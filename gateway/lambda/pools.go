@@ -19,24 +19,24 @@ type pools struct {
 
 func newPools() *pools { return &pools{byName: map[string]weak.Pointer[consumer.Workers]{}} }
 
-func (s *pools) get(name string, clock engine.Clock) *consumer.Workers {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if pool := s.byName[name].Value(); pool != nil {
+func (p *pools) get(name string, clock engine.Clock) *consumer.Workers {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if pool := p.byName[name].Value(); pool != nil {
 		return pool
 	}
 	pool := consumer.NewSharedWorkers(clock, ConsumerID(name))
 	pool.SetLimits(eventsource.Function{}.WorkerLimits())
-	s.byName[name] = weak.Make(pool)
-	runtime.AddCleanup(pool, s.forget, name)
+	p.byName[name] = weak.Make(pool)
+	runtime.AddCleanup(pool, p.forget, name)
 	return pool
 }
 
 // forget removes the entry of a garbage-collected pool, unless a new pool has replaced it.
-func (s *pools) forget(name string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.byName[name].Value() == nil {
-		delete(s.byName, name)
+func (p *pools) forget(name string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.byName[name].Value() == nil {
+		delete(p.byName, name)
 	}
 }

@@ -17,11 +17,11 @@ import (
 
 // encode returns the request body for a batch in the subscription's format, and adds that format's headers
 // to h.
-func (t *queueDialect) encode(h http.Header, b *consumer.Batch) ([]byte, error) {
+func (d *queueDialect) encode(h http.Header, b *consumer.Batch) ([]byte, error) {
 	switch {
-	case t.sub.Format == subscription.FormatLambda:
+	case d.sub.Format == subscription.FormatLambda:
 		return eventsource.Append(bufferFor(b), b.Queue, b.Messages), nil
-	case t.sub.Format == subscription.FormatSQSD:
+	case d.sub.Format == subscription.FormatSQSD:
 		if len(b.Messages) != 1 { // the response would acknowledge messages that were not sent
 			return nil, errors.New("the format sqsd needs a batch size of 1")
 		}
@@ -30,9 +30,9 @@ func (t *queueDialect) encode(h http.Header, b *consumer.Batch) ([]byte, error) 
 	case b.Test:
 		// A ping has no messages, so a handler that does not recognize pings runs no job.
 		h.Set("Queues-Message-Count", "0")
-		return t.encodeBatch("queues.ping", b, nil), nil
+		return d.encodeBatch("queues.ping", b, nil), nil
 	}
-	return t.encodeBatch("queues.batch", b, b.Messages), nil
+	return d.encodeBatch("queues.batch", b, b.Messages), nil
 }
 
 // bufferFor returns a buffer that is usually large enough for the batch.
@@ -45,7 +45,7 @@ func bufferFor(b *consumer.Batch) []byte {
 	return make([]byte, 0, n)
 }
 
-func (t *queueDialect) encodeBatch(kind string, b *consumer.Batch, messages []engine.Delivery) []byte {
+func (d *queueDialect) encodeBatch(kind string, b *consumer.Batch, messages []engine.Delivery) []byte {
 	out := bufferFor(b)
 	member := func(before, value string) { out = protocol.AppendJSONString(append(out, before...), value) }
 
@@ -55,7 +55,7 @@ func (t *queueDialect) encodeBatch(kind string, b *consumer.Batch, messages []en
 	member(`,"slug":`, b.Queue.Slug)
 	member(`,"name":`, wire.Name(b.Queue))
 	member(`,"type":`, wire.Type(b.Queue))
-	member(`},"subscription":`, t.sub.Slug)
+	member(`},"subscription":`, d.sub.Slug)
 	member(`,"sentAt":`, wire.Time(b.Skew.Wall(b.Sent)))
 
 	var age time.Duration

@@ -133,12 +133,12 @@ type queueDialect struct {
 	sub    subscription.Subscription
 }
 
-func (t *queueDialect) request(b *consumer.Batch) (http.Header, []byte, error) {
+func (d *queueDialect) request(b *consumer.Batch) (http.Header, []byte, error) {
 	h := http.Header{
 		"Content-Type":         {"application/json; charset=utf-8"},
 		"User-Agent":           {"Queues-Push/1"},
 		"Queues-Queue":         {b.Queue.Slug},
-		"Queues-Subscription":  {t.sub.Slug},
+		"Queues-Subscription":  {d.sub.Slug},
 		"Queues-Message-Count": {strconv.Itoa(len(b.Messages))},
 	}
 	if b.Test {
@@ -148,15 +148,15 @@ func (t *queueDialect) request(b *consumer.Batch) (http.Header, []byte, error) {
 		h.Set(a.Name, string(a.Value))
 	}
 
-	body, err := t.encode(h, b)
+	body, err := d.encode(h, b)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	for name, value := range t.sub.Headers {
+	for name, value := range d.sub.Headers {
 		h.Set(name, value)
 	}
-	return h, body, sign(h, t.sub.SecretsAt(b.Sent), b.ID, time.Now(), body)
+	return h, body, sign(h, d.sub.SecretsAt(b.Sent), b.ID, time.Now(), body)
 }
 
 // sign sets the ID, timestamp and signature headers of the Standard Webhooks specification, with one

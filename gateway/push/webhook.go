@@ -18,10 +18,10 @@ func (p *Pusher) Webhook(id, endpoint, secret string) consumer.Target {
 // alarmDialect is the dialect of alarm channels.
 type alarmDialect struct{ secret string }
 
-func (w alarmDialect) request(b *consumer.Batch) (http.Header, []byte, error) {
+func (d alarmDialect) request(b *consumer.Batch) (http.Header, []byte, error) {
 	h := http.Header{"Content-Type": {"application/json; charset=utf-8"}, "User-Agent": {"Queues-Alarms/1"}}
 	body := []byte(b.Messages[0].Body)
-	return h, body, sign(h, []string{w.secret}, b.ID, time.Now(), body)
+	return h, body, sign(h, []string{d.secret}, b.ID, time.Now(), body)
 }
 
 func (alarmDialect) result(_ context.Context, response *http.Response, _ *consumer.Batch) (consumer.Result, error) {

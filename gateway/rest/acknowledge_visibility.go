@@ -54,11 +54,11 @@ type visibilityChange struct {
 	Timeout *int    `json:"visibilityTimeoutSeconds"`
 }
 
-func (h visibilityChange) check() error {
-	if h.Handle == nil || h.Timeout == nil {
+func (c visibilityChange) check() error {
+	if c.Handle == nil || c.Timeout == nil {
 		return jsonapi.Invalid("Give both receiptHandle and visibilityTimeoutSeconds.")
 	}
-	return jsonapi.CheckRange("visibilityTimeoutSeconds", h.Timeout, compat.RangeVisibility)
+	return jsonapi.CheckRange("visibilityTimeoutSeconds", c.Timeout, compat.RangeVisibility)
 }
 
 func (api *API) changeVisibility(r *request) (any, error) {

@@ -166,9 +166,9 @@ type response struct {
 }
 
 // get prints the value at a path such as "queues.0.name". A * stands for each element.
-func (a response) get(path string) string {
+func (r response) get(path string) string {
 	var value any
-	d := json.NewDecoder(strings.NewReader(a.Body.String()))
+	d := json.NewDecoder(strings.NewReader(r.Body.String()))
 	d.UseNumber()
 	d.Decode(&value)
 	return fmt.Sprint(walk(value, strings.Split(path, ".")))
@@ -194,31 +194,31 @@ func walk(value any, path []string) any {
 }
 
 // want checks the response's status and fields. pairs alternates JSON paths and expected values.
-func (a response) want(status int, pairs ...any) response {
-	a.t.Helper()
-	if a.Code != status {
-		a.t.Errorf("%.500s = %d %.500s, want %d", a.call, a.Code, a.Body, status)
+func (r response) want(status int, pairs ...any) response {
+	r.t.Helper()
+	if r.Code != status {
+		r.t.Errorf("%.500s = %d %.500s, want %d", r.call, r.Code, r.Body, status)
 	}
 	for i := 0; i < len(pairs); i += 2 {
-		if got := a.get(pairs[i].(string)); got != fmt.Sprint(pairs[i+1]) {
-			a.t.Errorf("%.500s: %s = %s, want %v in %.500s", a.call, pairs[i], got, pairs[i+1], a.Body)
+		if got := r.get(pairs[i].(string)); got != fmt.Sprint(pairs[i+1]) {
+			r.t.Errorf("%.500s: %s = %s, want %v in %.500s", r.call, pairs[i], got, pairs[i+1], r.Body)
 		}
 	}
-	return a
+	return r
 }
 
 // wantError checks that the response is a well-formed error with the given status, code and fields.
-func (a response) wantError(status int, code string, pairs ...any) response {
-	a.t.Helper()
-	if (status == 429 || status == 503) && a.Header().Get("Retry-After") == "" {
-		a.t.Errorf("%.500s has no Retry-After header, want one for %s", a.call, code)
+func (r response) wantError(status int, code string, pairs ...any) response {
+	r.t.Helper()
+	if (status == 429 || status == 503) && r.Header().Get("Retry-After") == "" {
+		r.t.Errorf("%.500s has no Retry-After header, want one for %s", r.call, code)
 	}
-	return a.want(status, append(pairs, "error.code", code, "error.requestId", a.Header().Get("Queues-Request-Id"))...)
+	return r.want(status, append(pairs, "error.code", code, "error.requestId", r.Header().Get("Queues-Request-Id"))...)
 }
 
-func (a response) wantHeader(name, want string) {
-	a.t.Helper()
-	if got := a.Header().Get(name); got != want {
-		a.t.Errorf("%.500s: the header %s = %q, want %q", a.call, name, got, want)
+func (r response) wantHeader(name, want string) {
+	r.t.Helper()
+	if got := r.Header().Get(name); got != want {
+		r.t.Errorf("%.500s: the header %s = %q, want %q", r.call, name, got, want)
 	}
 }

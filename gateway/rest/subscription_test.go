@@ -51,19 +51,19 @@ func (e *env) subscriptions(log *slog.Logger) *subscription.Service {
 }
 
 // wantSubscription compares a response with a golden file that was written by hand.
-func (a response) wantSubscription(name string) {
-	a.t.Helper()
+func (r response) wantSubscription(name string) {
+	r.t.Helper()
 	var want bytes.Buffer
 	text, err := os.ReadFile("testdata/subscription/" + name + ".json")
 	if err = errors.Join(err, json.Compact(&want, text)); err != nil {
-		a.t.Fatal(err)
+		r.t.Fatal(err)
 	}
-	got := strings.TrimSpace(a.Body.String())
+	got := strings.TrimSpace(r.Body.String())
 	for _, random := range []string{"id", "slug", "queue", "signingSecret"} {
-		got = strings.Replace(got, a.get(random), "RANDOM", 1)
+		got = strings.Replace(got, r.get(random), "RANDOM", 1)
 	}
 	if d := cmp.Diff(want.String(), got); d != "" {
-		a.t.Errorf("%s (-want +got):\n%s", name, d)
+		r.t.Errorf("%s (-want +got):\n%s", name, d)
 	}
 }
 

@@ -123,12 +123,12 @@ func unavailable(format string, args ...any) error {
 }
 
 // testClient installs a client and runs its script.
-func (p *runner) testClient(ctx context.Context, c client) result {
+func (run *runner) testClient(ctx context.Context, c client) result {
 	r := result{Name: c.name, Protocol: c.protocol, Steps: []step{}}
 
 	begun := time.Now()
-	home := filepath.Join(p.cache, c.name)
-	err := p.install(ctx, c, home)
+	home := filepath.Join(run.cache, c.name)
+	err := run.install(ctx, c, home)
 	r.Install = time.Since(begun).Seconds()
 	var gone *unavailableError
 	switch {
@@ -141,9 +141,9 @@ func (p *runner) testClient(ctx context.Context, c client) result {
 	}
 
 	begun = time.Now()
-	p.roundTrip(ctx, c, home, &r)
+	run.roundTrip(ctx, c, home, &r)
 	if c.example != nil {
-		p.testExample(ctx, c, home, &r)
+		run.testExample(ctx, c, home, &r)
 	}
 	r.Run = time.Since(begun).Seconds()
 	return r
@@ -161,17 +161,17 @@ func (r *result) fail(why ...string) result {
 
 // roundTrip runs a client's script against a server that verifies signatures. A client that
 // must be rejected there makes its round trip against a server without keys.
-func (p *runner) roundTrip(ctx context.Context, c client, home string, r *result) {
+func (run *runner) roundTrip(ctx context.Context, c client, home string, r *result) {
 	r.Outcome = passed
 	if c.refused != nil {
 		r.Refused = c.refused.code + " (" + c.refused.why + ")"
 		once := c
 		once.env = append(slices.Clip(c.env), "QUEUES_ONE_STEP=1")
-		p.runAgainstServer(ctx, once, home, true, r, func(report scriptReport, _ error, log string) []string { return c.refused.verify(report, log) })
+		run.runAgainstServer(ctx, once, home, true, r, func(report scriptReport, _ error, log string) []string { return c.refused.verify(report, log) })
 	}
 
 	keys := c.refused == nil && !c.operator
-	p.runAgainstServer(ctx, c, home, keys, r, func(report scriptReport, exit error, log string) []string {
+	run.runAgainstServer(ctx, c, home, keys, r, func(report scriptReport, exit error, log string) []string {
 		r.Version = report.version
 		r.Steps = slices.Concat(r.Steps, report.steps)
 		why := report.verify(c.requiredSteps(), exit)
@@ -184,8 +184,8 @@ func (p *runner) roundTrip(ctx context.Context, c client, home string, r *result
 
 // runAgainstServer runs a client's script against a new server, and records the problems that verify
 // returns in r.
-func (p *runner) runAgainstServer(ctx context.Context, c client, home string, keys bool, r *result, verify func(report scriptReport, exit error, log string) []string) {
-	work, err := os.MkdirTemp(p.work, c.name+"-")
+func (run *runner) runAgainstServer(ctx context.Context, c client, home string, keys bool, r *result, verify func(report scriptReport, exit error, log string) []string) {
+	work, err := os.MkdirTemp(run.work, c.name+"-")
 	var keysFile string
 	if err == nil && keys {
 		keysFile, err = c.permissions.writeKeys(work)
@@ -195,7 +195,7 @@ func (p *runner) runAgainstServer(ctx context.Context, c client, home string, ke
 		return
 	}
 
-	s, err := p.startNodes(work, keysFile, c)
+	s, err := run.startNodes(work, keysFile, c)
 	if err != nil {
 		r.fail(err.Error())
 		return
@@ -204,7 +204,7 @@ func (p *runner) runAgainstServer(ctx context.Context, c client, home string, ke
 	deadline := cmp.Or(c.deadline, runDeadline)
 	limited, cancel := context.WithTimeoutCause(ctx, deadline, fmt.Errorf("not done within %v", deadline))
 	defer cancel()
-	report, chatter, exit := p.script(limited, c, home, work, s)
+	report, chatter, exit := run.script(limited, c, home, work, s)
 	stopped := s.stop()
 
 	why := verify(report, exit, s.log())

@@ -117,9 +117,9 @@ func (e *example) save(guide, dir string) error {
 }
 
 // testExample runs a client's example against a new server, and records the outcome in r.
-func (p *runner) testExample(ctx context.Context, c client, home string, r *result) {
+func (run *runner) testExample(ctx context.Context, c client, home string, r *result) {
 	outcome := step{Name: "guide", Outcome: passed}
-	if printed, err := p.runExample(ctx, c, home); err != nil {
+	if printed, err := run.runExample(ctx, c, home); err != nil {
 		outcome.Outcome, outcome.Reason = failed, err.Error()
 		r.fail(append([]string{"guide: " + err.Error()}, lastLines(printed, 30)...)...)
 	}
@@ -128,12 +128,12 @@ func (p *runner) testExample(ctx context.Context, c client, home string, r *resu
 
 // runExample waits until the example has charged order 7 and dead-lettered the other order. It returns the
 // example's output.
-func (p *runner) runExample(ctx context.Context, c client, home string) (printed string, err error) {
-	guide, err := os.ReadFile(filepath.Join(p.scripts, frameworksGuide))
+func (run *runner) runExample(ctx context.Context, c client, home string) (printed string, err error) {
+	guide, err := os.ReadFile(filepath.Join(run.scripts, frameworksGuide))
 	if err != nil {
 		return "", err
 	}
-	work, err := os.MkdirTemp(p.work, c.name+"-")
+	work, err := os.MkdirTemp(run.work, c.name+"-")
 	if err != nil {
 		return "", err
 	}
@@ -141,7 +141,7 @@ func (p *runner) runExample(ctx context.Context, c client, home string) (printed
 	c.operator = true
 	c.run = []string{"bash", "-ec", "exec >output 2>&1; . ./example.sh"}
 	c.env = append(slices.Clip(c.env), "home=$home", "scripts=$scripts")
-	n, err := p.startNodes(work, "", c)
+	n, err := run.startNodes(work, "", c)
 	if err != nil {
 		return "", err
 	}
@@ -157,7 +157,7 @@ func (p *runner) runExample(ctx context.Context, c client, home string) (printed
 	var exit error
 	go func() {
 		defer close(exited)
-		exit = p.command(ctx, c, home, work, n).Run()
+		exit = run.command(ctx, c, home, work, n).Run()
 	}()
 
 	for {
@@ -169,15 +169,15 @@ func (p *runner) runExample(ctx context.Context, c client, home string) (printed
 		}
 
 		text, _ := os.ReadFile(filepath.Join(work, "output")) // the shell may not have created it yet
-		if strings.Contains(string(text), "charged 7") && p.holds(ctx, n, "jobs_dlq", 1) && p.holds(ctx, n, "jobs", 0) {
+		if strings.Contains(string(text), "charged 7") && run.holds(ctx, n, "jobs_dlq", 1) && run.holds(ctx, n, "jobs", 0) {
 			return string(text), nil
 		}
 	}
 }
 
 // holds reports whether a queue exists and has exactly want messages.
-func (p *runner) holds(ctx context.Context, n *nodes, queue string, want int) bool {
-	out, err := newCommand(ctx, p.server, "show", queue, "-n0", "--json", "--region=us-east-1", "--server", n.servers[0].Addresses().Admin).Output()
+func (run *runner) holds(ctx context.Context, n *nodes, queue string, want int) bool {
+	out, err := newCommand(ctx, run.server, "show", queue, "-n0", "--json", "--region=us-east-1", "--server", n.servers[0].Addresses().Admin).Output()
 	var shown struct {
 		Queue struct {
 			Visible  int

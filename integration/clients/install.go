@@ -11,7 +11,7 @@ import (
 
 // install makes a client ready to run. It returns an unavailableError if the
 // client cannot be fetched here, and another error if it is broken.
-func (p *runner) install(ctx context.Context, c client, home string) error {
+func (run *runner) install(ctx context.Context, c client, home string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, installDeadline, fmt.Errorf("not installed within %v", installDeadline))
 	defer cancel()
 
@@ -24,31 +24,31 @@ func (p *runner) install(ctx context.Context, c client, home string) error {
 		}
 	}
 
-	if err := p.debian.ensureInstalled(ctx, c.apt); err != nil {
+	if err := run.debian.ensureInstalled(ctx, c.apt); err != nil {
 		return err
 	}
-	if err := p.installOnce(home, fmt.Sprint(c.suites), func() error { return p.debian.unpack(ctx, c.suites, filepath.Join(home, "root")) }); err != nil {
+	if err := run.installOnce(home, fmt.Sprint(c.suites), func() error { return run.debian.unpack(ctx, c.suites, filepath.Join(home, "root")) }); err != nil {
 		return err
 	}
 
 	switch {
 	case len(c.npm) > 0:
-		return p.installNPM(ctx, c, home)
+		return run.installNPM(ctx, c, home)
 	case len(c.pip) > 0:
-		return p.installPyPI(ctx, c, home)
+		return run.installPyPI(ctx, c, home)
 	case c.maven != "":
-		return p.buildJava(ctx, c, home)
+		return run.buildJava(ctx, c, home)
 	case c.cargo:
-		return p.buildRust(ctx, home)
+		return run.buildRust(ctx, home)
 	case c.module != "":
-		return p.buildGo(ctx, c, home)
+		return run.buildGo(ctx, c, home)
 	}
 	return nil
 }
 
 // installOnce empties the directory and runs work, unless a marker shows that the same
 // spec was installed there. An empty spec needs no work.
-func (p *runner) installOnce(home, spec string, work func() error) error {
+func (run *runner) installOnce(home, spec string, work func() error) error {
 	mark := filepath.Join(home, "installed")
 	old, err := os.ReadFile(mark)
 	if spec == "[]" || err == nil && string(old) == spec {
@@ -70,12 +70,12 @@ func (p *runner) installOnce(home, spec string, work func() error) error {
 
 // installNPM installs packages of npm, and copies the scripts next to them,
 // where Node resolves imports.
-func (p *runner) installNPM(ctx context.Context, c client, home string) error {
+func (run *runner) installNPM(ctx context.Context, c client, home string) error {
 	if missing("node") || missing("npm") {
 		return unavailable("this machine has no Node with npm")
 	}
 
-	err := p.installOnce(home, fmt.Sprint(c.npm), func() error {
+	err := run.installOnce(home, fmt.Sprint(c.npm), func() error {
 		if err := os.WriteFile(filepath.Join(home, "package.json"), []byte(`{"private":true}`), 0o644); err != nil {
 			return err
 		}
@@ -93,12 +93,12 @@ func (p *runner) installNPM(ctx context.Context, c client, home string) error {
 	if err := os.RemoveAll(to); err != nil {
 		return err
 	}
-	return os.CopyFS(to, os.DirFS(filepath.Join(p.scripts, "js")))
+	return os.CopyFS(to, os.DirFS(filepath.Join(run.scripts, "js")))
 }
 
 // installPyPI installs packages for the machine's Python.
-func (p *runner) installPyPI(ctx context.Context, c client, home string) error {
-	return p.installOnce(home, fmt.Sprint(c.pip), func() error {
+func (run *runner) installPyPI(ctx context.Context, c client, home string) error {
+	return run.installOnce(home, fmt.Sprint(c.pip), func() error {
 		argv := append([]string{"python3", "-m", "pip", "install", "--quiet", "--no-compile", "--only-binary=:all:", "--target=python"}, c.pip...)
 		if _, err := output(ctx, home, argv...); err != nil {
 			return unavailable("%v", err)
@@ -108,21 +108,21 @@ func (p *runner) installPyPI(ctx context.Context, c client, home string) error {
 }
 
 // buildJava fetches a client's libraries with Maven, and compiles its script.
-func (p *runner) buildJava(ctx context.Context, c client, home string) error {
+func (run *runner) buildJava(ctx context.Context, c client, home string) error {
 	if missing("mvn") || missing("javac") {
 		return unavailable("this machine has no JDK with Maven")
 	}
 
-	dir := filepath.Join(p.scripts, "java")
+	dir := filepath.Join(run.scripts, "java")
 	pom, err := os.ReadFile(filepath.Join(dir, "pom.xml"))
 	if err != nil {
 		return err
 	}
 
 	lib := filepath.Join(home, "lib")
-	err = p.installOnce(home, c.maven+string(pom), func() error {
-		p.maven.Lock()
-		defer p.maven.Unlock()
+	err = run.installOnce(home, c.maven+string(pom), func() error {
+		run.maven.Lock()
+		defer run.maven.Unlock()
 		if _, err := output(ctx, dir, "mvn", "--batch-mode", "--quiet", "-P"+c.maven, "dependency:copy-dependencies", "-DoutputDirectory="+lib); err != nil {
 			return unavailable("%v", err)
 		}
@@ -137,11 +137,11 @@ func (p *runner) buildJava(ctx context.Context, c client, home string) error {
 }
 
 // buildRust builds the crate in rust, at the versions of its lock file.
-func (p *runner) buildRust(ctx context.Context, home string) error {
+func (run *runner) buildRust(ctx context.Context, home string) error {
 	if missing("cargo") {
 		return unavailable("this machine has no cargo")
 	}
-	dir := filepath.Join(p.scripts, "rust")
+	dir := filepath.Join(run.scripts, "rust")
 	if _, err := output(ctx, dir, "cargo", "fetch", "--locked"); err != nil {
 		return unavailable("%v", err)
 	}
@@ -152,9 +152,9 @@ func (p *runner) buildRust(ctx context.Context, home string) error {
 // buildGo builds a module of this directory. go's own caches make it quick the
 // second time. A failed download makes the client unavailable. A compile error
 // is a failure.
-func (p *runner) buildGo(ctx context.Context, c client, home string) error {
+func (run *runner) buildGo(ctx context.Context, c client, home string) error {
 	folder, file := filepath.Split(c.module)
-	dir := filepath.Join(p.scripts, folder)
+	dir := filepath.Join(run.scripts, folder)
 	if err := os.MkdirAll(home, 0o755); err != nil {
 		return err
 	}

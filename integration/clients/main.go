@@ -137,16 +137,16 @@ func choose(names string) ([]client, error) {
 }
 
 // prepare makes paths absolute and the directories that the run needs.
-func (p *runner) prepare(chosen []client) error {
-	if p.cache == "" {
+func (run *runner) prepare(chosen []client) error {
+	if run.cache == "" {
 		dir, err := os.UserCacheDir()
 		if err != nil {
 			return err
 		}
-		p.cache = filepath.Join(dir, "queues-clients")
+		run.cache = filepath.Join(dir, "queues-clients")
 	}
 
-	for _, path := range []*string{&p.server, &p.scripts, &p.cache} {
+	for _, path := range []*string{&run.server, &run.scripts, &run.cache} {
 		abs, err := filepath.Abs(*path)
 		if err != nil {
 			return err
@@ -154,27 +154,27 @@ func (p *runner) prepare(chosen []client) error {
 		*path = abs
 	}
 
-	if _, err := os.Stat(p.server); err != nil {
+	if _, err := os.Stat(run.server); err != nil {
 		return fmt.Errorf("build the server first: %w", err)
 	}
 
 	var err error
-	if p.lock, err = lock(p.cache); err != nil {
+	if run.lock, err = lock(run.cache); err != nil {
 		return err
 	}
 
 	work, err := os.MkdirTemp("", "queues-clients-")
-	p.work = work
-	p.debian = &debian{cache: p.cache, lists: map[string]bool{}}
+	run.work = work
+	run.debian = &debian{cache: run.cache, lists: map[string]bool{}}
 	for _, c := range chosen {
-		p.debian.first = append(p.debian.first, c.apt...)
+		run.debian.first = append(run.debian.first, c.apt...)
 	}
 	return err
 }
 
 // testAll tries the clients, some at once, and reports each as it ends. The results
 // are in the order of the clients.
-func (p *runner) testAll(ctx context.Context, chosen []client, jobs int, w io.Writer) []result {
+func (run *runner) testAll(ctx context.Context, chosen []client, jobs int, w io.Writer) []result {
 	results := make([]result, len(chosen))
 	next := make(chan int)
 	var mu sync.Mutex
@@ -182,7 +182,7 @@ func (p *runner) testAll(ctx context.Context, chosen []client, jobs int, w io.Wr
 	for range jobs {
 		wg.Go(func() {
 			for i := range next {
-				results[i] = p.testClient(ctx, chosen[i])
+				results[i] = run.testClient(ctx, chosen[i])
 				mu.Lock()
 				say(w, progress(results[i]))
 				mu.Unlock()

@@ -30,7 +30,7 @@ const (
 
 // startNodes starts the servers with their data under dir or in a new schema. keys is the path of a keys
 // file, or empty.
-func (p *runner) startNodes(dir, keys string, c client) (*nodes, error) {
+func (run *runner) startNodes(dir, keys string, c client) (*nodes, error) {
 	var flags []string
 	if keys != "" {
 		flags = append(flags, "--keys="+keys, "--log-level=debug")
@@ -39,7 +39,7 @@ func (p *runner) startNodes(dir, keys string, c client) (*nodes, error) {
 		flags = append(flags, "--admin=127.0.0.1:0")
 	}
 	if !c.tls {
-		return p.startWith(dir, "http:", flags)
+		return run.startWith(dir, "http:", flags)
 	}
 
 	certificate := filepath.Join(dir, certificateFile)
@@ -48,7 +48,7 @@ func (p *runner) startNodes(dir, keys string, c client) (*nodes, error) {
 		return nil, err
 	}
 
-	n, err := p.startWith(dir, "https:", append(flags, "--tls-cert="+certificate, "--tls-key="+privateKey))
+	n, err := run.startWith(dir, "https:", append(flags, "--tls-cert="+certificate, "--tls-key="+privateKey))
 	if err != nil {
 		return nil, err
 	}
@@ -66,9 +66,9 @@ func writeCertificate(certificatePath, keyPath string) error {
 }
 
 // startWith starts the nodes, each with these flags.
-func (p *runner) startWith(dir, scheme string, flags []string) (*nodes, error) {
-	if p.store == "" {
-		s, err := startServer(p.server, flags, "--listen=127.0.0.1:0", "--data="+filepath.Join(dir, "data"))
+func (run *runner) startWith(dir, scheme string, flags []string) (*nodes, error) {
+	if run.store == "" {
+		s, err := startServer(run.server, flags, "--listen=127.0.0.1:0", "--data="+filepath.Join(dir, "data"))
 		if err != nil {
 			return nil, err
 		}
@@ -84,7 +84,7 @@ func (p *runner) startWith(dir, scheme string, flags []string) (*nodes, error) {
 	flags = append(flags, "--public-url="+strings.Replace(d.URL(), "http:", scheme, 1))
 	schema := "client_" + strings.ToLower(rand.Text())
 	for _, address := range d.Nodes() {
-		s, err := startServer(p.server, flags, "--listen="+address, "--store="+p.store, "--store-schema="+schema)
+		s, err := startServer(run.server, flags, "--listen="+address, "--store="+run.store, "--store-schema="+schema)
 		if err != nil {
 			return nil, errors.Join(err, n.stop())
 		}

@@ -22,12 +22,12 @@ import (
 const body = "one\r\ntwo\rthree\n\tfour \"five\" 'six' <&> &amp; ]]> %20+\\ / é 漢字 \u2028 🐙 end "
 
 // command returns the command of a client's script, which runs in work and calls the servers n.
-func (p *runner) command(ctx context.Context, c client, home, work string, n *nodes) *exec.Cmd {
+func (run *runner) command(ctx context.Context, c client, home, work string, n *nodes) *exec.Cmd {
 	place := func(s string) string {
 		return os.Expand(s, func(name string) string {
 			switch name {
 			case "scripts":
-				return p.scripts
+				return run.scripts
 			case "home":
 				return home
 			}
@@ -48,15 +48,15 @@ func (p *runner) command(ctx context.Context, c client, home, work string, n *no
 		cmd.Env = append(cmd.Env, place(s))
 	}
 	if c.operator {
-		cmd.Env = append(cmd.Env, "QUEUES_PROGRAM="+p.server, "QUEUES_SERVER="+n.servers[0].Addresses().Admin)
+		cmd.Env = append(cmd.Env, "QUEUES_PROGRAM="+run.server, "QUEUES_SERVER="+n.servers[0].Addresses().Admin)
 	}
 	return cmd
 }
 
 // script runs the script of a client to its end, and returns its report, its
 // other output and its exit error.
-func (p *runner) script(ctx context.Context, c client, home, work string, n *nodes) (scriptReport, []string, error) {
-	cmd := p.command(ctx, c, home, work, n)
+func (run *runner) script(ctx context.Context, c client, home, work string, n *nodes) (scriptReport, []string, error) {
+	cmd := run.command(ctx, c, home, work, n)
 	answers, err := cmd.StdinPipe()
 	if err != nil {
 		return scriptReport{}, nil, err

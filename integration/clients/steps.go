@@ -99,11 +99,11 @@ func parse(r io.Reader, restart func()) scriptReport {
 
 // verify returns the reasons why the script failed, or nothing if it passed. exit is the error of its
 // process.
-func (a scriptReport) verify(required []string, exit error) []string {
+func (r scriptReport) verify(required []string, exit error) []string {
 	var why []string
 	ran := 0
 	reported := map[string]bool{}
-	for _, s := range a.steps {
+	for _, s := range r.steps {
 		if reported[s.Name] {
 			why = append(why, fmt.Sprintf("%s: reported twice", s.Name))
 		}
@@ -116,7 +116,7 @@ func (a scriptReport) verify(required []string, exit error) []string {
 		}
 	}
 
-	if !a.done {
+	if !r.done {
 		why = append(why, "its script did not come to the end")
 	}
 	for _, name := range required {
@@ -127,7 +127,7 @@ func (a scriptReport) verify(required []string, exit error) []string {
 	if ran == 0 {
 		why = append(why, "no step passed")
 	}
-	if exit != nil && (a.done && len(why) == 0 || !a.done) {
+	if exit != nil && (r.done && len(why) == 0 || !r.done) {
 		why = append(why, "its script: "+exit.Error())
 	}
 	return slices.Clip(why)

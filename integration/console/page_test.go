@@ -40,16 +40,16 @@ type pageLog struct {
 	allowOtherHosts atomic.Bool
 }
 
-func (tr *pageLog) record(list *[]string, text string) {
-	tr.mu.Lock()
-	defer tr.mu.Unlock()
+func (l *pageLog) record(list *[]string, text string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	*list = append(*list, text)
 }
 
 // take clears a list and returns its previous contents.
-func (tr *pageLog) take(list *[]string) (had []string) {
-	tr.mu.Lock()
-	defer tr.mu.Unlock()
+func (l *pageLog) take(list *[]string) (had []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	had = *list
 	*list = nil
 	return had

@@ -126,10 +126,10 @@ func TestScale(t *testing.T) {
 const idleCPU = 0.02
 
 // wantCPU waits until the server's CPU usage is below limit, in percent of a core.
-func (s *process) wantCPU(t *testing.T, state string, limit float64) {
+func (p *process) wantCPU(t *testing.T, state string, limit float64) {
 	t.Helper()
 	used := func() time.Duration {
-		d, err := s.CPUTime()
+		d, err := p.CPUTime()
 		check(t, err)
 		return d
 	}

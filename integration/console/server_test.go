@@ -86,10 +86,10 @@ func startWithEnv(t *testing.T, env []string, data string, args ...string) *proc
 }
 
 // restart kills the server, and starts it again with the same data and admin address.
-func (s *process) restart(args ...string) {
-	s.t.Helper()
-	s.Kill()
-	*s = *start(s.t, s.data, append(args, "--admin="+strings.TrimPrefix(s.console, "http://"))...)
+func (p *process) restart(args ...string) {
+	p.t.Helper()
+	p.Kill()
+	*p = *start(p.t, p.data, append(args, "--admin="+strings.TrimPrefix(p.console, "http://"))...)
 }
 
 // forTest returns a copy of the client that reports failures to t.

@@ -142,9 +142,9 @@ type trustedRegistry struct {
 	published []string // NAME@TAG, in order
 }
 
-func (n *trustedRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+func (tr *trustedRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	tr.mu.Lock()
+	defer tr.mu.Unlock()
 	name := r.URL.Path[1:]
 	token := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
 
@@ -154,20 +154,20 @@ func (n *trustedRegistry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case strings.HasPrefix(name, "-/npm/v1/oidc/token/exchange/") && token == "identity":
 		json.NewEncoder(w).Encode(object{"token": "publisher"})
 	case r.Method == http.MethodPut && token == "publisher":
-		n.uploads++
+		tr.uploads++
 		var document object
-		if err := json.NewDecoder(r.Body).Decode(&document); err != nil || n.uploads == 2 {
+		if err := json.NewDecoder(r.Body).Decode(&document); err != nil || tr.uploads == 2 {
 			http.Error(w, `{"error": "interrupted"}`, http.StatusBadRequest)
 			return
 		}
 
 		tags := document["dist-tags"].(object)
 		for tag := range tags {
-			n.published = append(n.published, name+"@"+tag)
+			tr.published = append(tr.published, name+"@"+tag)
 		}
-		n.documents[name] = document
-	case r.Method == http.MethodGet && n.documents[name] != nil:
-		json.NewEncoder(w).Encode(n.documents[name])
+		tr.documents[name] = document
+	case r.Method == http.MethodGet && tr.documents[name] != nil:
+		json.NewEncoder(w).Encode(tr.documents[name])
 	default:
 		http.NotFound(w, r)
 	}

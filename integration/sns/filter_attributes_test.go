@@ -25,20 +25,20 @@ type attributeMatch struct {
 	withheld  []messageAttributes
 }
 
-func (tt attributeMatch) run(s Suite) {
-	s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
+func (m attributeMatch) run(s Suite) {
+	s.Portable(m.name, m.evidence, func(t *testing.T, e *Env) {
 		topic := e.CreateTopic(t, nil)
-		queue, subscription := e.SubscribeNewQueue(t, topic, attributeFilter(tt.policy))
-		e.WantSubscriptionAttributes(t, subscription, Attributes{"FilterPolicy": tt.policy})
+		queue, subscription := e.SubscribeNewQueue(t, topic, attributeFilter(m.policy))
+		e.WantSubscriptionAttributes(t, subscription, Attributes{"FilterPolicy": m.policy})
 
 		var bodies []string
-		for _, attributes := range slices.Concat(tt.withheld, tt.delivered) {
+		for _, attributes := range slices.Concat(m.withheld, m.delivered) {
 			body := fmt.Sprint(asTexts(attributes)) // so that a failure shows the attributes
 			e.PublishWith(t, topic, sns.PublishInput{Message: &body, MessageAttributes: attributes})
 			bodies = append(bodies, body)
 		}
 
-		wantDelivered(t, e, queue, bodies[len(tt.withheld):]...)
+		wantDelivered(t, e, queue, bodies[len(m.withheld):]...)
 		e.WantCounts(t, queue, Counts{})
 	})
 }

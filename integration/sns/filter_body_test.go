@@ -21,15 +21,15 @@ type bodyMatch struct {
 	withheld  []string
 }
 
-func (tt bodyMatch) run(s Suite) {
-	s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
+func (m bodyMatch) run(s Suite) {
+	s.Portable(m.name, m.evidence, func(t *testing.T, e *Env) {
 		topic := e.CreateTopic(t, nil)
-		queue, subscription := e.SubscribeNewQueue(t, topic, bodyFilter(tt.policy))
-		wantStoredFilter(t, e, subscription, "MessageBody", tt.policy)
+		queue, subscription := e.SubscribeNewQueue(t, topic, bodyFilter(m.policy))
+		wantStoredFilter(t, e, subscription, "MessageBody", m.policy)
 
-		publishEntries(t, e, topic, batchOf(slices.Concat(tt.withheld, tt.delivered)...)...)
+		publishEntries(t, e, topic, batchOf(slices.Concat(m.withheld, m.delivered)...)...)
 
-		wantDelivered(t, e, queue, tt.delivered...)
+		wantDelivered(t, e, queue, m.delivered...)
 		e.WantCounts(t, queue, Counts{})
 	})
 }

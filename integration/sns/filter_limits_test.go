@@ -136,12 +136,12 @@ type filterRejection struct {
 	reason   string
 }
 
-func (tt filterRejection) run(s Suite) {
-	s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
+func (r filterRejection) run(s Suite) {
+	s.Portable(r.name, r.evidence, func(t *testing.T, e *Env) {
 		topic := e.CreateTopic(t, nil)
 
-		wantSubscribeRejectsFilter(t, e, topic, tt.scope, tt.policy, tt.reason)
-		wantUpdateRejectsFilter(t, e, topic, tt.scope, tt.policy, tt.reason)
+		wantSubscribeRejectsFilter(t, e, topic, r.scope, r.policy, r.reason)
+		wantUpdateRejectsFilter(t, e, topic, r.scope, r.policy, r.reason)
 	})
 }
 

@@ -72,13 +72,13 @@ type syntaxError struct {
 }
 
 // run tries both actions and both scopes. The quoted policy and its columns have no white space.
-func (tt syntaxError) run(s Suite) {
-	s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
+func (se syntaxError) run(s Suite) {
+	s.Portable(se.name, se.evidence, func(t *testing.T, e *Env) {
 		topic := e.CreateTopic(t, nil)
-		reason := fmt.Sprintf("FilterPolicy: %s\n at [Source: (String)\"%s\"; line: 1, column: %d]", tt.reason, tt.policy, tt.column)
-		spaced := strings.NewReplacer(":", " : ", ",", ",\n\t").Replace(tt.policy)
+		reason := fmt.Sprintf("FilterPolicy: %s\n at [Source: (String)\"%s\"; line: 1, column: %d]", se.reason, se.policy, se.column)
+		spaced := strings.NewReplacer(":", " : ", ",", ",\n\t").Replace(se.policy)
 
-		wantSubscribeRejectsFilter(t, e, topic, "MessageAttributes", tt.policy, reason)
+		wantSubscribeRejectsFilter(t, e, topic, "MessageAttributes", se.policy, reason)
 		wantUpdateRejectsFilter(t, e, topic, "MessageBody", spaced, reason)
 	})
 }

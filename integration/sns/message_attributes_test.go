@@ -23,24 +23,24 @@ type attributeRejection struct {
 	want          Error
 }
 
-func (tt attributeRejection) run(s Suite) {
-	s.Portable(tt.name, tt.evidence, func(t *testing.T, e *Env) {
+func (r attributeRejection) run(s Suite) {
+	s.Portable(r.name, r.evidence, func(t *testing.T, e *Env) {
 		topic, queue := topicWithQueue(t, e, rawDelivery)
 
-		_, err := e.SNS.Publish(t.Context(), &sns.PublishInput{TopicArn: &topic.ARN, Message: new("m"), MessageAttributes: tt.attributes})
+		_, err := e.SNS.Publish(t.Context(), &sns.PublishInput{TopicArn: &topic.ARN, Message: new("m"), MessageAttributes: r.attributes})
 
-		e.WantError(t, err, tt.want)
+		e.WantError(t, err, r.want)
 		e.WantNoMessage(t, queue)
 	})
 
-	s.Action("PublishBatch").Portable(tt.name+"InBatch", tt.batchEvidence, func(t *testing.T, e *Env) {
+	s.Action("PublishBatch").Portable(r.name+"InBatch", r.batchEvidence, func(t *testing.T, e *Env) {
 		topic, queue := topicWithQueue(t, e, rawDelivery)
 		entries := batchOf("valid", "invalid")
-		entries[1].MessageAttributes = tt.attributes
+		entries[1].MessageAttributes = r.attributes
 
 		_, err := e.SNS.PublishBatch(t.Context(), &sns.PublishBatchInput{TopicArn: &topic.ARN, PublishBatchRequestEntries: entries})
 
-		e.WantError(t, err, tt.want)
+		e.WantError(t, err, r.want)
 		e.WantNoMessage(t, queue)
 	})
 }

@@ -147,29 +147,29 @@ type invalidTopicAttribute struct {
 	reason string
 }
 
-func (row invalidTopicAttribute) testSet(t *testing.T, e *Env) {
-	topic := createTopicOfType(t, e, row.fifo, nil)
-	if row.previous != "" {
-		setTopicAttribute(t, e, topic, row.attribute, row.previous)
-		e.WantTopicAttributes(t, topic, Attributes{row.attribute: row.previous})
+func (a invalidTopicAttribute) testSet(t *testing.T, e *Env) {
+	topic := createTopicOfType(t, e, a.fifo, nil)
+	if a.previous != "" {
+		setTopicAttribute(t, e, topic, a.attribute, a.previous)
+		e.WantTopicAttributes(t, topic, Attributes{a.attribute: a.previous})
 	}
 	before := e.TopicAttributes(t, topic)
 
 	_, err := e.SNS.SetTopicAttributes(t.Context(), &sns.SetTopicAttributesInput{
 		TopicArn:       &topic.ARN,
-		AttributeName:  &row.attribute,
-		AttributeValue: &row.value,
+		AttributeName:  &a.attribute,
+		AttributeValue: &a.value,
 	})
-	e.WantError(t, err, invalidParameter(row.reason))
+	e.WantError(t, err, invalidParameter(a.reason))
 
 	WantEqual(t, "the topic's attributes", e.TopicAttributes(t, topic), before)
 }
 
-func (row invalidTopicAttribute) testCreate(t *testing.T, e *Env) {
+func (a invalidTopicAttribute) testCreate(t *testing.T, e *Env) {
 	topic := missingTopic(e)
 
-	_, err := e.SNS.CreateTopic(t.Context(), &sns.CreateTopicInput{Name: &topic.Name, Attributes: Attributes{row.attribute: row.value}})
-	e.WantError(t, err, invalidParameter("Attributes Reason: "+row.reason))
+	_, err := e.SNS.CreateTopic(t.Context(), &sns.CreateTopicInput{Name: &topic.Name, Attributes: Attributes{a.attribute: a.value}})
+	e.WantError(t, err, invalidParameter("Attributes Reason: "+a.reason))
 
 	wantNoTopic(t, e, topic)
 }

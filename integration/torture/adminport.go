@@ -22,13 +22,13 @@ const visitLimit = 30 * time.Second
 
 // checkAdminPort sends the admin port a health check under a foreign host name, and
 // a misdirected API call.
-func (s *environmentTrial) checkAdminPort(ctx context.Context, name string) {
+func (trial *environmentTrial) checkAdminPort(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, visitLimit)
 	defer cancel()
-	admin := s.server.AdminURL()
-	for _, wrong := range []string{checkHealthByName(ctx, admin), checkMisdirectedCall(ctx, admin, s.server.URL())} {
+	admin := trial.server.AdminURL()
+	for _, wrong := range []string{checkHealthByName(ctx, admin), checkMisdirectedCall(ctx, admin, trial.server.URL())} {
 		if wrong != "" {
-			s.violated("%s: %s", name, wrong)
+			trial.violated("%s: %s", name, wrong)
 		}
 	}
 }

@@ -112,57 +112,57 @@ func newBackupTrial(t *torture, ballast int) (*backupTrial, error) {
 }
 
 // start starts the server, with its admin port.
-func (c *backupTrial) start() (err error) {
-	if c.server, err = c.startServer(c.data, nil, "--admin=127.0.0.1:0"); err != nil {
+func (t *backupTrial) start() (err error) {
+	if t.server, err = t.startServer(t.data, nil, "--admin=127.0.0.1:0"); err != nil {
 		return err
 	}
-	if err := c.server.Await(); err != nil {
+	if err := t.server.Await(); err != nil {
 		return err
 	}
-	c.load.Client.Use(c.server.URL())
-	return c.checkNoTempFiles()
+	t.load.Client.Use(t.server.URL())
+	return t.checkNoTempFiles()
 }
 
 // checkNoTempFiles reports a violation if temporary backup files have survived a restart.
-func (c *backupTrial) checkNoTempFiles() error {
-	found, err := filepath.Glob(filepath.Join(c.data, "backup.tmp*"))
+func (t *backupTrial) checkNoTempFiles() error {
+	found, err := filepath.Glob(filepath.Join(t.data, "backup.tmp*"))
 	if len(found) > 0 {
-		c.violated("backup: files remain after a restart: %v", found)
+		t.violated("backup: files remain after a restart: %v", found)
 	}
 	return err
 }
 
 // once runs backup number n, may kill the server or the client during it, and checks the result.
-func (c *backupTrial) once(ctx context.Context, n int) error {
-	admin := c.server.Addresses().Admin
-	time.Sleep(time.Duration(c.random.Int64N(int64(400 * time.Millisecond)))) // let the clients make progress
+func (t *backupTrial) once(ctx context.Context, n int) error {
+	admin := t.server.Addresses().Admin
+	time.Sleep(time.Duration(t.random.Int64N(int64(400 * time.Millisecond)))) // let the clients make progress
 
-	file := filepath.Join(c.copies, fmt.Sprintf("%d.db", n))
+	file := filepath.Join(t.copies, fmt.Sprintf("%d.db", n))
 	var said bytes.Buffer
-	client := exec.CommandContext(ctx, c.torture.server, "backup", "create", "--server="+admin, file)
+	client := exec.CommandContext(ctx, t.torture.server, "backup", "create", "--server="+admin, file)
 	client.Env = harness.Environ()
 	client.Stdout = &said
 	client.Stderr = &said
 	client.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 
-	before := c.load.History.Now()
+	before := t.load.History.Now()
 	begun := time.Now()
 	if err := client.Start(); err != nil {
 		return err
 	}
 
-	victim := []string{"nobody", "nobody", "server", "client", "client with SIGTERM"}[c.random.IntN(5)]
-	if c.usual == 0 {
+	victim := []string{"nobody", "nobody", "server", "client", "client with SIGTERM"}[t.random.IntN(5)]
+	if t.usual == 0 {
 		victim = "nobody" // to see how long it takes
 	}
 	if victim != "nobody" {
-		time.Sleep(time.Duration(c.random.Int64N(int64(c.usual) * 5 / 4)))
+		time.Sleep(time.Duration(t.random.Int64N(int64(t.usual) * 5 / 4)))
 	}
 
 	var err error
 	switch victim {
 	case "server":
-		c.server.Kill()
+		t.server.Kill()
 	case "client":
 		err = client.Process.Kill()
 	case "client with SIGTERM":
@@ -173,49 +173,49 @@ func (c *backupTrial) once(ctx context.Context, n int) error {
 	}
 
 	failure := client.Wait()
-	after := c.load.History.Now()
-	stillAborting := strings.Contains(said.String(), "Another backup is in progress") && begun.Sub(c.abandoned) < abortTime
+	after := t.load.History.Now()
+	stillAborting := strings.Contains(said.String(), "Another backup is in progress") && begun.Sub(t.abandoned) < abortTime
 	if victim == "nobody" && stillAborting {
-		return c.once(ctx, n)
+		return t.once(ctx, n)
 	}
 
 	if victim == "nobody" {
-		c.usual = max(c.usual/2, time.Since(begun))
+		t.usual = max(t.usual/2, time.Since(begun))
 	} else {
-		c.abandoned = time.Now()
+		t.abandoned = time.Now()
 	}
 	if victim == "server" {
-		c.load.Pause()
-		c.load.WaitIdle()
+		t.load.Pause()
+		t.load.WaitIdle()
 	}
 
-	if err := c.scan(c.copies); err != nil { // finished or not
-		c.violated("backup: %v", err)
+	if err := t.scan(t.copies); err != nil { // finished or not
+		t.violated("backup: %v", err)
 	}
 
 	_, there := os.Stat(file)
 	switch {
 	case there == nil && (failure == nil || victim != "nobody"): // the client may be killed after it has installed the file
-		err = c.checkBackup(ctx, file, before, after)
+		err = t.checkBackup(ctx, file, before, after)
 	case !errors.Is(there, fs.ErrNotExist):
 		err = there
 	case failure == nil || victim == "nobody":
-		c.violated("backup: %d (killed: %s) made no copy: %v: %s", n, victim, failure, said.String())
+		t.violated("backup: %d (killed: %s) made no copy: %v: %s", n, victim, failure, said.String())
 	default:
-		c.ended[victim]++
+		t.ended[victim]++
 	}
 
-	return errors.Join(err, c.cleanUp(victim))
+	return errors.Join(err, t.cleanUp(victim))
 }
 
 // cleanUp checks for and removes the client's temporary files, and restarts the server if it was killed.
-func (c *backupTrial) cleanUp(victim string) error {
-	left, err := filepath.Glob(filepath.Join(c.copies, ".queues-backup-*"))
+func (t *backupTrial) cleanUp(victim string) error {
+	left, err := filepath.Glob(filepath.Join(t.copies, ".queues-backup-*"))
 	if err != nil {
 		return err
 	}
 	if len(left) > 0 && victim != "client" { // SIGKILL prevents cleanup
-		c.violated("backup: %s was ended, and the client left %v", victim, left)
+		t.violated("backup: %s was ended, and the client left %v", victim, left)
 	}
 
 	for _, file := range left {
@@ -223,85 +223,85 @@ func (c *backupTrial) cleanUp(victim string) error {
 	}
 
 	if victim == "server" {
-		return errors.Join(err, c.start())
+		return errors.Join(err, t.start())
 	}
 	return err
 }
 
 // checkBackup restores a completed backup and checks that it matches the store's state at some time between
 // before and after.
-func (c *backupTrial) checkBackup(ctx context.Context, file string, before, after time.Duration) error {
-	data := filepath.Join(c.dir, "restored")
+func (t *backupTrial) checkBackup(ctx context.Context, file string, before, after time.Duration) error {
+	data := filepath.Join(t.dir, "restored")
 	if err := os.RemoveAll(data); err != nil {
 		return err
 	}
 
 	for _, args := range [][]string{{"backup", "verify", file}, {"backup", "restore", file, "--data=" + data}, {"backup", "verify", data}} {
-		cmd := exec.CommandContext(ctx, c.torture.server, args...)
+		cmd := exec.CommandContext(ctx, t.torture.server, args...)
 		cmd.Env = harness.Environ()
 		if out, err := cmd.CombinedOutput(); err != nil {
-			c.violated("backup: queues %v: %v: %s", args, err, out)
+			t.violated("backup: queues %v: %v: %s", args, err, out)
 			return nil
 		}
 	}
 
-	found, err := c.contentsOf(ctx, data)
+	found, err := t.contentsOf(ctx, data)
 	if err != nil {
-		c.violated("backup: %s restored: %v", file, err)
+		t.violated("backup: %s restored: %v", file, err)
 		return nil
 	}
-	c.checkBallast(file, found)
+	t.checkBallast(file, found)
 
 	// The copy may include calls that are still in progress and not yet in the
 	// history.
-	c.load.Pause()
-	c.load.WaitIdle()
-	h := c.load.History.Until(before, after)
+	t.load.Pause()
+	t.load.WaitIdle()
+	h := t.load.History.Until(before, after)
 	h.AddState(history.State{At: after, Contents: found.Messages})
 	for _, v := range h.Check() {
-		c.violated("backup: %s: %v", file, v)
+		t.violated("backup: %s: %v", file, v)
 	}
-	if c.hasViolations() {
+	if t.hasViolations() {
 		return nil // the copy is the evidence
 	}
 
-	c.made++
+	t.made++
 	return os.Remove(file)
 }
 
 // checkBallast removes the ballast queue from found, and reports a violation if it is incomplete.
-func (c *backupTrial) checkBallast(where string, found contents.Found) {
-	if text := takeBallast(found, c.ballast); text != "" {
-		c.violated("backup: %s %s", where, text)
+func (t *backupTrial) checkBallast(where string, found contents.Found) {
+	if text := takeBallast(found, t.ballast); text != "" {
+		t.violated("backup: %s %s", where, text)
 	}
 }
 
 // checkOriginal stops the server and checks its data against the full history.
-func (c *backupTrial) checkOriginal(ctx context.Context) {
-	state, err := idleState(ctx, c.load)
+func (t *backupTrial) checkOriginal(ctx context.Context) {
+	state, err := idleState(ctx, t.load)
 	if err == nil {
-		err = c.server.Stop()
+		err = t.server.Stop()
 	}
 	if err == nil {
-		err = contents.Copy(c.data, filepath.Join(c.dir, "copy"))
+		err = contents.Copy(t.data, filepath.Join(t.dir, "copy"))
 	}
 
 	var found contents.Found
 	if err == nil {
-		found, err = c.contentsOf(ctx, filepath.Join(c.dir, "copy"))
+		found, err = t.contentsOf(ctx, filepath.Join(t.dir, "copy"))
 	}
 	if err != nil {
-		c.violated("backup: the original: %v", err)
+		t.violated("backup: the original: %v", err)
 		return
 	}
 
-	c.checkBallast("the original", found)
+	t.checkBallast("the original", found)
 	state.Contents = found.Messages
-	c.load.History.AddState(*state)
-	for _, v := range c.load.History.Check() {
-		c.violated("backup: the original: %v", v)
+	t.load.History.AddState(*state)
+	for _, v := range t.load.History.Check() {
+		t.violated("backup: the original: %v", v)
 	}
-	for _, text := range c.load.Failed() {
-		c.violated("backup: %s", text)
+	for _, text := range t.load.Failed() {
+		t.violated("backup: %s", text)
 	}
 }

@@ -115,25 +115,25 @@ func cutBackups(ctx context.Context, t *torture) error {
 }
 
 // recordBackups takes backups under load, and records the system calls of the server and the backup clients.
-func (c *backupPowerTrial) recordBackups(ctx context.Context) error {
-	if err := c.start(); err != nil {
+func (t *backupPowerTrial) recordBackups(ctx context.Context) error {
+	if err := t.start(); err != nil {
 		return err
 	}
-	defer func() { c.server.Kill() }()
+	defer func() { t.server.Kill() }()
 
-	if err := errors.Join(load.Create(ctx, c.load.Client), fillBallast(ctx, c.load.Client, c.ballast)); err != nil {
+	if err := errors.Join(load.Create(ctx, t.load.Client), fillBallast(ctx, t.load.Client, t.ballast)); err != nil {
 		return err
 	}
 
-	c.ready = c.length()
-	c.load.Mark = c.mark
+	t.ready = t.length()
+	t.load.Mark = t.mark
 	working, stop := context.WithCancel(ctx)
-	defer c.load.Wait()
+	defer t.load.Wait()
 	defer stop()
-	c.load.Start(working)
+	t.load.Start(working)
 
 	copies := 16
-	if c.Short {
+	if t.Short {
 		copies = 4
 	}
 	for n := range copies {
@@ -141,65 +141,65 @@ func (c *backupPowerTrial) recordBackups(ctx context.Context) error {
 			return ctx.Err()
 		}
 
-		c.load.Resume()
-		time.Sleep(time.Duration(c.random.Int64N(int64(200 * time.Millisecond))))
-		if err := c.recordBackup(ctx, n, n == copies/2); err != nil {
+		t.load.Resume()
+		time.Sleep(time.Duration(t.random.Int64N(int64(200 * time.Millisecond))))
+		if err := t.recordBackup(ctx, n, n == copies/2); err != nil {
 			return err
 		}
 	}
 
-	c.load.Pause()
-	c.load.WaitIdle()
+	t.load.Pause()
+	t.load.WaitIdle()
 	return nil
 }
 
 // recordBackup records one backup. If kill is true, it kills and restarts the server during the backup.
-func (c *backupPowerTrial) recordBackup(ctx context.Context, n int, kill bool) error {
-	one := recordedBackup{dir: filepath.Join(c.dir, "copy-"+strconv.Itoa(n)), log: filepath.Join(c.dir, fmt.Sprintf("copy-%d.log", n))}
+func (t *backupPowerTrial) recordBackup(ctx context.Context, n int, kill bool) error {
+	one := recordedBackup{dir: filepath.Join(t.dir, "copy-"+strconv.Itoa(n)), log: filepath.Join(t.dir, fmt.Sprintf("copy-%d.log", n))}
 	if err := os.Mkdir(one.dir, 0o700); err != nil {
 		return err
 	}
 
 	file := filepath.Join(one.dir, copyName)
-	admin := c.server.Addresses().Admin
-	client := exec.CommandContext(ctx, c.torture.server, "backup", "create", "--server="+admin, file)
+	admin := t.server.Addresses().Admin
+	client := exec.CommandContext(ctx, t.torture.server, "backup", "create", "--server="+admin, file)
 	var said bytes.Buffer
 	client.Stdout = &said
 	client.Stderr = &said
 	client.Env = append(harness.Environ(),
-		"LD_PRELOAD="+c.library, "TORTURE_DATA="+one.dir, "TORTURE_LOG="+one.log, "TORTURE_FAULTS="+filepath.Join(c.dir, "faults"))
+		"LD_PRELOAD="+t.library, "TORTURE_DATA="+one.dir, "TORTURE_LOG="+one.log, "TORTURE_FAULTS="+filepath.Join(t.dir, "faults"))
 
 	if n%4 == 1 { // as on a file system without links
-		if err := c.faults.Arm(powercut.Fault{Kind: powercut.Link, Error: syscall.EPERM, Times: powercut.Always}); err != nil {
+		if err := t.faults.Arm(powercut.Fault{Kind: powercut.Link, Error: syscall.EPERM, Times: powercut.Always}); err != nil {
 			return err
 		}
-		defer c.faults.Disarm()
+		defer t.faults.Disarm()
 	}
 
 	client.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	one.before = c.load.History.Now()
-	one.from = c.length()
+	one.before = t.load.History.Now()
+	one.from = t.length()
 	if err := client.Start(); err != nil {
 		return err
 	}
 
 	if kill {
 		for deadline := time.Now().Add(5 * time.Second); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-			if _, err := os.Stat(filepath.Join(c.data, temporaryCopy)); err == nil {
+			if _, err := os.Stat(filepath.Join(t.data, temporaryCopy)); err == nil {
 				break
 			}
 		}
-		c.server.Kill()
+		t.server.Kill()
 	}
 
 	failure := client.Wait()
-	one.after = c.load.History.Now()
-	one.to = c.length()
+	one.after = t.load.History.Now()
+	one.to = t.length()
 
 	if kill {
-		c.load.Pause()
-		c.load.WaitIdle()
-		if err := c.start(); err != nil {
+		t.load.Pause()
+		t.load.WaitIdle()
+		if err := t.start(); err != nil {
 			return err
 		}
 	}
@@ -210,18 +210,18 @@ func (c *backupPowerTrial) recordBackup(ctx context.Context, n int, kill bool) e
 	case failure == nil && err != nil:
 		return err
 	case failure != nil && !errors.Is(err, fs.ErrNotExist):
-		c.violated("%s: a backup failed but its file exists: %v: %s", c.name, failure, said.String())
+		t.violated("%s: a backup failed but its file exists: %v: %s", t.name, failure, said.String())
 	case failure != nil && !kill:
-		c.violated("%s: a backup failed: %v: %s", c.name, failure, said.String())
+		t.violated("%s: a backup failed: %v: %s", t.name, failure, said.String())
 	}
 
-	c.recorded = append(c.recorded, one)
+	t.recorded = append(t.recorded, one)
 	return nil
 }
 
 // choose returns the sorted indexes of the records after which to simulate power loss, and a summary for
 // the report. It favors records during and near the end of backups.
-func (c *backupPowerTrial) choose(random *rand.Rand, records []powercut.Record, cuts int) (at []int, kinds string) {
+func (t *backupPowerTrial) choose(random *rand.Rand, records []powercut.Record, cuts int) (at []int, kinds string) {
 	var during, late []int
 	temporary := make(map[uint64]bool)
 	for i := range records {
@@ -229,7 +229,7 @@ func (c *backupPowerTrial) choose(random *rand.Rand, records []powercut.Record, 
 		if r.Kind == powercut.Create {
 			temporary[r.File] = r.Path == temporaryCopy
 		}
-		if slices.ContainsFunc(c.recorded, func(one recordedBackup) bool { return one.from < r.End && r.End <= one.to }) {
+		if slices.ContainsFunc(t.recorded, func(one recordedBackup) bool { return one.from < r.End && r.End <= one.to }) {
 			during = append(during, i)
 		}
 		if r.Kind == powercut.Unlink && r.Path == temporaryCopy {
@@ -264,7 +264,7 @@ func (c *backupPowerTrial) choose(random *rand.Rand, records []powercut.Record, 
 
 // checkUnfinished checks that the server's temporary backup file in the image at dir is either complete or
 // rejected by restore. length is the size of the recording at the power loss.
-func (c *backupPowerTrial) checkUnfinished(ctx context.Context, length int64, dir string) error {
+func (t *backupPowerTrial) checkUnfinished(ctx context.Context, length int64, dir string) error {
 	file := filepath.Join(dir, temporaryCopy)
 	if _, err := os.Stat(file); err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
@@ -273,26 +273,26 @@ func (c *backupPowerTrial) checkUnfinished(ctx context.Context, length int64, di
 		return err
 	}
 
-	restored := filepath.Join(c.dir, "restored")
-	if c.isRejected(ctx, file, restored) {
-		c.images["rejected backups in the data directory"]++
+	restored := filepath.Join(t.dir, "restored")
+	if t.isRejected(ctx, file, restored) {
+		t.images["rejected backups in the data directory"]++
 		return nil
 	}
 
-	c.images["complete backups in the data directory"]++
+	t.images["complete backups in the data directory"]++
 	found, err := contents.Of(ctx, restored)
 	if err != nil {
 		return fmt.Errorf("%s was accepted as complete: %w", file, err)
 	}
-	if text := takeBallast(found, c.ballast); text != "" {
+	if text := takeBallast(found, t.ballast); text != "" {
 		return fmt.Errorf("%s was accepted as complete but %s", file, text)
 	}
 
 	// It may be an earlier copy: an unlink is not durable at once.
 	var all []history.Violation
-	for _, one := range c.recorded {
+	for _, one := range t.recorded {
 		if one.from <= length {
-			h := c.load.History.Until(one.before, one.after)
+			h := t.load.History.Until(one.before, one.after)
 			h.AddState(history.State{At: one.after, Contents: found.Messages})
 			if all = h.Check(); len(all) == 0 {
 				return nil
@@ -304,11 +304,11 @@ func (c *backupPowerTrial) checkUnfinished(ctx context.Context, length int64, di
 
 // isRejected reports whether "queues backup verify" or "queues backup restore" rejects file. It reports a
 // violation if they disagree.
-func (c *backupPowerTrial) isRejected(ctx context.Context, file, restored string) bool {
+func (t *backupPowerTrial) isRejected(ctx context.Context, file, restored string) bool {
 	_ = os.RemoveAll(restored) // what cannot be removed lets the restore fail, which shows
 	var failures []error
 	for _, args := range [][]string{{"backup", "verify", file}, {"backup", "restore", file, "--data=" + restored}} {
-		cmd := exec.CommandContext(ctx, c.torture.server, args...)
+		cmd := exec.CommandContext(ctx, t.torture.server, args...)
 		cmd.Env = harness.Environ()
 		if out, err := cmd.CombinedOutput(); err != nil {
 			failures = append(failures, fmt.Errorf("%v: %w: %s", args, err, out))
@@ -316,7 +316,7 @@ func (c *backupPowerTrial) isRejected(ctx context.Context, file, restored string
 	}
 
 	if len(failures) == 1 && ctx.Err() == nil {
-		c.violated("%s: only one of verify and restore rejects %s: %v", c.name, file, failures)
+		t.violated("%s: only one of verify and restore rejects %s: %v", t.name, file, failures)
 	}
 	return len(failures) > 0
 }

@@ -17,10 +17,10 @@ import (
 // cutClient simulates a kill and a power loss of the backup client after each
 // recorded call. A copy under its final name must be complete and durable, an
 // acknowledged copy must have that name, and an incomplete one must be rejected.
-func (c *backupPowerTrial) cutClient(ctx context.Context, random *rand.Rand, one *recordedBackup, records []powercut.Record) error {
+func (t *backupPowerTrial) cutClient(ctx context.Context, random *rand.Rand, one *recordedBackup, records []powercut.Record) error {
 	w := powercut.NewFileSystem()
 	look := 1 + len(records)/8
-	if c.Short {
+	if t.Short {
 		look = 1 + len(records)/3
 	}
 
@@ -36,16 +36,16 @@ func (c *backupPowerTrial) cutClient(ctx context.Context, random *rand.Rand, one
 		kill := &powercut.Survival{Mode: "all", Random: random}
 		for _, s := range []*powercut.Survival{kill, powercut.NewSurvival(random)} {
 			image := w.Image(s)
-			where := fmt.Sprintf("%s: the client, after record %d of %d, %v", c.name, i+1, len(records), s)
+			where := fmt.Sprintf("%s: the client, after record %d of %d, %v", t.name, i+1, len(records), s)
 			if text := checkBackupFile(image, one.data, answered); text != "" {
-				c.violated("%s: %s", where, text)
-				return image.Write(filepath.Join(c.dir, "evidence"))
+				t.violated("%s: %s", where, text)
+				return image.Write(filepath.Join(t.dir, "evidence"))
 			}
-			c.images["states of a client's directory"]++
+			t.images["states of a client's directory"]++
 			near := one.data != nil && len(records)-i < 10
 			name, taken := image[copyName]
-			if i%look == 0 || near && !c.Short || taken && len(name) == 0 {
-				if err := c.checkPartial(ctx, where, image, one.data); err != nil {
+			if i%look == 0 || near && !t.Short || taken && len(name) == 0 {
+				if err := t.checkPartial(ctx, where, image, one.data); err != nil {
 					return err
 				}
 			}
@@ -76,22 +76,22 @@ func checkBackupFile(image powercut.Image, made []byte, answered bool) string {
 // checkPartial checks the temporary files and the empty placeholder that a
 // client has left. They must be rejected even if complete, since nothing proves
 // that.
-func (c *backupPowerTrial) checkPartial(ctx context.Context, where string, image powercut.Image, made []byte) error {
+func (t *backupPowerTrial) checkPartial(ctx context.Context, where string, image powercut.Image, made []byte) error {
 	for name, b := range image {
 		if made != nil && bytes.Equal(b, made) && name == copyName {
 			continue
 		}
 
-		dir := filepath.Join(c.dir, "partial")
+		dir := filepath.Join(t.dir, "partial")
 		if err := errors.Join(os.RemoveAll(dir), powercut.Image{name: b}.Write(dir)); err != nil {
 			return err
 		}
 
-		if !c.isRejected(ctx, filepath.Join(dir, name), filepath.Join(c.dir, "restored")) {
-			c.violated("%s: %s is incomplete (%d bytes of %d) but was accepted as a backup", where, name, len(b), len(made))
+		if !t.isRejected(ctx, filepath.Join(dir, name), filepath.Join(t.dir, "restored")) {
+			t.violated("%s: %s is incomplete (%d bytes of %d) but was accepted as a backup", where, name, len(b), len(made))
 			return nil
 		}
-		c.images["rejected partial backups"]++
+		t.images["rejected partial backups"]++
 	}
 	return nil
 }

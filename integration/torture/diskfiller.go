@@ -44,7 +44,7 @@ func startDiskFiller(ctx context.Context, dir string, seed uint64) (*diskFiller,
 	return n, nil
 }
 
-func (n *diskFiller) run(ctx context.Context, random *rand.Rand) {
+func (f *diskFiller) run(ctx context.Context, random *rand.Rand) {
 	size := int64(0)
 	holds := false
 	here := false
@@ -56,8 +56,8 @@ func (n *diskFiller) run(ctx context.Context, random *rand.Rand) {
 			until = time.Now().Add(time.Duration(random.Int64N(int64(3 * time.Second))))
 		}
 
-		if wants := n.mode.Load(); wants == takesNothing || wants == takesIntermittently && !here {
-			if holds && n.file.Truncate(0) == nil {
+		if wants := f.mode.Load(); wants == takesNothing || wants == takesIntermittently && !here {
+			if holds && f.file.Truncate(0) == nil {
 				size = 0
 				holds = false
 			}
@@ -66,21 +66,21 @@ func (n *diskFiller) run(ctx context.Context, random *rand.Rand) {
 
 		if !holds {
 			holds = true
-			n.filled.Add(1)
+			f.filled.Add(1)
 		}
-		size += n.take(size)
+		size += f.take(size)
 	}
 }
 
 // take extends the file, whose current length is size, by as much free space as possible. It returns the
 // bytes added.
-func (n *diskFiller) take(size int64) int64 {
+func (f *diskFiller) take(size int64) int64 {
 	var s unix.Statfs_t
-	if unix.Fstatfs(int(n.file.Fd()), &s) != nil {
+	if unix.Fstatfs(int(f.file.Fd()), &s) != nil {
 		return 0
 	}
 	for free := int64(s.Bavail) * s.Bsize; free >= s.Bsize; free /= 2 {
-		if unix.Fallocate(int(n.file.Fd()), 0, size, free) == nil {
+		if unix.Fallocate(int(f.file.Fd()), 0, size, free) == nil {
 			return free
 		}
 	}
@@ -88,8 +88,8 @@ func (n *diskFiller) take(size int64) int64 {
 }
 
 // end stops filling the disk and closes the file without removing it.
-func (n *diskFiller) end() error {
-	n.stop()
-	n.group.Wait()
-	return n.file.Close()
+func (f *diskFiller) end() error {
+	f.stop()
+	f.group.Wait()
+	return f.file.Close()
 }

@@ -141,101 +141,101 @@ func diskFaults(ctx context.Context, t *torture) error {
 }
 
 // launch starts the server under the recorder without waiting for it.
-func (b *diskFaultTrial) launch() (err error) {
-	b.server, err = b.startServer(b.data, []string{
-		"LD_PRELOAD=" + b.library, "TORTURE_DATA=" + b.data, "TORTURE_FAULTS=" + b.faultFile, "TORTURE_READS=1",
+func (t *diskFaultTrial) launch() (err error) {
+	t.server, err = t.startServer(t.data, []string{
+		"LD_PRELOAD=" + t.library, "TORTURE_DATA=" + t.data, "TORTURE_FAULTS=" + t.faultFile, "TORTURE_READS=1",
 	})
 	return err
 }
 
 // start starts the server, waits until it is ready and points the clients at it.
-func (b *diskFaultTrial) start() error {
-	if err := b.launch(); err != nil {
+func (t *diskFaultTrial) start() error {
+	if err := t.launch(); err != nil {
 		return err
 	}
-	if err := b.server.Await(); err != nil {
+	if err := t.server.Await(); err != nil {
 		return err
 	}
-	b.load.Client.Use(b.server.URL())
+	t.load.Client.Use(t.server.URL())
 	return nil
 }
 
 // runScenario injects a scenario's fault, then checks the server's reaction and its data.
-func (b *diskFaultTrial) runScenario(ctx context.Context, s scenario) error {
+func (t *diskFaultTrial) runScenario(ctx context.Context, s scenario) error {
 	if s.starting {
-		if err := b.restartWithFault(s); err != nil {
+		if err := t.restartWithFault(s); err != nil {
 			return err
 		}
 	} else {
-		b.load.Resume()
-		b.await(300*time.Millisecond, func() bool { return false })
+		t.load.Resume()
+		t.await(300*time.Millisecond, func() bool { return false })
 
-		s.fault.Skip = uint32(b.random.IntN(10))
+		s.fault.Skip = uint32(t.random.IntN(10))
 		if s.fault.Kind == powercut.SyncBegin {
-			s.fault.Skip = uint32(b.random.IntN(2)) // the database file is rarely synced
+			s.fault.Skip = uint32(t.random.IntN(2)) // the database file is rarely synced
 		}
-		if err := b.faults.Arm(s.fault); err != nil {
+		if err := t.faults.Arm(s.fault); err != nil {
 			return err
 		}
 
 		// Checkpoints come after a thousand pages.
-		b.await(20*time.Second, func() bool { return b.faults.Fired() > 0 })
-		b.await(400*time.Millisecond, func() bool { return false })
+		t.await(20*time.Second, func() bool { return t.faults.Fired() > 0 })
+		t.await(400*time.Millisecond, func() bool { return false })
 	}
 
-	fired := b.faults.Fired()
-	b.fired[s.name] += fired
-	b.faults.Disarm()
+	fired := t.faults.Fired()
+	t.fired[s.name] += fired
+	t.faults.Disarm()
 
-	ended := b.hasExited(s.mustExit)
+	ended := t.hasExited(s.mustExit)
 	switch {
 	case fired == 0 && !s.starting:
-		b.violated("faults: %s: the point was not reached", s.name)
+		t.violated("faults: %s: the point was not reached", s.name)
 	case ended && !s.mustExit && !s.mayExit:
-		b.violated("faults: %s: the server exited: %v\n%s", s.name, b.server.Err(), b.server.Log())
+		t.violated("faults: %s: the server exited: %v\n%s", s.name, t.server.Err(), t.server.Log())
 	case !ended && s.mustExit && fired > 0:
-		b.violated("faults: %s: the server kept running", s.name)
+		t.violated("faults: %s: the server kept running", s.name)
 	case ended:
-		b.checkExit(s)
-		b.results["stopped"]++
+		t.checkExit(s)
+		t.results["stopped"]++
 	default:
-		b.checkRecovery(s)
+		t.checkRecovery(s)
 	}
 
-	return b.check(ctx, s.name)
+	return t.check(ctx, s.name)
 }
 
 // restartWithFault restarts the server with the fault armed. If the server starts anyway, the load runs
 // briefly.
-func (b *diskFaultTrial) restartWithFault(s scenario) error {
-	if b.random.IntN(2) == 0 {
-		b.server.Kill() // with a WAL to recover
-	} else if err := b.server.Stop(); err != nil {
+func (t *diskFaultTrial) restartWithFault(s scenario) error {
+	if t.random.IntN(2) == 0 {
+		t.server.Kill() // with a WAL to recover
+	} else if err := t.server.Stop(); err != nil {
 		return err
 	}
 
-	if err := b.faults.Arm(s.fault); err != nil {
+	if err := t.faults.Arm(s.fault); err != nil {
 		return err
 	}
-	if err := b.launch(); err != nil {
+	if err := t.launch(); err != nil {
 		return err
 	}
 
 	// An exit is no error here. Its message is checked.
-	if b.server.Await() == nil {
-		b.load.Client.Use(b.server.URL())
-		b.load.Resume()
-		b.await(300*time.Millisecond, func() bool { return false })
+	if t.server.Await() == nil {
+		t.load.Client.Use(t.server.URL())
+		t.load.Resume()
+		t.await(300*time.Millisecond, func() bool { return false })
 	}
 	return nil
 }
 
 // await waits until the condition holds, the server has ended, or the time is
 // over.
-func (b *diskFaultTrial) await(timeout time.Duration, condition func() bool) {
+func (t *diskFaultTrial) await(timeout time.Duration, condition func() bool) {
 	for end := time.Now().Add(timeout); time.Now().Before(end) && !condition(); {
 		select {
-		case <-b.server.Done():
+		case <-t.server.Done():
 			return
 		case <-time.After(5 * time.Millisecond):
 		}
@@ -244,12 +244,12 @@ func (b *diskFaultTrial) await(timeout time.Duration, condition func() bool) {
 
 // hasExited reports whether the server has exited. If should is true, it waits up to five seconds for the
 // exit.
-func (b *diskFaultTrial) hasExited(should bool) bool {
+func (t *diskFaultTrial) hasExited(should bool) bool {
 	if should {
-		b.await(5*time.Second, func() bool { return false })
+		t.await(5*time.Second, func() bool { return false })
 	}
 	select {
-	case <-b.server.Done():
+	case <-t.server.Done():
 		return true
 	default:
 		return false
@@ -257,85 +257,85 @@ func (b *diskFaultTrial) hasExited(should bool) bool {
 }
 
 // checkExit checks that the server exited with status 1 and an error message.
-func (b *diskFaultTrial) checkExit(s scenario) {
-	text := b.server.Log()
-	if code := b.server.State().ExitCode(); code != 1 {
-		b.violated("faults: %s: the server exited with %v, want status 1\n%s", s.name, b.server.State(), text)
+func (t *diskFaultTrial) checkExit(s scenario) {
+	text := t.server.Log()
+	if code := t.server.State().ExitCode(); code != 1 {
+		t.violated("faults: %s: the server exited with %v, want status 1\n%s", s.name, t.server.State(), text)
 	}
 	if !strings.Contains(text, "queues: ") {
-		b.violated("faults: %s: the server exited without an error message: %q", s.name, text)
+		t.violated("faults: %s: the server exited without an error message: %q", s.name, text)
 	}
 }
 
 // checkRecovery checks that the server accepts writes again after a fault.
-func (b *diskFaultTrial) checkRecovery(s scenario) {
-	before := b.changes.Load()
-	b.await(20*time.Second, func() bool { return b.changes.Load() >= before+20 })
-	if s.mayExit && b.hasExited(false) { // it was still shutting down at the first look
-		b.checkExit(s)
-		b.results["stopped"]++
+func (t *diskFaultTrial) checkRecovery(s scenario) {
+	before := t.changes.Load()
+	t.await(20*time.Second, func() bool { return t.changes.Load() >= before+20 })
+	if s.mayExit && t.hasExited(false) { // it was still shutting down at the first look
+		t.checkExit(s)
+		t.results["stopped"]++
 		return
 	}
 
-	b.results["kept running"]++
-	if got := b.changes.Load() - before; got < 20 {
-		b.violated("faults: %s: the server accepted %d changes in the 20s after the fault was removed\n%s", s.name, got, b.server.Log())
+	t.results["kept running"]++
+	if got := t.changes.Load() - before; got < 20 {
+		t.violated("faults: %s: the server accepted %d changes in the 20s after the fault was removed\n%s", s.name, got, t.server.Log())
 	}
 }
 
 // check restarts the server without faults and checks its data against the history.
-func (b *diskFaultTrial) check(ctx context.Context, name string) error {
-	b.load.Pause()
+func (t *diskFaultTrial) check(ctx context.Context, name string) error {
+	t.load.Pause()
 	select {
-	case <-b.server.Done():
+	case <-t.server.Done():
 	default:
-		b.load.WaitIdle()
-		if b.random.IntN(2) == 0 {
-			b.server.Kill()
-		} else if err := b.server.Stop(); err != nil {
-			b.violated("faults: %s: %v", name, err)
+		t.load.WaitIdle()
+		if t.random.IntN(2) == 0 {
+			t.server.Kill()
+		} else if err := t.server.Stop(); err != nil {
+			t.violated("faults: %s: %v", name, err)
 		}
 	}
-	b.load.WaitIdle()
+	t.load.WaitIdle()
 
-	if err := b.scan(b.data); err != nil { // before a start takes the WAL away
-		b.violated("faults: %s: %v", name, err)
+	if err := t.scan(t.data); err != nil { // before a start takes the WAL away
+		t.violated("faults: %s: %v", name, err)
 	}
 
-	if err := b.start(); err != nil {
-		b.violated("faults: %s: afterwards: %v", name, err)
+	if err := t.start(); err != nil {
+		t.violated("faults: %s: afterwards: %v", name, err)
 		return err
 	}
-	state, err := idleState(ctx, b.load)
+	state, err := idleState(ctx, t.load)
 	if err != nil {
 		return err
 	}
 
-	b.server.Kill()
-	if err := b.examine(ctx, b.load.History, state, b.data, filepath.Join(b.dir, "copy")); err != nil {
-		b.violated("faults: %s: %v", name, err)
+	t.server.Kill()
+	if err := t.examine(ctx, t.load.History, state, t.data, filepath.Join(t.dir, "copy")); err != nil {
+		t.violated("faults: %s: %v", name, err)
 		return err
 	}
-	for _, found := range b.load.History.Check() {
-		b.violated("faults: %s: %v", name, found)
+	for _, found := range t.load.History.Check() {
+		t.violated("faults: %s: %v", name, found)
 	}
-	for _, text := range b.load.Failed() {
-		b.violated("faults: %s", text)
-	}
-
-	b.results["told"]++
-	if b.results["told"]%10 == 0 {
-		b.progress("faults: %d scenarios, %d calls, %d events, %d violations", b.results["told"], b.load.Client.Calls(), b.load.History.Len(), len(b.violations)-b.before)
+	for _, text := range t.load.Failed() {
+		t.violated("faults: %s", text)
 	}
 
-	return b.start()
+	t.results["told"]++
+	if t.results["told"]%10 == 0 {
+		t.progress("faults: %d scenarios, %d calls, %d events, %d violations", t.results["told"], t.load.Client.Calls(), t.load.History.Len(), len(t.violations)-t.before)
+	}
+
+	return t.start()
 }
 
 // summary prints the part's statistics.
-func (b *diskFaultTrial) summary(n int) {
+func (t *diskFaultTrial) summary(n int) {
 	failed := 0
 	var idle []string
-	for name, fired := range b.fired {
+	for name, fired := range t.fired {
 		failed += fired
 		if fired == 0 {
 			idle = append(idle, name)
@@ -343,9 +343,9 @@ func (b *diskFaultTrial) summary(n int) {
 	}
 	slices.Sort(idle)
 
-	b.reportf("faults: %d scenarios, %d failed system calls; the server kept running in %d scenarios and exited with an error in %d", n, failed, b.results["kept running"], b.results["stopped"])
-	b.reportf("faults: %d calls; %s", b.load.Client.Calls(), b.load.History.Tally())
+	t.reportf("faults: %d scenarios, %d failed system calls; the server kept running in %d scenarios and exited with an error in %d", n, failed, t.results["kept running"], t.results["stopped"])
+	t.reportf("faults: %d calls; %s", t.load.Client.Calls(), t.load.History.Tally())
 	if len(idle) > 0 {
-		b.reportf("faults: these points are not reached during startup: %s", strings.Join(idle, ", "))
+		t.reportf("faults: these points are not reached during startup: %s", strings.Join(idle, ", "))
 	}
 }

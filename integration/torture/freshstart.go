@@ -17,7 +17,7 @@ import (
 
 // freshStarts fails each system call in turn while a server initializes a new data directory. The server
 // may exit with an error or continue, but must start on that directory once the fault is removed.
-func (b *diskFaultTrial) freshStarts(ctx context.Context) error {
+func (t *diskFaultTrial) freshStarts(ctx context.Context) error {
 	kinds := map[string]powercut.Kind{
 		"create":   powercut.Create,
 		"open":     powercut.Open,
@@ -33,8 +33,8 @@ func (b *diskFaultTrial) freshStarts(ctx context.Context) error {
 	starts := 0
 	for name, kind := range kinds {
 		step := uint32(1)
-		if b.Short {
-			step = 1 + uint32(b.random.IntN(12))
+		if t.Short {
+			step = 1 + uint32(t.random.IntN(12))
 		}
 
 		for n := uint32(0); n < most; n += step {
@@ -42,11 +42,11 @@ func (b *diskFaultTrial) freshStarts(ctx context.Context) error {
 				return ctx.Err()
 			}
 
-			err := []syscall.Errno{syscall.EIO, syscall.ENOSPC, syscall.EROFS}[b.random.IntN(3)]
+			err := []syscall.Errno{syscall.EIO, syscall.ENOSPC, syscall.EROFS}[t.random.IntN(3)]
 			fault := powercut.Fault{Kind: kind, Error: err, Skip: n, Times: 1}
-			ended, reached, startErr := b.freshStart(ctx, fault)
+			ended, reached, startErr := t.freshStart(ctx, fault)
 			if startErr != nil {
-				b.violated("faults: new directory, %s %d fails with %s: %v", name, n+1, errorName(err), startErr)
+				t.violated("faults: new directory, %s %d fails with %s: %v", name, n+1, errorName(err), startErr)
 			}
 			if !reached {
 				break
@@ -59,14 +59,14 @@ func (b *diskFaultTrial) freshStarts(ctx context.Context) error {
 		}
 	}
 
-	b.reportf("faults: %d starts in a new directory, each with a failed system call: %d exited with an error and %d kept running; all restarted successfully", starts, ends, starts-ends)
+	t.reportf("faults: %d starts in a new directory, each with a failed system call: %d exited with an error and %d kept running; all restarted successfully", starts, ends, starts-ends)
 	return nil
 }
 
 // freshStart starts a server on an empty directory with the fault, and then again without it. It reports
 // whether the first server exited and whether the fault triggered.
-func (b *diskFaultTrial) freshStart(ctx context.Context, fault powercut.Fault) (ended, reached bool, err error) {
-	data := filepath.Join(b.dir, "fresh")
+func (t *diskFaultTrial) freshStart(ctx context.Context, fault powercut.Fault) (ended, reached bool, err error) {
+	data := filepath.Join(t.dir, "fresh")
 	if err := os.RemoveAll(data); err != nil {
 		return false, false, err
 	}
@@ -74,11 +74,11 @@ func (b *diskFaultTrial) freshStart(ctx context.Context, fault powercut.Fault) (
 		return false, false, err
 	}
 
-	if err := b.faults.Arm(fault); err != nil {
+	if err := t.faults.Arm(fault); err != nil {
 		return false, false, err
 	}
 	start := func() (*server, error) {
-		return startServer(b.torture.server, data, []string{"LD_PRELOAD=" + b.library, "TORTURE_DATA=" + data, "TORTURE_FAULTS=" + b.faultFile})
+		return startServer(t.torture.server, data, []string{"LD_PRELOAD=" + t.library, "TORTURE_DATA=" + data, "TORTURE_FAULTS=" + t.faultFile})
 	}
 
 	first, err := start()
@@ -86,8 +86,8 @@ func (b *diskFaultTrial) freshStart(ctx context.Context, fault powercut.Fault) (
 		return false, false, err
 	}
 	failure := first.Await()
-	reached = b.faults.Fired() > 0
-	b.faults.Disarm()
+	reached = t.faults.Fired() > 0
+	t.faults.Disarm()
 	first.Kill()
 	if failure != nil && !strings.Contains(first.Log(), "queues: ") {
 		return true, reached, fmt.Errorf("it exited without an error message: %w", failure)

@@ -52,36 +52,36 @@ func startHealthMonitor(ctx context.Context, admin string, file *os.File) *healt
 }
 
 // poll polls a health endpoint, and appends the time of each check to good or bad.
-func (w *healthMonitor) poll(ctx context.Context, url string, good, bad *[]time.Duration) {
+func (m *healthMonitor) poll(ctx context.Context, url string, good, bad *[]time.Duration) {
 	// Each on a connection of its own, as orchestrators do.
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	for pause(ctx, healthInterval) == nil {
 		// The check shares this process with the load's clients, which can delay it by seconds on a busy machine.
-		client.Timeout = healthTimeout + w.slack()
+		client.Timeout = healthTimeout + m.slack()
 		status, body, err := httpGet(ctx, client, url, "")
 		switch {
 		case ctx.Err() != nil:
 			return
 		case err == nil && status == http.StatusOK:
-			w.note(good)
+			m.note(good)
 		default:
-			w.note(bad)
-			w.complaint.Store(fmt.Sprintf("%s %v", strings.TrimSpace(body), err))
+			m.note(bad)
+			m.complaint.Store(fmt.Sprintf("%s %v", strings.TrimSpace(body), err))
 		}
 	}
 }
 
-func (w *healthMonitor) now() time.Duration { return time.Since(w.begin) }
+func (m *healthMonitor) now() time.Duration { return time.Since(m.begin) }
 
 // measureDelay periodically uses some CPU and syncs a page, and records the worst delay as a measure of the
 // machine's load.
-func (w *healthMonitor) measureDelay(ctx context.Context, file *os.File) {
+func (m *healthMonitor) measureDelay(ctx context.Context, file *os.File) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 
 	page := make([]byte, 4096)
 	for pause(ctx, workEvery) == nil {
-		begun := w.now()
+		begun := m.now()
 		worked := processorTime()
 		for processorTime() < worked+workTime {
 		}
@@ -91,9 +91,9 @@ func (w *healthMonitor) measureDelay(ctx context.Context, file *os.File) {
 			panic(err) // nobody breaks this disk
 		}
 
-		w.mu.Lock()
-		w.timeline.late = max(w.timeline.late, w.now()-begun-workTime)
-		w.mu.Unlock()
+		m.mu.Lock()
+		m.timeline.late = max(m.timeline.late, m.now()-begun-workTime)
+		m.mu.Unlock()
 	}
 }
 
@@ -107,25 +107,25 @@ func processorTime() time.Duration {
 }
 
 // note appends the current time to a list in the timeline.
-func (w *healthMonitor) note(to *[]time.Duration) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	*to = append(*to, w.now())
+func (m *healthMonitor) note(to *[]time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	*to = append(*to, m.now())
 }
 
 // count increments a counter in the timeline.
-func (w *healthMonitor) count(to *int) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (m *healthMonitor) count(to *int) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	*to++
 }
 
 // await reports whether the timeline meets the condition within the time limit.
-func (w *healthMonitor) await(ctx context.Context, timeout time.Duration, condition func(*timeline) bool) bool {
-	for end := w.now() + timeout; w.now() < end && pause(ctx, 10*time.Millisecond) == nil; {
-		w.mu.Lock()
-		is := condition(&w.timeline)
-		w.mu.Unlock()
+func (m *healthMonitor) await(ctx context.Context, timeout time.Duration, condition func(*timeline) bool) bool {
+	for end := m.now() + timeout; m.now() < end && pause(ctx, 10*time.Millisecond) == nil; {
+		m.mu.Lock()
+		is := condition(&m.timeline)
+		m.mu.Unlock()
 		if is {
 			return true
 		}
@@ -135,43 +135,43 @@ func (w *healthMonitor) await(ctx context.Context, timeout time.Duration, condit
 
 // awaitRecovery waits for a successful send and a successful readiness check. If either does not come in
 // time, the error says what happened instead, so that a stuck server can be told from a busy machine.
-func (w *healthMonitor) awaitRecovery(ctx context.Context) error {
-	begun := w.now()
-	count := func(moments []time.Duration) int { return len(within(moments, begun, w.now())) }
-	timeout := recoveryDeadline + w.slack()
-	if w.await(ctx, timeout, func(r *timeline) bool { return count(r.sent) > 0 && count(r.ready) > 0 }) {
+func (m *healthMonitor) awaitRecovery(ctx context.Context) error {
+	begun := m.now()
+	count := func(moments []time.Duration) int { return len(within(moments, begun, m.now())) }
+	timeout := recoveryDeadline + m.slack()
+	if m.await(ctx, timeout, func(r *timeline) bool { return count(r.sent) > 0 && count(r.ready) > 0 }) {
 		return nil
 	}
 
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	r := &w.timeline
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	r := &m.timeline
 	return fmt.Errorf("no recovery within %v: %d sends, %d readiness checks and %d liveness checks succeeded; the machine delayed other work by up to %v; last error: %v",
-		timeout.Round(time.Millisecond), count(r.sent), count(r.ready), count(r.live), r.late.Round(time.Millisecond), w.complaint.Load())
+		timeout.Round(time.Millisecond), count(r.sent), count(r.ready), count(r.live), r.late.Round(time.Millisecond), m.complaint.Load())
 }
 
 // slack is how much longer things may take because the machine is busy.
-func (w *healthMonitor) slack() time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.timeline.slack()
+func (m *healthMonitor) slack() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.timeline.slack()
 }
 
 // end stops the checks and returns the record.
-func (w *healthMonitor) end() timeline {
-	w.stop()
-	w.group.Wait()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.timeline.until = w.now()
-	return w.timeline
+func (m *healthMonitor) end() timeline {
+	m.stop()
+	m.group.Wait()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.timeline.until = m.now()
+	return m.timeline
 }
 
 // changed returns how many purges and deletions of queues were answered so far.
-func (w *healthMonitor) changed() int {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.timeline.changed
+func (m *healthMonitor) changed() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.timeline.changed
 }
 
 // httpGet makes a GET, with the given Host header unless that is empty.

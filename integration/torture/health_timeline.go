@@ -48,40 +48,40 @@ type timeline struct {
 }
 
 // slack is how much longer things may take because the machine is busy.
-func (r *timeline) slack() time.Duration { return steps * r.late }
+func (t *timeline) slack() time.Duration { return steps * t.late }
 
 // violations returns the periods in which health checks disagreed with the clients' results, or in which
 // receives and deletes were wrongly rejected.
-func (r *timeline) violations() []string {
+func (t *timeline) violations() []string {
 	var wrong []string
-	shown := detectionDeadline + r.slack()
-	back := recoveryDeadline + r.slack()
+	shown := detectionDeadline + t.slack()
+	back := recoveryDeadline + t.slack()
 
-	for _, outage := range gaps(r.sent, r.from, r.until, shown) {
+	for _, outage := range gaps(t.sent, t.from, t.until, shown) {
 		due := outage.from + shown
-		if len(within(r.unready, outage.from, due)) == 0 || len(within(r.ready, due, outage.until-ending)) > 0 {
+		if len(within(t.unready, outage.from, due)) == 0 || len(within(t.ready, due, outage.until-ending)) > 0 {
 			wrong = append(wrong, fmt.Sprintf("no send was acknowledged in %v, and readiness did not show it after %v", outage, shown.Round(time.Millisecond)))
 		}
 	}
 
 	// On a full disk, each delete makes room for a few sends. Readiness may say no as
 	// long as the store rejects others.
-	truthful := slices.Concat(r.ready, r.refused)
+	truthful := slices.Concat(t.ready, t.refused)
 	slices.Sort(truthful)
-	for _, served := range stretches(r.sent, steady) {
+	for _, served := range stretches(t.sent, steady) {
 		for _, gap := range gaps(truthful, served.from, served.until, back) {
 			wrong = append(wrong, fmt.Sprintf("sends were acknowledged, but the readiness check did not pass in %v", gap))
 		}
 	}
 
-	if !r.stalled {
-		for _, denied := range r.denials() {
+	if !t.stalled {
+		for _, denied := range t.denials() {
 			wrong = append(wrong, fmt.Sprintf("every receive, delete and purge was rejected in %v", denied))
 		}
 	}
 
-	if !r.suspended {
-		for _, gap := range gaps(r.live, r.from, r.until, shown) {
+	if !t.suspended {
+		for _, gap := range gaps(t.live, t.from, t.until, shown) {
 			wrong = append(wrong, fmt.Sprintf("the liveness check did not pass in %v", gap))
 		}
 	}
@@ -91,10 +91,10 @@ func (r *timeline) violations() []string {
 
 // denials returns the long periods in which all receives, deletes and purges were rejected. They must work
 // even on a full disk.
-func (r *timeline) denials() []span {
+func (t *timeline) denials() []span {
 	var all []span
-	for _, free := range gaps(r.removed, r.from, r.until, steady) {
-		if in := within(r.denied, free.from, free.until); len(in) > 0 && in[len(in)-1]-in[0] > steady {
+	for _, free := range gaps(t.removed, t.from, t.until, steady) {
+		if in := within(t.denied, free.from, free.until); len(in) > 0 && in[len(in)-1]-in[0] > steady {
 			all = append(all, span{in[0], in[len(in)-1]})
 		}
 	}
@@ -102,9 +102,9 @@ func (r *timeline) denials() []span {
 }
 
 // maxDetectionDelay returns the longest delay between the start of an outage and a failed readiness check.
-func (r *timeline) maxDetectionDelay() (limit time.Duration) {
-	for _, outage := range gaps(r.sent, r.from, r.until, detectionDeadline) {
-		if seen := within(r.unready, outage.from, outage.until); len(seen) > 0 {
+func (t *timeline) maxDetectionDelay() (limit time.Duration) {
+	for _, outage := range gaps(t.sent, t.from, t.until, detectionDeadline) {
+		if seen := within(t.unready, outage.from, outage.until); len(seen) > 0 {
 			limit = max(limit, seen[0]-outage.from)
 		}
 	}

@@ -98,8 +98,8 @@ func startDiskProbe(ctx context.Context, dir string) (*diskProbe, error) {
 }
 
 // end stops the measurement and returns the sync latencies.
-func (y *diskProbe) end() (latencies, error) {
-	y.stop()
-	y.group.Wait()
-	return y.syncs, y.err
+func (p *diskProbe) end() (latencies, error) {
+	p.stop()
+	p.group.Wait()
+	return p.syncs, p.err
 }

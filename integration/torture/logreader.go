@@ -54,14 +54,14 @@ func (l *logReader) read(line string) {
 }
 
 // floodLog makes enough calls for their log lines to fill all buffers.
-func (s *environmentTrial) floodLog(ctx context.Context) {
+func (trial *environmentTrial) floodLog(ctx context.Context) {
 	const (
 		connections = 4
 		calls       = 3000
 	)
 	text := strings.Repeat(request("GetQueueUrl", `{"QueueName":"plain"}`), calls)
 	for range connections {
-		c, err := s.server.dial(ctx)
+		c, err := trial.server.dial(ctx)
 		if err != nil {
 			return // the witness sees that nobody is served
 		}

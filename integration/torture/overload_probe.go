@@ -47,35 +47,35 @@ func newProbeClient(ctx context.Context, url string) (*probeClient, error) {
 }
 
 // work starts running rounds in the background until end is called.
-func (h *probeClient) work(ctx context.Context) {
-	ctx, h.stop = context.WithCancel(ctx)
-	h.calls = 0
-	h.again = 0
-	h.took = nil
-	h.group.Go(func() {
-		for i := 1; h.err == nil && pause(ctx, probeInterval) == nil; i++ {
-			h.err = h.round(context.WithoutCancel(ctx), i)
+func (c *probeClient) work(ctx context.Context) {
+	ctx, c.stop = context.WithCancel(ctx)
+	c.calls = 0
+	c.again = 0
+	c.took = nil
+	c.group.Go(func() {
+		for i := 1; c.err == nil && pause(ctx, probeInterval) == nil; i++ {
+			c.err = c.round(context.WithoutCancel(ctx), i)
 		}
 	})
 }
 
 // end stops the client and returns its first error.
-func (h *probeClient) end() error {
-	h.stop()
-	h.group.Wait()
-	h.client.Use("")
-	return h.err
+func (c *probeClient) end() error {
+	c.stop()
+	c.group.Wait()
+	c.client.Use("")
+	return c.err
 }
 
 // round sends, receives and deletes one message.
-func (h *probeClient) round(ctx context.Context, i int) error {
-	url := wire.QueueURL(h.queue)
+func (c *probeClient) round(ctx context.Context, i int) error {
+	url := wire.QueueURL(c.queue)
 	body := fmt.Sprintf("message %d", i)
-	if _, err := h.call(ctx, "SendMessage", wire.Args{"QueueUrl": url, "MessageBody": body}); err != nil {
+	if _, err := c.call(ctx, "SendMessage", wire.Args{"QueueUrl": url, "MessageBody": body}); err != nil {
 		return err
 	}
 
-	a, err := h.call(ctx, "ReceiveMessage", wire.Args{"QueueUrl": url, "WaitTimeSeconds": 5})
+	a, err := c.call(ctx, "ReceiveMessage", wire.Args{"QueueUrl": url, "WaitTimeSeconds": 5})
 	if err != nil {
 		return err
 	}
@@ -83,26 +83,26 @@ func (h *probeClient) round(ctx context.Context, i int) error {
 		return fmt.Errorf("it received %+v, not its message %d", a.Messages, i)
 	}
 
-	_, err = h.call(ctx, "DeleteMessage", wire.Args{"QueueUrl": url, "ReceiptHandle": a.Messages[0].ReceiptHandle})
+	_, err = c.call(ctx, "DeleteMessage", wire.Args{"QueueUrl": url, "ReceiptHandle": a.Messages[0].ReceiptHandle})
 	return err
 }
 
 // call makes a call and retries it when asked to. A closed connection is a failure.
-func (h *probeClient) call(ctx context.Context, action string, in wire.Args) (wire.Response, error) {
+func (c *probeClient) call(ctx context.Context, action string, in wire.Args) (wire.Response, error) {
 	begun := time.Now()
 	rest := initialBackoff
 	for try := 1; ; try++ {
-		a := h.client.Call(ctx, action, in)
+		a := c.client.Call(ctx, action, in)
 		if a.Outcome == history.Done {
-			h.calls++
-			h.took = append(h.took, time.Since(begun))
+			c.calls++
+			c.took = append(c.took, time.Since(begun))
 			return a, nil
 		}
 		if !retryable(&a) || try == probeAttempts {
 			return a, fmt.Errorf("its %s failed after %d tries: status %d %s %s", action, try, a.Status, a.Code, a.Message)
 		}
 
-		h.again++
+		c.again++
 		if err := pause(ctx, rest); err != nil {
 			return a, err
 		}
@@ -121,6 +121,6 @@ func retryable(a *wire.Response) bool {
 func throttled(a *wire.Response) bool { return a.Status == 403 && a.Code == "RequestThrottled" }
 
 // String summarizes the client's results.
-func (h *probeClient) String() string {
-	return fmt.Sprintf("a well-behaved client made %d calls meanwhile (%d retried), %v", h.calls, h.again, h.took)
+func (c *probeClient) String() string {
+	return fmt.Sprintf("a well-behaved client made %d calls meanwhile (%d retried), %v", c.calls, c.again, c.took)
 }

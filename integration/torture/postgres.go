@@ -158,87 +158,87 @@ func overPostgres(ctx context.Context, t *torture) (err error) {
 }
 
 // runFaults injects all planned faults, and stops at the first failed check.
-func (w *clusterTrial) runFaults(ctx context.Context, stopCompetitors func()) error {
-	if err := w.awaitProgress(ctx, nil); err != nil {
+func (t *clusterTrial) runFaults(ctx context.Context, stopCompetitors func()) error {
+	if err := t.awaitProgress(ctx, nil); err != nil {
 		return err
 	}
 
-	plan := w.plan()
+	plan := t.plan()
 	for _, m := range plan {
-		if err := w.injectFault(ctx, m); err != nil {
+		if err := t.injectFault(ctx, m); err != nil {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}
-		if !w.Short {
+		if !t.Short {
 			time.Sleep(betweenFaults)
 		}
 
-		w.faults++
-		if w.faults%faultsPerCheck == 0 || w.faults == len(plan) {
-			if err := w.check(ctx); err != nil || w.hasViolations() {
+		t.faults++
+		if t.faults%faultsPerCheck == 0 || t.faults == len(plan) {
+			if err := t.check(ctx); err != nil || t.hasViolations() {
 				return err
 			}
-			w.progress("postgres: %d of %d faults, %d calls, %d succeeded, %d events",
-				w.faults, len(plan), w.load.Client.Calls(), w.succeeded.Load(), w.load.History.Len())
+			t.progress("postgres: %d of %d faults, %d calls, %d succeeded, %d events",
+				t.faults, len(plan), t.load.Client.Calls(), t.succeeded.Load(), t.load.History.Len())
 		}
 	}
 
-	w.summary()
+	t.summary()
 	stopCompetitors()
-	if err := w.checkCompetitors(ctx); err != nil || w.hasViolations() || w.keys != "" {
+	if err := t.checkCompetitors(ctx); err != nil || t.hasViolations() || t.keys != "" {
 		return err
 	}
 
-	return w.loseOnPurpose(ctx)
+	return t.loseOnPurpose(ctx)
 }
 
 // rate returns the calls per second that have succeeded so far.
-func (w *clusterTrial) rate() float64 {
-	return float64(w.succeeded.Load()) / w.load.History.Now().Seconds()
+func (t *clusterTrial) rate() float64 {
+	return float64(t.succeeded.Load()) / t.load.History.Now().Seconds()
 }
 
 // injectFault causes one fault and waits until the cluster has recovered.
-func (w *clusterTrial) injectFault(ctx context.Context, m clusterFault) error {
-	if w.standby == nil && !m.noStandby {
-		if err := w.addStandby(ctx); err != nil {
+func (t *clusterTrial) injectFault(ctx context.Context, m clusterFault) error {
+	if t.standby == nil && !m.noStandby {
+		if err := t.addStandby(ctx); err != nil {
 			return err
 		}
 	}
 
-	fmt.Fprintf(&w.logs, "FAULT at %v (%s): %s\n", w.load.History.Now(), time.Now().UTC().Format(time.StampMilli), m.name)
-	w.refusedPublishes.Store(0)
-	w.unansweredPublishes.Store(0)
+	fmt.Fprintf(&t.logs, "FAULT at %v (%s): %s\n", t.load.History.Now(), time.Now().UTC().Format(time.StampMilli), m.name)
+	t.refusedPublishes.Store(0)
+	t.unansweredPublishes.Store(0)
 	if !m.noOutage {
-		start := w.load.History.Now()
-		defer func() { w.load.History.AddOutage(history.Outage{Start: start, End: w.load.History.Now()}) }()
+		start := t.load.History.Now()
+		defer func() { t.load.History.AddOutage(history.Outage{Start: start, End: t.load.History.Now()}) }()
 	}
 
-	if err := m.cause(w, ctx); err != nil {
+	if err := m.cause(t, ctx); err != nil {
 		return err
 	}
 
 	ended := time.Now()
-	err := w.awaitProgress(ctx, nil)
-	w.recoveries[m.name] = append(w.recoveries[m.name], time.Since(ended))
+	err := t.awaitProgress(ctx, nil)
+	t.recoveries[m.name] = append(t.recoveries[m.name], time.Since(ended))
 
-	failed := w.failedPublishes[m.name]
-	failed.refused += w.refusedPublishes.Load()
-	failed.unanswered += w.unansweredPublishes.Load()
-	w.failedPublishes[m.name] = failed
+	failed := t.failedPublishes[m.name]
+	failed.refused += t.refusedPublishes.Load()
+	failed.unanswered += t.unansweredPublishes.Load()
+	t.failedPublishes[m.name] = failed
 	return err
 }
 
 // awaitProgress directs the load to all nodes except the given node, which may be nil. It waits until each has
 // served minCallsPerNode sends, receives and deletes.
-func (w *clusterTrial) awaitProgress(ctx context.Context, except *node) error {
-	w.load.Client.Use(w.urls(except)...)
+func (t *clusterTrial) awaitProgress(ctx context.Context, except *node) error {
+	t.load.Client.Use(t.urls(except)...)
 	owed := make(map[string]int)
-	for _, url := range w.urls(except) {
+	for _, url := range t.urls(except) {
 		for _, action := range []string{"SendMessage", "ReceiveMessage", "DeleteMessage"} {
 			owed[url+" "+action] = minCallsPerNode
 		}
 	}
 
-	if w.watch(ctx, recoveryLimit, func(action string, a *wire.Response) bool {
+	if t.watch(ctx, recoveryLimit, func(action string, a *wire.Response) bool {
 		key := a.Server + " " + action
 		if action != "ReceiveMessage" || len(a.Messages) > 0 {
 			owed[key]--
@@ -251,12 +251,12 @@ func (w *clusterTrial) awaitProgress(ctx context.Context, except *node) error {
 		return nil
 	}
 
-	return errors.Join(fmt.Errorf("after %v these responses are missing: %v", recoveryLimit, owed), w.checkAlive(except))
+	return errors.Join(fmt.Errorf("after %v these responses are missing: %v", recoveryLimit, owed), t.checkAlive(except))
 }
 
 // watch passes successful responses to enough until it returns true, and
 // reports whether that happened in time.
-func (w *clusterTrial) watch(ctx context.Context, limit time.Duration, enough func(action string, a *wire.Response) bool) bool {
+func (t *clusterTrial) watch(ctx context.Context, limit time.Duration, enough func(action string, a *wire.Response) bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
@@ -271,8 +271,8 @@ func (w *clusterTrial) watch(ctx context.Context, limit time.Duration, enough fu
 		case <-ctx.Done():
 		}
 	}
-	w.onSuccess.Store(&see)
-	defer w.onSuccess.Store(nil)
+	t.onSuccess.Store(&see)
+	defer t.onSuccess.Store(nil)
 
 	for {
 		select {
@@ -288,95 +288,95 @@ func (w *clusterTrial) watch(ctx context.Context, limit time.Duration, enough fu
 
 // check compares the history with the database. It first verifies that every kind of queue has had traffic
 // since the last check, because an idle queue would pass trivially.
-func (w *clusterTrial) check(ctx context.Context) error {
+func (t *clusterTrial) check(ctx context.Context) error {
 	for _, queue := range load.ProgressQueues {
-		if !eventually(ctx, func() bool { return w.load.History.Delivered(w.checked)[queue] >= minCallsPerNode }) {
-			w.violated("postgres: %s has made no progress since %v", queue, w.checked)
+		if !eventually(ctx, func() bool { return t.load.History.Delivered(t.checked)[queue] >= minCallsPerNode }) {
+			t.violated("postgres: %s has made no progress since %v", queue, t.checked)
 		}
 	}
-	if err := w.load.AwaitHuge(ctx); err != nil {
+	if err := t.load.AwaitHuge(ctx); err != nil {
 		return err
 	}
 
-	w.load.Pause()
-	defer w.load.Resume()
-	w.load.WaitIdle()
-	if !eventually(ctx, func() bool { return w.load.ReadSettings(ctx, w.urls(nil)) }) {
-		w.violated("postgres: the nodes do not agree on the settings within %v", recoveryLimit)
+	t.load.Pause()
+	defer t.load.Resume()
+	t.load.WaitIdle()
+	if !eventually(ctx, func() bool { return t.load.ReadSettings(ctx, t.urls(nil)) }) {
+		t.violated("postgres: the nodes do not agree on the settings within %v", recoveryLimit)
 	}
 
-	violations, err := w.findViolations(ctx)
+	violations, err := t.findViolations(ctx)
 	for _, found := range violations {
-		w.violated("postgres: %v", found)
+		t.violated("postgres: %v", found)
 	}
-	for _, text := range w.load.Failed() {
-		w.violated("postgres: %s", text)
+	for _, text := range t.load.Failed() {
+		t.violated("postgres: %s", text)
 	}
 
-	w.checks++
-	w.checked = w.load.History.Now()
+	t.checks++
+	t.checked = t.load.History.Now()
 	return err
 }
 
 // findViolations runs "queues backup verify", receives all messages from a copy of the database,
 // and checks the history. No call may be in progress.
-func (w *clusterTrial) findViolations(ctx context.Context) ([]history.Violation, error) {
+func (t *clusterTrial) findViolations(ctx context.Context) ([]history.Violation, error) {
 	var state *history.State
 	var err error
 	// A node may still have a connection that a fault has broken.
 	if !eventually(ctx, func() bool {
-		state, err = idleState(ctx, w.load)
+		state, err = idleState(ctx, t.load)
 		return err == nil
 	}) {
 		return nil, err
 	}
 
-	check := exec.CommandContext(ctx, w.server, "backup", "verify", "--store="+w.primary.URL(), "--store-schema="+clusterSchema)
+	check := exec.CommandContext(ctx, t.server, "backup", "verify", "--store="+t.primary.URL(), "--store-schema="+clusterSchema)
 	check.Env = harness.Environ()
 	if out, err := check.CombinedOutput(); err != nil {
-		w.violated("postgres: queues backup verify: %v\n%s", err, out)
+		t.violated("postgres: queues backup verify: %v\n%s", err, out)
 	}
 
-	copied, err := w.primary.Copy(ctx)
+	copied, err := t.primary.Copy(ctx)
 	if err != nil {
 		return nil, err
 	}
-	found, err := w.keys.OfDatabase(ctx, copied.URL(), clusterSchema)
+	found, err := t.keys.OfDatabase(ctx, copied.URL(), clusterSchema)
 	if err := errors.Join(err, copied.Close()); err != nil {
 		return nil, err
 	}
-	w.stored += found.Total
-	w.tally(found)
+	t.stored += found.Total
+	t.tally(found)
 
-	if err := w.scan(w.primary.Dir()); err != nil {
-		w.violated("postgres: %v", err)
+	if err := t.scan(t.primary.Dir()); err != nil {
+		t.violated("postgres: %v", err)
 	}
-	if w.keys != "" {
-		w.scanner.scan([]byte(w.logs.String() + w.primary.Log()))
+	if t.keys != "" {
+		t.scanner.scan([]byte(t.logs.String() + t.primary.Log()))
 	}
 
 	state.Contents = found.Messages
 	for _, queue := range load.Contested {
 		delete(state.Contents, queue)
 	}
-	w.load.History.AddState(*state)
-	return w.load.History.Check(), nil
+	t.load.History.AddState(*state)
+	return t.load.History.Check(), nil
 }
 
 // loseOnPurpose is a control experiment. It promotes an asynchronous standby that is missing commits, and
 // fails unless the checker detects the loss.
-func (w *clusterTrial) loseOnPurpose(ctx context.Context) error {
-	if err := w.injectFault(ctx, clusterFault{name: "asynchronous standby disconnected", cause: (*clusterTrial).leaveStandbyBehind}); err != nil {
+func (t *clusterTrial) loseOnPurpose(ctx context.Context) error {
+	if err := t.injectFault(ctx, clusterFault{name: "asynchronous standby disconnected", cause: (*clusterTrial).leaveStandbyBehind}); err != nil {
 		return err
 	}
 
-	w.load.Pause()
-	w.load.WaitIdle()
-	if err := w.failOver(ctx); err != nil {
+	t.load.Pause()
+	t.load.WaitIdle()
+	if err := t.failOver(ctx); err != nil {
 		return err
 	}
 
-	violations, err := w.findViolations(ctx)
+	violations, err := t.findViolations(ctx)
 	if err != nil {
 		return err
 	}
@@ -385,29 +385,29 @@ func (w *clusterTrial) loseOnPurpose(ctx context.Context) error {
 		return errors.New("the check found no loss after the promotion of an asynchronous standby that was cut off")
 	}
 
-	w.reportf("postgres: control run with an asynchronous standby: the check fails as expected, with %d findings such as %q", len(violations), violations[lost])
+	t.reportf("postgres: control run with an asynchronous standby: the check fails as expected, with %d findings such as %q", len(violations), violations[lost])
 	return nil
 }
 
 // summary prints the part's statistics.
-func (w *clusterTrial) summary() {
-	for _, name := range slices.Sorted(maps.Keys(w.recoveries)) {
-		times := w.recoveries[name]
-		failed := w.failedPublishes[name]
-		w.reportf("postgres: %3d × %s; %d publishes rejected, %d without a response; all nodes recovered after %v to %v",
+func (t *clusterTrial) summary() {
+	for _, name := range slices.Sorted(maps.Keys(t.recoveries)) {
+		times := t.recoveries[name]
+		failed := t.failedPublishes[name]
+		t.reportf("postgres: %3d × %s; %d publishes rejected, %d without a response; all nodes recovered after %v to %v",
 			len(times), name, failed.refused, failed.unanswered, minOf(times), maxOf(times))
 	}
 
-	w.reportf("postgres: %.0f successful calls per second, including outages and checks", w.rate())
-	w.reportf("postgres: %s", w.load.History.Tally())
+	t.reportf("postgres: %.0f successful calls per second, including outages and checks", t.rate())
+	t.reportf("postgres: %s", t.load.History.Tally())
 
 	var words []string
-	delivered := w.load.History.Delivered(0)
+	delivered := t.load.History.Delivered(0)
 	for _, queue := range load.ProgressQueues {
 		words = append(words, fmt.Sprintf("%d from %s", delivered[queue], queue))
 	}
-	w.reportf("postgres: deliveries: %s", strings.Join(words, ", "))
-	w.reportf("postgres: %d full checks found %d stored messages", w.checks, w.stored)
+	t.reportf("postgres: deliveries: %s", strings.Join(words, ", "))
+	t.reportf("postgres: %d full checks found %d stored messages", t.checks, t.stored)
 }
 
 // eventually reports whether a condition becomes true within the recovery limit.

@@ -39,7 +39,7 @@ func declareFlag(addresses []string) string {
 
 // nodeFlags returns the flags of each node: the ports of its functions, and a limit of workers
 // that differs from the others'.
-func (w *clusterTrial) nodeFlags(ctx context.Context, nodes int) ([][]string, error) {
+func (t *clusterTrial) nodeFlags(ctx context.Context, nodes int) ([][]string, error) {
 	addressesOfNode := make([][]string, nodes)
 	for i, queue := range load.Contested {
 		var addresses []string
@@ -51,7 +51,7 @@ func (w *clusterTrial) nodeFlags(ctx context.Context, nodes int) ([][]string, er
 			addresses = append(addresses, address)
 			addressesOfNode[n] = append(addressesOfNode[n], address)
 		}
-		w.competitors.UseFunction(queue, addresses...)
+		t.competitors.UseFunction(queue, addresses...)
 	}
 
 	flags := make([][]string, nodes)
@@ -63,28 +63,28 @@ func (w *clusterTrial) nodeFlags(ctx context.Context, nodes int) ([][]string, er
 
 // startCompetitors lets push, functions and both APIs compete for some queues, beside the other load.
 // The result stops their clients, and may be called again.
-func (w *clusterTrial) startCompetitors(ctx context.Context) (stop func(), err error) {
-	w.endpoint = httptest.NewServer(w.competitors)
-	if err := w.competitors.Subscribe(ctx, w.endpoint.URL); err != nil {
+func (t *clusterTrial) startCompetitors(ctx context.Context) (stop func(), err error) {
+	t.endpoint = httptest.NewServer(t.competitors)
+	if err := t.competitors.Subscribe(ctx, t.endpoint.URL); err != nil {
 		return nil, err
 	}
 
 	working, end := context.WithCancel(ctx)
-	w.competitors.Start(working)
-	w.competitors.Resume()
+	t.competitors.Start(working)
+	t.competitors.Resume()
 	return func() {
 		end()
-		w.competitors.Wait()
+		t.competitors.Wait()
 	}, nil
 }
 
 // checkCompetitors waits until the subscriptions have emptied the competitors' queues, and checks their
 // history. Their clients must have stopped.
-func (w *clusterTrial) checkCompetitors(ctx context.Context) error {
-	r := w.competitors
+func (t *clusterTrial) checkCompetitors(ctx context.Context) error {
+	r := t.competitors
 	var left []string
 	isEmpty := func() bool {
-		left = undrained(ctx, r, w.Short)
+		left = undrained(ctx, r, t.Short)
 		return len(left) == 0
 	}
 	if !eventually(ctx, isEmpty) {
@@ -95,22 +95,22 @@ func (w *clusterTrial) checkCompetitors(ctx context.Context) error {
 	for _, queue := range load.Contested {
 		state.Contents[queue] = nil
 	}
-	if !w.Short { // the short form does not wait for all messages
+	if !t.Short { // the short form does not wait for all messages
 		r.History.AddState(state)
 	}
 
 	for _, found := range r.History.Check() {
-		w.violated("postgres: rivals: %v", found)
+		t.violated("postgres: rivals: %v", found)
 	}
 	for _, text := range r.Failed() {
-		w.violated("postgres: rivals: %s", text)
+		t.violated("postgres: rivals: %s", text)
 	}
 
 	served := r.Served()
 	for _, way := range slices.Sorted(maps.Keys(served)) {
-		w.reportf("postgres: %d deliveries from %s", served[way], way)
+		t.reportf("postgres: %d deliveries from %s", served[way], way)
 		if served[way] == 0 {
-			w.violated("postgres: competing consumers: nothing was delivered from %s", way)
+			t.violated("postgres: competing consumers: nothing was delivered from %s", way)
 		}
 	}
 	return nil

@@ -51,54 +51,54 @@ func startChurnClients(ctx context.Context, s *server, endpoint string) *churnCl
 	return g
 }
 
-func (g *churnClients) wait() { g.group.Wait() }
+func (cc *churnClients) wait() { cc.group.Wait() }
 
 // failed returns descriptions of the unexpected responses.
-func (g *churnClients) failed() []string {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return g.texts
+func (cc *churnClients) failed() []string {
+	cc.mu.Lock()
+	defer cc.mu.Unlock()
+	return cc.texts
 }
 
 // checkResponse reports whether a call succeeded. It records a failure unless the status is 503 or ctx is done.
-func (g *churnClients) checkResponse(ctx context.Context, action string, a wire.Response) bool {
+func (cc *churnClients) checkResponse(ctx context.Context, action string, a wire.Response) bool {
 	if a.Outcome == history.Done {
 		return true
 	}
 	if ctx.Err() == nil && a.Status != 503 {
-		g.fail(fmt.Sprintf("a short-lived client's %s: status %d %s %s", action, a.Status, a.Code, a.Message))
+		cc.fail(fmt.Sprintf("a short-lived client's %s: status %d %s %s", action, a.Status, a.Code, a.Message))
 	}
 	return false
 }
 
-func (g *churnClients) fail(text string) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if len(g.texts) < 20 {
-		g.texts = append(g.texts, text)
+func (cc *churnClients) fail(text string) {
+	cc.mu.Lock()
+	defer cc.mu.Unlock()
+	if len(cc.texts) < 20 {
+		cc.texts = append(cc.texts, text)
 	}
 }
 
 // longPoll repeatedly long-polls an empty queue.
-func (g *churnClients) longPoll(ctx context.Context) {
+func (cc *churnClients) longPoll(ctx context.Context) {
 	c := wire.New()
-	c.Use(g.server)
+	c.Use(cc.server)
 	defer c.Use("")
 	for ctx.Err() == nil {
 		in := wire.Args{"QueueUrl": wire.QueueURL(idleQueue), "WaitTimeSeconds": 20}
-		g.checkResponse(ctx, "ReceiveMessage", c.Call(ctx, "ReceiveMessage", in))
+		cc.checkResponse(ctx, "ReceiveMessage", c.Call(ctx, "ReceiveMessage", in))
 	}
 }
 
 // hangUp repeatedly starts a long poll and disconnects before the response.
-func (g *churnClients) hangUp(ctx context.Context) {
+func (cc *churnClients) hangUp(ctx context.Context) {
 	c := wire.New()
-	c.Use(g.server)
+	c.Use(cc.server)
 	defer c.Use("")
 	for ctx.Err() == nil {
 		short, stop := context.WithTimeout(ctx, time.Duration(rand.Int64N(int64(2*time.Second))))
 		in := wire.Args{"QueueUrl": wire.QueueURL(idleQueue), "WaitTimeSeconds": 20}
-		g.checkResponse(short, "ReceiveMessage", c.Call(short, "ReceiveMessage", in))
+		cc.checkResponse(short, "ReceiveMessage", c.Call(short, "ReceiveMessage", in))
 		stop()
 	}
 }
@@ -113,9 +113,9 @@ var partialRequests = []string{
 }
 
 // sendPartialRequests repeatedly sends a partial request and disconnects.
-func (g *churnClients) sendPartialRequests(ctx context.Context) {
+func (cc *churnClients) sendPartialRequests(ctx context.Context) {
 	for i := 0; pause(ctx, 40*time.Millisecond) == nil; i++ {
-		c, err := (&net.Dialer{}).DialContext(ctx, "tcp", strings.TrimPrefix(g.server, "http://"))
+		c, err := (&net.Dialer{}).DialContext(ctx, "tcp", strings.TrimPrefix(cc.server, "http://"))
 		if err != nil {
 			continue // the load notices when the server is gone
 		}
@@ -127,35 +127,35 @@ func (g *churnClients) sendPartialRequests(ctx context.Context) {
 
 // churnQueues repeatedly creates, uses and deletes a queue. Some queues get a 1 MiB message or a push
 // subscription.
-func (g *churnClients) churnQueues(ctx context.Context) {
+func (cc *churnClients) churnQueues(ctx context.Context) {
 	c := wire.New()
-	c.Use(g.server)
+	c.Use(cc.server)
 	defer c.Use("")
 
 	whole := context.WithoutCancel(ctx)
 	for pause(ctx, 100*time.Millisecond) == nil {
-		g.queues++
-		name := fmt.Sprintf("guest-%d", g.queues)
+		cc.queues++
+		name := fmt.Sprintf("guest-%d", cc.queues)
 		size := 100
-		if g.queues%10 == 0 {
+		if cc.queues%10 == 0 {
 			size = 1 << 20
 		}
 
 		url := wire.QueueURL(name)
-		if g.queues%10 == 5 {
-			g.checkResponse(whole, "subscription", subscribe(whole, c, name, g.endpoint))
+		if cc.queues%10 == 5 {
+			cc.checkResponse(whole, "subscription", subscribe(whole, c, name, cc.endpoint))
 		} else {
-			g.checkResponse(whole, "CreateQueue", c.Call(whole, "CreateQueue", wire.Args{"QueueName": name}))
+			cc.checkResponse(whole, "CreateQueue", c.Call(whole, "CreateQueue", wire.Args{"QueueName": name}))
 		}
 
-		if g.checkResponse(whole, "SendMessage", c.Call(whole, "SendMessage", wire.Args{"QueueUrl": url, "MessageBody": load.Incompressible()[:size]})) {
+		if cc.checkResponse(whole, "SendMessage", c.Call(whole, "SendMessage", wire.Args{"QueueUrl": url, "MessageBody": load.Incompressible()[:size]})) {
 			a := c.Call(whole, "ReceiveMessage", wire.Args{"QueueUrl": url})
-			if g.checkResponse(whole, "ReceiveMessage", a) && len(a.Messages) == 1 && g.queues%2 == 0 {
-				g.checkResponse(whole, "DeleteMessage", c.Call(whole, "DeleteMessage", wire.Args{"QueueUrl": url, "ReceiptHandle": a.Messages[0].ReceiptHandle}))
+			if cc.checkResponse(whole, "ReceiveMessage", a) && len(a.Messages) == 1 && cc.queues%2 == 0 {
+				cc.checkResponse(whole, "DeleteMessage", c.Call(whole, "DeleteMessage", wire.Args{"QueueUrl": url, "ReceiptHandle": a.Messages[0].ReceiptHandle}))
 			}
 		}
 
-		g.checkResponse(whole, "DeleteQueue", c.Call(whole, "DeleteQueue", wire.Args{"QueueUrl": url}))
+		cc.checkResponse(whole, "DeleteQueue", c.Call(whole, "DeleteQueue", wire.Args{"QueueUrl": url}))
 	}
 }
 

@@ -37,16 +37,16 @@ func subscribe(ctx context.Context, c *wire.Client, queue, endpoint string) wire
 }
 
 // feedPush sends to pushedQueue, and in the end waits until the server has pushed all of it.
-func (g *churnClients) feedPush(ctx context.Context) {
+func (cc *churnClients) feedPush(ctx context.Context) {
 	c := wire.New()
-	c.Use(g.server)
+	c.Use(cc.server)
 	defer c.Use("")
 
 	whole := context.WithoutCancel(ctx)
 	for pause(ctx, 5*time.Millisecond) == nil {
 		in := wire.Args{"QueueUrl": wire.QueueURL(pushedQueue), "MessageBody": strings.Repeat("p", 1000)}
-		if g.checkResponse(whole, "SendMessage", c.Call(whole, "SendMessage", in)) {
-			g.pushed++
+		if cc.checkResponse(whole, "SendMessage", c.Call(whole, "SendMessage", in)) {
+			cc.pushed++
 		}
 	}
 
@@ -54,7 +54,7 @@ func (g *churnClients) feedPush(ctx context.Context) {
 	defer stop()
 	for !isEmpty(whole, c, pushedQueue) {
 		if pause(draining, 20*time.Millisecond) != nil {
-			g.fail("the subscription does not empty its queue")
+			cc.fail("the subscription does not empty its queue")
 			return
 		}
 	}
@@ -67,11 +67,11 @@ func isEmpty(ctx context.Context, c *wire.Client, queue string) bool {
 }
 
 // readHistory asks for a queue's history once a second, as an open console does.
-func (g *churnClients) readHistory(ctx context.Context) {
+func (cc *churnClients) readHistory(ctx context.Context) {
 	for pause(ctx, time.Second) == nil {
-		err := callAdmin(context.WithoutCancel(ctx), http.MethodGet, g.admin+"/api/queues/"+pushedQueue+"/history", "")
+		err := callAdmin(context.WithoutCancel(ctx), http.MethodGet, cc.admin+"/api/queues/"+pushedQueue+"/history", "")
 		if err != nil {
-			g.fail(err.Error())
+			cc.fail(err.Error())
 		}
 	}
 }

@@ -116,10 +116,10 @@ func surroundings(ctx context.Context, t *torture) (err error) {
 }
 
 // observe records a response from the load in the health timeline.
-func (s *environmentTrial) observe(action string, a *wire.Response) {
-	r := &s.monitor.timeline
+func (trial *environmentTrial) observe(action string, a *wire.Response) {
+	r := &trial.monitor.timeline
 	if isAlwaysLogged(action) && a.Outcome == history.Done {
-		s.monitor.count(&r.changed)
+		trial.monitor.count(&r.changed)
 	}
 
 	sends := strings.HasPrefix(action, "SendMessage")
@@ -128,16 +128,16 @@ func (s *environmentTrial) observe(action string, a *wire.Response) {
 	storeRefused := strings.HasPrefix(a.Message, unavailablePrefix)
 	switch {
 	case done && sends && len(a.Failed) == 0:
-		s.monitor.note(&r.sent)
+		trial.monitor.note(&r.sent)
 	case done && (deletes || action == "PurgeQueue" || len(a.Messages) > 0):
-		s.monitor.note(&r.removed)
-		if deletes && s.full.Load() {
-			s.removed.Add(1)
+		trial.monitor.note(&r.removed)
+		if deletes && trial.full.Load() {
+			trial.removed.Add(1)
 		}
 	case storeRefused && sends:
-		s.monitor.note(&r.refused)
+		trial.monitor.note(&r.refused)
 	case storeRefused && (deletes || action == "PurgeQueue" || action == "ReceiveMessage"):
-		s.monitor.note(&r.denied)
+		trial.monitor.note(&r.denied)
 	}
 }
 
@@ -145,71 +145,71 @@ func (s *environmentTrial) observe(action string, a *wire.Response) {
 const unavailablePrefix = "The server cannot do this at the moment"
 
 // round starts the server, injects one environment fault, and stops the server.
-func (s *environmentTrial) round(ctx context.Context, n int) error {
-	m := s.logModes.draw()
-	t := s.faults.draw()
+func (trial *environmentTrial) round(ctx context.Context, n int) error {
+	m := trial.logModes.draw()
+	t := trial.faults.draw()
 	name := fmt.Sprintf("surroundings: round %d, its log %s, %s", n, m, t.name)
 
-	if s.filler != nil {
-		s.filler.mode.Store(takesIntermittently)
+	if trial.filler != nil {
+		trial.filler.mode.Store(takesIntermittently)
 	}
-	if err := s.start(m); err != nil {
-		s.violated("%s: %v", name, err)
-		if s.filler != nil { // there may have been no room
-			s.filler.mode.Store(takesNothing)
+	if err := trial.start(m); err != nil {
+		trial.violated("%s: %v", name, err)
+		if trial.filler != nil { // there may have been no room
+			trial.filler.mode.Store(takesNothing)
 		}
-		if err := s.start(m); err != nil {
+		if err := trial.start(m); err != nil {
 			return err
 		}
 	}
 
-	s.monitor = startHealthMonitor(ctx, s.server.AdminURL(), s.page)
-	s.monitor.timeline.stalled = t.stalls
-	s.monitor.timeline.suspended = t.suspends
-	s.load.Resume()
+	trial.monitor = startHealthMonitor(ctx, trial.server.AdminURL(), trial.page)
+	trial.monitor.timeline.stalled = t.stalls
+	trial.monitor.timeline.suspended = t.suspends
+	trial.load.Resume()
 
-	s.checkAdminPort(ctx, name)
+	trial.checkAdminPort(ctx, name)
 	switch m {
 	case hangs:
-		s.floodLog(ctx)
+		trial.floodLog(ctx)
 	case reads:
-		if err := callWrongRegion(ctx, s.server.URL()); err != nil {
-			s.violated("%s: a call for another region: %v", name, err)
+		if err := callWrongRegion(ctx, trial.server.URL()); err != nil {
+			trial.violated("%s: a call for another region: %v", name, err)
 		}
 	}
 
-	s.sleep(ctx, time.Duration(s.random.Int64N(int64(time.Second))))
-	end, err := t.begin(ctx, s)
+	trial.sleep(ctx, time.Duration(trial.random.Int64N(int64(time.Second))))
+	end, err := t.begin(ctx, trial)
 	if err != nil {
 		return fmt.Errorf("%s: %w", t.name, err)
 	}
 
 	lasts := t.lasts
 	if t.random {
-		lasts = time.Duration(s.random.Int64N(int64(lasts)))
+		lasts = time.Duration(trial.random.Int64N(int64(lasts)))
 	}
-	s.sleep(ctx, lasts)
+	trial.sleep(ctx, lasts)
 	if !t.random {
-		s.sleep(ctx, s.monitor.slack()) // so that it can be judged
+		trial.sleep(ctx, trial.monitor.slack()) // so that it can be judged
 	}
 
 	// Sometimes stop the server during the fault.
-	amid := s.random.IntN(3) == 0
+	amid := trial.random.IntN(3) == 0
 	if end != nil && (t.blocksExit || !amid) {
 		if err := end(); err != nil {
 			return fmt.Errorf("%s: %w", t.name, err)
 		}
 		end = nil
 		if !amid {
-			s.checkRecovery(ctx, name)
+			trial.checkRecovery(ctx, name)
 		}
 	}
 
 	// The log is complete only after a graceful shutdown.
-	s.finish(name, s.random.IntN(3) == 0 || m == reads)
+	trial.finish(name, trial.random.IntN(3) == 0 || m == reads)
 	if m == reads {
-		for _, text := range checkLog(s.logReader.text.String(), s.monitor.changed()) {
-			s.violated("%s: %s", name, text)
+		for _, text := range checkLog(trial.logReader.text.String(), trial.monitor.changed()) {
+			trial.violated("%s: %s", name, text)
 		}
 	}
 
@@ -219,104 +219,104 @@ func (s *environmentTrial) round(ctx context.Context, n int) error {
 		}
 	}
 
-	s.load.Pause()
-	s.load.WaitIdle()
+	trial.load.Pause()
+	trial.load.WaitIdle()
 	return nil
 }
 
 // sleep sleeps for d, or until the server exits or ctx is done.
-func (s *environmentTrial) sleep(ctx context.Context, d time.Duration) {
+func (trial *environmentTrial) sleep(ctx context.Context, d time.Duration) {
 	select {
-	case <-s.server.Done():
+	case <-trial.server.Done():
 	case <-ctx.Done():
 	case <-time.After(d):
 	}
 }
 
 // checkRecovery frees the disk, and reports a violation unless the server recovers in time.
-func (s *environmentTrial) checkRecovery(ctx context.Context, name string) {
-	if s.filler != nil {
-		s.filler.mode.Store(takesNothing)
+func (trial *environmentTrial) checkRecovery(ctx context.Context, name string) {
+	if trial.filler != nil {
+		trial.filler.mode.Store(takesNothing)
 	}
-	if err := s.monitor.awaitRecovery(ctx); err != nil {
-		s.violated("%s: %v", name, err)
+	if err := trial.monitor.awaitRecovery(ctx); err != nil {
+		trial.violated("%s: %v", name, err)
 	}
 }
 
 // finish checks the health timeline, stops the server with SIGTERM if orderly is true or SIGKILL
 // otherwise, and checks for OOM kills.
-func (s *environmentTrial) finish(name string, orderly bool) {
-	seen := s.monitor.end()
+func (trial *environmentTrial) finish(name string, orderly bool) {
+	seen := trial.monitor.end()
 	for _, text := range seen.violations() {
-		s.violated("%s: %s", name, text)
+		trial.violated("%s: %s", name, text)
 	}
-	s.shown = max(s.shown, seen.maxDetectionDelay())
+	trial.shown = max(trial.shown, seen.maxDetectionDelay())
 
 	select {
-	case <-s.server.Done():
-		s.violated("%s: the server exited unexpectedly: %v\n%s", name, s.server.Err(), s.server.Log())
+	case <-trial.server.Done():
+		trial.violated("%s: the server exited unexpectedly: %v\n%s", name, trial.server.Err(), trial.server.Log())
 	default:
 	}
 
 	if orderly {
 		begun := time.Now()
-		_ = s.server.Signal(syscall.SIGTERM) // it may have exited already
+		_ = trial.server.Signal(syscall.SIGTERM) // it may have exited already
 		select {
-		case <-s.server.Done():
-			s.ended = max(s.ended, time.Since(begun))
+		case <-trial.server.Done():
+			trial.ended = max(trial.ended, time.Since(begun))
 		case <-time.After(shutdownDeadline + seen.slack()):
-			s.violated("%s: the server is still running %v after SIGTERM", name, shutdownDeadline)
+			trial.violated("%s: the server is still running %v after SIGTERM", name, shutdownDeadline)
 		}
 	}
-	s.server.Kill()
+	trial.server.Kill()
 
-	if s.memory == nil {
+	if trial.memory == nil {
 		return
 	}
-	if n, err := s.memory.killed(); err != nil || n > s.killed {
-		s.violated("%s: OOM-killed with a limit of %d MiB: %d times (%v)", name, memoryLimit>>20, n-s.killed, err)
-		s.killed = n
+	if n, err := trial.memory.killed(); err != nil || n > trial.killed {
+		trial.violated("%s: OOM-killed with a limit of %d MiB: %d times (%v)", name, memoryLimit>>20, n-trial.killed, err)
+		trial.killed = n
 	}
 }
 
 // check frees the disk, restarts the server and checks its data against the history.
-func (s *environmentTrial) check(ctx context.Context, n int) error {
-	if s.filler != nil {
-		s.filler.mode.Store(takesNothing)
+func (trial *environmentTrial) check(ctx context.Context, n int) error {
+	if trial.filler != nil {
+		trial.filler.mode.Store(takesNothing)
 	}
-	if err := s.start(reads); err != nil {
-		s.violated("surroundings: after %d rounds: %v", n, err)
+	if err := trial.start(reads); err != nil {
+		trial.violated("surroundings: after %d rounds: %v", n, err)
 		return err
 	}
 
-	state, err := idleState(ctx, s.load)
+	state, err := idleState(ctx, trial.load)
 	if err != nil {
-		s.violated("surroundings: after %d rounds: %v", n, err)
+		trial.violated("surroundings: after %d rounds: %v", n, err)
 		return nil
 	}
 
-	s.server.Kill()
-	if err := s.examine(ctx, s.load.History, state, s.data, filepath.Join(s.dir, "copy")); err != nil {
-		s.violated("surroundings: after %d rounds: %v", n, err)
+	trial.server.Kill()
+	if err := trial.examine(ctx, trial.load.History, state, trial.data, filepath.Join(trial.dir, "copy")); err != nil {
+		trial.violated("surroundings: after %d rounds: %v", n, err)
 		return nil
 	}
 
-	for _, found := range s.load.History.Check() {
-		s.violated("surroundings: %v", found)
+	for _, found := range trial.load.History.Check() {
+		trial.violated("surroundings: %v", found)
 	}
-	for _, text := range s.load.Failed() {
-		s.violated("surroundings: %s", text)
+	for _, text := range trial.load.Failed() {
+		trial.violated("surroundings: %s", text)
 	}
 
-	s.progress("surroundings: %d of %d rounds, %d calls, %d events, %d violations", n, s.Rounds, s.load.Client.Calls(), s.load.History.Len(), len(s.violations)-s.before)
+	trial.progress("surroundings: %d of %d rounds, %d calls, %d events, %d violations", n, trial.Rounds, trial.load.Client.Calls(), trial.load.History.Len(), len(trial.violations)-trial.before)
 	return nil
 }
 
 // summary prints the part's statistics.
-func (s *environmentTrial) summary() {
-	s.reportf("surroundings: %d calls; %s", s.load.Client.Calls(), s.load.History.Tally())
-	s.reportf("surroundings: outages were reported within %v, and servers exited within %v of SIGTERM", s.shown.Round(time.Millisecond), s.ended.Round(time.Millisecond))
-	if s.filler != nil {
-		s.reportf("surroundings: another process filled the disk %d times; %d deletes succeeded on a full disk", s.filler.filled.Load(), s.removed.Load())
+func (trial *environmentTrial) summary() {
+	trial.reportf("surroundings: %d calls; %s", trial.load.Client.Calls(), trial.load.History.Tally())
+	trial.reportf("surroundings: outages were reported within %v, and servers exited within %v of SIGTERM", trial.shown.Round(time.Millisecond), trial.ended.Round(time.Millisecond))
+	if trial.filler != nil {
+		trial.reportf("surroundings: another process filled the disk %d times; %d deletes succeeded on a full disk", trial.filler.filled.Load(), trial.removed.Load())
 	}
 }

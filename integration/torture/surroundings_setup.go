@@ -15,26 +15,26 @@ const fileLimit = 400
 
 // setUp sets up the server's disk and memory limit, as far as the machine
 // allows.
-func (s *environmentTrial) setUp(ctx context.Context) (err error) {
-	if err := os.MkdirAll(s.dir, 0o700); err != nil {
+func (trial *environmentTrial) setUp(ctx context.Context) (err error) {
+	if err := os.MkdirAll(trial.dir, 0o700); err != nil {
 		return err
 	}
-	if s.page, err = os.Create(filepath.Join(s.dir, "page")); err != nil {
+	if trial.page, err = os.Create(filepath.Join(trial.dir, "page")); err != nil {
 		return err
 	}
 
-	s.data = filepath.Join(s.dir, "data")
-	if s.disk, err = newDisk(ctx, s.dir, diskSize); err != nil {
-		s.skip("surroundings", "a full disk, a hanging disk and a noisy neighbor", err)
+	trial.data = filepath.Join(trial.dir, "data")
+	if trial.disk, err = newDisk(ctx, trial.dir, diskSize); err != nil {
+		trial.skip("surroundings", "a full disk, a hanging disk and a noisy neighbor", err)
 	} else {
-		s.data = filepath.Join(s.disk.dir, "data")
-		if s.filler, err = startDiskFiller(ctx, s.disk.dir, s.random.Uint64()); err != nil {
+		trial.data = filepath.Join(trial.disk.dir, "data")
+		if trial.filler, err = startDiskFiller(ctx, trial.disk.dir, trial.random.Uint64()); err != nil {
 			return err
 		}
 	}
 
-	if s.memory, err = newCgroup(); err != nil {
-		s.skip("surroundings", "a container's memory", err)
+	if trial.memory, err = newCgroup(); err != nil {
+		trial.skip("surroundings", "a container's memory", err)
 	}
 	return nil
 }
@@ -50,25 +50,25 @@ func (t *torture) skip(part, what string, why error) {
 }
 
 // tearDown kills the server and releases its disk and cgroup.
-func (s *environmentTrial) tearDown() error {
+func (trial *environmentTrial) tearDown() error {
 	var errs []error
-	if s.page != nil {
-		errs = append(errs, s.page.Close())
+	if trial.page != nil {
+		errs = append(errs, trial.page.Close())
 	}
-	if s.disk != nil {
-		_ = s.disk.thaw() // which fails unless it is frozen
+	if trial.disk != nil {
+		_ = trial.disk.thaw() // which fails unless it is frozen
 	}
-	if s.server != nil {
-		s.server.Kill()
+	if trial.server != nil {
+		trial.server.Kill()
 	}
-	if s.filler != nil {
-		errs = append(errs, s.filler.end())
+	if trial.filler != nil {
+		errs = append(errs, trial.filler.end())
 	}
-	if s.disk != nil {
-		errs = append(errs, s.disk.close())
+	if trial.disk != nil {
+		errs = append(errs, trial.disk.close())
 	}
-	if s.memory != nil {
-		errs = append(errs, s.memory.close())
+	if trial.memory != nil {
+		errs = append(errs, trial.memory.close())
 	}
 	return errors.Join(errs...)
 }
@@ -78,28 +78,28 @@ func (s *environmentTrial) tearDown() error {
 const confine = `echo $$ >"$0" && ulimit -Sn 128 && ulimit -Hn %d && exec "$@"`
 
 // start starts the server under its resource limits, with a log reader that behaves as m specifies.
-func (s *environmentTrial) start(m logMode) error {
+func (trial *environmentTrial) start(m logMode) error {
 	group := os.DevNull
-	if s.memory != nil {
-		group = s.memory.members()
+	if trial.memory != nil {
+		group = trial.memory.members()
 	}
 	level := "debug" // the more there is to read
 	if m == reads {
 		level = "info"
 	}
 
-	next := newServer(s.torture.server, s.data, nil, "--admin=localhost:0", "--log-level="+level)
+	next := newServer(trial.torture.server, trial.data, nil, "--admin=localhost:0", "--log-level="+level)
 	next.Args = append([]string{"/bin/sh", "-c", fmt.Sprintf(confine, fileLimit), group}, next.Args...)
-	s.logReader = &logReader{manner: m, server: next}
-	next.watchLog(s.logReader.read)
+	trial.logReader = &logReader{manner: m, server: next}
+	next.watchLog(trial.logReader.read)
 
 	if err := next.Start(); err != nil {
 		return err
 	}
-	s.server = next
-	if err := s.server.Await(); err != nil {
+	trial.server = next
+	if err := trial.server.Await(); err != nil {
 		return err
 	}
-	s.load.Client.Use(s.server.URL())
+	trial.load.Client.Use(trial.server.URL())
 	return nil
 }

@@ -144,8 +144,8 @@ func TestBackupInterrupted(t *testing.T) {
 // fromElsewhere is a listener whose callers seem to be on another machine.
 type fromElsewhere struct{ net.Listener }
 
-func (l fromElsewhere) Accept() (net.Conn, error) {
-	c, err := l.Listener.Accept()
+func (e fromElsewhere) Accept() (net.Conn, error) {
+	c, err := e.Listener.Accept()
 	return remoteConn{c}, err
 }
 

@@ -79,10 +79,10 @@ type submission struct {
 
 // submit sends the configuration file to the server, prints the resulting plan, and returns the number of
 // changes in it.
-func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (changes int, err error) {
+func (ff *fileFlags) submit(ctx context.Context, s *session, how submission) (changes int, err error) {
 	// Report errors in the file even if no server responds.
 	at, unreached := s.Server(ctx)
-	f, err := c.read(s, at, how.scope)
+	f, err := ff.read(s, at, how.scope)
 	if err != nil {
 		return 0, s.listProblems(err.Error())
 	}
@@ -96,18 +96,18 @@ func (c *fileFlags) submit(ctx context.Context, s *session, how submission) (cha
 		return 0, unreached
 	}
 
-	mayDelete := c.Prune || c.Force
+	mayDelete := ff.Prune || ff.Force
 	if mayDelete && !how.dryRun {
-		s.errOut.Say(terminal.Plain, "Applying %s to the server at %s.", c.File, s.Address())
+		s.errOut.Say(terminal.Plain, "Applying %s to the server at %s.", ff.File, s.Address())
 	}
 
 	var plan verbatim[reconcile.Plan]
 	err = s.Post(ctx, "/file", reconcile.Request{
-		Name:           filepath.Base(c.File),
+		Name:           filepath.Base(ff.File),
 		Text:           string(text),
 		DryRun:         how.dryRun,
-		Prune:          c.Prune,
-		DeleteMessages: c.Force,
+		Prune:          ff.Prune,
+		DeleteMessages: ff.Force,
 		Imported:       f.Imported,
 	}, &plan)
 	rejected, ok := errors.AsType[*adminclient.Error](err)
@@ -156,11 +156,11 @@ func (s *session) printAlarmWarnings(ctx context.Context, p reconcile.Plan) {
 }
 
 // read loads the configuration file or project, prints its warnings, and resolves its secrets.
-func (c *fileFlags) read(s *session, at apitypes.Server, scope project.Scope) (*queuefile.File, error) {
-	r, found, err := readSource(s.errOut, c.File, project.Options{Account: at.Account, Region: at.Region, Parameters: c.Parameter, Scope: scope})
+func (ff *fileFlags) read(s *session, at apitypes.Server, scope project.Scope) (*queuefile.File, error) {
+	r, found, err := readSource(s.errOut, ff.File, project.Options{Account: at.Account, Region: at.Region, Parameters: ff.Parameter, Scope: scope})
 	if err == nil {
-		c.File = found.Chosen.Path // it names the owner, and the paths of secrets are relative to it
-		r.Notes = append(r.Notes, r.File.WarnIfEmpty(c.File)...)
+		ff.File = found.Chosen.Path // it names the owner, and the paths of secrets are relative to it
+		r.Notes = append(r.Notes, r.File.WarnIfEmpty(ff.File)...)
 	}
 
 	f := r.File
@@ -172,7 +172,7 @@ func (c *fileFlags) read(s *session, at apitypes.Server, scope project.Scope) (*
 	}
 
 	if len(r.Undelivered) > 0 { // applying only the rest would lose messages, and could prune subscriptions
-		return nil, fmt.Errorf("%s delivers to URLs through %s: if you trust this project, pass --trust", c.File, strings.Join(r.Undelivered, ", "))
+		return nil, fmt.Errorf("%s delivers to URLs through %s: if you trust this project, pass --trust", ff.File, strings.Join(r.Undelivered, ", "))
 	}
 	if scope == project.Preview {
 		if err := rejectSecretEndpoints(f); err != nil {
@@ -180,7 +180,7 @@ func (c *fileFlags) read(s *session, at apitypes.Server, scope project.Scope) (*
 		}
 	}
 
-	if err := f.Resolve(func(secret queuefile.Secret) (string, error) { return secret.Read(filepath.Dir(c.File)) }); err != nil {
+	if err := f.Resolve(func(secret queuefile.Secret) (string, error) { return secret.Read(filepath.Dir(ff.File)) }); err != nil {
 		return nil, err
 	}
 	return f, nil

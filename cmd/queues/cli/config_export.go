@@ -74,15 +74,15 @@ type serverExport struct {
 	All bool `help:"Export every account and region on the server that you have permission to list."`
 }
 
-func (c *serverExport) print(ctx context.Context, s *session) error {
+func (e *serverExport) print(ctx context.Context, s *session) error {
 	var file reconcile.Exported
-	if err := s.Get(ctx, "/file", url.Values{"all": {strconv.FormatBool(c.All)}}, &file); err != nil {
+	if err := s.Get(ctx, "/file", url.Values{"all": {strconv.FormatBool(e.All)}}, &file); err != nil {
 		return err
 	}
 	for _, note := range file.Notes {
 		s.errOut.Say(terminal.Warn, "%s", note)
 	}
-	return printConfig(s.out, file.Text, c.JSON) // not s.json: the file is YAML even in a pipe
+	return printConfig(s.out, file.Text, e.JSON) // not s.json: the file is YAML even in a pipe
 }
 
 // printConfig prints the YAML text of a configuration file, optionally converted to JSON.

@@ -9,22 +9,22 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-func (w *fixture) detail(queue string) apitypes.QueueDetail {
-	w.t.Helper()
+func (f *fixture) detail(queue string) apitypes.QueueDetail {
+	f.t.Helper()
 	var view struct{ Queue apitypes.QueueDetail }
-	w.run(piped(""), "show -n0 "+queue).wantExit(0).decode(&view)
+	f.run(piped(""), "show -n0 "+queue).wantExit(0).decode(&view)
 	return view.Queue
 }
 
 // wantQueues checks the names of all queues, with spaces between them.
-func (w *fixture) wantQueues(want string) {
-	w.t.Helper()
+func (f *fixture) wantQueues(want string) {
+	f.t.Helper()
 	var got []string
-	for line := range strings.Lines(w.run(piped(""), "list --order name").wantExit(0).out.String()) {
+	for line := range strings.Lines(f.run(piped(""), "list --order name").wantExit(0).out.String()) {
 		got = append(got, strings.Split(line, `"`)[3])
 	}
 	if strings.Join(got, " ") != want {
-		w.t.Errorf("the listing has the queues %q, want %q", got, want)
+		f.t.Errorf("the listing has the queues %q, want %q", got, want)
 	}
 }
 

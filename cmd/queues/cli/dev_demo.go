@@ -21,11 +21,11 @@ type demoFlags struct {
 }
 
 // check rejects server settings that would break the demo or mix it with real data.
-func (t demoFlags) check(c *dev.Config) error {
-	if c.Admin == off && (t.Demo || t.Open) {
+func (f demoFlags) check(c *dev.Config) error {
+	if c.Admin == off && (f.Demo || f.Open) {
 		return errors.New("--demo and --open require the console; remove --admin off")
 	}
-	if !t.Demo {
+	if !f.Demo {
 		return nil
 	}
 
@@ -39,13 +39,13 @@ func (t demoFlags) check(c *dev.Config) error {
 }
 
 // serve runs the server. Once it has started, serve also runs the demo and opens a browser, if requested.
-func (t demoFlags) serve(ctx context.Context, c dev.Config, env Env) error {
-	if !t.Demo && !t.Open {
+func (f demoFlags) serve(ctx context.Context, c dev.Config, env Env) error {
+	if !f.Demo && !f.Open {
 		return serveDev(ctx, c, env)
 	}
 
 	var shop *demo.Shop
-	if t.Demo {
+	if f.Demo {
 		shop = demo.New(&c.Config)
 		if c.LogLevel == "info" { // the shop's calls would flood the terminal
 			c.LogLevel = "warn"
@@ -58,7 +58,7 @@ func (t demoFlags) serve(ctx context.Context, c dev.Config, env Env) error {
 	var failure error
 	c.Started = func(s *server.Server) {
 		showing.Go(func() {
-			failure = unlessStopped(ctx, t.show(ctx, s, shop, env))
+			failure = unlessStopped(ctx, f.show(ctx, s, shop, env))
 			if failure != nil {
 				stop()
 			}
@@ -73,7 +73,7 @@ func (t demoFlags) serve(ctx context.Context, c dev.Config, env Env) error {
 
 // show fills the server with the demo's sample data, opens the console in a browser if --open is set, and
 // simulates traffic until ctx is done. Without --demo, shop is nil and only --open takes effect.
-func (t demoFlags) show(ctx context.Context, s *server.Server, shop *demo.Shop, env Env) error {
+func (f demoFlags) show(ctx context.Context, s *server.Server, shop *demo.Shop, env Env) error {
 	console := s.ConsoleURL("localhost")
 	if shop != nil {
 		printLines(env.Err, "Generating sample data for the demo.")
@@ -84,7 +84,7 @@ func (t demoFlags) show(ctx context.Context, s *server.Server, shop *demo.Shop, 
 		printLines(env.Err, demo.Hint)
 	}
 
-	if t.Open {
+	if f.Open {
 		// The launcher may block until the browser exits, which can be after the server does.
 		go func() {
 			if err := browse(context.WithoutCancel(ctx), console); err != nil {

@@ -105,29 +105,29 @@ func startFixture(t *testing.T, c server.Config, queues ...string) *fixture {
 	return w
 }
 
-func (w *fixture) must(err error) {
-	w.t.Helper()
+func (f *fixture) must(err error) {
+	f.t.Helper()
 	if err != nil {
-		w.t.Fatal(err)
+		f.t.Fatal(err)
 	}
 }
 
-func (w *fixture) start() {
-	w.t.Helper()
-	a, err := dev.New(dev.Config{Config: w.config})
-	w.must(err)
+func (f *fixture) start() {
+	f.t.Helper()
+	a, err := dev.New(dev.Config{Config: f.config})
+	f.must(err)
 
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error)
 	go func() { ended <- a.Run(ctx) }()
-	w.app.Store(a)
-	w.stop = sync.OnceFunc(func() {
-		w.app.Store(nil)
+	f.app.Store(a)
+	f.stop = sync.OnceFunc(func() {
+		f.app.Store(nil)
 		cancel()
-		if w.pollsUpstreams {
-			w.must(a.Close())
+		if f.pollsUpstreams {
+			f.must(a.Close())
 		}
-		w.must(<-ended)
+		f.must(<-ended)
 	})
 }
 
@@ -139,30 +139,30 @@ type received struct {
 }
 
 // sqs calls the SQS API, and returns the messages of its response.
-func (w *fixture) sqs(action, format string, args ...any) []received {
-	w.t.Helper()
-	req, err := http.NewRequest(http.MethodPost, "http://"+w.app.Load().Addr()+w.sqsPath, strings.NewReader(fmt.Sprintf(format, args...)))
-	w.must(err)
+func (f *fixture) sqs(action, format string, args ...any) []received {
+	f.t.Helper()
+	req, err := http.NewRequest(http.MethodPost, "http://"+f.app.Load().Addr()+f.sqsPath, strings.NewReader(fmt.Sprintf(format, args...)))
+	f.must(err)
 	req.Close = true
 	req.Header = http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}
 
-	resp, err := w.proxy.Client().Do(req)
-	w.must(err)
-	a := gatewaytest.ReadResponse(w.t, resp)
+	resp, err := f.proxy.Client().Do(req)
+	f.must(err)
+	a := gatewaytest.ReadResponse(f.t, resp)
 	if a.StatusCode != http.StatusOK {
-		w.t.Fatalf("%s returned %d %s, want 200", action, a.StatusCode, a.Text)
+		f.t.Fatalf("%s returned %d %s, want 200", action, a.StatusCode, a.Text)
 	}
 
 	var answer struct{ Messages []received }
-	w.must(json.Unmarshal([]byte(cmp.Or(a.Text, "{}")), &answer))
+	f.must(json.Unmarshal([]byte(cmp.Or(a.Text, "{}")), &answer))
 	return answer.Messages
 }
 
 // receive receives all available messages of a queue.
-func (w *fixture) receive(queue string) (all []received) {
-	w.t.Helper()
+func (f *fixture) receive(queue string) (all []received) {
+	f.t.Helper()
 	for {
-		got := w.sqs("ReceiveMessage", `{"QueueUrl":%q,"MaxNumberOfMessages":10,"AttributeNames":["All"]}`, queue)
+		got := f.sqs("ReceiveMessage", `{"QueueUrl":%q,"MaxNumberOfMessages":10,"AttributeNames":["All"]}`, queue)
 		all = append(all, got...)
 		if len(got) == 0 {
 			return all
@@ -190,17 +190,17 @@ func withDeadLetters(t *testing.T, n int) *fixture {
 	return w
 }
 
-func (w *fixture) visible(queue string) int {
-	w.t.Helper()
+func (f *fixture) visible(queue string) int {
+	f.t.Helper()
 	var view struct{ Queue struct{ Visible int } }
-	w.run(piped(""), "show -n0 "+queue).wantExit(0).decode(&view)
+	f.run(piped(""), "show -n0 "+queue).wantExit(0).decode(&view)
 	return view.Queue.Visible
 }
 
-func (w *fixture) wantVisible(queue string, want int) {
-	w.t.Helper()
-	if got := w.visible(queue); got != want {
-		w.t.Errorf("the queue %s has %d visible messages, want %d", queue, got, want)
+func (f *fixture) wantVisible(queue string, want int) {
+	f.t.Helper()
+	if got := f.visible(queue); got != want {
+		f.t.Errorf("the queue %s has %d visible messages, want %d", queue, got, want)
 	}
 }
 
@@ -223,14 +223,14 @@ type process struct {
 }
 
 // run starts a command. Arguments with spaces follow the line.
-func (w *fixture) run(env cli.Env, line string, more ...string) *process {
-	w.t.Helper()
-	run, err := cli.ParseClientCommand(append(strings.Fields(line+" --server "+w.proxy.URL), more...))
-	w.must(err)
+func (f *fixture) run(env cli.Env, line string, more ...string) *process {
+	f.t.Helper()
+	run, err := cli.ParseClientCommand(append(strings.Fields(line+" --server "+f.proxy.URL), more...))
+	f.must(err)
 
-	ctx, cancel := context.WithTimeout(w.t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(f.t.Context(), 2*time.Minute)
 	command := strings.Join(append([]string{"queues", line}, more...), " ")
-	p := &process{w: w, command: command, interrupt: cancel, exit: make(chan int, 1)}
+	p := &process{w: f, command: command, interrupt: cancel, exit: make(chan int, 1)}
 	env.Out = &p.out
 	env.Err = &p.err
 	env.Zone = time.FixedZone("", 2*60*60)

@@ -43,12 +43,12 @@ type timeFormat struct {
 
 // clock formats t as a local time of day, with the date unless it is today. It returns "" for the zero
 // time.
-func (w timeFormat) clock(t time.Time) string {
+func (f timeFormat) clock(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	t = t.In(w.zone)
-	today := w.now().In(w.zone).Format(time.DateOnly)
+	t = t.In(f.zone)
+	today := f.now().In(f.zone).Format(time.DateOnly)
 	if t.Format(time.DateOnly) != today {
 		return t.Format("Jan 2 15:04:05")
 	}
@@ -56,31 +56,31 @@ func (w timeFormat) clock(t time.Time) string {
 }
 
 // age formats the time since t, or returns a dash for the zero time.
-func (w timeFormat) age(t time.Time) string {
+func (f timeFormat) age(t time.Time) string {
 	if t.IsZero() {
 		return terminal.None
 	}
-	return diagnose.Age(max(w.now().Sub(t), 0))
+	return diagnose.Age(max(f.now().Sub(t), 0))
 }
 
 var timeInText = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
 
 // local replaces the RFC 3339 timestamps in a sentence with local times.
-func (w timeFormat) local(sentence string) string {
+func (f timeFormat) local(sentence string) string {
 	return timeInText.ReplaceAllStringFunc(sentence, func(text string) string {
 		if t, err := time.Parse(time.RFC3339, text); err == nil {
-			return w.clock(t)
+			return f.clock(t)
 		}
 		return text
 	})
 }
 
 // notice returns the text of a notice with local times, or "" for nil.
-func (w timeFormat) notice(n *apitypes.Notice) string {
+func (f timeFormat) notice(n *apitypes.Notice) string {
 	if n == nil {
 		return ""
 	}
-	return w.local(n.Text)
+	return f.local(n.Text)
 }
 
 // valueOf returns an optional field of a response, or zero if it is absent.

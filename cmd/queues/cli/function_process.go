@@ -79,36 +79,36 @@ func (f *function) newProcess(ctx context.Context) (*functionProcess, error) {
 }
 
 // serve serves the process's Runtime API until close.
-func (i *functionProcess) serve() { i.reportPort(i.server.Serve(i.listener)) }
+func (f *functionProcess) serve() { f.reportPort(f.server.Serve(f.listener)) }
 
-func (i *functionProcess) close() { i.reportPort(i.server.Close()) }
+func (f *functionProcess) close() { f.reportPort(f.server.Close()) }
 
-func (i *functionProcess) reportPort(err error) {
+func (f *functionProcess) reportPort(err error) {
 	if err != nil {
-		i.log.say(terminal.Warn, "The function's Runtime API listener failed: %v.", err)
+		f.log.say(terminal.Warn, "The function's Runtime API listener failed: %v.", err)
 	}
 }
 
 // keepRunning restarts the process with backoff whenever it exits, until ctx is done. It returns a
 // [*handler.LoadError] if the handler cannot be loaded.
-func (i *functionProcess) keepRunning(ctx context.Context) error {
-	explainOnce := sync.OnceFunc(i.explainMissingRuntime)
+func (f *functionProcess) keepRunning(ctx context.Context) error {
+	explainOnce := sync.OnceFunc(f.explainMissingRuntime)
 	for wait := adminclient.MinBackoff; ctx.Err() == nil; wait = min(2*wait, maxRestartDelay) {
 		began := time.Now()
-		end := i.runOnce(ctx)
+		end := f.runOnce(ctx)
 		if err, ok := errors.AsType[*handler.LoadError](end); ok {
 			return err
 		}
 
-		if i.worked.Swap(false) || time.Since(began) > slowStart {
+		if f.worked.Swap(false) || time.Since(began) > slowStart {
 			wait = adminclient.MinBackoff
 		}
 
 		if ctx.Err() == nil {
-			i.log.say(terminal.Warn, "The function exited (%v). Restarting in %v.", end, wait)
-			if !i.hasRequested.Load() {
-				i.worker.problem.Store(fmt.Sprintf("The function %s exits while it starts. Its output has the reason.", i.worker.request.Target))
-				if i.program.Handler == "" {
+			f.log.say(terminal.Warn, "The function exited (%v). Restarting in %v.", end, wait)
+			if !f.hasRequested.Load() {
+				f.worker.problem.Store(fmt.Sprintf("The function %s exits while it starts. Its output has the reason.", f.worker.request.Target))
+				if f.program.Handler == "" {
 					explainOnce()
 				}
 			}
@@ -120,47 +120,47 @@ func (i *functionProcess) keepRunning(ctx context.Context) error {
 
 // runOnce starts the process and returns the reason for its exit. When ctx is done, it stops the process
 // after the current batch.
-func (i *functionProcess) runOnce(ctx context.Context) error {
-	p, err := i.program.Start(i.env, i.log)
+func (f *functionProcess) runOnce(ctx context.Context) error {
+	p, err := f.program.Start(f.env, f.log)
 	if err != nil {
 		return err
 	}
-	i.process.Store(p)
+	f.process.Store(p)
 
 	defer context.AfterFunc(ctx, func() {
-		i.delivering.Lock()
-		defer i.delivering.Unlock()
+		f.delivering.Lock()
+		defer f.delivering.Unlock()
 		p.Stop(exitGrace)
 	})()
 	return p.Wait()
 }
 
 // Reserve waits until the function asks for work.
-func (i *functionProcess) Reserve(ctx context.Context) (consumer.Slot, error) {
-	hint := time.AfterFunc(slowStart, i.explainSlowStart)
+func (f *functionProcess) Reserve(ctx context.Context) (consumer.Slot, error) {
+	hint := time.AfterFunc(slowStart, f.explainSlowStart)
 	defer hint.Stop()
-	slot, err := i.pool.Reserve(ctx)
+	slot, err := f.pool.Reserve(ctx)
 	if err == nil {
-		i.hasRequested.Store(true)
-		i.worker.problem.Store("")
+		f.hasRequested.Store(true)
+		f.worker.problem.Store("")
 	}
-	return functionSlot{slot, i}, err
+	return functionSlot{slot, f}, err
 }
 
-func (i *functionProcess) explainSlowStart() {
-	p := i.process.Load()
+func (f *functionProcess) explainSlowStart() {
+	p := f.process.Load()
 	switch {
 	case p == nil || p.Alive().Err() != nil:
 		return // the exit has already been reported
-	case i.program.Handler != "":
-		i.log.say(terminal.Warn, "The handler is still loading. Lambda allows its top-level code %v.", slowStart)
+	case f.program.Handler != "":
+		f.log.say(terminal.Warn, "The handler is still loading. Lambda allows its top-level code %v.", slowStart)
 	default:
-		i.explainMissingRuntime()
+		f.explainMissingRuntime()
 	}
 }
 
-func (i *functionProcess) explainMissingRuntime() {
-	i.log.say(terminal.Warn, "The function has not requested an event. The command must start a Lambda runtime; for Node and Python, use --handler instead. "+
+func (f *functionProcess) explainMissingRuntime() {
+	f.log.say(terminal.Warn, "The function has not requested an event. The command must start a Lambda runtime; for Node and Python, use --handler instead. "+
 		`"docker run" needs "--network host -e AWS_LAMBDA_RUNTIME_API".`)
 }
 

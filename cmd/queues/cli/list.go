@@ -214,10 +214,10 @@ var flowColumns = []terminal.Column{
 }
 
 // flow formats a queue's statistics as the cells for flowColumns.
-func (w timeFormat) flow(q *apitypes.Queue) []string {
+func (f timeFormat) flow(q *apitypes.Queue) []string {
 	deadLettered := number(q.DeadLetteredHour)
 	if q.DeadLetters == nil && q.DeadLetteredHour == 0 {
 		deadLettered = terminal.None
 	}
-	return []string{number(q.Sent), number(q.Delayed), number(q.Visible), w.age(q.Oldest.Time), q.Trend.Text, number(q.InFlight), number(q.Deleted), deadLettered}
+	return []string{number(q.Sent), number(q.Delayed), number(q.Visible), f.age(q.Oldest.Time), q.Trend.Text, number(q.InFlight), number(q.Deleted), deadLettered}
 }

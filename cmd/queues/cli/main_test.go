@@ -141,22 +141,22 @@ func (p *process) stop(texts ...string) *process {
 	return p.wantExit(0, texts...)
 }
 
-func (w *fixture) sendAll(queue string, bodies ...string) {
-	w.t.Helper()
-	w.run(piped(strings.Join(bodies, "\n")), "send --lines "+queue).wantExit(0)
+func (f *fixture) sendAll(queue string, bodies ...string) {
+	f.t.Helper()
+	f.run(piped(strings.Join(bodies, "\n")), "send --lines "+queue).wantExit(0)
 }
 
 // wantLeft checks what a queue has once all claims have ended, as BODY:RECEIVES.
-func (w *fixture) wantLeft(queue, want string) {
-	w.t.Helper()
-	w.clock.Advance(time.Hour)
+func (f *fixture) wantLeft(queue, want string) {
+	f.t.Helper()
+	f.clock.Advance(time.Hour)
 	var got []string
-	for _, m := range w.receive(queue) {
+	for _, m := range f.receive(queue) {
 		n, _ := strconv.Atoi(m.Attributes["ApproximateReceiveCount"])
 		got = append(got, fmt.Sprintf("%s:%d", m.Body, n-1))
 	}
 	slices.Sort(got)
 	if strings.Join(got, " ") != want {
-		w.t.Errorf("the queue %s has the messages (body:receives) %q, want %q", queue, got, want)
+		f.t.Errorf("the queue %s has the messages (body:receives) %q, want %q", queue, got, want)
 	}
 }

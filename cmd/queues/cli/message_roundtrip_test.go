@@ -15,29 +15,29 @@ import (
 )
 
 // request makes an HTTP request that must succeed, and returns the body of the response.
-func (w *fixture) request(method, url, body string) string {
-	w.t.Helper()
+func (f *fixture) request(method, url, body string) string {
+	f.t.Helper()
 	req, err := http.NewRequest(method, url, strings.NewReader(body))
-	w.must(err)
+	f.must(err)
 	req.Close = true
-	resp, err := w.proxy.Client().Do(req)
-	w.must(err)
-	got := gatewaytest.ReadResponse(w.t, resp)
+	resp, err := f.proxy.Client().Do(req)
+	f.must(err)
+	got := gatewaytest.ReadResponse(f.t, resp)
 	if got.StatusCode/100 != 2 {
-		w.t.Fatalf("%s %s: got %d %s, want a success", method, url, got.StatusCode, got.Text)
+		f.t.Fatalf("%s %s: got %d %s, want a success", method, url, got.StatusCode, got.Text)
 	}
 	return got.Text
 }
 
 // settableFields returns a message without the fields that the server assigns.
-func (w *fixture) settableFields(message string) string {
-	w.t.Helper()
+func (f *fixture) settableFields(message string) string {
+	f.t.Helper()
 	var fields map[string]any
-	w.must(json.Unmarshal([]byte(message), &fields))
+	f.must(json.Unmarshal([]byte(message), &fields))
 	settable := []string{"body", "contentType", "attributes", "attributeTypes", "groupId", "traceHeader"}
 	maps.DeleteFunc(fields, func(name string, _ any) bool { return !slices.Contains(settable, name) })
 	text, err := json.Marshal(fields)
-	w.must(err)
+	f.must(err)
 	return string(text)
 }
 

@@ -11,10 +11,10 @@ import (
 )
 
 // describeProblems joins all problems of a queue. It returns "" for a healthy queue.
-func (w timeFormat) describeProblems(q *apitypes.Queue) string {
+func (f timeFormat) describeProblems(q *apitypes.Queue) string {
 	var texts []string
 	for _, problem := range q.Problems {
-		texts = append(texts, w.notice(problem))
+		texts = append(texts, f.notice(problem))
 	}
 	return strings.Join(texts, " ")
 }
@@ -24,13 +24,13 @@ func hasAuthenticated(failing *apitypes.FailingCalls) bool {
 }
 
 // printFailingCalls prints the table of calls that keep failing, which may be nil, and which nodes it covers.
-func (w timeFormat) printFailingCalls(out *terminal.Screen, failing *apitypes.FailingCalls, at apitypes.Server) {
+func (f timeFormat) printFailingCalls(out *terminal.Screen, failing *apitypes.FailingCalls, at apitypes.Server) {
 	if failing != nil {
 		var rows []terminal.Row
 		for _, c := range failing.Calls[:min(len(failing.Calls), terminalRows)] {
 			rows = append(rows, terminal.Row{
 				Cells: []string{
-					callerOf(c), cmp.Or(c.Address, terminal.None), cmp.Or(c.Action, terminal.None), resourceOf(c, at), c.Code, number(c.Count), w.clock(c.Last.Time),
+					callerOf(c), cmp.Or(c.Address, terminal.None), cmp.Or(c.Action, terminal.None), resourceOf(c, at), c.Code, number(c.Count), f.clock(c.Last.Time),
 				},
 				Warning: strings.TrimSpace(c.Advice + quotedError(c.Text)),
 			})
@@ -87,7 +87,7 @@ func resourceOf(c apitypes.FailingCall, at apitypes.Server) string {
 }
 
 // printIncidents prints a table of incidents, or nothing if there are none.
-func (w timeFormat) printIncidents(out *terminal.Screen, title string, incidents []apitypes.Incident) {
+func (f timeFormat) printIncidents(out *terminal.Screen, title string, incidents []apitypes.Incident) {
 	if len(incidents) == 0 {
 		return
 	}
@@ -96,10 +96,10 @@ func (w timeFormat) printIncidents(out *terminal.Screen, title string, incidents
 	for _, in := range incidents {
 		duration := terminal.None
 		if !in.StartedAt.IsZero() {
-			duration = diagnose.Age(max(0, cmp.Or(in.ResolvedAt.Time, w.now()).Sub(in.StartedAt.Time)))
+			duration = diagnose.Age(max(0, cmp.Or(in.ResolvedAt.Time, f.now()).Sub(in.StartedAt.Time)))
 		}
-		started := cmp.Or(w.clock(in.StartedAt.Time), terminal.None)
-		rows = append(rows, terminal.Cells(in.Queue, in.Alarm, started, cmp.Or(w.clock(in.ResolvedAt.Time), "still firing"), duration))
+		started := cmp.Or(f.clock(in.StartedAt.Time), terminal.None)
+		rows = append(rows, terminal.Cells(in.Queue, in.Alarm, started, cmp.Or(f.clock(in.ResolvedAt.Time), "still firing"), duration))
 	}
 
 	out.BlankLine()

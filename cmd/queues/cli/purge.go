@@ -261,48 +261,48 @@ func denied(permission string, q *apitypes.QueueDetail) error {
 
 // prepare asks the user to confirm purging or deleting q. If requested, it then saves the messages that match
 // filter to a file and records that in result. It returns nil if the deletion may proceed.
-func (c *deletion) prepare(ctx context.Context, s *session, q *apitypes.QueueDetail, v verb, filter url.Values, result *deletionResult) error {
-	if err := c.confirmByName(s, q, v); err != nil {
+func (d *deletion) prepare(ctx context.Context, s *session, q *apitypes.QueueDetail, v verb, filter url.Values, result *deletionResult) error {
+	if err := d.confirmByName(s, q, v); err != nil {
 		return err
 	}
-	if c.Save == "" {
+	if d.Save == "" {
 		return nil
 	}
 
-	saved, err := s.save(ctx, q, filter, c.Save)
+	saved, err := s.save(ctx, q, filter, d.Save)
 	if err != nil {
 		return fmt.Errorf("nothing was deleted, because the messages could not be saved: %w", err)
 	}
 
 	result.Saved = saved.lines
 	result.savedUntil = saved.until
-	result.File = c.Save
-	s.narration().Say(terminal.Plain, `Saved %s to %s. Use "queues send --from" to send them again.`, messages(saved.lines), c.Save)
+	result.File = d.Save
+	s.narration().Say(terminal.Plain, `Saved %s to %s. Use "queues send --from" to send them again.`, messages(saved.lines), d.Save)
 	return nil
 }
 
 // confirmByName offers to save the messages and makes the user type the queue's name, unless --yes is set.
 // It returns nil if the deletion is confirmed.
-func (c *deletion) confirmByName(s *session, q *apitypes.QueueDetail, v verb) (err error) {
+func (d *deletion) confirmByName(s *session, q *apitypes.QueueDetail, v verb) (err error) {
 	switch {
-	case c.Yes:
+	case d.Yes:
 		return nil
 	case !s.interactive:
 		return usage("nothing was %s, because there is no terminal to ask for confirmation; pass --yes to confirm", v.past)
 	}
 
-	if c.Save == "" && q.Can.Bodies && q.Messages() > 0 {
+	if d.Save == "" && q.Can.Bodies && q.Messages() > 0 {
 		answer, err := s.choose("Save them to a file first (Y/n)?")
 		if err != nil {
 			return err
 		}
 		if answer != 'n' {
-			c.Save = c.Name + s.now().UTC().Format("-20060102T150405Z.jsonl")
+			d.Save = d.Name + s.now().UTC().Format("-20060102T150405Z.jsonl")
 		}
 	}
 
 	name, err := s.ask("Type the queue's name to %s, or press Enter to cancel:", v.present)
-	if name != c.Name {
+	if name != d.Name {
 		return cmp.Or(err, errors.New("nothing was "+v.past))
 	}
 	return nil

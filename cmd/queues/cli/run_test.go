@@ -16,9 +16,9 @@ import (
 	"queues/gateway/gatewaytest"
 )
 
-func (w *fixture) function(h *handler, line string) *process {
-	w.t.Helper()
-	return w.run(piped(""), "run --table "+line, "--", os.Args[0], "be-a-function", h.URL)
+func (f *fixture) function(h *handler, line string) *process {
+	f.t.Helper()
+	return f.run(piped(""), "run --table "+line, "--", os.Args[0], "be-a-function", h.URL)
 }
 
 func (c *call) pid() int {

@@ -21,7 +21,9 @@ type selection struct {
 	Filter
 }
 
-func (c *selection) isAll() bool { return len(c.IDs)+len(c.Find)+len(c.Where)+len(c.Source) == 0 }
+func (sel *selection) isAll() bool {
+	return len(sel.IDs)+len(sel.Find)+len(sel.Where)+len(sel.Source) == 0
+}
 
 // rejectEmptyFlags rejects a flag without text, because a script with an unset variable would otherwise act on
 // every message, or skip saving or editing them.
@@ -45,14 +47,14 @@ func rejectEmptyFlags(line *kong.Context) error {
 
 // resolve returns the request for the selected messages of a queue. It fails if an ID names no message, and
 // warns about each named message that is in flight.
-func (c *selection) resolve(ctx context.Context, s *session, queue string) (apitypes.DeleteRequest, error) {
-	request := apitypes.DeleteRequest{Selection: apitypes.Selection{Find: c.Find, From: c.Source, Where: c.Where}, All: c.isAll()}
-	if len(c.IDs) == 0 {
+func (sel *selection) resolve(ctx context.Context, s *session, queue string) (apitypes.DeleteRequest, error) {
+	request := apitypes.DeleteRequest{Selection: apitypes.Selection{Find: sel.Find, From: sel.Source, Where: sel.Where}, All: sel.isAll()}
+	if len(sel.IDs) == 0 {
 		return request, nil
 	}
 
 	request.InFlight = true
-	for _, id := range c.IDs {
+	for _, id := range sel.IDs {
 		sequence, err := s.sequenceOf(ctx, queue, id)
 		if err != nil {
 			return request, err
@@ -60,7 +62,7 @@ func (c *selection) resolve(ctx context.Context, s *session, queue string) (apit
 		request.Sequences = append(request.Sequences, sequence)
 	}
 
-	found, _, err := s.search(ctx, queue, url.Values{"sequences": request.Sequences}, len(c.IDs), func(*apitypes.Message) bool { return true })
+	found, _, err := s.search(ctx, queue, url.Values{"sequences": request.Sequences}, len(sel.IDs), func(*apitypes.Message) bool { return true })
 	if err != nil {
 		return request, err
 	}

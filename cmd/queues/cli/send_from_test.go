@@ -24,11 +24,11 @@ type kept struct {
 	LargeBody   struct{ Untyped bool }
 }
 
-func (w *fixture) keptOf(lines string) (all []kept) {
-	w.t.Helper()
+func (f *fixture) keptOf(lines string) (all []kept) {
+	f.t.Helper()
 	for line := range strings.Lines(lines) {
 		var m kept
-		w.must(json.Unmarshal([]byte(line), &m))
+		f.must(json.Unmarshal([]byte(line), &m))
 		all = append(all, m)
 	}
 	return all

@@ -17,9 +17,9 @@ type sent struct {
 	Body      string
 }
 
-func (w *fixture) send(queue string, args ...string) (m sent) {
-	w.t.Helper()
-	w.run(piped(""), "send "+queue, args...).wantExit(0).decode(&m)
+func (f *fixture) send(queue string, args ...string) (m sent) {
+	f.t.Helper()
+	f.run(piped(""), "send "+queue, args...).wantExit(0).decode(&m)
 	return m
 }
 

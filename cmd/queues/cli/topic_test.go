@@ -15,30 +15,30 @@ import (
 const ordersARN = "arn:aws:sns:us-east-1:000000000000:orders"
 
 // sns calls the SNS API with members such as "Name=orders", and returns the status.
-func (w *fixture) sns(action string, members ...string) int {
-	w.t.Helper()
+func (f *fixture) sns(action string, members ...string) int {
+	f.t.Helper()
 	form := url.Values{"Action": {action}, "Version": {"2010-03-31"}}
 	for _, member := range members {
 		name, value, _ := strings.Cut(member, "=")
 		form.Set(name, value)
 	}
 
-	req, err := http.NewRequest(http.MethodPost, "http://"+w.app.Load().Addr(), strings.NewReader(form.Encode()))
-	w.must(err)
+	req, err := http.NewRequest(http.MethodPost, "http://"+f.app.Load().Addr(), strings.NewReader(form.Encode()))
+	f.must(err)
 	req.Close = true
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	resp, err := w.proxy.Client().Do(req)
-	w.must(err)
-	return gatewaytest.ReadResponse(w.t, resp).StatusCode
+	resp, err := f.proxy.Client().Do(req)
+	f.must(err)
+	return gatewaytest.ReadResponse(f.t, resp).StatusCode
 }
 
 // subscribeToOrders subscribes a queue for raw messages, with one more attribute.
-func (w *fixture) subscribeToOrders(queue, attribute, value string) {
-	w.t.Helper()
-	status := w.sns("Subscribe", "TopicArn="+ordersARN, "Protocol=sqs", "Endpoint=arn:aws:sqs:us-east-1:000000000000:"+queue,
+func (f *fixture) subscribeToOrders(queue, attribute, value string) {
+	f.t.Helper()
+	status := f.sns("Subscribe", "TopicArn="+ordersARN, "Protocol=sqs", "Endpoint=arn:aws:sqs:us-east-1:000000000000:"+queue,
 		"Attributes.entry.1.key=RawMessageDelivery", "Attributes.entry.1.value=true", "Attributes.entry.2.key="+attribute, "Attributes.entry.2.value="+value)
 	if status != http.StatusOK {
-		w.t.Fatalf("subscribing %s: got status %d, want 200", queue, status)
+		f.t.Fatalf("subscribing %s: got status %d, want 200", queue, status)
 	}
 }
 

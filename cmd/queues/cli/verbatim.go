@@ -12,9 +12,9 @@ type verbatim[T any] struct {
 	raw   []byte
 }
 
-func (k *verbatim[T]) UnmarshalJSON(data []byte) error {
-	*k = verbatim[T]{raw: slices.Clone(data)}
-	return json.Unmarshal(data, &k.value)
+func (v *verbatim[T]) UnmarshalJSON(data []byte) error {
+	*v = verbatim[T]{raw: slices.Clone(data)}
+	return json.Unmarshal(data, &v.value)
 }
 
-func (k verbatim[T]) MarshalJSON() ([]byte, error) { return k.raw, nil }
+func (v verbatim[T]) MarshalJSON() ([]byte, error) { return v.raw, nil }

@@ -76,12 +76,12 @@ func forwardToFakeEmulator(t *testing.T) *transcript {
 }
 
 // wantHeader compares all values of a response header, joined by commas.
-func (s *transcript) wantHeader(name, want, line string, headers ...string) {
-	s.t.Helper()
-	response := s.send(line, headers...)
+func (tr *transcript) wantHeader(name, want, line string, headers ...string) {
+	tr.t.Helper()
+	response := tr.send(line, headers...)
 	response.Body.Close()
 	if got := strings.Join(response.Header.Values(name), ","); got != want || response.StatusCode != http.StatusOK {
-		s.t.Errorf("%s %q: got %s with %s %q, want 200 with %q", line, headers, response.Status, name, got, want)
+		tr.t.Errorf("%s %q: got %s with %s %q, want 200 with %q", line, headers, response.Status, name, got, want)
 	}
 }
 

@@ -221,12 +221,12 @@ type transcript struct {
 func transcribe(t *testing.T, c Config) *transcript { return &transcript{running: run(t, c), t: t} }
 
 // send sends "METHOD TARGET BODY".
-func (s *transcript) send(line string, headers ...string) *http.Response {
-	s.t.Helper()
+func (tr *transcript) send(line string, headers ...string) *http.Response {
+	tr.t.Helper()
 	words := append(strings.SplitN(line, " ", 3), "")
-	req, err := http.NewRequest(words[0], "http://"+s.Addr()+words[1], strings.NewReader(words[2]))
+	req, err := http.NewRequest(words[0], "http://"+tr.Addr()+words[1], strings.NewReader(words[2]))
 	if err != nil {
-		s.t.Fatal(err)
+		tr.t.Fatal(err)
 	}
 	for _, header := range headers {
 		name, value, _ := strings.Cut(header, ": ")
@@ -234,29 +234,29 @@ func (s *transcript) send(line string, headers ...string) *http.Response {
 	}
 	req.Host = req.Header.Get("Host")
 
-	resp, err := s.client.Do(req)
+	resp, err := tr.client.Do(req)
 	if err != nil {
-		s.t.Fatal(err)
+		tr.t.Fatal(err)
 	}
 	return resp
 }
 
 // ask sends "METHOD TARGET BODY" and returns "STATUS TYPE BODY".
-func (s *transcript) ask(line string, headers ...string) string {
-	s.t.Helper()
-	resp := s.send(line, headers...)
+func (tr *transcript) ask(line string, headers ...string) string {
+	tr.t.Helper()
+	resp := tr.send(line, headers...)
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {
-		s.t.Fatal(err)
+		tr.t.Fatal(err)
 	}
 	return strings.TrimSpace(fmt.Sprintf("%d %s %s", resp.StatusCode, resp.Header.Get("Content-Type"), body))
 }
 
-func (s *transcript) wantResponse(want, line string, headers ...string) {
-	s.t.Helper()
-	if got := s.ask(line, headers...); !strings.Contains(got, want) {
-		s.t.Errorf("%s %q: got %.600s, want %q", line, headers, got, want)
+func (tr *transcript) wantResponse(want, line string, headers ...string) {
+	tr.t.Helper()
+	if got := tr.ask(line, headers...); !strings.Contains(got, want) {
+		tr.t.Errorf("%s %q: got %.600s, want %q", line, headers, got, want)
 	}
 }
 

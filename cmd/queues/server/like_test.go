@@ -41,12 +41,12 @@ func devLike(t *testing.T, like awsapi.Like) Config {
 func transcribe(t *testing.T, c Config) *transcript { return &transcript{running: run(t, c), t: t} }
 
 // ask sends "METHOD TARGET BODY" and returns "STATUS TYPE BODY".
-func (s *transcript) ask(line string, headers ...string) string {
-	s.t.Helper()
+func (tr *transcript) ask(line string, headers ...string) string {
+	tr.t.Helper()
 	words := append(strings.SplitN(line, " ", 3), "")
-	req, err := http.NewRequest(words[0], "http://"+s.Addr()+words[1], strings.NewReader(words[2]))
+	req, err := http.NewRequest(words[0], "http://"+tr.Addr()+words[1], strings.NewReader(words[2]))
 	if err != nil {
-		s.t.Fatal(err)
+		tr.t.Fatal(err)
 	}
 	for _, header := range headers {
 		name, value, _ := strings.Cut(header, ": ")
@@ -54,44 +54,44 @@ func (s *transcript) ask(line string, headers ...string) string {
 	}
 	req.Host = req.Header.Get("Host")
 
-	resp, err := s.client.Do(req)
+	resp, err := tr.client.Do(req)
 	if err != nil {
-		s.t.Fatal(err)
+		tr.t.Fatal(err)
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	if err != nil {
-		s.t.Fatal(err)
+		tr.t.Fatal(err)
 	}
 	return strings.TrimSpace(fmt.Sprintf("%d %s %s", resp.StatusCode, resp.Header.Get("Content-Type"), body))
 }
 
-func (s *transcript) wantResponse(want, line string, headers ...string) {
-	s.t.Helper()
-	if got := s.ask(line, headers...); !strings.Contains(got, want) {
-		s.t.Errorf("%s %q: got %.600s, want %q", line, headers, got, want)
+func (tr *transcript) wantResponse(want, line string, headers ...string) {
+	tr.t.Helper()
+	if got := tr.ask(line, headers...); !strings.Contains(got, want) {
+		tr.t.Errorf("%s %q: got %.600s, want %q", line, headers, got, want)
 	}
 }
 
-func (s *transcript) record(line string, headers ...string) {
-	s.t.Helper()
-	fmt.Fprintf(&s.text, "> %s\n%s\n\n", strings.Join(append([]string{line}, headers...), "\n> "), s.ask(line, headers...))
+func (tr *transcript) record(line string, headers ...string) {
+	tr.t.Helper()
+	fmt.Fprintf(&tr.text, "> %s\n%s\n\n", strings.Join(append([]string{line}, headers...), "\n> "), tr.ask(line, headers...))
 }
 
-func (s *transcript) wantGolden(name string) {
-	s.t.Helper()
-	got := regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}`).ReplaceAllString(strings.ReplaceAll(s.text.String(), s.Addr(), "HOST"), "ID")
+func (tr *transcript) wantGolden(name string) {
+	tr.t.Helper()
+	got := regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f-]{27}`).ReplaceAllString(strings.ReplaceAll(tr.text.String(), tr.Addr(), "HOST"), "ID")
 	path := filepath.Join("testdata", "like", name+".golden")
 	if *updateLike {
 		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			s.t.Fatal(err)
+			tr.t.Fatal(err)
 		}
 	}
 	want, err := os.ReadFile(path)
-	noErrors(s.t, err)
+	noErrors(tr.t, err)
 	diff := cmp.Diff(string(want), got)
 	if diff != "" {
-		s.t.Errorf("the responses differ from %s (-want +got):\n%s", path, diff)
+		tr.t.Errorf("the responses differ from %s (-want +got):\n%s", path, diff)
 	}
 }
 

@@ -92,32 +92,32 @@ func BufferLog(w io.Writer) (buffered io.Writer, flush func()) {
 }
 
 // setFormat sets the format of the dropped-lines warning.
-func (o *logWriter) setFormat(c Config) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.dropped = droppedLine(c)
+func (w *logWriter) setFormat(c Config) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.dropped = droppedLine(c)
 }
 
 // Write buffers one or more lines. It never fails or blocks.
-func (o *logWriter) Write(text []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (w *logWriter) Write(text []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 
-	capacity := o.maxBytes
-	if o.gapLines > 0 {
+	capacity := w.maxBytes
+	if w.gapLines > 0 {
 		capacity /= 2 // one large gap says more than many small ones
 	}
-	if o.bytes+len(text) > capacity {
-		o.gapLines++
-		o.lost++
+	if w.bytes+len(text) > capacity {
+		w.gapLines++
+		w.lost++
 		return len(text), nil
 	}
 
-	o.reportDropped()
-	c := o.add(text)
+	w.reportDropped()
+	c := w.add(text)
 	c.bytes += len(text)
-	o.bytes += len(text)
-	o.wake(len(o.chunks) > 1 || !o.closeDeadline.IsZero())
+	w.bytes += len(text)
+	w.wake(len(w.chunks) > 1 || !w.closeDeadline.IsZero())
 	return len(text), nil
 }
 
@@ -126,177 +126,177 @@ func (o *logWriter) Write(text []byte) (int, error) {
 type changeWriter struct{ *logWriter }
 
 // Write buffers one line. It never fails or blocks.
-func (o changeWriter) Write(text []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.changes == maxChangeLines {
-		o.gapLines++
-		o.gapChanges++
-		o.lost++
+func (w changeWriter) Write(text []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.changes == maxChangeLines {
+		w.gapLines++
+		w.gapChanges++
+		w.lost++
 		return len(text), nil
 	}
-	o.addChange(text)
+	w.addChange(text)
 	return len(text), nil
 }
 
 // addChange buffers a change line, triggers a write, and returns the line's chunk. The caller must hold
-// o.mu and have checked maxChangeLines.
-func (o *logWriter) addChange(line []byte) *chunk {
-	o.reportDropped()
-	c := o.add(line)
+// w.mu and have checked maxChangeLines.
+func (w *logWriter) addChange(line []byte) *chunk {
+	w.reportDropped()
+	c := w.add(line)
 	c.changes++
-	o.changes++
-	o.wake(true)
+	w.changes++
+	w.wake(true)
 	return c
 }
 
 // add appends text to the buffer.
-func (o *logWriter) add(text []byte) *chunk {
-	last := len(o.chunks) - 1
-	if last < 0 || len(o.chunks[last].text) >= chunkBytes {
-		o.chunks = append(o.chunks, &chunk{})
+func (w *logWriter) add(text []byte) *chunk {
+	last := len(w.chunks) - 1
+	if last < 0 || len(w.chunks[last].text) >= chunkBytes {
+		w.chunks = append(w.chunks, &chunk{})
 		last++
 	}
-	c := o.chunks[last]
+	c := w.chunks[last]
 	c.text = append(c.text, text...)
 	return c
 }
 
 // reportDropped buffers a warning with the number of lines dropped since the last buffered line, if any.
-func (o *logWriter) reportDropped() {
-	if o.gapLines > 0 {
-		o.add(o.dropped(o.gapLines, o.gapChanges)).dropped += o.gapLines
-		o.gapLines = 0
-		o.gapChanges = 0
+func (w *logWriter) reportDropped() {
+	if w.gapLines > 0 {
+		w.add(w.dropped(w.gapLines, w.gapChanges)).dropped += w.gapLines
+		w.gapLines = 0
+		w.gapChanges = 0
 	}
 }
 
 // wake starts or schedules a write, unless one is running or backing off.
-func (o *logWriter) wake(now bool) {
-	o.due = o.due || now
-	isBackingOff := o.backoff > 0 && o.timer != nil
-	if o.writing || isBackingOff {
+func (w *logWriter) wake(now bool) {
+	w.due = w.due || now
+	isBackingOff := w.backoff > 0 && w.timer != nil
+	if w.writing || isBackingOff {
 		return
 	}
 
 	switch {
-	case o.due:
-		o.writing = true
-		go o.write()
-	case o.timer == nil:
-		o.timer = time.AfterFunc(flushDelay, o.flush)
+	case w.due:
+		w.writing = true
+		go w.write()
+	case w.timer == nil:
+		w.timer = time.AfterFunc(flushDelay, w.flush)
 	}
 }
 
 // flush starts writing the buffer immediately.
-func (o *logWriter) flush() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.timer != nil {
-		o.timer.Stop()
-		o.timer = nil
+func (w *logWriter) flush() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.timer != nil {
+		w.timer.Stop()
+		w.timer = nil
 	}
-	o.wake(true)
+	w.wake(true)
 }
 
 // write is the writer goroutine. It writes chunks until none is due or a write fails.
-func (o *logWriter) write() {
-	for c := o.next(); c != nil; c = o.next() {
-		n, err := o.to.Write(c.text)
+func (w *logWriter) write() {
+	for c := w.next(); c != nil; c = w.next() {
+		n, err := w.to.Write(c.text)
 		if err != nil {
-			o.failed(c, n, err)
+			w.failed(c, n, err)
 			return
 		}
 
-		o.mu.Lock()
+		w.mu.Lock()
 		c.notifyWaiters(nil)
-		o.current = nil
-		o.err = nil
-		o.backoff = 0
-		o.bytes -= c.bytes
-		o.changes -= c.changes
-		o.mu.Unlock()
+		w.current = nil
+		w.err = nil
+		w.backoff = 0
+		w.bytes -= c.bytes
+		w.changes -= c.changes
+		w.mu.Unlock()
 	}
 }
 
 // next removes and returns the oldest chunk. It returns nil to stop the writer.
-func (o *logWriter) next() *chunk {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (w *logWriter) next() *chunk {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 
-	if len(o.chunks) < 2 {
-		o.reportDropped()
+	if len(w.chunks) < 2 {
+		w.reportDropped()
 	}
 
-	lastChunkIsDue := len(o.chunks) == 1 && o.due
-	if len(o.chunks) > 1 || lastChunkIsDue {
-		c := o.chunks[0]
-		o.chunks = o.chunks[1:]
-		o.current = c
-		o.currentSince = time.Now()
-		o.due = o.due && len(o.chunks) > 0
+	lastChunkIsDue := len(w.chunks) == 1 && w.due
+	if len(w.chunks) > 1 || lastChunkIsDue {
+		c := w.chunks[0]
+		w.chunks = w.chunks[1:]
+		w.current = c
+		w.currentSince = time.Now()
+		w.due = w.due && len(w.chunks) > 0
 		return c
 	}
 
-	o.writing = false
-	o.due = false
-	if len(o.chunks) > 0 {
-		o.wake(false)
+	w.writing = false
+	w.due = false
+	if len(w.chunks) > 0 {
+		w.wake(false)
 		return nil
 	}
 
-	o.chunks = nil
-	o.releaseClose()
+	w.chunks = nil
+	w.releaseClose()
 	return nil
 }
 
 // failed handles a write error. It requeues the unwritten part of c, fails all callers of confirm, and
 // schedules a retry with backoff.
-func (o *logWriter) failed(c *chunk, written int, err error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (w *logWriter) failed(c *chunk, written int, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 
 	c.text = c.text[written:]
-	o.chunks = append([]*chunk{c}, o.chunks...)
-	for _, c := range o.chunks {
+	w.chunks = append([]*chunk{c}, w.chunks...)
+	for _, c := range w.chunks {
 		c.notifyWaiters(err)
 	}
 
-	o.current = nil
-	o.err = err
-	o.writing = false
+	w.current = nil
+	w.err = err
+	w.writing = false
 
-	o.backoff = min(max(minBackoff, 2*o.backoff), o.maxBackoff)
-	if o.timer != nil {
-		o.timer.Stop()
+	w.backoff = min(max(minBackoff, 2*w.backoff), w.maxBackoff)
+	if w.timer != nil {
+		w.timer.Stop()
 	}
-	o.timer = time.AfterFunc(o.backoff, o.flush)
-	o.releaseClose()
+	w.timer = time.AfterFunc(w.backoff, w.flush)
+	w.releaseClose()
 }
 
 // releaseClose wakes the callers of [logWriter.close] that are waiting for the buffer to be flushed.
-func (o *logWriter) releaseClose() {
-	if o.idle != nil {
-		close(o.idle)
-		o.idle = nil
+func (w *logWriter) releaseClose() {
+	if w.idle != nil {
+		close(w.idle)
+		w.idle = nil
 	}
 }
 
 // close flushes the buffer. All calls together wait at most closeTimeout, so a blocked or
 // failing log loses its lines. Later lines are written without delay.
-func (o *logWriter) close() {
-	o.mu.Lock()
-	if o.closeDeadline.IsZero() {
-		o.closeDeadline = time.Now().Add(closeTimeout)
+func (w *logWriter) close() {
+	w.mu.Lock()
+	if w.closeDeadline.IsZero() {
+		w.closeDeadline = time.Now().Add(closeTimeout)
 	}
-	if o.idle == nil {
-		o.idle = make(chan struct{})
+	if w.idle == nil {
+		w.idle = make(chan struct{})
 	}
-	idle := o.idle
-	left := time.Until(o.closeDeadline)
-	o.mu.Unlock()
+	idle := w.idle
+	left := time.Until(w.closeDeadline)
+	w.mu.Unlock()
 
-	o.flush()
+	w.flush()
 	timer := time.NewTimer(left)
 	defer timer.Stop()
 	select {

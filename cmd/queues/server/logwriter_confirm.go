@@ -16,15 +16,15 @@ var errStalled = errors.New("the log's output is blocked")
 
 // confirm buffers the log line for a configuration change, and waits up to stallTimeout for the result of
 // writing it. If the output is already failing, it returns that error at once and buffers nothing.
-func (o *logWriter) confirm(line []byte) error {
+func (w *logWriter) confirm(line []byte) error {
 	outcome := make(chan error, 1)
-	o.mu.Lock()
-	err := o.failure()
+	w.mu.Lock()
+	err := w.failure()
 	if err == nil {
-		c := o.addChange(line)
+		c := w.addChange(line)
 		c.waiting = append(c.waiting, outcome)
 	}
-	o.mu.Unlock()
+	w.mu.Unlock()
 	if err != nil {
 		return err
 	}
@@ -47,28 +47,28 @@ func (c *chunk) notifyWaiters(err error) {
 	c.waiting = nil
 }
 
-// failure returns why a change line would not be written now, or nil. o.mu must be held.
-func (o *logWriter) failure() error {
-	isStalled := o.current != nil && time.Since(o.currentSince) >= stallTimeout
-	if isStalled || o.changes == maxChangeLines {
-		return cmp.Or(o.err, errStalled)
+// failure returns why a change line would not be written now, or nil. w.mu must be held.
+func (w *logWriter) failure() error {
+	isStalled := w.current != nil && time.Since(w.currentSince) >= stallTimeout
+	if isStalled || w.changes == maxChangeLines {
+		return cmp.Or(w.err, errStalled)
 	}
-	return o.err
+	return w.err
 }
 
-func (o *logWriter) status() audit.Status {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return audit.Status{Err: o.failure(), Lost: o.lost}
+func (w *logWriter) status() audit.Status {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return audit.Status{Err: w.failure(), Lost: w.lost}
 }
 
 // unwritten returns the number of lines that are still buffered, plus the dropped lines that have not been
 // reported in the output.
-func (o *logWriter) unwritten() int {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	lines := o.gapLines
-	for _, c := range append([]*chunk{o.current}, o.chunks...) {
+func (w *logWriter) unwritten() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	lines := w.gapLines
+	for _, c := range append([]*chunk{w.current}, w.chunks...) {
 		if c != nil {
 			lines += bytes.Count(c.text, []byte("\n")) + c.dropped
 		}

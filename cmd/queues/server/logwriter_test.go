@@ -26,27 +26,27 @@ type fakeOutput struct {
 	fail func(n int) (int, error)
 }
 
-func (p *fakeOutput) Write(b []byte) (int, error) {
-	if p.held != nil {
-		<-p.held
+func (o *fakeOutput) Write(b []byte) (int, error) {
+	if o.held != nil {
+		<-o.held
 	}
-	time.Sleep(p.slow)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.count++
-	if p.fail != nil {
-		if n, err := p.fail(len(b)); err != nil {
-			p.text.Write(b[:n])
+	time.Sleep(o.slow)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.count++
+	if o.fail != nil {
+		if n, err := o.fail(len(b)); err != nil {
+			o.text.Write(b[:n])
 			return n, err
 		}
 	}
-	return p.text.Write(b)
+	return o.text.Write(b)
 }
 
-func (p *fakeOutput) read() (string, int) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.text.String(), p.count
+func (o *fakeOutput) read() (string, int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.text.String(), o.count
 }
 
 func TestLogWriterBatchesLines(t *testing.T) {

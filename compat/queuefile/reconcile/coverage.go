@@ -11,13 +11,13 @@ import (
 
 // Covers reports whether the file declares a queue, and whether applying the file undoes
 // every change to its settings.
-func (f *Watcher) Covers(ctx context.Context, q *engine.Queue) (declared, completely bool, err error) {
-	r, declared, err := f.recordOf(ctx, q.ID.String())
+func (watcher *Watcher) Covers(ctx context.Context, q *engine.Queue) (declared, completely bool, err error) {
+	r, declared, err := watcher.recordOf(ctx, q.ID.String())
 	if !declared {
 		return false, false, err
 	}
 
-	sub, err := f.Service.readableSubscription(ctx, q)
+	sub, err := watcher.Service.readableSubscription(ctx, q)
 	plain := *q
 	plain.Settings = compat.DefaultSettings()
 	plain.Tags = nil
@@ -33,12 +33,12 @@ func (f *Watcher) Covers(ctx context.Context, q *engine.Queue) (declared, comple
 
 // CoversTopic reports whether the file declares a topic, and whether the topic has only the file's
 // settings and subscribers, all of them confirmed.
-func (f *Watcher) CoversTopic(ctx context.Context, name topic.Name) (declared, completely bool, err error) {
-	t, err := f.Service.lookupTopic(ctx, name)
+func (watcher *Watcher) CoversTopic(ctx context.Context, name topic.Name) (declared, completely bool, err error) {
+	t, err := watcher.Service.lookupTopic(ctx, name)
 	if t.Topic == nil {
 		return false, false, err
 	}
-	r, declared, err := f.recordOf(ctx, t.ID.String())
+	r, declared, err := watcher.recordOf(ctx, t.ID.String())
 	if !declared {
 		return false, false, err
 	}
@@ -49,7 +49,7 @@ func (f *Watcher) CoversTopic(ctx context.Context, name topic.Name) (declared, c
 	}
 
 	for _, sub := range t.Subscriptions() {
-		if _, named, err := f.recordOf(ctx, sub.ID); !named || sub.State != topic.Confirmed {
+		if _, named, err := watcher.recordOf(ctx, sub.ID); !named || sub.State != topic.Confirmed {
 			return true, false, err
 		}
 	}
@@ -58,8 +58,8 @@ func (f *Watcher) CoversTopic(ctx context.Context, name topic.Name) (declared, c
 
 // recordOf returns the ownership record of the resource with the given ID, and reports whether the watched
 // file owns that resource.
-func (f *Watcher) recordOf(ctx context.Context, id string) (r record, declared bool, err error) {
-	r, err = declarations.Get(ctx, f.Service.Engine, id)
-	owner := f.owner.Load()
+func (watcher *Watcher) recordOf(ctx context.Context, id string) (r record, declared bool, err error) {
+	r, err = declarations.Get(ctx, watcher.Service.Engine, id)
+	owner := watcher.owner.Load()
 	return r, err == nil && !r.Dropped && owner != nil && r.Owner == *owner, err
 }

@@ -64,117 +64,117 @@ type Watcher struct {
 // A valid file can fail because of the store's state, for example if a queue of the same name was just
 // deleted. Start returns that error only if no file has been applied before. Otherwise it retries in the
 // background, because clients need the existing queues.
-func (f *Watcher) Start(ctx context.Context) (err error) {
-	lifetime, stop := context.WithCancel(audit.WithFile(context.WithoutCancel(ctx), f.Source.Path))
+func (watcher *Watcher) Start(ctx context.Context) (err error) {
+	lifetime, stop := context.WithCancel(audit.WithFile(context.WithoutCancel(ctx), watcher.Source.Path))
 	defer context.AfterFunc(ctx, stop)()
-	f.stop = stop
-	f.retry = time.NewTimer(maxRetryDelay)
+	watcher.stop = stop
+	watcher.retry = time.NewTimer(maxRetryDelay)
 
-	declared, err := f.Service.Engine.Records(ctx, engine.ListRecordsParams{Kind: recordKind, Limit: 1})
+	declared, err := watcher.Service.Engine.Records(ctx, engine.ListRecordsParams{Kind: recordKind, Limit: 1})
 	if err != nil {
 		stop()
 		return err
 	}
 
 	var previous error
-	f.files, err = configfile.Watch(configfile.Options{
+	watcher.files, err = configfile.Watch(configfile.Options{
 		Load: func(w *configfile.Watcher) error {
 			previous = w.Err()
-			return f.apply(lifetime, w)
+			return watcher.apply(lifetime, w)
 		},
 		StartOnError: len(declared) > 0,
-		Audit:        f.Audit,
-		Path:         f.Source.Path,
+		Audit:        watcher.Audit,
+		Path:         watcher.Source.Path,
 		Failed: func(err error) {
 			isNew := previous == nil || previous.Error() != err.Error()
 			if isNew && lifetime.Err() == nil {
-				f.Log.Error("the configuration file could not be applied", slog.String("file", f.Source.Path), slog.Any("error", err))
+				watcher.Log.Error("the configuration file could not be applied", slog.String("file", watcher.Source.Path), slog.Any("error", err))
 			}
 		},
-		Log: f.Log,
+		Log: watcher.Log,
 	})
 	if err != nil {
 		stop()
 		return err
 	}
-	if err := f.Err(); err != nil && lifetime.Err() != nil { // the start was interrupted
-		return errors.Join(err, f.Close())
+	if err := watcher.Err(); err != nil && lifetime.Err() != nil { // the start was interrupted
+		return errors.Join(err, watcher.Close())
 	}
 
-	f.running.Go(func() {
+	watcher.running.Go(func() {
 		for {
 			select {
 			case <-lifetime.Done():
 				return
-			case <-f.retry.C:
-				f.Reload()
+			case <-watcher.retry.C:
+				watcher.Reload()
 			}
 		}
 	})
 	return nil
 }
 
-func (f *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
-	f.retry.Stop()
-	l, err := f.read(w)
+func (watcher *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
+	watcher.retry.Stop()
+	l, err := watcher.read(w)
 	if err != nil {
 		return err
 	}
 
 	// Touching the file, or changing another key of its ConfigMap, must not recreate a queue that was deleted by hand.
-	repeated := w.Err() == nil && reflect.DeepEqual(l, f.applied)
-	if !f.forced.Swap(false) && repeated {
+	repeated := w.Err() == nil && reflect.DeepEqual(l, watcher.applied)
+	if !watcher.forced.Swap(false) && repeated {
 		return nil
 	}
 
-	isReload := f.applied.file != nil
+	isReload := watcher.applied.file != nil
 	request := Request{
-		Name:          filepath.Base(f.Source.Path),
+		Name:          filepath.Base(watcher.Source.Path),
 		repeated:      repeated,
 		manualChanges: keepManual,
-		unsubscribes:  f.Unsubscribes && isReload,
+		unsubscribes:  watcher.Unsubscribes && isReload,
 	}
-	if f.reverting.Load() {
+	if watcher.reverting.Load() {
 		request.manualChanges = revertAll
 	}
-	if f.AllowRegions != nil {
-		f.AllowRegions(l.file.Regions())
+	if watcher.AllowRegions != nil {
+		watcher.AllowRegions(l.file.Regions())
 	}
 
-	done, err := f.Service.run(ctx, ServerCaller(f.Source.Home), request, l.file)
+	done, err := watcher.Service.run(ctx, ServerCaller(watcher.Source.Home), request, l.file)
 	if err == nil {
-		err = f.SetFunctions(l.functions)
+		err = watcher.SetFunctions(l.functions)
 	}
 	if err != nil { // the store may be unreachable, or a port in use
-		f.retryDelay = min(max(2*f.retryDelay, minRetryDelay), maxRetryDelay)
-		f.retry.Reset(f.retryDelay)
+		watcher.retryDelay = min(max(2*watcher.retryDelay, minRetryDelay), maxRetryDelay)
+		watcher.retry.Reset(watcher.retryDelay)
 		return err
 	}
 
-	f.Audit.ChangeAll(ctx, "function", functionTexts(f.applied.functions), functionTexts(l.functions))
-	f.retryDelay = 0
-	f.applied = l
-	f.file.Store(l.file)
-	f.owner.Store(new(cmp.Or(l.file.Owner, filepath.Base(f.Source.Path))))
+	watcher.Audit.ChangeAll(ctx, "function", functionTexts(watcher.applied.functions), functionTexts(l.functions))
+	watcher.retryDelay = 0
+	watcher.applied = l
+	watcher.file.Store(l.file)
+	watcher.owner.Store(new(cmp.Or(l.file.Owner, filepath.Base(watcher.Source.Path))))
 
 	for _, note := range l.notes {
 		if note.IsDetail {
-			f.Log.Debug("detail about the configuration", slog.String("note", note.String()))
+			watcher.Log.Debug("detail about the configuration", slog.String("note", note.String()))
 			continue
 		}
 		done.Notes = append(done.Notes, note.String())
 	}
 	for _, note := range done.Notes {
-		f.Log.Warn("warning about the configuration file", slog.String("note", note))
+		watcher.Log.Warn("warning about the configuration file", slog.String("note", note))
 	}
 
 	// Without a file or a change, the line would only name a file that the user cannot find.
-	if !f.Source.InMemory || len(done.Changes) > 0 {
-		f.Log.Info("applied the configuration file", slog.String("file", f.Source.Path), slog.String("changes", done.Summary()))
+	if !watcher.Source.InMemory || len(done.Changes) > 0 {
+		watcher.Log.Info("applied the configuration file", slog.String("file", watcher.Source.Path), slog.String("changes", done.Summary()))
 	}
 
-	if f.Applied != nil {
-		f.Applied(l.file)
+	if watcher.Applied != nil {
+		watcher.Applied(l.file)
 	}
 	return nil
 }
@@ -190,44 +190,44 @@ func functionTexts(functions []eventsource.Function) map[string]audit.Settings {
 
 // read loads the file, and rejects it if it looks half-written. A truncated file can still be valid: a
 // retention of 1209600 that is cut to 120 would delete messages.
-func (f *Watcher) read(w *configfile.Watcher) (loaded, error) {
-	text := f.Source.text()
-	l, err := f.Source.load(w.Add)
+func (watcher *Watcher) read(w *configfile.Watcher) (loaded, error) {
+	text := watcher.Source.text()
+	l, err := watcher.Source.load(w.Add)
 	switch {
 	case err != nil:
 		return l, err
-	case text != f.Source.text():
-		return l, fmt.Errorf("%s changed while it was read", f.Source.Path)
-	case endingOf(text) < f.ending:
-		return l, fmt.Errorf("%s looks half-written: end it with %s, as before", f.Source.Path, f.ending)
+	case text != watcher.Source.text():
+		return l, fmt.Errorf("%s changed while it was read", watcher.Source.Path)
+	case endingOf(text) < watcher.ending:
+		return l, fmt.Errorf("%s looks half-written: end it with %s, as before", watcher.Source.Path, watcher.ending)
 	}
 
-	f.ending = endingOf(text)
+	watcher.ending = endingOf(text)
 	return l, nil
 }
 
 // Reload applies the file immediately, even if it has not changed.
-func (f *Watcher) Reload() {
-	f.forced.Store(true)
-	_ = f.files.Reload() // Failed logs the error
+func (watcher *Watcher) Reload() {
+	watcher.forced.Store(true)
+	_ = watcher.files.Reload() // Failed logs the error
 }
 
 // Revert is like Reload, but also reverts manual changes. It serves the resets between tests.
-func (f *Watcher) Revert() {
-	f.reverting.Store(true)
-	defer f.reverting.Store(false)
-	f.Reload()
+func (watcher *Watcher) Revert() {
+	watcher.reverting.Store(true)
+	defer watcher.reverting.Store(false)
+	watcher.Reload()
 }
 
 // File returns the last version that was applied, or nil. The caller must not change it.
-func (f *Watcher) File() *queuefile.File { return f.file.Load() }
+func (watcher *Watcher) File() *queuefile.File { return watcher.file.Load() }
 
 // Err returns why the latest version of the file is not applied, or nil.
-func (f *Watcher) Err() error { return f.files.Err() }
+func (watcher *Watcher) Err() error { return watcher.files.Err() }
 
 // Close cancels any apply in progress and stops watching the file.
-func (f *Watcher) Close() error {
-	f.stop()
-	f.running.Wait()
-	return f.files.Close()
+func (watcher *Watcher) Close() error {
+	watcher.stop()
+	watcher.running.Wait()
+	return watcher.files.Close()
 }

@@ -199,13 +199,13 @@ func (f *Federation) open(s *snapshot, purpose, sealed string) *Key {
 }
 
 // session returns a new session of principal p, with a random key ID that starts with idPrefix.
-func (q SessionRequest) session(idPrefix string, p *Principal, trusted Claims) RoleSession {
+func (r SessionRequest) session(idPrefix string, p *Principal, trusted Claims) RoleSession {
 	return RoleSession{
 		Claims:      trusted,
 		KeyID:       idPrefix + rand.Text()[:16],
 		PrincipalID: p.Who.ID,
-		Name:        q.Name,
-		Issued:      q.Now.Unix(),
-		Expires:     q.Now.Add(q.Duration).Unix(),
+		Name:        r.Name,
+		Issued:      r.Now.Unix(),
+		Expires:     r.Now.Add(r.Duration).Unix(),
 	}
 }

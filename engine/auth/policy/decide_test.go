@@ -66,38 +66,38 @@ func document(raw json.RawMessage) string {
 }
 
 // request makes the request of a case. It reports whether a policy was rejected.
-func (c decision) request(t *testing.T) (r *policy.Request, refused bool) {
-	who, err := policy.ParsePrincipal(or(c.Who, "arn:aws:iam::111122223333:user/alice"))
+func (d decision) request(t *testing.T) (r *policy.Request, refused bool) {
+	who, err := policy.ParsePrincipal(or(d.Who, "arn:aws:iam::111122223333:user/alice"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	needs, ok := policy.NeedsOf(or(c.Action, "SendMessage"))
+	needs, ok := policy.NeedsOf(or(d.Action, "SendMessage"))
 	if !ok {
-		if needs.Queue, ok = own[c.Action]; !ok {
-			t.Fatalf("there is no action %s", c.Action)
+		if needs.Queue, ok = own[d.Action]; !ok {
+			t.Fatalf("there is no action %s", d.Action)
 		}
 	}
 
 	r = &policy.Request{
 		Principal: who,
 		Actions:   needs.Queue,
-		Resource:  policy.Resource{Partition: "aws", Region: "us-east-1", Account: "111122223333", Name: or(c.Queue, "jobs")},
+		Resource:  policy.Resource{Partition: "aws", Region: "us-east-1", Account: "111122223333", Name: or(d.Queue, "jobs")},
 		Time:      time.Date(2026, 6, 15, 12, 0, 0, 0, time.UTC),
 	}
-	switch c.Action {
+	switch d.Action {
 	case "ListQueues":
 		r.Resource.Name = ""
 	case "queue:Operate":
 		r.Resource = policy.Resource{Partition: "aws"}
 	}
 
-	for _, raw := range c.Identity {
+	for _, raw := range d.Identity {
 		p, err := policy.CompileIdentity(document(raw))
 		r.Identity = append(r.Identity, p)
 		refused = refused || err != nil
 	}
-	if c.Policy != nil {
-		p, err := policy.CompileQueue(document(c.Policy))
+	if d.Policy != nil {
+		p, err := policy.CompileQueue(document(d.Policy))
 		r.Queue = p
 		refused = refused || err != nil
 	}
@@ -107,7 +107,7 @@ func (c decision) request(t *testing.T) (r *policy.Request, refused bool) {
 	r.Tags = map[string]string{}
 	r.Principal.Facts = map[string]string{}
 	r.Resource.Tags = map[string]string{}
-	for k, v := range c.Values {
+	for k, v := range d.Values {
 		text, _ := v.(string)
 		text = strings.ReplaceAll(text, "BYTES", "\xff") // which JSON cannot say
 		name, tag, _ := strings.Cut(k, "/")

@@ -175,13 +175,13 @@ func parsePrincipalPattern(text string) principalPattern {
 // sharesName reports whether the entry is a user or a role with the account and the final name of the caller, or of
 // its stated aws:PrincipalArn. One principal of the keys file is a user or a role depending on its credentials, and
 // has no path, so neither says which IAM identity it stands for.
-func (w *principalPattern) sharesName(p *Principal) bool {
-	if w.account == "" || w.name == "" {
+func (pp *principalPattern) sharesName(p *Principal) bool {
+	if pp.account == "" || pp.name == "" {
 		return false
 	}
 
-	name := baseName(w.name)
-	if p.Account == w.account && p.Name == name {
+	name := baseName(pp.name)
+	if p.Account == pp.account && p.Name == name {
 		return true
 	}
 
@@ -190,28 +190,28 @@ func (w *principalPattern) sharesName(p *Principal) bool {
 		return false
 	}
 	stated, _ := arn.ParseSimple(text)
-	return stated.Account == w.account && baseName(stated.Resource) == name
+	return stated.Account == pp.account && baseName(stated.Resource) == name
 }
 
 // match reports whether the entry names the caller itself, only its account, or neither.
-func (w *principalPattern) match(r *Request) principalMatch {
+func (pp *principalPattern) match(r *Request) principalMatch {
 	p := &r.Principal
 	var is bool
-	switch w.kind {
+	switch pp.kind {
 	case anybody:
 		is = true
 	case anAccount:
-		if p.Account == w.account && p.Kind != Root {
+		if p.Account == pp.account && p.Kind != Root {
 			return accountNamed
 		}
-		is = p.Account == w.account
+		is = p.Account == pp.account
 	case aRole:
-		is = p.Kind == Session && p.Account == w.account && p.Name == w.name
+		is = p.Kind == Session && p.Account == pp.account && p.Name == pp.name
 	case aService:
-		is = p.Kind == Service && (p.Name == w.name || slices.Contains(r.serviceNames(), w.name))
+		is = p.Kind == Service && (p.Name == pp.name || slices.Contains(r.serviceNames(), pp.name))
 	case onePrincipal:
 		id, _, _ := strings.Cut(p.ID, ":") // a session's ID begins with the role's
-		is = p.Account != "" && (p.ARN == w.name || id == w.name)
+		is = p.Account != "" && (p.ARN == pp.name || id == pp.name)
 	}
 
 	if is {

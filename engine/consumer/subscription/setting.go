@@ -41,28 +41,28 @@ type field interface {
 // number is a field that always has a whole number.
 type number func(*Subscription, *Change) (*int, **int)
 
-func (f number) apply(from *Change, to *Subscription) { applyValue(f, from, to) }
+func (n number) apply(from *Change, to *Subscription) { applyValue(n, from, to) }
 
-func (f number) copyIfDifferent(from, defaults *Subscription, to *Change) {
-	copyValue(f, from, defaults, to)
+func (n number) copyIfDifferent(from, defaults *Subscription, to *Change) {
+	copyValue(n, from, defaults, to)
 }
 
-func (f number) check(of *Subscription, row Setting) error {
-	value, _ := f(of, &Change{})
+func (n number) check(of *Subscription, row Setting) error {
+	value, _ := n(of, &Change{})
 	return row.checkRange(*value)
 }
 
 // choice is a field that has one of a few words.
 type choice[T ~string] func(*Subscription, *Change) (*T, **T)
 
-func (f choice[T]) apply(from *Change, to *Subscription) { applyValue(f, from, to) }
+func (c choice[T]) apply(from *Change, to *Subscription) { applyValue(c, from, to) }
 
-func (f choice[T]) copyIfDifferent(from, defaults *Subscription, to *Change) {
-	copyValue(f, from, defaults, to)
+func (c choice[T]) copyIfDifferent(from, defaults *Subscription, to *Change) {
+	copyValue(c, from, defaults, to)
 }
 
-func (f choice[T]) check(of *Subscription, row Setting) error {
-	value, _ := f(of, &Change{})
+func (c choice[T]) check(of *Subscription, row Setting) error {
+	value, _ := c(of, &Change{})
 	if !slices.Contains(row.Choices, string(*value)) {
 		return invalid("%s must be one of %q", row.Name, row.Choices)
 	}
@@ -72,20 +72,20 @@ func (f choice[T]) check(of *Subscription, row Setting) error {
 // nullable is a field that has a whole number or null. Its default is null.
 type nullable func(*Subscription, *Change) (**int, *NullableInt)
 
-func (f nullable) apply(from *Change, to *Subscription) {
-	value, change := f(to, from)
+func (n nullable) apply(from *Change, to *Subscription) {
+	value, change := n(to, from)
 	if change.Given {
 		*value = change.Value
 	}
 }
 
-func (f nullable) copyIfDifferent(from, _ *Subscription, to *Change) {
-	value, change := f(from, to)
+func (n nullable) copyIfDifferent(from, _ *Subscription, to *Change) {
+	value, change := n(from, to)
 	*change = NullableInt{Given: *value != nil, Value: *value}
 }
 
-func (f nullable) check(of *Subscription, row Setting) error {
-	value, _ := f(of, &Change{})
+func (n nullable) check(of *Subscription, row Setting) error {
+	value, _ := n(of, &Change{})
 	if *value == nil {
 		return nil
 	}

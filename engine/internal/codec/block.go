@@ -82,17 +82,17 @@ func appendNumbers(b []byte, numbers ...int64) []byte {
 	return b
 }
 
-func (d *reader) number() int64 { return int64(d.uvarint()) }
+func (r *reader) number() int64 { return int64(r.uvarint()) }
 
 // counts decodes the output of appendCounts for the same reference time.
-func (d *reader) counts(at time.Time) engine.Counts {
-	c := engine.Counts{Visible: d.number(), InFlight: d.number(), Delayed: d.number()}
-	age, size := binary.Varint(d.rest)
+func (r *reader) counts(at time.Time) engine.Counts {
+	c := engine.Counts{Visible: r.number(), InFlight: r.number(), Delayed: r.number()}
+	age, size := binary.Varint(r.rest)
 	if size <= 0 {
-		*d = reader{failed: true}
+		*r = reader{failed: true}
 		return c
 	}
-	d.rest = d.rest[size:]
+	r.rest = r.rest[size:]
 
 	switch {
 	case age > 0:
@@ -103,10 +103,10 @@ func (d *reader) counts(at time.Time) engine.Counts {
 	return c
 }
 
-func (d *reader) peak() engine.Peak {
+func (r *reader) peak() engine.Peak {
 	const maxSeconds = uint64(math.MaxInt64 / time.Second) // a corrupt age must not overflow
-	p := engine.Peak{Visible: d.number(), InFlight: d.number(), Delayed: d.number()}
-	p.Age = time.Duration(min(d.uvarint(), maxSeconds)) * time.Second
+	p := engine.Peak{Visible: r.number(), InFlight: r.number(), Delayed: r.number()}
+	p.Age = time.Duration(min(r.uvarint(), maxSeconds)) * time.Second
 	return p
 }
 

@@ -34,55 +34,55 @@ type Change struct {
 	Marks  engine.Marks
 }
 
-func (l *Counters) isChangedBy(c *Change) bool {
-	return c.Totals != engine.Totals{} || c.Marks != 0 || !c.Counts.SameSizes(l.Open.Last)
+func (cs *Counters) isChangedBy(c *Change) bool {
+	return c.Totals != engine.Totals{} || c.Marks != 0 || !c.Counts.SameSizes(cs.Open.Last)
 }
 
 // BeginsMinute reports whether c changes the queue's statistics in a later minute than the minute being
 // accumulated. If so, call [Counters.BeginMinute] before [Counters.Record].
-func (l *Counters) BeginsMinute(c *Change) bool {
-	return c.NowMS/MinuteMS > l.Open.Number && l.isChangedBy(c)
+func (cs *Counters) BeginsMinute(c *Change) bool {
+	return c.NowMS/MinuteMS > cs.Open.Number && cs.isChangedBy(c)
 }
 
 // BeginMinute starts accumulating statistics for the minute that contains nowMS. It returns the statistics
 // accumulated so far for the previous minute, whose Number is zero if there was none. oldestMS is the send
 // time of the oldest message before this commit, or zero for an empty queue.
-func (l *Counters) BeginMinute(nowMS, oldestMS int64) (ended Minute) {
-	ended = l.Open
-	l.Open = Minute{Number: nowMS / MinuteMS, Last: ended.Last}
+func (cs *Counters) BeginMinute(nowMS, oldestMS int64) (ended Minute) {
+	ended = cs.Open
+	cs.Open = Minute{Number: nowMS / MinuteMS, Last: ended.Last}
 	ended.Last.Oldest = fromUnixSeconds(oldestMS / 1000)
-	l.Open.Before = ended.Last
-	l.Open.Peak.Age = ended.Last.At(time.UnixMilli(nowMS)).Age
+	cs.Open.Before = ended.Last
+	cs.Open.Peak.Age = ended.Last.At(time.UnixMilli(nowMS)).Age
 	return ended
 }
 
 // NoteRow records that a finished minute's statistics were stored as a database row. It sets Closed to the
 // minute's number, and also FirstRow if that is unset.
-func (l *Counters) NoteRow(number int64) {
-	l.Closed = number
-	if l.FirstRow == 0 {
-		l.FirstRow = number
+func (cs *Counters) NoteRow(number int64) {
+	cs.Closed = number
+	if cs.FirstRow == 0 {
+		cs.FirstRow = number
 	}
 }
 
 // Record adds a change to the totals and to the open minute.
-func (l *Counters) Record(c *Change) {
-	if !l.isChangedBy(c) {
+func (cs *Counters) Record(c *Change) {
+	if !cs.isChangedBy(c) {
 		return
 	}
 
-	l.Totals.Add(c.Totals)
-	m := &l.Open
+	cs.Totals.Add(c.Totals)
+	m := &cs.Open
 	m.Totals.Add(c.Totals)
 	m.Last = c.Counts
 	m.Peak = m.Peak.Max(engine.Peak{Visible: c.Counts.Visible, InFlight: c.Counts.InFlight, Delayed: c.Counts.Delayed})
 	m.Marks |= c.Marks
 
 	if c.Totals.Sent > 0 {
-		l.LastSendMS = c.NowMS
+		cs.LastSendMS = c.NowMS
 	}
 	if c.Totals.Received > 0 {
-		l.LastReceiveMS = c.NowMS
+		cs.LastReceiveMS = c.NowMS
 	}
 }
 
@@ -98,17 +98,17 @@ func appendTotals(b []byte, t *engine.Totals) []byte {
 	return b
 }
 
-func (d *reader) totals() (t engine.Totals) {
+func (r *reader) totals() (t engine.Totals) {
 	for _, n := range totalFields(&t) {
-		*n = d.number()
+		*n = r.number()
 	}
 	return t
 }
 
 // Append appends the encoded counters to b.
-func (l *Counters) Append(b []byte) []byte {
-	b = appendNumbers(b, l.LastSendMS, l.LastReceiveMS, l.Closed, l.FirstRow)
-	return l.Open.Append(appendTotals(b, &l.Totals))
+func (cs *Counters) Append(b []byte) []byte {
+	b = appendNumbers(b, cs.LastSendMS, cs.LastReceiveMS, cs.Closed, cs.FirstRow)
+	return cs.Open.Append(appendTotals(b, &cs.Totals))
 }
 
 // DecodeCounters decodes the output of [Counters.Append].

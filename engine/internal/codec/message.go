@@ -96,33 +96,33 @@ func appendOptional(b []byte, m *engine.Message) []byte {
 
 // head decodes the large body's ID and size and the data key ID into m, if flags says that they are
 // present.
-func (d *reader) head(flags byte, m *engine.Message) {
+func (r *reader) head(flags byte, m *engine.Message) {
 	if flags&hasLarge != 0 {
 		m.Large = new(engine.LargeBody)
-		copy(m.Large.ID[:], d.take(16))
-		m.Large.Bytes = d.positive()
+		copy(m.Large.ID[:], r.take(16))
+		m.Large.Bytes = r.positive()
 	}
 	if flags&hasKey != 0 {
-		m.Key = engine.KeyID(d.positive())
+		m.Key = engine.KeyID(r.positive())
 	}
 }
 
 // optional decodes the output of appendOptional into m.
-func (d *reader) optional(flags byte, m *engine.Message) {
-	d.head(flags, m)
+func (r *reader) optional(flags byte, m *engine.Message) {
+	r.head(flags, m)
 	if l := m.Large; l != nil {
-		l.Text = d.uvarint() != 0
-		l.Digest = d.text()
-		l.Secret = d.text()
+		l.Text = r.uvarint() != 0
+		l.Digest = r.text()
+		l.Secret = r.text()
 	}
 }
 
 // positive reads a positive number of eight bytes.
-func (d *reader) positive() (n int64) {
-	if b := d.take(8); b != nil {
+func (r *reader) positive() (n int64) {
+	if b := r.take(8); b != nil {
 		n = int64(binary.BigEndian.Uint64(b))
 	}
-	d.failed = d.failed || n <= 0
+	r.failed = r.failed || n <= 0
 	return n
 }
 
@@ -165,24 +165,24 @@ func DecodeDigest(b []byte, body string) *engine.BodyDigest {
 	return &engine.BodyDigest{Body: body, Sum: [md5.Size]byte(b[len(b)-md5.Size:])}
 }
 
-func (d *reader) attributes() []engine.Attribute {
-	countPlusOne := d.uvarint()
+func (r *reader) attributes() []engine.Attribute {
+	countPlusOne := r.uvarint()
 	if countPlusOne == 0 {
 		return nil
 	}
 
 	count := countPlusOne - 1
 	// Each attribute takes three bytes at least, which bounds the allocation.
-	if count > uint64(len(d.rest))/3 {
-		d.failed = true
+	if count > uint64(len(r.rest))/3 {
+		r.failed = true
 		return nil
 	}
 
 	attributes := make([]engine.Attribute, count)
 	for i := range attributes {
-		attributes[i] = engine.Attribute{Name: d.text(), Type: d.text()}
-		if size := d.uvarint(); size > 0 {
-			attributes[i].Value = append([]byte{}, d.take(size-1)...)
+		attributes[i] = engine.Attribute{Name: r.text(), Type: r.text()}
+		if size := r.uvarint(); size > 0 {
+			attributes[i].Value = append([]byte{}, r.take(size-1)...)
 		}
 	}
 	return attributes
@@ -195,29 +195,29 @@ type reader struct {
 	failed bool
 }
 
-func (d *reader) uvarint() uint64 {
-	n, size := binary.Uvarint(d.rest)
+func (r *reader) uvarint() uint64 {
+	n, size := binary.Uvarint(r.rest)
 	if size <= 0 {
-		d.failed = true
-		d.rest = nil
+		r.failed = true
+		r.rest = nil
 		return 0
 	}
-	d.rest = d.rest[size:]
+	r.rest = r.rest[size:]
 	return n
 }
 
-func (d *reader) take(n uint64) []byte {
-	if n > uint64(len(d.rest)) {
-		d.failed = true
-		d.rest = nil
+func (r *reader) take(n uint64) []byte {
+	if n > uint64(len(r.rest)) {
+		r.failed = true
+		r.rest = nil
 		return nil
 	}
-	b := d.rest[:n]
-	d.rest = d.rest[n:]
+	b := r.rest[:n]
+	r.rest = r.rest[n:]
 	return b
 }
 
-func (d *reader) text() string { return string(d.take(d.uvarint())) }
+func (r *reader) text() string { return string(r.take(r.uvarint())) }
 
 // refBytes is the length of a reference: four numbers of eight bytes.
 const refBytes = 32

@@ -48,17 +48,17 @@ func DecodeMinute(b []byte) (Minute, error) {
 	return m, nil
 }
 
-func (d *reader) minute() Minute {
+func (r *reader) minute() Minute {
 	counts := func() engine.Counts {
-		return engine.Counts{Visible: d.number(), InFlight: d.number(), Delayed: d.number(), Oldest: fromUnixSeconds(d.number())}
+		return engine.Counts{Visible: r.number(), InFlight: r.number(), Delayed: r.number(), Oldest: fromUnixSeconds(r.number())}
 	}
 	return Minute{
-		Number: d.number(),
-		Totals: d.totals(),
+		Number: r.number(),
+		Totals: r.totals(),
 		Before: counts(),
 		Last:   counts(),
-		Peak:   d.peak(),
-		Marks:  engine.Marks(d.number()),
+		Peak:   r.peak(),
+		Marks:  engine.Marks(r.number()),
 	}
 }
 

@@ -18,26 +18,26 @@ type MoveSchedule struct {
 // Begin returns how many messages a message move task may move now, up to limit. moved is the task's total
 // so far, and rate is in messages per second, with zero for no limit. If the task is late, Begin shifts
 // the schedule to avoid a burst.
-func (p *MoveSchedule) Begin(nowMS int64, rate int, moved, limit int64) int64 {
-	p.From += max(0, nowMS-p.Due-lateStepMS)
-	return p.allowance(nowMS, rate, moved, limit)
+func (s *MoveSchedule) Begin(nowMS int64, rate int, moved, limit int64) int64 {
+	s.From += max(0, nowMS-s.Due-lateStepMS)
+	return s.allowance(nowMS, rate, moved, limit)
 }
 
 // End sets Due to the earliest time at which the rate allows another message. moved is the task's total so
 // far.
-func (p *MoveSchedule) End(nowMS int64, rate int, moved int64) {
-	p.Due = nowMS
-	if p.allowance(nowMS, rate, moved, 1) == 0 {
-		p.Due = p.From + offsetMS(rate, moved)
+func (s *MoveSchedule) End(nowMS int64, rate int, moved int64) {
+	s.Due = nowMS
+	if s.allowance(nowMS, rate, moved, 1) == 0 {
+		s.Due = s.From + offsetMS(rate, moved)
 	}
 }
 
 // Pause follows [MoveSchedule.End], and postpones the next step until untilMS unless it is due later. The
 // schedule resumes at that step, so that the task does not make up for the pause with a burst.
-func (p *MoveSchedule) Pause(untilMS int64, rate int, moved int64) {
-	p.Due = max(p.Due, untilMS)
+func (s *MoveSchedule) Pause(untilMS int64, rate int, moved int64) {
+	s.Due = max(s.Due, untilMS)
 	if rate > 0 {
-		p.From = p.Due - offsetMS(rate, moved)
+		s.From = s.Due - offsetMS(rate, moved)
 	}
 }
 
@@ -48,8 +48,8 @@ func offsetMS(rate int, k int64) int64 {
 }
 
 // allowance returns how many more messages the schedule allows at nowMS, up to limit.
-func (p *MoveSchedule) allowance(nowMS int64, rate int, moved, limit int64) int64 {
-	high, low := bits.Mul64(uint64(max(0, nowMS-p.From)), uint64(rate))
+func (s *MoveSchedule) allowance(nowMS int64, rate int, moved, limit int64) int64 {
+	high, low := bits.Mul64(uint64(max(0, nowMS-s.From)), uint64(rate))
 	if rate <= 0 || high > 0 || low>>62 > 0 {
 		return limit
 	}

@@ -169,9 +169,9 @@ func (e *evaluator) reload(ctx context.Context) (*definitions, error) {
 	return known, nil
 }
 
-func (w *evaluationState) isOutdated(a Alarm, view *monitor.View) bool {
-	isDue := !w.due.IsZero() && !view.Now.Before(w.due)
-	return isDue || w.version != a.version || w.revision != view.Revision || a.Rule.Notices != ""
+func (s *evaluationState) isOutdated(a Alarm, view *monitor.View) bool {
+	isDue := !s.due.IsZero() && !view.Now.Before(s.due)
+	return isDue || s.version != a.version || s.revision != view.Revision || a.Rule.Notices != ""
 }
 
 // evaluate checks an alarm against the view, commits any change of state, and returns the updated alarm.

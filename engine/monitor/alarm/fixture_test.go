@@ -206,20 +206,20 @@ type webhook struct {
 	name string
 }
 
-func (h webhook) Reserve(context.Context) (consumer.Slot, error) { return h, nil }
+func (w webhook) Reserve(context.Context) (consumer.Slot, error) { return w, nil }
 func (webhook) Cancel()                                          {}
 
-func (h webhook) Deliver(_ context.Context, b consumer.Batch) consumer.Result {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.down[h.name] {
+func (w webhook) Deliver(_ context.Context, b consumer.Batch) consumer.Result {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.down[w.name] {
 		return consumer.Result{Kind: consumer.Unreached, Text: "cannot connect"}
 	}
 	var n alarm.Notification
 	if err := json.Unmarshal([]byte(b.Messages[0].Body), &n); err != nil {
-		h.t.Error(err)
+		w.t.Error(err)
 	}
-	h.got[h.name] = append(h.got[h.name], n)
+	w.got[w.name] = append(w.got[w.name], n)
 	return consumer.Result{Kind: consumer.Answered}
 }
 

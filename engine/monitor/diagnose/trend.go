@@ -28,16 +28,16 @@ type Trend struct {
 }
 
 // String returns the trend for display, such as "+125 in 5 min".
-func (p Trend) String() string {
-	switch p.State {
+func (t Trend) String() string {
+	switch t.State {
 	case Fails:
 		return "failing"
 	case Behind:
-		return "+" + Number(p.Added) + " in " + Number(int64(p.Minutes)) + " min"
+		return "+" + Number(t.Added) + " in " + Number(int64(t.Minutes)) + " min"
 	case Emptying:
-		return "empty in " + Age(max(time.Minute, p.EmptyIn.Round(time.Minute)))
+		return "empty in " + Age(max(time.Minute, t.EmptyIn.Round(time.Minute)))
 	}
-	return string(p.State)
+	return string(t.State)
 }
 
 // trendMinutes is the period over which growth is measured. It smooths out

@@ -71,19 +71,19 @@ func (s *Store) lifecycles(q *engine.Queue) []*lifecycle {
 	return all
 }
 
-func (p *lifecycle) message() *Message {
-	content, _ := p.first.Message() // a send or a receive has its message
-	m := &Message{Outcome: Outcome{Status: StatusUnknown}, Queue: p.queue, Key: p.first.order, arrived: p.first.At}
+func (l *lifecycle) message() *Message {
+	content, _ := l.first.Message() // a send or a receive has its message
+	m := &Message{Outcome: Outcome{Status: StatusUnknown}, Queue: l.queue, Key: l.first.order, arrived: l.first.At}
 	m.Peeked = engine.Peeked{
 		Message:   content,
-		Sequence:  p.first.sequence,
-		Sent:      p.first.sent,
-		Receives:  p.receives,
+		Sequence:  l.first.sequence,
+		Sent:      l.first.sent,
+		Receives:  l.receives,
 		BodyBytes: content.BodySize(),
 		Bytes:     content.Size(),
 	}
-	if p.outcome != nil {
-		m.Outcome = *p.outcome
+	if l.outcome != nil {
+		m.Outcome = *l.outcome
 	}
 	return m
 }

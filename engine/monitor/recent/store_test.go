@@ -49,21 +49,21 @@ func newFixture(t *testing.T, o Options) *fixture {
 	return r
 }
 
-func (r *fixture) check(err error) {
-	r.t.Helper()
+func (f *fixture) check(err error) {
+	f.t.Helper()
 	if err != nil {
-		r.t.Fatal(err)
+		f.t.Fatal(err)
 	}
 }
 
-func (r *fixture) send() {
-	_, err := r.Send(r.t.Context(), engine.SendParams{Queue: r.queue.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "secret"}}}})
-	r.check(err)
+func (f *fixture) send() {
+	_, err := f.Send(f.t.Context(), engine.SendParams{Queue: f.queue.ID, Messages: []engine.NewMessage{{Message: engine.Message{Body: "secret"}}}})
+	f.check(err)
 }
 
-func (r *fixture) list() []*Message {
-	list, _, err := r.List(r.t.Context(), ListParams{Queues: []engine.Grant{r.queue}, Matches: func(*engine.Peeked) bool { return true }, Limit: 10})
-	r.check(err)
+func (f *fixture) list() []*Message {
+	list, _, err := f.List(f.t.Context(), ListParams{Queues: []engine.Grant{f.queue}, Matches: func(*engine.Peeked) bool { return true }, Limit: 10})
+	f.check(err)
 	return list
 }
 

@@ -34,41 +34,41 @@ func newXAESCipher(key []byte) *xaesCipher {
 }
 
 // derive returns the AES-GCM cipher whose key is derived from the first half of the nonce.
-func (b *xaesCipher) derive(nonce []byte) cipher.AEAD {
+func (c *xaesCipher) derive(nonce []byte) cipher.AEAD {
 	key := make([]byte, keyBytes)
 	for i := range 2 {
 		half := key[i*aes.BlockSize:][:aes.BlockSize]
 		half[1] = byte(i + 1)
 		half[2] = 'X'
 		copy(half[4:], nonce[:nonceBytes/2])
-		subtle.XORBytes(half, half, b.mask[:])
-		b.block.Encrypt(half, half)
+		subtle.XORBytes(half, half, c.mask[:])
+		c.block.Encrypt(half, half)
 	}
 	return must(cipher.NewGCM(must(aes.NewCipher(key))))
 }
 
 // seal encrypts in place and returns the nonce, ciphertext and tag. buffer must hold nonceBytes of space
 // followed by the plaintext, and have spare capacity for tagBytes.
-func (b *xaesCipher) seal(buffer, additionalData []byte) []byte {
+func (c *xaesCipher) seal(buffer, additionalData []byte) []byte {
 	nonce := buffer[:nonceBytes]
 	_, _ = rand.Read(nonce) // never fails
-	return b.derive(nonce).Seal(nonce, nonce[nonceBytes/2:], buffer[nonceBytes:], additionalData)
+	return c.derive(nonce).Seal(nonce, nonce[nonceBytes/2:], buffer[nonceBytes:], additionalData)
 }
 
 // open decrypts the output of seal in place. It returns false if authentication fails.
-func (b *xaesCipher) open(sealed, additionalData []byte) ([]byte, bool) {
+func (c *xaesCipher) open(sealed, additionalData []byte) ([]byte, bool) {
 	if len(sealed) < nonceBytes+tagBytes {
 		return nil, false
 	}
 	nonce := sealed[:nonceBytes]
 	text := sealed[nonceBytes:]
-	text, err := b.derive(nonce).Open(text[:0], nonce[nonceBytes/2:], text, additionalData)
+	text, err := c.derive(nonce).Open(text[:0], nonce[nonceBytes/2:], text, additionalData)
 	return text, err == nil
 }
 
 // sealCopy encrypts text into a new buffer.
-func (b *xaesCipher) sealCopy(text, additionalData []byte) []byte {
-	return b.seal(append(make([]byte, nonceBytes, nonceBytes+len(text)+tagBytes), text...), additionalData)
+func (c *xaesCipher) sealCopy(text, additionalData []byte) []byte {
+	return c.seal(append(make([]byte, nonceBytes, nonceBytes+len(text)+tagBytes), text...), additionalData)
 }
 
 func randomKey() []byte {

@@ -217,8 +217,8 @@ func TestWrongKeyFileWritesNothing(t *testing.T) {
 // hookReader is an empty reader that runs a function.
 type hookReader func()
 
-func (f hookReader) Read([]byte) (int, error) {
-	f()
+func (r hookReader) Read([]byte) (int, error) {
+	r()
 	return 0, io.EOF
 }
 

@@ -58,7 +58,7 @@ type accountSize struct {
 	err      error
 }
 
-func (z *accountSize) recent(now int64) bool { return now >= z.at && now < z.at+accountSizeMS }
+func (s *accountSize) recent(now int64) bool { return now >= s.at && now < s.at+accountSizeMS }
 
 // admit returns the cache entry of an account, and records that a call may store up to adds more bytes in
 // it. Once per second it also evicts unused entries.
@@ -88,7 +88,7 @@ func (all *accounts) admit(name string, now, adds int64) *account {
 }
 
 // Without returns the bytes that the account stores outside the given queue.
-func (z *accountSize) Without(queue rules.Number) int64 { return z.total - z.byQueue[queue] }
+func (s *accountSize) Without(queue rules.Number) int64 { return s.total - s.byQueue[queue] }
 
 // WithAccountSize calls fn with the stored size of an account, to which fn may add up to p.Adds bytes.
 // Near the account's quota, the size includes everything committed before the call. Far below the quota,

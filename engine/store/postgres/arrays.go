@@ -22,53 +22,53 @@ type array struct {
 }
 
 // row begins a row. The calls that follow add its columns.
-func (t *arrays) row() *arrays {
-	if t.columns == nil {
-		t.columns = make([]array, 0, 8)
+func (a *arrays) row() *arrays {
+	if a.columns == nil {
+		a.columns = make([]array, 0, 8)
 	}
-	t.rows++
-	t.next = 0
-	return t
+	a.rows++
+	a.next = 0
+	return a
 }
 
-func (t *arrays) column() *array {
-	t.next++
-	if t.next > len(t.columns) {
-		t.columns = append(t.columns, array{})
+func (a *arrays) column() *array {
+	a.next++
+	if a.next > len(a.columns) {
+		a.columns = append(a.columns, array{})
 	}
-	return &t.columns[t.next-1]
+	return &a.columns[a.next-1]
 }
 
 // ints appends bigint columns to the current row.
-func (t *arrays) ints(values ...int64) *arrays {
+func (a *arrays) ints(values ...int64) *arrays {
 	for _, v := range values {
-		c := t.column()
+		c := a.column()
 		c.ints = append(c.ints, v)
 	}
-	return t
+	return a
 }
 
 // keys appends uuid columns to the current row. The zero key becomes NULL.
-func (t *arrays) keys(values ...rules.Key) *arrays {
+func (a *arrays) keys(values ...rules.Key) *arrays {
 	for _, v := range values {
-		c := t.column()
+		c := a.column()
 		c.keys = append(c.keys, pgtype.UUID{Bytes: v, Valid: v != rules.Key{}})
 	}
-	return t
+	return a
 }
 
 // bytes appends bytea columns to the current row. A nil slice becomes NULL.
-func (t *arrays) bytes(values ...[]byte) *arrays {
+func (a *arrays) bytes(values ...[]byte) *arrays {
 	for _, v := range values {
-		c := t.column()
+		c := a.column()
 		c.bytes = append(c.bytes, v)
 	}
-	return t
+	return a
 }
 
 // args appends the columns to the arguments of a statement.
-func (t *arrays) args(args []any) []any {
-	for _, c := range t.columns {
+func (a *arrays) args(args []any) []any {
+	for _, c := range a.columns {
 		switch {
 		case c.ints != nil:
 			args = append(args, c.ints)
@@ -83,8 +83,8 @@ func (t *arrays) args(args []any) []any {
 
 // firstRow appends the values of the first row to the arguments of a statement, as scalars instead of
 // arrays.
-func (t *arrays) firstRow(args []any) []any {
-	for _, c := range t.columns {
+func (a *arrays) firstRow(args []any) []any {
+	for _, c := range a.columns {
 		switch {
 		case c.ints != nil:
 			args = append(args, c.ints[0])

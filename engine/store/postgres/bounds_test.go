@@ -20,30 +20,30 @@ const (
 	freshGap   = 10_000
 )
 
-func (b *manualNode) configure(q *store.Entry, change func(*engine.Queue)) {
-	b.t.Helper()
-	_, err := b.UpdateQueue(b.t.Context(), engine.UpdateQueueParams{
+func (mn *manualNode) configure(q *store.Entry, change func(*engine.Queue)) {
+	mn.t.Helper()
+	_, err := mn.UpdateQueue(mn.t.Context(), engine.UpdateQueueParams{
 		Queue: q.ID,
 		Change: func(q *engine.Queue) error {
 			change(q)
 			return nil
 		},
 	})
-	b.wantOK(err)
+	mn.wantOK(err)
 }
 
 // wantDrained receives and deletes until the store says that there is no more.
-func (b *manualNode) wantDrained(q *store.Entry, want int) {
-	b.t.Helper()
+func (mn *manualNode) wantDrained(q *store.Entry, want int) {
+	mn.t.Helper()
 	got := 0
 	last := map[string]uint64{}
 	for range 100 {
-		r := b.receive(q, 1000, time.Hour)
+		r := mn.receive(q, 1000, time.Hour)
 		got += len(r.Messages)
 		if len(r.Messages) == 0 && !r.More {
-			b.wantOK(Check(b.t.Context(), b.o))
+			mn.wantOK(Check(mn.t.Context(), mn.o))
 			if got != want {
-				b.t.Fatalf("received %d messages, want %d", got, want)
+				mn.t.Fatalf("received %d messages, want %d", got, want)
 			}
 			return
 		}
@@ -51,17 +51,17 @@ func (b *manualNode) wantDrained(q *store.Entry, want int) {
 		p := engine.AcknowledgeParams{Queue: q.ID}
 		for _, d := range r.Messages {
 			if d.Sequence <= last[d.Group] {
-				b.t.Fatalf("message %d comes after %d, want ascending sequence numbers in a group", d.Sequence, last[d.Group])
+				mn.t.Fatalf("message %d comes after %d, want ascending sequence numbers in a group", d.Sequence, last[d.Group])
 			}
 			last[d.Group] = d.Sequence
 			p.Refs = append(p.Refs, d.Ref)
 		}
 		if len(p.Refs) > 0 {
-			_, err := b.Acknowledge(b.t.Context(), p)
-			b.wantOK(err)
+			_, err := mn.Acknowledge(mn.t.Context(), p)
+			mn.wantOK(err)
 		}
 	}
-	b.t.Fatalf("100 receives returned %d messages and did not drain the queue, want %d messages", got, want)
+	mn.t.Fatalf("100 receives returned %d messages and did not drain the queue, want %d messages", got, want)
 }
 
 func TestBoundsLeaveWorkForLater(t *testing.T) {

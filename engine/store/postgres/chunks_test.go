@@ -17,19 +17,19 @@ import (
 )
 
 // upload stores a body whose chunks have one byte each: their index.
-func (b *manualNode) upload(q *store.Entry, chunks int) *engine.LargeBody {
-	b.t.Helper()
+func (mn *manualNode) upload(q *store.Entry, chunks int) *engine.LargeBody {
+	mn.t.Helper()
 	l := &engine.LargeBody{ID: engine.BodyID(uuid.New()), Bytes: int64(chunks) * engine.ChunkBytes}
 	for i := range chunks {
-		b.wantOK(b.PutChunk(b.t.Context(), engine.PutChunkParams{Queue: q.ID, Body: l.ID, Index: i, Data: []byte{byte(i)}}))
+		mn.wantOK(mn.PutChunk(mn.t.Context(), engine.PutChunkParams{Queue: q.ID, Body: l.ID, Index: i, Data: []byte{byte(i)}}))
 	}
 	return l
 }
 
-func (b *manualNode) sendLarge(q *store.Entry, l *engine.LargeBody) error {
+func (mn *manualNode) sendLarge(q *store.Entry, l *engine.LargeBody) error {
 	id := uuid.New()
 	m := engine.Message{ID: engine.MessageID(id), Large: l, Group: "large", Dedup: id.String()}
-	_, err := b.Send(b.t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: m}}})
+	_, err := mn.Send(mn.t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{{Message: m}}})
 	return err
 }
 

@@ -137,22 +137,22 @@ type oldRows struct {
 
 // collect deletes one batch of each kind of expired row, and reports whether more may remain. It does
 // nothing within a minute of the last complete round, or during a concurrent call.
-func (l *oldRows) collect(ctx context.Context, c *conn, now int64) (more bool, err error) {
-	if !elapsed(l.ended.Load(), now, oldRowsPause) || l.busy.Swap(true) {
+func (r *oldRows) collect(ctx context.Context, c *conn, now int64) (more bool, err error) {
+	if !elapsed(r.ended.Load(), now, oldRowsPause) || r.busy.Swap(true) {
 		return false, nil
 	}
-	defer l.busy.Store(false)
+	defer r.busy.Store(false)
 
 	// Start over now and then to find rows that were skipped while locked.
-	if l.started == 0 || elapsed(l.started, now, slowFullScanInterval) {
-		l.started = now
+	if r.started == 0 || elapsed(r.started, now, slowFullScanInterval) {
+		r.started = now
 		for i, kind := range oldRowsAt(0) {
-			l.from[i] = kind.kept
+			r.from[i] = kind.kept
 		}
 	}
 
 	for i, kind := range oldRowsAt(now) {
-		rows, err := c.Query(ctx, kind.sql, append([]any{garbageRows, kind.kept[0]}, l.from[i]...)...)
+		rows, err := c.Query(ctx, kind.sql, append([]any{garbageRows, kind.kept[0]}, r.from[i]...)...)
 		if err != nil {
 			return false, err
 		}
@@ -160,17 +160,17 @@ func (l *oldRows) collect(ctx context.Context, c *conn, now int64) (more bool, e
 		last, err := pgx.CollectOneRow(rows, pgx.CollectableRow.Values)
 		switch {
 		case err == nil:
-			l.from[i] = last
+			r.from[i] = last
 			more = true
 		case errors.Is(err, pgx.ErrNoRows):
-			l.from[i] = kind.kept
+			r.from[i] = kind.kept
 		default:
 			return false, err
 		}
 	}
 
 	if !more {
-		l.ended.Store(now)
+		r.ended.Store(now)
 	}
 	return more, nil
 }

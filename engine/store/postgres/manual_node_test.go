@@ -52,28 +52,28 @@ func openManualNode(t testing.TB, o Options) *manualNode {
 	return b
 }
 
-func (b *manualNode) wantOK(err error) {
-	b.t.Helper()
+func (mn *manualNode) wantOK(err error) {
+	mn.t.Helper()
 	if err != nil {
-		b.t.Fatal(err)
+		mn.t.Fatal(err)
 	}
 }
 
 // serving opens another node, with an engine that does the background work.
-func (b *manualNode) serving() *manualNode {
-	o := b.o
+func (mn *manualNode) serving() *manualNode {
+	o := mn.o
 	o.Wakeups = engine.NewWakeups(o.Clock)
 	o.Report = o.Wakeups.Report
-	other := openManualNode(b.t, o)
-	enginetest.New(b.t, enginetest.Options{Engine: engine.Options{Clock: o.Clock, Wakeups: o.Wakeups}, Store: other.Store}).Engine.Start()
+	other := openManualNode(mn.t, o)
+	enginetest.New(mn.t, enginetest.Options{Engine: engine.Options{Clock: o.Clock, Wakeups: o.Wakeups}, Store: other.Store}).Engine.Start()
 	return other
 }
 
-func (b *manualNode) session() appSession {
-	c, err := pgx.Connect(b.t.Context(), b.o.URL)
-	b.wantOK(err)
-	b.t.Cleanup(func() { c.Close(context.Background()) })
-	return appSession{c, b.t}.do("set client_encoding = utf8; set search_path = " + pgx.Identifier{b.o.Schema}.Sanitize())
+func (mn *manualNode) session() appSession {
+	c, err := pgx.Connect(mn.t.Context(), mn.o.URL)
+	mn.wantOK(err)
+	mn.t.Cleanup(func() { c.Close(context.Background()) })
+	return appSession{c, mn.t}.do("set client_encoding = utf8; set search_path = " + pgx.Identifier{mn.o.Schema}.Sanitize())
 }
 
 func (s appSession) do(sql string, args ...any) appSession {
@@ -92,24 +92,24 @@ func (s appSession) count(rows string) (n int) {
 	return n
 }
 
-func (b *manualNode) wantRows(n int, tables ...string) {
-	b.t.Helper()
+func (mn *manualNode) wantRows(n int, tables ...string) {
+	mn.t.Helper()
 	for _, table := range tables {
-		if got := b.sql.count(table); got != n {
-			b.t.Fatalf("%s: %d rows, want %d", table, got, n)
+		if got := mn.sql.count(table); got != n {
+			mn.t.Fatalf("%s: %d rows, want %d", table, got, n)
 		}
 	}
 }
 
-func (b *manualNode) awaitRows(n int, table string) {
-	b.t.Helper()
-	for end := time.Now().Add(time.Minute); b.sql.count(table) != n && time.Now().Before(end); {
+func (mn *manualNode) awaitRows(n int, table string) {
+	mn.t.Helper()
+	for end := time.Now().Add(time.Minute); mn.sql.count(table) != n && time.Now().Before(end); {
 		time.Sleep(10 * time.Millisecond)
 	}
-	b.wantRows(n, table)
+	mn.wantRows(n, table)
 }
 
-func (b *manualNode) create(name string, changes ...func(*engine.CreateQueueParams)) *store.Entry {
+func (mn *manualNode) create(name string, changes ...func(*engine.CreateQueueParams)) *store.Entry {
 	p := engine.CreateQueueParams{
 		Name:     engine.QueueName{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Name: name},
 		Settings: engine.Settings{Retention: 96 * time.Hour, VisibilityTimeout: time.Hour},
@@ -121,15 +121,15 @@ func (b *manualNode) create(name string, changes ...func(*engine.CreateQueuePara
 	for _, change := range changes {
 		change(&p)
 	}
-	r, err := b.CreateQueue(b.t.Context(), p)
-	b.wantOK(err)
-	e, err := b.driver.store.Entry(b.t.Context(), r.Queue.ID)
-	b.wantOK(err)
+	r, err := mn.CreateQueue(mn.t.Context(), p)
+	mn.wantOK(err)
+	e, err := mn.driver.store.Entry(mn.t.Context(), r.Queue.ID)
+	mn.wantOK(err)
 	return e
 }
 
 // fill sends n messages, each in a group of its own.
-func (b *manualNode) fill(q *store.Entry, n int, delay *time.Duration) {
+func (mn *manualNode) fill(q *store.Entry, n int, delay *time.Duration) {
 	p := engine.SendParams{Queue: q.ID}
 	for i := range n {
 		id := uuid.New()
@@ -138,16 +138,16 @@ func (b *manualNode) fill(q *store.Entry, n int, delay *time.Duration) {
 			Message: engine.Message{ID: engine.MessageID(id), Body: fmt.Sprint(i), Group: id.String(), Dedup: id.String()},
 		})
 	}
-	_, err := b.Send(b.t.Context(), p)
-	b.wantOK(err)
+	_, err := mn.Send(mn.t.Context(), p)
+	mn.wantOK(err)
 }
 
 // consume receives and deletes all that is visible.
-func (b *manualNode) consume(q *store.Entry) (all []engine.Message) {
-	b.t.Helper()
+func (mn *manualNode) consume(q *store.Entry) (all []engine.Message) {
+	mn.t.Helper()
 	for {
-		r, err := b.Receive(b.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 200})
-		b.wantOK(err)
+		r, err := mn.Receive(mn.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 200})
+		mn.wantOK(err)
 		if len(r.Messages) == 0 {
 			return all
 		}
@@ -156,37 +156,37 @@ func (b *manualNode) consume(q *store.Entry) (all []engine.Message) {
 			all = append(all, d.Message)
 			p.Refs = append(p.Refs, d.Ref)
 		}
-		_, err = b.Acknowledge(b.t.Context(), p)
-		b.wantOK(err)
+		_, err = mn.Acknowledge(mn.t.Context(), p)
+		mn.wantOK(err)
 	}
 }
 
 // finish repeats a step of background work until it reports that no work remains.
-func (b *manualNode) finish(step func(context.Context) (engine.SweepResult, error)) (engine.SweepResult, error) {
+func (mn *manualNode) finish(step func(context.Context) (engine.SweepResult, error)) (engine.SweepResult, error) {
 	for range 1000 {
-		if r, err := step(b.t.Context()); !r.More {
+		if r, err := step(mn.t.Context()); !r.More {
 			return r, err
 		}
 	}
-	b.t.Fatal("every step returned More, want the work to end")
+	mn.t.Fatal("every step returned More, want the work to end")
 	return engine.SweepResult{}, nil
 }
 
-func (b *manualNode) sweepAll() {
-	b.t.Helper()
-	_, err := b.finish(b.Sweep)
-	b.wantOK(err)
+func (mn *manualNode) sweepAll() {
+	mn.t.Helper()
+	_, err := mn.finish(mn.Sweep)
+	mn.wantOK(err)
 }
 
 // pages returns how many pages a statement of the store reads once it is planned.
-func (b *manualNode) pages(sql string, args ...any) int {
-	b.t.Helper()
+func (mn *manualNode) pages(sql string, args ...any) int {
+	mn.t.Helper()
 	var plans []struct{ Plan map[string]any }
 	var values []string
 	for _, arg := range args {
 		values = append(values, fmt.Sprintf("'%v'", arg))
 	}
-	b.wantOK(b.driver.withConn(b.t.Context(), func(ctx context.Context, c *conn) error {
+	mn.wantOK(mn.driver.withConn(mn.t.Context(), func(ctx context.Context, c *conn) error {
 		run := "execute measured(" + strings.Join(values, ",") + ")"
 		if _, err := c.Exec(ctx, "prepare measured as "+sql+";"+run); err != nil {
 			return err

@@ -56,9 +56,9 @@ type packedReport struct {
 	Deleted bool
 }
 
-func (b notification) encode(secret [32]byte) string {
-	reports := make([]packedReport, len(b.reports))
-	for i, r := range b.reports {
+func (n notification) encode(secret [32]byte) string {
+	reports := make([]packedReport, len(n.reports))
+	for i, r := range n.reports {
 		reports[i] = packedReport{
 			Queue:   r.Queue,
 			Due:     max(0, r.Due.UnixMilli()),
@@ -67,7 +67,7 @@ func (b notification) encode(secret [32]byte) string {
 		}
 	}
 	// Values of a fixed size always encode.
-	body, _ := binary.Append(nil, binary.BigEndian, packedHead{b.from, b.about})
+	body, _ := binary.Append(nil, binary.BigEndian, packedHead{n.from, n.about})
 	body, _ = binary.Append(body, binary.BigEndian, reports)
 	return signedPayload(secret, body)
 }

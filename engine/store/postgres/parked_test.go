@@ -24,15 +24,15 @@ func keyed(n int, shape func(i int) engine.Message) (all []engine.NewMessage) {
 	return all
 }
 
-func (b *manualNode) sendKeyed(q *store.Entry, n int, shape func(i int) engine.Message) {
-	_, err := b.Send(b.t.Context(), engine.SendParams{Queue: q.ID, Messages: keyed(n, shape)})
-	b.wantOK(err)
+func (mn *manualNode) sendKeyed(q *store.Entry, n int, shape func(i int) engine.Message) {
+	_, err := mn.Send(mn.t.Context(), engine.SendParams{Queue: q.ID, Messages: keyed(n, shape)})
+	mn.wantOK(err)
 }
 
-func (b *manualNode) receiveWithout(q *store.Entry, most int, keys ...engine.KeyID) engine.ReceiveResult {
-	b.t.Helper()
-	r, err := b.Receive(b.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: most, Unreadable: keys})
-	b.wantOK(err)
+func (mn *manualNode) receiveWithout(q *store.Entry, most int, keys ...engine.KeyID) engine.ReceiveResult {
+	mn.t.Helper()
+	r, err := mn.Receive(mn.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: most, Unreadable: keys})
+	mn.wantOK(err)
 	return r
 }
 

@@ -11,10 +11,10 @@ import (
 )
 
 // peekAll returns all pages of the messages in a state.
-func (b *manualNode) peekAll(q *store.Entry, state engine.State) (all []engine.Peeked) {
+func (mn *manualNode) peekAll(q *store.Entry, state engine.State) (all []engine.Peeked) {
 	for p := (engine.PeekParams{Queue: q.ID, State: state, Limit: engine.MaxPeek, BodyBytes: 9}); ; {
-		page, err := b.Peek(b.t.Context(), p)
-		b.wantOK(err)
+		page, err := mn.Peek(mn.t.Context(), p)
+		mn.wantOK(err)
 		all = append(all, page.Messages...)
 		p.After = page.Next
 		if p.After == 0 {

@@ -69,43 +69,43 @@ func TestRandomCallsInSharedTransactions(t *testing.T) {
 	}
 }
 
-func (c *randomWorkload) run() {
+func (rw *randomWorkload) run() {
 	var workers [2]*manualWorker
 	for i := range workers {
-		o := c.o
-		o.ReadRows = 1 + c.random.IntN(3+20*i)
-		o.CacheBytes = 8000 + c.random.Int64N(60_000)
-		workers[i] = openManualNode(c.t, o).manualWorker()
+		o := rw.o
+		o.ReadRows = 1 + rw.random.IntN(3+20*i)
+		o.CacheBytes = 8000 + rw.random.Int64N(60_000)
+		workers[i] = openManualNode(rw.t, o).manualWorker()
 	}
 
 	for round := range 120 {
-		if c.random.IntN(8) == 0 { // seldom, so that working sets are kept and trusted
+		if rw.random.IntN(8) == 0 { // seldom, so that working sets are kept and trusted
 			workers[0], workers[1] = workers[1], workers[0]
 		}
-		c.play(workers[0], round%40 < 12)
-		c.time.Advance(c.span() / 4)
+		rw.play(workers[0], round%40 < 12)
+		rw.time.Advance(rw.span() / 4)
 		if round%40 == 39 {
-			c.time.Advance(keptGroups * 2 * time.Millisecond)
-			c.play(workers[0], false)
-			c.sweepAll() // takes empty groups away under the kept working sets
-			c.wantOK(Check(c.t.Context(), c.o))
+			rw.time.Advance(keptGroups * 2 * time.Millisecond)
+			rw.play(workers[0], false)
+			rw.sweepAll() // takes empty groups away under the kept working sets
+			rw.wantOK(Check(rw.t.Context(), rw.o))
 		}
 	}
 
-	c.wantRows(len(c.alive), "messages")
-	c.time.Advance(time.Hour)
-	c.configure(c.source, func(q *engine.Queue) { q.Redrive = nil })
-	for _, m := range append(c.consume(c.source), c.consume(c.dead)...) {
-		c.forget(c.find(m))
+	rw.wantRows(len(rw.alive), "messages")
+	rw.time.Advance(time.Hour)
+	rw.configure(rw.source, func(q *engine.Queue) { q.Redrive = nil })
+	for _, m := range append(rw.consume(rw.source), rw.consume(rw.dead)...) {
+		rw.forget(rw.find(m))
 	}
-	if len(c.alive) > 0 {
-		c.t.Errorf("%d messages cannot be received, want none", len(c.alive))
+	if len(rw.alive) > 0 {
+		rw.t.Errorf("%d messages cannot be received, want none", len(rw.alive))
 	}
 }
 
 // play runs one transaction of random calls. They tend to fill the queue if grow is set, and to drain it
 // otherwise.
-func (c *randomWorkload) play(w *manualWorker, grow bool) {
+func (rw *randomWorkload) play(w *manualWorker, grow bool) {
 	var moves []randomCall
 	sends := 2
 	receives := 14
@@ -114,17 +114,17 @@ func (c *randomWorkload) play(w *manualWorker, grow bool) {
 		receives = 2
 	}
 
-	for range c.random.IntN(sends) {
-		moves = append(moves, c.send())
+	for range rw.random.IntN(sends) {
+		moves = append(moves, rw.send())
 	}
-	for _, m := range c.alive {
-		for m.queue != nil && len(moves) < 200 && c.random.IntN(3) == 0 {
-			moves = append(moves, c.answer(m))
+	for _, m := range rw.alive {
+		for m.queue != nil && len(moves) < 200 && rw.random.IntN(3) == 0 {
+			moves = append(moves, rw.answer(m))
 		}
 	}
-	c.random.Shuffle(len(moves), func(i, j int) { moves[i], moves[j] = moves[j], moves[i] })
-	for range 1 + c.random.IntN(receives) {
-		moves = append(moves, c.take([]*store.Entry{c.source, c.source, c.dead}[c.random.IntN(3)]))
+	rw.random.Shuffle(len(moves), func(i, j int) { moves[i], moves[j] = moves[j], moves[i] })
+	for range 1 + rw.random.IntN(receives) {
+		moves = append(moves, rw.take([]*store.Entry{rw.source, rw.source, rw.dead}[rw.random.IntN(3)]))
 	}
 
 	calls := make([]func(engine.Store), len(moves))
@@ -135,46 +135,46 @@ func (c *randomWorkload) play(w *manualWorker, grow bool) {
 	w.together(calls...)
 
 	for i, m := range moves {
-		c.wantOK(errs[i])
+		rw.wantOK(errs[i])
 		m.judge()
 	}
 }
 
-func (c *randomWorkload) span() time.Duration { return time.Duration(c.random.IntN(4)) * time.Second }
+func (rw *randomWorkload) span() time.Duration { return time.Duration(rw.random.IntN(4)) * time.Second }
 
-func (c *randomWorkload) find(content engine.Message) *tracked {
-	i := slices.IndexFunc(c.alive, func(m *tracked) bool { return m.Body == content.Body && m.Group == content.Group })
+func (rw *randomWorkload) find(content engine.Message) *tracked {
+	i := slices.IndexFunc(rw.alive, func(m *tracked) bool { return m.Body == content.Body && m.Group == content.Group })
 	if i < 0 {
-		c.t.Fatalf("message %.8q was deleted or never sent", content.Body)
+		rw.t.Fatalf("message %.8q was deleted or never sent", content.Body)
 	}
-	return c.alive[i]
+	return rw.alive[i]
 }
 
-func (c *randomWorkload) forget(m *tracked) {
-	c.alive = slices.DeleteFunc(c.alive, func(other *tracked) bool { return other == m })
+func (rw *randomWorkload) forget(m *tracked) {
+	rw.alive = slices.DeleteFunc(rw.alive, func(other *tracked) bool { return other == m })
 }
 
 // spent reports that a message may have become a dead letter since its last receive.
-func (c *randomWorkload) spent(m *tracked) bool {
-	return m.queue == c.source && m.receives > 0 && m.receives%workloadMaxReceives == 0
+func (rw *randomWorkload) spent(m *tracked) bool {
+	return m.queue == rw.source && m.receives > 0 && m.receives%workloadMaxReceives == 0
 }
 
-func (c *randomWorkload) send() randomCall {
-	p := engine.SendParams{Queue: c.source.ID}
-	now := c.time.Now()
+func (rw *randomWorkload) send() randomCall {
+	p := engine.SendParams{Queue: rw.source.ID}
+	now := rw.time.Now()
 	var added []*tracked
 
-	for i := range 1 + c.random.IntN(4) {
-		c.sent++
-		m := engine.NewMessage{Message: engine.Message{Body: fmt.Sprint(c.sent), Group: fmt.Sprint(c.random.IntN(1 + c.random.IntN(30)))}, Delay: new(time.Duration)}
+	for i := range 1 + rw.random.IntN(4) {
+		rw.sent++
+		m := engine.NewMessage{Message: engine.Message{Body: fmt.Sprint(rw.sent), Group: fmt.Sprint(rw.random.IntN(1 + rw.random.IntN(30)))}, Delay: new(time.Duration)}
 		switch {
-		case c.source.Kind == engine.FIFO:
+		case rw.source.Kind == engine.FIFO:
 			m.Dedup = m.Body
-		case c.random.IntN(2) == 0:
+		case rw.random.IntN(2) == 0:
 			m.Group = ""
 		}
-		if c.source.Kind != engine.FIFO && c.random.IntN(3) == 0 {
-			*m.Delay = c.span()
+		if rw.source.Kind != engine.FIFO && rw.random.IntN(3) == 0 {
+			*m.Delay = rw.span()
 		}
 		if i == 3 { // too large to be kept, or to be read ahead
 			m.Body += strings.Repeat(" ", 9000)
@@ -183,63 +183,63 @@ func (c *randomWorkload) send() randomCall {
 		added = append(added, &tracked{Message: m.Message, sent: now, due: now.Add(*m.Delay)})
 	}
 
-	if last := len(c.alive) - 1; last >= 0 && c.source.Kind == engine.FIFO && now.Sub(c.alive[last].sent) < time.Minute && c.random.IntN(20) == 0 {
-		p.Messages = append(p.Messages, engine.NewMessage{Message: engine.Message{Body: "duplicate", Group: "0", Dedup: c.alive[last].Dedup}})
+	if last := len(rw.alive) - 1; last >= 0 && rw.source.Kind == engine.FIFO && now.Sub(rw.alive[last].sent) < time.Minute && rw.random.IntN(20) == 0 {
+		p.Messages = append(p.Messages, engine.NewMessage{Message: engine.Message{Body: "duplicate", Group: "0", Dedup: rw.alive[last].Dedup}})
 	}
 
 	return randomCall{
 		func(s engine.Store) error {
-			_, err := s.Send(c.t.Context(), p)
+			_, err := s.Send(rw.t.Context(), p)
 			return err
 		},
-		func() { c.alive = append(c.alive, added...) },
+		func() { rw.alive = append(rw.alive, added...) },
 	}
 }
 
 // answer deletes a message that was received, or changes its deadline.
-func (c *randomWorkload) answer(m *tracked) randomCall {
+func (rw *randomWorkload) answer(m *tracked) randomCall {
 	var results []error
-	remove := c.random.IntN(2) == 0
-	timeout := c.span()
+	remove := rw.random.IntN(2) == 0
+	timeout := rw.span()
 
 	return randomCall{func(s engine.Store) (err error) {
 		if remove {
-			results, err = s.Acknowledge(c.t.Context(), engine.AcknowledgeParams{Queue: m.queue.ID, Refs: []engine.Ref{m.ref}})
+			results, err = s.Acknowledge(rw.t.Context(), engine.AcknowledgeParams{Queue: m.queue.ID, Refs: []engine.Ref{m.ref}})
 		} else {
-			results, err = s.ChangeVisibility(c.t.Context(), engine.ChangeVisibilityParams{Queue: m.queue.ID, Changes: []engine.Change{{Ref: m.ref, Timeout: timeout}}})
+			results, err = s.ChangeVisibility(rw.t.Context(), engine.ChangeVisibilityParams{Queue: m.queue.ID, Changes: []engine.Change{{Ref: m.ref, Timeout: timeout}}})
 		}
 		return err
 	}, func() {
 		done := results[0] == nil
-		alive := slices.Contains(c.alive, m)
+		alive := slices.Contains(rw.alive, m)
 		switch {
-		case !done && (!alive || c.spent(m) && !m.due.After(c.time.Now())):
+		case !done && (!alive || rw.spent(m) && !m.due.After(rw.time.Now())):
 		case done != alive:
-			c.t.Fatalf("a delete or visibility change of message %.8q (exists: %t) returned %v; want success exactly if it exists", m.Body, alive, results[0])
+			rw.t.Fatalf("a delete or visibility change of message %.8q (exists: %t) returned %v; want success exactly if it exists", m.Body, alive, results[0])
 		case remove:
-			c.forget(m)
+			rw.forget(m)
 		default:
-			m.due = c.time.Now().Add(timeout)
+			m.due = rw.time.Now().Add(timeout)
 		}
 	}}
 }
 
-func (c *randomWorkload) take(q *store.Entry) randomCall {
+func (rw *randomWorkload) take(q *store.Entry) randomCall {
 	var r engine.ReceiveResult
-	p := engine.ReceiveParams{Queue: q.ID, Max: 1 + c.random.IntN(8), Visibility: new(c.span())}
+	p := engine.ReceiveParams{Queue: q.ID, Max: 1 + rw.random.IntN(8), Visibility: new(rw.span())}
 	return randomCall{func(s engine.Store) (err error) {
-		r, err = s.Receive(c.t.Context(), p)
+		r, err = s.Receive(rw.t.Context(), p)
 		return err
 	}, func() {
 		var got []*tracked
 		for _, d := range r.Messages {
-			m := c.find(d.Message)
-			if m.due.After(c.time.Now()) || slices.Contains(got, m) || d.Receives != m.receives+1 || (d.Source == c.source.Name) != (d.Receives > workloadMaxReceives) {
-				c.t.Fatalf("message %.8q is hidden until %v after %d receives; got receive %d at %v", m.Body, m.due, m.receives, d.Receives, c.time.Now())
+			m := rw.find(d.Message)
+			if m.due.After(rw.time.Now()) || slices.Contains(got, m) || d.Receives != m.receives+1 || (d.Source == rw.source.Name) != (d.Receives > workloadMaxReceives) {
+				rw.t.Fatalf("message %.8q is hidden until %v after %d receives; got receive %d at %v", m.Body, m.due, m.receives, d.Receives, rw.time.Now())
 			}
-			before := c.ahead(m, got)
+			before := rw.ahead(m, got)
 			if q.Kind == engine.FIFO && m.receives < workloadMaxReceives && before != nil && before.receives < workloadMaxReceives {
-				c.t.Fatalf("message %.8q has overtaken %.8q", m.Body, before.Body)
+				rw.t.Fatalf("message %.8q has overtaken %.8q", m.Body, before.Body)
 			}
 
 			m.due = d.Deadline
@@ -249,15 +249,15 @@ func (c *randomWorkload) take(q *store.Entry) randomCall {
 			got = append(got, m)
 		}
 
-		if q == c.source && !r.More {
-			c.wantNoMore(got)
+		if q == rw.source && !r.More {
+			rw.wantNoMore(got)
 		}
 	}}
 }
 
 // ahead returns the message before m in its group, ignoring the listed messages, or nil if there is none.
-func (c *randomWorkload) ahead(m *tracked, but []*tracked) *tracked {
-	for _, other := range slices.Backward(c.alive[:slices.Index(c.alive, m)]) {
+func (rw *randomWorkload) ahead(m *tracked, but []*tracked) *tracked {
+	for _, other := range slices.Backward(rw.alive[:slices.Index(rw.alive, m)]) {
 		if other.Group == m.Group && !slices.Contains(but, other) {
 			return other
 		}
@@ -265,11 +265,11 @@ func (c *randomWorkload) ahead(m *tracked, but []*tracked) *tracked {
 	return nil
 }
 
-func (c *randomWorkload) wantNoMore(got []*tracked) {
-	for _, m := range c.alive {
-		free := c.source.Kind != engine.FIFO || c.ahead(m, nil) == nil
-		if free && m.receives < workloadMaxReceives && !m.due.After(c.time.Now()) && !slices.Contains(got, m) {
-			c.t.Fatalf("a receive has overlooked message %.8q", m.Body)
+func (rw *randomWorkload) wantNoMore(got []*tracked) {
+	for _, m := range rw.alive {
+		free := rw.source.Kind != engine.FIFO || rw.ahead(m, nil) == nil
+		if free && m.receives < workloadMaxReceives && !m.due.After(rw.time.Now()) && !slices.Contains(got, m) {
+			rw.t.Fatalf("a receive has overlooked message %.8q", m.Body)
 		}
 	}
 }

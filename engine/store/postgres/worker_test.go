@@ -35,13 +35,13 @@ type manualWorker struct {
 	contentReads atomic.Int64
 }
 
-func (b *manualNode) manualWorker() *manualWorker {
-	w := &manualWorker{driver: b.driver, b: b, gate: make(chan struct{})}
-	o := b.driver.storeOptions()
+func (mn *manualNode) manualWorker() *manualWorker {
+	w := &manualWorker{driver: mn.driver, b: mn, gate: make(chan struct{})}
+	o := mn.driver.storeOptions()
 	o.Workers = 1
 	w.store = store.New(w, o)
 	w.store.Start()
-	b.t.Cleanup(func() { w.store.Close() })
+	mn.t.Cleanup(func() { w.store.Close() })
 	return w
 }
 
@@ -83,24 +83,24 @@ func (w *manualWorker) together(calls ...func(engine.Store)) {
 }
 
 // receiveTogether receives once from each queue, in one transaction.
-func (b *manualNode) receiveTogether(queues ...*store.Entry) []engine.ReceiveResult {
+func (mn *manualNode) receiveTogether(queues ...*store.Entry) []engine.ReceiveResult {
 	results := make([]engine.ReceiveResult, len(queues))
 	var calls []func(engine.Store)
 	for i, q := range queues {
 		calls = append(calls, func(s engine.Store) {
 			var err error
-			if results[i], err = s.Receive(b.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1}); err != nil {
-				b.t.Errorf("Receive: %v", err)
+			if results[i], err = s.Receive(mn.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1}); err != nil {
+				mn.t.Errorf("Receive: %v", err)
 			}
 		})
 	}
-	b.manualWorker().together(calls...)
+	mn.manualWorker().together(calls...)
 	return results
 }
 
 // repeat sends a message n times.
-func (b *manualNode) repeat(q *store.Entry, n int, m engine.Message, delay *time.Duration) {
-	b.t.Helper()
+func (mn *manualNode) repeat(q *store.Entry, n int, m engine.Message, delay *time.Duration) {
+	mn.t.Helper()
 	for ; n > 0; n -= 1000 {
 		p := engine.SendParams{Queue: q.ID}
 		for range min(n, 1000) {
@@ -109,40 +109,40 @@ func (b *manualNode) repeat(q *store.Entry, n int, m engine.Message, delay *time
 			}
 			p.Messages = append(p.Messages, engine.NewMessage{Message: m, Delay: delay})
 		}
-		_, err := b.Send(b.t.Context(), p)
-		b.wantOK(err)
+		_, err := mn.Send(mn.t.Context(), p)
+		mn.wantOK(err)
 	}
 }
 
-func (b *manualNode) receive(q *store.Entry, most int, visibility time.Duration) engine.ReceiveResult {
-	b.t.Helper()
-	r, err := b.Receive(b.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: most, Visibility: &visibility})
-	b.wantOK(err)
+func (mn *manualNode) receive(q *store.Entry, most int, visibility time.Duration) engine.ReceiveResult {
+	mn.t.Helper()
+	r, err := mn.Receive(mn.t.Context(), engine.ReceiveParams{Queue: q.ID, Max: most, Visibility: &visibility})
+	mn.wantOK(err)
 	return r
 }
 
 // traffic stops the node's heartbeat, and returns how many round trips fn makes and how many rows it
 // reads.
-func (b *manualNode) traffic(fn func()) (trips, rows int) {
-	b.driver.node.stop()
-	b.driver.node.running.Wait()
-	b.awaitIdleConnections()
-	c, err := b.driver.pool.take(b.t.Context())
-	b.wantOK(err)
+func (mn *manualNode) traffic(fn func()) (trips, rows int) {
+	mn.driver.node.stop()
+	mn.driver.node.running.Wait()
+	mn.awaitIdleConnections()
+	c, err := mn.driver.pool.take(mn.t.Context())
+	mn.wantOK(err)
 
 	var trace bytes.Buffer
 	c.PgConn().Frontend().Trace(&trace, pgproto3.TracerOptions{SuppressTimestamps: true})
 	defer c.PgConn().Frontend().Untrace()
-	b.driver.pool.put(c) // the pool hands out the last one first
+	mn.driver.pool.put(c) // the pool hands out the last one first
 
 	fn()
-	b.awaitIdleConnections()
+	mn.awaitIdleConnections()
 	return bytes.Count(trace.Bytes(), []byte("\tReadyForQuery")), bytes.Count(trace.Bytes(), []byte("\tDataRow"))
 }
 
 // awaitIdleConnections waits for the workers, which answer before they release their connections.
-func (b *manualNode) awaitIdleConnections() {
-	p := b.driver.pool
+func (mn *manualNode) awaitIdleConnections() {
+	p := mn.driver.pool
 	for idle := false; !idle; runtime.Gosched() {
 		p.change(func() { idle = !p.dialing && len(p.idle) == len(p.all) })
 	}
@@ -343,8 +343,8 @@ func TestTransactionOutlastsManyBusyTargets(t *testing.T) {
 // cancelingReceiver cancels its receive in the middle of the transaction.
 type cancelingReceiver func()
 
-func (leave cancelingReceiver) Take(int64) bool {
-	leave()
+func (r cancelingReceiver) Take(int64) bool {
+	r()
 	return true
 }
 

@@ -128,15 +128,15 @@ type writeSet [writeParts]arrays
 
 // add adds the rows for one queue's changes. If verify is set, it also adds the precondition that c.Before
 // is still the queue's current state.
-func (t *writeSet) add(c *rules.Changes, verify bool) {
+func (s *writeSet) add(c *rules.Changes, verify bool) {
 	queue := int64(c.Queue)
 	now := int64(c.Now)
 	before := c.Before
 	if verify {
-		t[ifState].row().ints(queue, before.Version, before.Token)
+		s[ifState].row().ints(queue, before.Version, before.Token)
 	}
 	for _, key := range c.Assumed {
-		t[ifNoDedupEntry].row().ints(int64(before.Epoch), now).keys(key)
+		s[ifNoDedupEntry].row().ints(int64(before.Epoch), now).keys(key)
 	}
 
 	st := c.After
@@ -145,41 +145,41 @@ func (t *writeSet) add(c *rules.Changes, verify bool) {
 	}
 
 	epoch := int64(st.Epoch)
-	t[newState].row().ints(queue, st.Version, st.Token, epoch, int64(st.Committed), st.Bytes).bytes(st.Encode())
-	t[oldState].row().ints(queue, before.Version)
+	s[newState].row().ints(queue, st.Version, st.Token, epoch, int64(st.Committed), st.Bytes).bytes(st.Encode())
+	s[oldState].row().ints(queue, before.Version)
 
 	for _, m := range c.Messages {
-		t.addMessage(epoch, c.Kind, m)
+		s.addMessage(epoch, c.Kind, m)
 	}
 	for _, g := range c.Groups {
-		t[newGroup].row().ints(epoch).keys(g.Key).ints(st.Version, g.Members.Floor, g.Members.Size, g.Hidden, g.Position, now)
-		t[oldGroup].row().ints(epoch).keys(g.Key).ints(g.Version)
+		s[newGroup].row().ints(epoch).keys(g.Key).ints(st.Version, g.Members.Floor, g.Members.Size, g.Hidden, g.Position, now)
+		s[oldGroup].row().ints(epoch).keys(g.Key).ints(g.Version)
 	}
 	for _, m := range c.DedupEntries {
-		t.addDedupEntry(st, m)
+		s.addDedupEntry(st, m)
 	}
 	for id, body := range c.Bodies {
 		if body.Orphaned {
-			t[orphanedBody].row().ints(now).keys(rules.Key(id))
+			s[orphanedBody].row().ints(now).keys(rules.Key(id))
 		} else if body.Taken {
-			t[takenBody].row().keys(rules.Key(id))
+			s[takenBody].row().keys(rules.Key(id))
 		}
 	}
 
 	if st.SweepAt != before.SweepAt {
-		t[oldSweep].row().ints(int64(before.SweepAt), queue)
+		s[oldSweep].row().ints(int64(before.SweepAt), queue)
 		if st.SweepAt != rules.Never {
-			t[newSweep].row().ints(int64(st.SweepAt), queue)
+			s[newSweep].row().ints(int64(st.SweepAt), queue)
 		}
 	}
 	if c.Minute.Number != 0 {
-		t[newMinute].row().ints(queue, c.Minute.Number).bytes(c.Minute.Append(nil))
+		s[newMinute].row().ints(queue, c.Minute.Number).bytes(c.Minute.Append(nil))
 	}
 }
 
-func (t *writeSet) addDedupEntry(st *rules.State, m rules.DedupEntry) {
+func (s *writeSet) addDedupEntry(st *rules.State, m rules.DedupEntry) {
 	for generation := range m.Generations {
-		t[newDedupEntry].row().ints(generation, int64(st.Epoch), st.Version, int64(m.At), int64(m.Until)).keys(m.Key).bytes(m.Value)
+		s[newDedupEntry].row().ints(generation, int64(st.Epoch), st.Version, int64(m.At), int64(m.Until)).keys(m.Key).bytes(m.Value)
 	}
 }
 
@@ -192,17 +192,17 @@ func groupColumns(m *rules.Message, kind engine.Kind) (fifoGroup, fairGroup rule
 	return rules.Key{}, m.Group
 }
 
-func (t *writeSet) addMessage(epoch int64, kind engine.Kind, m *rules.Message) {
+func (s *writeSet) addMessage(epoch int64, kind engine.Kind, m *rules.Message) {
 	id := int64(m.ID)
 	fifoGroup, fairGroup := groupColumns(m, kind)
 	message, delivery := m.RowChanges()
 	switch message {
 	case rules.Insert:
-		t[newMessage].row().ints(epoch, id, int64(m.Arrived), int64(m.Sent)).keys(fifoGroup).bytes(m.Origin.Encode(), m.Meta, []byte(m.Body))
+		s[newMessage].row().ints(epoch, id, int64(m.Arrived), int64(m.Sent)).keys(fifoGroup).bytes(m.Origin.Encode(), m.Meta, []byte(m.Body))
 	case rules.Update:
-		t[changedOrigin].row().ints(epoch, id).bytes(m.Origin.Encode())
+		s[changedOrigin].row().ints(epoch, id).bytes(m.Origin.Encode())
 	case rules.Delete:
-		t[oldMessage].row().ints(epoch, id)
+		s[oldMessage].row().ints(epoch, id)
 	}
 
 	part := newDelivery
@@ -211,7 +211,7 @@ func (t *writeSet) addMessage(epoch int64, kind engine.Kind, m *rules.Message) {
 	case rules.Keep:
 		return
 	case rules.Delete:
-		t[oldDelivery].row().ints(epoch, id)
+		s[oldDelivery].row().ints(epoch, id)
 		return
 	case rules.Update:
 		part = changedDelivery
@@ -220,25 +220,25 @@ func (t *writeSet) addMessage(epoch int64, kind engine.Kind, m *rules.Message) {
 	if m.Touched {
 		touched = 1
 	}
-	t[part].row().ints(epoch, id, int64(m.Due), m.Stamp, int64(m.FirstReceived), int64(m.LastReceived), int64(m.PreviousReceived)).
+	s[part].row().ints(epoch, id, int64(m.Due), m.Stamp, int64(m.FirstReceived), int64(m.LastReceived), int64(m.PreviousReceived)).
 		ints(m.Receives, m.StoredPlace(), touched).keys(fairGroup, m.ListKey(kind))
 }
 
 // statement returns the SQL and arguments that write the collected rows, or "" if there are none. It
 // caches the SQL in texts.
-func (t *writeSet) statement(texts *sync.Map) (string, []any) {
+func (s *writeSet) statement(texts *sync.Map) (string, []any) {
 	parts := uint(oneRowEach)
 	add := (*arrays).firstRow
-	if slices.ContainsFunc(t[:], func(a arrays) bool { return a.rows > 1 }) {
+	if slices.ContainsFunc(s[:], func(a arrays) bool { return a.rows > 1 }) {
 		parts = 0
 		add = (*arrays).args
 	}
 
 	args := make([]any, 0, 32)
-	for p := range t {
-		if t[p].rows > 0 {
+	for p := range s {
+		if s[p].rows > 0 {
 			parts |= 1 << p
-			args = add(&t[p], args)
+			args = add(&s[p], args)
 		}
 	}
 	if len(args) == 0 {

@@ -23,23 +23,23 @@ type latencies struct {
 	each []time.Duration
 }
 
-func (s *latencies) add(d time.Duration) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.each = append(s.each, d)
+func (l *latencies) add(d time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.each = append(l.each, d)
 }
 
 // take returns the median, p99, maximum and count, and resets them.
-func (s *latencies) take() (p50, p99, longest time.Duration, n int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	slices.Sort(s.each)
-	if n = len(s.each); n > 0 {
-		p50 = s.each[n/2]
-		p99 = s.each[(n-1)*99/100]
-		longest = s.each[n-1]
+func (l *latencies) take() (p50, p99, longest time.Duration, n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	slices.Sort(l.each)
+	if n = len(l.each); n > 0 {
+		p50 = l.each[n/2]
+		p99 = l.each[(n-1)*99/100]
+		longest = l.each[n-1]
 	}
-	s.each = nil
+	l.each = nil
 	return p50, p99, longest, n
 }
 

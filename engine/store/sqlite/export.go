@@ -65,25 +65,25 @@ type export struct {
 }
 
 // all yields every row, except deduplication entries that had expired by the time committed.
-func (x export) all(committed rules.Time) error {
+func (exp export) all(committed rules.Time) error {
 	for _, table := range []struct {
 		query string
 		each  func(sqlitedb.Row) error
 		args  []any
 	}{
-		{query: exportQueuesSQL, each: x.queue},
+		{query: exportQueuesSQL, each: exp.queue},
 		{
 			query: exportDedupEntriesSQL,
-			each:  func(r sqlitedb.Row) error { return x.yield(scanDedupEntry(r)) },
+			each:  func(r sqlitedb.Row) error { return exp.yield(scanDedupEntry(r)) },
 			args:  []any{int64(committed)},
 		},
-		{query: exportMinutesSQL, each: x.minute},
-		{query: selectBlocks, each: x.block},
-		{query: exportTasksSQL, each: x.moveTasks},
-		{query: selectRecords, each: func(r sqlitedb.Row) error { return x.yield(transfer.Record{Record: scanRecord(r)}) }},
-		{query: exportNamesSQL, each: x.deletedName},
+		{query: exportMinutesSQL, each: exp.minute},
+		{query: selectBlocks, each: exp.block},
+		{query: exportTasksSQL, each: exp.moveTasks},
+		{query: selectRecords, each: func(r sqlitedb.Row) error { return exp.yield(transfer.Record{Record: scanRecord(r)}) }},
+		{query: exportNamesSQL, each: exp.deletedName},
 	} {
-		if err := x.conn.Query(table.query, table.each, table.args...); err != nil {
+		if err := exp.conn.Query(table.query, table.each, table.args...); err != nil {
 			return err
 		}
 	}
@@ -91,7 +91,7 @@ func (x export) all(committed rules.Time) error {
 }
 
 // queue yields a queue, and then its messages and groups.
-func (x export) queue(r sqlitedb.Row) error {
+func (exp export) queue(r sqlitedb.Row) error {
 	e, err := scanQueue(r)
 	if err != nil {
 		return err
@@ -100,25 +100,25 @@ func (x export) queue(r sqlitedb.Row) error {
 	if err != nil {
 		return err
 	}
-	if err := x.yield(transfer.Queue{Queue: e.Queue, Number: e.Number, State: state}); err != nil {
+	if err := exp.yield(transfer.Queue{Queue: e.Queue, Number: e.Number, State: state}); err != nil {
 		return err
 	}
 
-	err = x.conn.Query(exportMessagesSQL, func(r sqlitedb.Row) error {
-		return x.message(transfer.Message{Epoch: state.Epoch, Kind: e.Kind, Message: scanMessage(r)})
+	err = exp.conn.Query(exportMessagesSQL, func(r sqlitedb.Row) error {
+		return exp.message(transfer.Message{Epoch: state.Epoch, Kind: e.Kind, Message: scanMessage(r)})
 	}, int64(state.Epoch))
 	if err != nil {
 		return err
 	}
 
-	return x.conn.Query(exportGroupsSQL, func(r sqlitedb.Row) error {
-		return x.yield(transfer.Group{Epoch: state.Epoch, Group: scanGroup(r)})
+	return exp.conn.Query(exportGroupsSQL, func(r sqlitedb.Row) error {
+		return exp.yield(transfer.Group{Epoch: state.Epoch, Group: scanGroup(r)})
 	}, int64(state.Epoch))
 }
 
 // message yields a message, followed by the chunks of its large body if it has one. It decompresses the
 // body, because only this driver stores compressed bodies.
-func (x export) message(m transfer.Message) error {
+func (exp export) message(m transfer.Message) error {
 	body, err := codec.DecompressBody(m.Body, m.SavedBytes)
 	if err := cmp.Or(m.OriginErr, err); err != nil {
 		return err
@@ -126,12 +126,12 @@ func (x export) message(m transfer.Message) error {
 
 	m.Body = body
 	m.SavedBytes = 0
-	if err := x.yield(m); err != nil || m.Large == nil {
+	if err := exp.yield(m); err != nil || m.Large == nil {
 		return err
 	}
 
-	return x.conn.Query(exportChunksSQL, func(r sqlitedb.Row) error {
-		return x.yield(transfer.Chunk{Body: m.Large.ID, Index: int(r.Int(0)), Data: blobColumn(r.Blob(1))})
+	return exp.conn.Query(exportChunksSQL, func(r sqlitedb.Row) error {
+		return exp.yield(transfer.Chunk{Body: m.Large.ID, Index: int(r.Int(0)), Data: blobColumn(r.Blob(1))})
 	}, m.Large.ID[:])
 }
 
@@ -141,26 +141,26 @@ func scanDedupEntry(r sqlitedb.Row) transfer.DedupEntry {
 	return transfer.DedupEntry{Generation: r.Int(0), Epoch: rules.Epoch(r.Int(1)), DedupEntry: entry}
 }
 
-func (x export) minute(r sqlitedb.Row) error {
+func (exp export) minute(r sqlitedb.Row) error {
 	m, err := codec.DecodeMinute(r.Blob(1))
 	if err != nil {
 		return err
 	}
-	return x.yield(transfer.Minute{Queue: rules.Number(r.Int(0)), Minute: m})
+	return exp.yield(transfer.Minute{Queue: rules.Number(r.Int(0)), Minute: m})
 }
 
-func (x export) block(r sqlitedb.Row) error {
-	return x.yield(transfer.Block{Queue: rules.Number(r.Int(3)), Block: scanBlock(r)})
+func (exp export) block(r sqlitedb.Row) error {
+	return exp.yield(transfer.Block{Queue: rules.Number(r.Int(3)), Block: scanBlock(r)})
 }
 
-func (x export) moveTasks(r sqlitedb.Row) error {
+func (exp export) moveTasks(r sqlitedb.Row) error {
 	tasks, err := rules.DecodeMoveTasks(r.Blob(1))
 	if err != nil {
 		return err
 	}
-	return x.yield(transfer.MoveTasks{Source: rules.Number(r.Int(0)), Tasks: tasks})
+	return exp.yield(transfer.MoveTasks{Source: rules.Number(r.Int(0)), Tasks: tasks})
 }
 
-func (x export) deletedName(r sqlitedb.Row) error {
-	return x.yield(transfer.DeletedName{Name: scanName(r), At: rules.Time(r.Int(3))})
+func (exp export) deletedName(r sqlitedb.Row) error {
+	return exp.yield(transfer.DeletedName{Name: scanName(r), At: rules.Time(r.Int(3))})
 }

@@ -34,11 +34,11 @@ type hookedReceives struct {
 	f *pollFixture
 }
 
-func (s hookedReceives) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
-	if s.f.failNextReceive.Swap(false) {
+func (r hookedReceives) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
+	if r.f.failNextReceive.Swap(false) {
 		return engine.ReceiveResult{}, &engine.Error{Code: engine.Throttled}
 	}
-	return s.Store.Receive(ctx, p)
+	return r.Store.Receive(ctx, p)
 }
 
 func openWithEngine(t *testing.T, kind engine.Kind) *pollFixture {

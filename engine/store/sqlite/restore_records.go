@@ -31,21 +31,21 @@ func (o *Options) onRestore(ctx context.Context, c *sqlitedb.Conn) error {
 // versions, because there is no concurrent writer.
 type backupRecords struct{ session *session }
 
-func (s backupRecords) Record(_ context.Context, kind, key string) (engine.Record, error) {
-	return reader{session: s.session}.Record(kind, key)
+func (b backupRecords) Record(_ context.Context, kind, key string) (engine.Record, error) {
+	return reader{session: b.session}.Record(kind, key)
 }
 
-func (s backupRecords) Records(_ context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
+func (b backupRecords) Records(_ context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
 	p.Limit = max(1, p.Limit)
-	return reader{session: s.session}.Records(p)
+	return reader{session: b.session}.Records(p)
 }
 
-func (s backupRecords) PutRecord(_ context.Context, r engine.Record) (_ engine.Record, err error) {
+func (b backupRecords) PutRecord(_ context.Context, r engine.Record) (_ engine.Record, err error) {
 	r.Version = 0
 	if r.Value != nil {
-		if r.Version, err = s.session.conn.Int(takeNumberSQL); err != nil {
+		if r.Version, err = b.session.conn.Int(takeNumberSQL); err != nil {
 			return engine.Record{}, err
 		}
 	}
-	return r, rowWriter{s.session}.putRecord(r)
+	return r, rowWriter{b.session}.putRecord(r)
 }

@@ -221,11 +221,11 @@ func (m *Model) queue(ctx context.Context, id engine.QueueID) (*modelQueue, time
 
 // commit finishes a call, given one report for each queue that the call touched. It updates the statistics
 // of those queues, and delivers the non-empty reports to all nodes.
-func (w *modelData) commit(all ...engine.Report) {
+func (d *modelData) commit(all ...engine.Report) {
 	var said []engine.Report
 	for _, r := range all {
-		if q := w.queues[r.Queue]; q != nil {
-			w.record(q)
+		if q := d.queues[r.Queue]; q != nil {
+			d.record(q)
 		}
 		if r.Ready > 0 || !r.Due.IsZero() || r.Deleted {
 			said = append(said, r)
@@ -235,7 +235,7 @@ func (w *modelData) commit(all ...engine.Report) {
 	if len(said) == 0 {
 		return
 	}
-	for _, report := range w.reports {
+	for _, report := range d.reports {
 		if report != nil {
 			report(slices.Clone(said))
 		}

@@ -63,9 +63,9 @@ func (m *Model) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
 }
 
 // uploading returns the bytes of the live uploads of a queue, and of its account.
-func (w *modelData) uploading(q *modelQueue, now time.Time) (queue, account int64) {
-	for _, b := range w.bodies {
-		if to := w.queues[b.queue]; to != nil && to.Name.Account == q.Name.Account && now.Before(b.until) {
+func (d *modelData) uploading(q *modelQueue, now time.Time) (queue, account int64) {
+	for _, b := range d.bodies {
+		if to := d.queues[b.queue]; to != nil && to.Name.Account == q.Name.Account && now.Before(b.until) {
 			account += b.bytes
 			if to == q {
 				queue += b.bytes
@@ -76,11 +76,11 @@ func (w *modelData) uploading(q *modelQueue, now time.Time) (queue, account int6
 }
 
 // checkUploads rejects a send unless each large body has a complete upload of its own.
-func (w *modelData) checkUploads(q *modelQueue, messages []engine.NewMessage, now time.Time) error {
+func (d *modelData) checkUploads(q *modelQueue, messages []engine.NewMessage, now time.Time) error {
 	var seen []*modelBody
 	for i := range messages {
 		if large := messages[i].Large; large != nil {
-			b := w.bodies[large.ID]
+			b := d.bodies[large.ID]
 			if !b.alive(q.ID, now) || len(b.chunks) != large.Chunks() || slices.Contains(seen, b) {
 				return fail(engine.BodyGone, "the body has no whole upload")
 			}
@@ -134,17 +134,17 @@ func (m *Model) Received(ctx context.Context, queue engine.QueueID, ref engine.R
 
 // sweepBodies removes the chunks that belong to no message and no live upload. It returns
 // when the next upload times out.
-func (w *modelData) sweepBodies(now time.Time) (next time.Time) {
+func (d *modelData) sweepBodies(now time.Time) (next time.Time) {
 	owned := make(map[engine.BodyID]bool)
-	for _, q := range w.queues {
+	for _, q := range d.queues {
 		for _, msg := range q.messages {
 			if msg.Large != nil {
 				owned[msg.Large.ID] = true
 			}
 		}
 	}
-	maps.DeleteFunc(w.bodies, func(id engine.BodyID, b *modelBody) bool { return !owned[id] && !now.Before(b.until) })
-	for _, b := range w.bodies {
+	maps.DeleteFunc(d.bodies, func(id engine.BodyID, b *modelBody) bool { return !owned[id] && !now.Before(b.until) })
+	for _, b := range d.bodies {
 		next = earlier(next, b.until)
 	}
 	return next

@@ -15,7 +15,7 @@ func unreadable(keys []engine.KeyID) func(*modelMessage) bool {
 
 // readable drops the offered messages that have one of the keys, and on a FIFO queue those
 // behind them. It returns the first such key. Dead letters stay: moving needs no key.
-func (w *modelData) readable(q *modelQueue, offered []*modelMessage, keys []engine.KeyID) (left []*modelMessage, first engine.KeyID) {
+func (d *modelData) readable(q *modelQueue, offered []*modelMessage, keys []engine.KeyID) (left []*modelMessage, first engine.KeyID) {
 	if len(keys) == 0 {
 		return offered, 0
 	}
@@ -24,7 +24,7 @@ func (w *modelData) readable(q *modelQueue, offered []*modelMessage, keys []engi
 		switch {
 		case waits[msg.Group]:
 			continue
-		case slices.Contains(keys, msg.Key) && w.deadLetterTarget(q, msg) == nil:
+		case slices.Contains(keys, msg.Key) && d.deadLetterTarget(q, msg) == nil:
 			waits[msg.Group] = q.Kind == engine.FIFO
 			first = cmp.Or(first, msg.Key)
 		default:

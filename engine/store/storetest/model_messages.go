@@ -113,16 +113,16 @@ func (q *modelQueue) inherit(msg *modelMessage, h *engine.UpstreamOrigin) {
 }
 
 // arrive puts a message at the end of a queue, visible and not received yet.
-func (w *modelData) arrive(q *modelQueue, content engine.Message, now time.Time) *modelMessage {
+func (d *modelData) arrive(q *modelQueue, content engine.Message, now time.Time) *modelMessage {
 	q.sequence++
-	w.arrivals++
+	d.arrivals++
 	msg := &modelMessage{
 		Message:  content,
 		sequence: q.sequence,
 		size:     storedSize(content),
 		sent:     now,
 		arrived:  now,
-		arrival:  w.arrivals,
+		arrival:  d.arrivals,
 	}
 	if msg.ID == (engine.MessageID{}) {
 		msg.ID = engine.MessageID(uuid.New())

@@ -32,15 +32,15 @@ type modelMove struct {
 	next time.Time
 }
 
-func (t *modelMove) active() bool {
-	return t.Status == engine.MoveRunning || t.Status == engine.MoveCancelling
+func (m *modelMove) active() bool {
+	return m.Status == engine.MoveRunning || m.Status == engine.MoveCancelling
 }
 
 // snapshot returns a copy that shares nothing with the task.
-func (t *modelMove) snapshot() engine.MoveTask {
-	c := t.MoveTask
-	if t.Target != nil {
-		target := *t.Target
+func (m *modelMove) snapshot() engine.MoveTask {
+	c := m.MoveTask
+	if m.Target != nil {
+		target := *m.Target
 		c.Target = &target
 	}
 	return c
@@ -65,9 +65,9 @@ func (m *Model) ListSources(ctx context.Context, p engine.ListSourcesParams) (en
 }
 
 // tasks returns the tasks of a source, the newest first.
-func (w *modelData) tasks(source engine.QueueID) []*modelMove {
+func (d *modelData) tasks(source engine.QueueID) []*modelMove {
 	var all []*modelMove
-	for _, t := range slices.Backward(w.moves) {
+	for _, t := range slices.Backward(d.moves) {
 		if t.queue == source && len(all) < keptMoves {
 			all = append(all, t)
 		}
@@ -252,7 +252,7 @@ func (m *Model) advance(t *modelMove, now time.Time) {
 }
 
 // destination returns the queue that a message goes to, or makes the task fail.
-func (w *modelData) destination(t *modelMove, q *modelQueue, msg *modelMessage) *modelQueue {
+func (d *modelData) destination(t *modelMove, q *modelQueue, msg *modelMessage) *modelQueue {
 	name := msg.source
 	if t.Target != nil {
 		name = *t.Target
@@ -263,7 +263,7 @@ func (w *modelData) destination(t *modelMove, q *modelQueue, msg *modelMessage) 
 		return nil
 	}
 
-	target := w.named(name)
+	target := d.named(name)
 	if target == nil || target.Kind != q.Kind {
 		t.Status = engine.MoveFailed
 		t.Failure = engine.TargetGone

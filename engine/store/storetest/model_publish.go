@@ -68,11 +68,11 @@ func (m *Model) Publish(ctx context.Context, p engine.PublishParams) ([]engine.P
 }
 
 // targetsOf returns the queues that get copies, each once.
-func (w *modelData) targetsOf(p engine.PublishParams) (targets []*modelQueue, err error) {
+func (d *modelData) targetsOf(p engine.PublishParams) (targets []*modelQueue, err error) {
 	seen := map[*modelQueue]bool{}
 	for _, given := range p.Messages {
 		for _, c := range given.Copies {
-			q := w.queues[c.Queue.ID]
+			q := d.queues[c.Queue.ID]
 			if q == nil {
 				return nil, fail(engine.QueueNotFound, "the queue does not exist")
 			}
@@ -86,15 +86,15 @@ func (w *modelData) targetsOf(p engine.PublishParams) (targets []*modelQueue, er
 }
 
 // checkCopyLimits checks the limits with all copies together.
-func (w *modelData) checkCopyLimits(p engine.PublishParams) error {
+func (d *modelData) checkCopyLimits(p engine.PublishParams) error {
 	byQueue := map[*modelQueue]int64{}
 	byAccount := map[string]int64{}
 	for _, given := range p.Messages {
 		for _, c := range given.Copies {
-			q := w.queues[c.Queue.ID]
+			q := d.queues[c.Queue.ID]
 			byQueue[q] += storedSize(c.Message)
 			byAccount[q.Name.Account] += storedSize(c.Message)
-			if err := p.Limits.Check(q.stats.Bytes+byQueue[q], w.accountBytes(q)+byAccount[q.Name.Account]); err != nil {
+			if err := p.Limits.Check(q.stats.Bytes+byQueue[q], d.accountBytes(q)+byAccount[q.Name.Account]); err != nil {
 				return engine.RejectedBy(c.Queue, err)
 			}
 		}

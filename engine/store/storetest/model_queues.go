@@ -69,8 +69,8 @@ func (m *Model) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 }
 
 // named returns the queue that has the name, or nil.
-func (w *modelData) named(name engine.QueueName) *modelQueue {
-	for _, q := range w.queues {
+func (d *modelData) named(name engine.QueueName) *modelQueue {
+	for _, q := range d.queues {
 		if q.Name == name {
 			return q
 		}
@@ -79,16 +79,16 @@ func (w *modelData) named(name engine.QueueName) *modelQueue {
 }
 
 // memory returns the estimated memory of all queues, in bytes.
-func (w *modelData) memory() (sum int64) {
-	for _, q := range w.queues {
+func (d *modelData) memory() (sum int64) {
+	for _, q := range d.queues {
 		sum += q.ResidentBytes()
 	}
 	return sum
 }
 
 // lacks reports whether a required queue is missing.
-func (w *modelData) lacks(required engine.QueueName) bool {
-	return required != (engine.QueueName{}) && w.named(required) == nil
+func (d *modelData) lacks(required engine.QueueName) bool {
+	return required != (engine.QueueName{}) && d.named(required) == nil
 }
 
 // FindQueue returns the queue that has the name.

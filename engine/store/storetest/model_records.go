@@ -62,24 +62,24 @@ func (m *Model) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 	return m.data.storeRecord(r), nil
 }
 
-func (w *modelData) checkRecord(r engine.Record) error {
-	if w.records[recordName{r.Kind, r.Key}].Version != r.Version {
+func (d *modelData) checkRecord(r engine.Record) error {
+	if d.records[recordName{r.Kind, r.Key}].Version != r.Version {
 		return fail(engine.RecordChanged, "the record has another version")
 	}
 	return nil
 }
 
-func (w *modelData) storeRecord(r engine.Record) engine.Record {
+func (d *modelData) storeRecord(r engine.Record) engine.Record {
 	name := recordName{r.Kind, r.Key}
 	if r.Value == nil {
-		delete(w.records, name)
+		delete(d.records, name)
 		r.Version = 0
 		return r
 	}
-	w.versions++
-	r.Version = w.versions
+	d.versions++
+	r.Version = d.versions
 	r.Value = bytes.Clone(r.Value)
-	w.records[name] = r
+	d.records[name] = r
 	return r
 }
 

@@ -10,11 +10,11 @@ import (
 
 // deadLetterTarget returns the dead-letter queue that a message must move to, or nil if the message can still
 // be received.
-func (w *modelData) deadLetterTarget(q *modelQueue, msg *modelMessage) *modelQueue {
+func (d *modelData) deadLetterTarget(q *modelQueue, msg *modelMessage) *modelQueue {
 	if q.Redrive == nil || msg.receivesHere < q.Redrive.MaxReceives {
 		return nil
 	}
-	target := w.named(q.Redrive.Target)
+	target := d.named(q.Redrive.Target)
 	if target == nil || target.Kind != q.Kind {
 		return nil
 	}

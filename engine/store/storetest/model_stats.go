@@ -31,7 +31,7 @@ func (q *modelQueue) measure() (c engine.Counts, bytes int64) {
 }
 
 // record adds a finished call to a queue's totals and to its current minute.
-func (w *modelData) record(q *modelQueue) {
+func (d *modelData) record(q *modelQueue) {
 	s := &q.stats
 	did := q.uncommitted
 	before := q.stats.Counts
@@ -39,40 +39,40 @@ func (w *modelData) record(q *modelQueue) {
 	if q.uncommittedLifetime != (engine.LifetimeTotals{}) {
 		s.Lifetime.Add(q.uncommittedLifetime)
 		q.uncommittedLifetime = engine.LifetimeTotals{}
-		w.change(q.ID)
+		d.change(q.ID)
 	}
 
 	s.Counts, s.Bytes = q.measure()
 	isQuiet := did == engine.Totals{} && s.Counts == before
 	if !isQuiet || q.marks != 0 {
-		q.addPoint(w.latest, before, did)
+		q.addPoint(d.latest, before, did)
 	}
 	if isQuiet {
 		return
 	}
 
-	w.change(q.ID)
+	d.change(q.ID)
 	s.Totals.Add(did)
 	if did.Sent > 0 {
-		s.LastSend = w.latest
+		s.LastSend = d.latest
 	}
 	if did.Received > 0 {
-		s.LastReceive = w.latest
+		s.LastReceive = d.latest
 	}
 }
 
 // change makes a new revision for a queue.
-func (w *modelData) change(queue engine.QueueID) {
-	w.revision++
-	w.changed[queue] = w.revision
-	for _, waiting := range w.waiting {
+func (d *modelData) change(queue engine.QueueID) {
+	d.revision++
+	d.changed[queue] = d.revision
+	for _, waiting := range d.waiting {
 		close(waiting)
 	}
-	w.waiting = nil
+	d.waiting = nil
 }
 
 // checkLimits rejects a send that would exceed its limits.
-func (w *modelData) checkLimits(q *modelQueue, p engine.SendParams) error {
+func (d *modelData) checkLimits(q *modelQueue, p engine.SendParams) error {
 	if p.Limits == (engine.ByteLimits{}) {
 		return nil
 	}
@@ -80,12 +80,12 @@ func (w *modelData) checkLimits(q *modelQueue, p engine.SendParams) error {
 	for _, n := range p.Messages {
 		size += storedSize(n.Message)
 	}
-	return p.Limits.Check(q.stats.Bytes+size, w.accountBytes(q)+size)
+	return p.Limits.Check(q.stats.Bytes+size, d.accountBytes(q)+size)
 }
 
 // accountBytes returns what all queues of a queue's account hold.
-func (w *modelData) accountBytes(q *modelQueue) (account int64) {
-	for _, other := range w.queues {
+func (d *modelData) accountBytes(q *modelQueue) (account int64) {
+	for _, other := range d.queues {
 		if other.Name.Account == q.Name.Account {
 			account += other.stats.Bytes
 		}

@@ -85,7 +85,7 @@ type deliveryPair struct {
 	receives int
 }
 
-func (h deliveryPair) String() string { return fmt.Sprintf("%s#%d", h.body, h.receives) }
+func (p deliveryPair) String() string { return fmt.Sprintf("%s#%d", p.body, p.receives) }
 
 // weightedOp is one kind of step and how often it is taken.
 type weightedOp struct {
@@ -157,18 +157,18 @@ func runRandomTest(t testing.TB, h Harness, seed uint64, steps int) {
 
 // queue chooses a random queue: usually the hot queue, and occasionally a deleted queue. It may return
 // nil.
-func (w *randomTest) queue() *queuePair {
-	if len(w.queues) == 0 {
+func (rt *randomTest) queue() *queuePair {
+	if len(rt.queues) == 0 {
 		return nil
 	}
-	if w.hot == nil || w.hot.deleted || w.gen.chance(30) {
-		w.hot = pick(w.gen, w.queues...)
+	if rt.hot == nil || rt.hot.deleted || rt.gen.chance(30) {
+		rt.hot = pick(rt.gen, rt.queues...)
 	}
-	if !w.hot.deleted && !w.gen.chance(5) {
-		return w.hot
+	if !rt.hot.deleted && !rt.gen.chance(5) {
+		return rt.hot
 	}
 	for range 8 {
-		if q := pick(w.gen, w.queues...); !q.deleted || w.gen.chance(20) {
+		if q := pick(rt.gen, rt.queues...); !q.deleted || rt.gen.chance(20) {
 			return q
 		}
 	}
@@ -176,26 +176,26 @@ func (w *randomTest) queue() *queuePair {
 }
 
 // finish makes everything visible and receives it.
-func (w *randomTest) finish() {
-	w.lost = nil
-	clear(w.waiters) // as when keys come back during the randomized test
-	w.drainMoves()
-	w.e.clock.Advance(13 * time.Hour)
-	w.drainMoves()
+func (rt *randomTest) finish() {
+	rt.lost = nil
+	clear(rt.waiters) // as when keys come back during the randomized test
+	rt.drainMoves()
+	rt.e.clock.Advance(13 * time.Hour)
+	rt.drainMoves()
 
-	for _, q := range w.queues {
+	for _, q := range rt.queues {
 		if q.deleted {
 			continue
 		}
-		w.checkCounts(q, true)
+		rt.checkCounts(q, true)
 		hidden := time.Hour
-		for w.receive(q, engine.ReceiveParams{Max: 10, Visibility: &hidden}) > 0 {
+		for rt.receive(q, engine.ReceiveParams{Max: 10, Visibility: &hidden}) > 0 {
 			continue
 		}
-		w.checkCounts(q, true)
+		rt.checkCounts(q, true)
 	}
 
-	w.checkBodies(w.uploads...)
+	rt.checkBodies(rt.uploads...)
 }
 
 // followEvery is the number of steps between two checks of incremental statistics.

@@ -19,16 +19,16 @@ var attemptParams = map[string]struct {
 // tryAttempt adds an attempt ID to a receive, unless the contract leaves the
 // result unspecified: the window has ended counting from the first receive, but not
 // from the last repeat.
-func (w *randomTest) tryAttempt(q *queuePair, p *engine.ReceiveParams) {
-	id := pick(w.gen, "x", "y", "z")
-	mq := w.view.queue(q)
+func (rt *randomTest) tryAttempt(q *queuePair, p *engine.ReceiveParams) {
+	id := pick(rt.gen, "x", "y", "z")
+	mq := rt.view.queue(q)
 	if mq == nil {
 		return
 	}
 
-	now := w.e.clock.Now()
+	now := rt.e.clock.Now()
 	for _, known := range []string{"x", "y", "z"} {
-		if mq.repeated(known, now) != nil && w.gen.chance(2) {
+		if mq.repeated(known, now) != nil && rt.gen.chance(2) {
 			id = known
 		}
 	}
@@ -44,35 +44,35 @@ func (w *randomTest) tryAttempt(q *queuePair, p *engine.ReceiveParams) {
 }
 
 // repeat receives with an attempt ID, and sometimes retries that receive.
-func (w *randomTest) repeat() {
-	q := w.queue()
+func (rt *randomTest) repeat() {
+	q := rt.queue()
 	if q == nil || q.kind != engine.FIFO {
 		return
 	}
 	timeout := time.Minute
 	p := engine.ReceiveParams{Max: 10, Visibility: &timeout}
-	w.tryAttempt(q, &p)
-	if p.AttemptID != "" && w.receive(q, p) > 0 && w.gen.chance(2) {
-		w.e.clock.Advance(pick(w.gen, time.Millisecond, 500*time.Millisecond))
-		w.receive(q, p)
+	rt.tryAttempt(q, &p)
+	if p.AttemptID != "" && rt.receive(q, p) > 0 && rt.gen.chance(2) {
+		rt.e.clock.Advance(pick(rt.gen, time.Millisecond, 500*time.Millisecond))
+		rt.receive(q, p)
 	}
 }
 
 // makeNoisyGroup makes a group noisy, or nearly so.
-func (w *randomTest) makeNoisyGroup() {
-	q := w.queue()
-	if q == nil || q.kind == engine.FIFO || w.view.size(q) > maxRandomMessages/2 {
+func (rt *randomTest) makeNoisyGroup() {
+	q := rt.queue()
+	if q == nil || q.kind == engine.FIFO || rt.view.size(q) > maxRandomMessages/2 {
 		return
 	}
-	group := pick(w.gen, "g", "h")
+	group := pick(rt.gen, "g", "h")
 	for range 32 {
-		n := w.gen.newMessage(q)
+		n := rt.gen.newMessage(q)
 		n.Group = group
 		n.Delay = nil
-		w.sendAll(q, []engine.NewMessage{n})
+		rt.sendAll(q, []engine.NewMessage{n})
 	}
 	hour := time.Hour
 	for _, most := range []int{noisyInFlight - 1, 1, 1} {
-		w.receive(q, engine.ReceiveParams{Max: most, Visibility: &hour})
+		rt.receive(q, engine.ReceiveParams{Max: most, Visibility: &hour})
 	}
 }

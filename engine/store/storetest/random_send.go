@@ -8,42 +8,42 @@ import (
 	"queues/engine"
 )
 
-func (w *randomTest) send() {
-	q := w.queue()
-	if q == nil || w.view.size(q) > maxRandomMessages {
+func (rt *randomTest) send() {
+	q := rt.queue()
+	if q == nil || rt.view.size(q) > maxRandomMessages {
 		return
 	}
-	messages := make([]engine.NewMessage, pick(w.gen, 1, 1, 2, 3, 10))
+	messages := make([]engine.NewMessage, pick(rt.gen, 1, 1, 2, 3, 10))
 	for i := range messages {
-		messages[i] = w.gen.newMessage(q)
+		messages[i] = rt.gen.newMessage(q)
 		// Whether the other form meets an ID of the same call is unspecified.
 		if slices.ContainsFunc(messages[:i], func(n engine.NewMessage) bool { return n.Dedup == messages[i].OtherDedup }) {
 			messages[i].OtherDedup = ""
 		}
 	}
-	w.sendAll(q, messages)
+	rt.sendAll(q, messages)
 }
 
 // sendAll sends messages to both stores and compares.
-func (w *randomTest) sendAll(q *queuePair, messages []engine.NewMessage) {
-	w.t.Helper()
+func (rt *randomTest) sendAll(q *queuePair, messages []engine.NewMessage) {
+	rt.t.Helper()
 	var names []string
 	for _, n := range messages {
 		names = append(names, describeNew(n))
 	}
-	w.log.note("Send %v: %s", q, strings.Join(names, " "))
+	rt.log.note("Send %v: %s", q, strings.Join(names, " "))
 
-	got, err := w.e.store.Send(w.t.Context(), engine.SendParams{Queue: q.real, Messages: messages})
-	want, wantErr := w.model.Send(w.t.Context(), engine.SendParams{Queue: q.model, Messages: messages})
-	if !w.compare.sameError(err, wantErr) {
+	got, err := rt.e.store.Send(rt.t.Context(), engine.SendParams{Queue: q.real, Messages: messages})
+	want, wantErr := rt.model.Send(rt.t.Context(), engine.SendParams{Queue: q.model, Messages: messages})
+	if !rt.compare.sameError(err, wantErr) {
 		return
 	}
 	if !slices.EqualFunc(got, want, sameSent) {
-		w.log.failf("the store says %v, the model %v", got, want)
+		rt.log.failf("the store says %v, the model %v", got, want)
 	}
 
 	for i, sent := range got {
-		w.noteSent(q, messages[i], sent)
+		rt.noteSent(q, messages[i], sent)
 	}
 }
 
@@ -61,14 +61,14 @@ func sameSent(got, want engine.Sent) bool {
 }
 
 // noteSent records a stored message, and checks that sequence numbers increase within its group.
-func (w *randomTest) noteSent(q *queuePair, n engine.NewMessage, sent engine.Sent) {
-	w.t.Helper()
+func (rt *randomTest) noteSent(q *queuePair, n engine.NewMessage, sent engine.Sent) {
+	rt.t.Helper()
 	if sent.Duplicate {
 		return
 	}
-	w.compare.ids[n.Body] = n.ID
-	if sent.Sequence <= q.last[n.Group] && !w.view.partitioned(q) {
-		w.log.failf("sequence %d follows %d", sent.Sequence, q.last[n.Group])
+	rt.compare.ids[n.Body] = n.ID
+	if sent.Sequence <= q.last[n.Group] && !rt.view.partitioned(q) {
+		rt.log.failf("sequence %d follows %d", sent.Sequence, q.last[n.Group])
 	}
 	q.last[n.Group] = sent.Sequence
 }

@@ -9,41 +9,41 @@ import (
 
 // addWaiter adds a simulated waiter to an empty queue. It retries when woken, or at
 // the due time that the receive returned.
-func (w *randomTest) addWaiter(q *queuePair, due time.Time) {
-	if reports := w.wakeWaiters(); reports[q.real].Ready == 0 {
-		w.waiters[q] = due
+func (rt *randomTest) addWaiter(q *queuePair, due time.Time) {
+	if reports := rt.wakeWaiters(); reports[q.real].Ready == 0 {
+		rt.waiters[q] = due
 	}
 }
 
 // wakeWaiters wakes the simulated waiters that have a report or whose due time has passed, as the engine does. It
 // returns the reports since its last call.
-func (w *randomTest) wakeWaiters() map[engine.QueueID]engine.Report {
-	reports := w.e.log.take()
-	now := w.e.clock.Now()
-	for q, due := range w.waiters {
+func (rt *randomTest) wakeWaiters() map[engine.QueueID]engine.Report {
+	reports := rt.e.log.take()
+	now := rt.e.clock.Now()
+	for q, due := range rt.waiters {
 		r := reports[q.real]
 		due = earlier(due, r.Due)
-		w.waiters[q] = due
+		rt.waiters[q] = due
 		if r.Ready > 0 || r.Deleted || !due.IsZero() && !now.Before(due) {
-			delete(w.waiters, q)
+			delete(rt.waiters, q)
 		}
 	}
 	return reports
 }
 
 // receivable reports whether the model would return a message.
-func (w *randomTest) receivable(q *queuePair) bool {
-	mq := w.view.queue(q)
+func (rt *randomTest) receivable(q *queuePair) bool {
+	mq := rt.view.queue(q)
 	if mq == nil || mq.Paused {
 		return false
 	}
-	now := w.e.clock.Now()
+	now := rt.e.clock.Now()
 	if mq.Kind == engine.FIFO {
-		left, _ := w.model.data.readable(mq, mq.receivableInOrder(nil, now), w.unreadable(q))
+		left, _ := rt.model.data.readable(mq, mq.receivableInOrder(nil, now), rt.unreadable(q))
 		return len(left) > 0
 	}
 	for _, msg := range mq.messages {
-		if !mq.expired(msg, now) && (msg.place == visible || !now.Before(msg.due)) && !slices.Contains(w.unreadable(q), msg.Key) {
+		if !mq.expired(msg, now) && (msg.place == visible || !now.Before(msg.due)) && !slices.Contains(rt.unreadable(q), msg.Key) {
 			return true
 		}
 	}
@@ -52,24 +52,24 @@ func (w *randomTest) receivable(q *queuePair) bool {
 
 // checkWaiters wakes the waiters and checks that none sleeps while a message is
 // receivable.
-func (w *randomTest) checkWaiters() {
-	w.t.Helper()
-	w.wakeWaiters()
-	for _, q := range w.queues {
-		if _, waits := w.waiters[q]; waits && q.kind == engine.FIFO && w.receivable(q) {
+func (rt *randomTest) checkWaiters() {
+	rt.t.Helper()
+	rt.wakeWaiters()
+	for _, q := range rt.queues {
+		if _, waits := rt.waiters[q]; waits && q.kind == engine.FIFO && rt.receivable(q) {
 			// Only a sweep notices that a message has expired.
-			w.e.drain()
-			w.wakeWaiters()
+			rt.e.drain()
+			rt.wakeWaiters()
 		}
 
-		due, waits := w.waiters[q]
+		due, waits := rt.waiters[q]
 		switch {
 		case !waits:
 			continue
-		case w.receivable(q):
-			w.log.failf("a message of %v can be received and whoever waits for it was not told; due %v", q, due)
+		case rt.receivable(q):
+			rt.log.failf("a message of %v can be received and whoever waits for it was not told; due %v", q, due)
 		case q.deleted:
-			w.log.failf("%v is deleted and whoever waits there was not told", q)
+			rt.log.failf("%v is deleted and whoever waits there was not told", q)
 		}
 	}
 }

@@ -155,12 +155,12 @@ type endpoint struct {
 	answer consumer.ResultKind
 }
 
-func (p endpoint) Reserve(context.Context) (consumer.Slot, error) { return p, nil }
+func (e endpoint) Reserve(context.Context) (consumer.Slot, error) { return e, nil }
 func (endpoint) Cancel()                                          {}
 
-func (p endpoint) Deliver(context.Context, consumer.Batch) consumer.Result {
-	time.Sleep(p.takes)
-	return consumer.Result{Kind: p.answer}
+func (e endpoint) Deliver(context.Context, consumer.Batch) consumer.Result {
+	time.Sleep(e.takes)
+	return consumer.Result{Kind: e.answer}
 }
 
 func (e *env) push(name string, window time.Duration, to endpoint) {

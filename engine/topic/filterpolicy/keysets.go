@@ -27,9 +27,9 @@ type keySets uint32
 // only returns a collection of key sets that contains just the set s.
 func only(s keySet) keySets { return 1 << s }
 
-func (a keySets) all() iter.Seq[keySet] {
+func (s keySets) all() iter.Seq[keySet] {
 	return func(yield func(keySet) bool) {
-		for rest := uint32(a); rest != 0; rest &= rest - 1 {
+		for rest := uint32(s); rest != 0; rest &= rest - 1 {
 			if !yield(keySet(bits.TrailingZeros32(rest))) {
 				return
 			}
@@ -38,9 +38,9 @@ func (a keySets) all() iter.Seq[keySet] {
 }
 
 // and returns every union of a set of a with a set of b.
-func (a keySets) and(b keySets) keySets {
+func (s keySets) and(b keySets) keySets {
 	var unions keySets
-	for x := range a.all() {
+	for x := range s.all() {
 		for y := range b.all() {
 			unions |= only(x | y)
 		}

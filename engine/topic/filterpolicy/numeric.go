@@ -121,10 +121,10 @@ func (i interval) where(sign string, limit float64) interval {
 type intervals []interval
 
 // merged returns the same numbers as sorted intervals that do not overlap.
-func (all intervals) merged() intervals {
-	slices.SortFunc(all, func(a, b interval) int { return cmp.Compare(a.low, b.low) })
+func (ivs intervals) merged() intervals {
+	slices.SortFunc(ivs, func(a, b interval) int { return cmp.Compare(a.low, b.low) })
 	var merged intervals
-	for _, next := range all {
+	for _, next := range ivs {
 		if last := len(merged) - 1; last >= 0 && next.low <= merged[last].high {
 			merged[last].high = max(merged[last].high, next.high)
 		} else {
@@ -135,11 +135,11 @@ func (all intervals) merged() intervals {
 }
 
 // contain reports whether a leaf is a number within one of the intervals, which must be merged.
-func (all intervals) contain(leaf any) bool {
+func (ivs intervals) contain(leaf any) bool {
 	n, ok := leaf.(float64)
 	if !ok {
 		return false
 	}
-	after := sort.Search(len(all), func(i int) bool { return all[i].low > n })
-	return after > 0 && n <= all[after-1].high
+	after := sort.Search(len(ivs), func(i int) bool { return ivs[i].low > n })
+	return after > 0 && n <= ivs[after-1].high
 }

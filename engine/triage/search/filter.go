@@ -98,51 +98,51 @@ func (f Filter) compile() *matcher {
 	return m
 }
 
-func (f *matcher) matches(m *engine.Peeked) bool {
-	f.incomplete = false
-	if !f.admits(m) || !f.hasMetadata(m) {
+func (match *matcher) matches(m *engine.Peeked) bool {
+	match.incomplete = false
+	if !match.admits(m) || !match.hasMetadata(m) {
 		return false
 	}
 	found := true
-	if len(f.bodyFields) > 0 {
-		found, f.incomplete = f.budget.HasFields(m.Body, f.bodyFields)
+	if len(match.bodyFields) > 0 {
+		found, match.incomplete = match.budget.HasFields(m.Body, match.bodyFields)
 	}
-	return found && (f.Text == "" || f.hasText(m))
+	return found && (match.Text == "" || match.hasText(m))
 }
 
 // admits reports whether m passes the Except and From conditions, which do not depend on content.
-func (f *matcher) admits(m *engine.Peeked) bool {
-	return !slices.Contains(f.Except, m.Sequence) && (len(f.From) == 0 || slices.Contains(f.From, m.Source.Name))
+func (match *matcher) admits(m *engine.Peeked) bool {
+	return !slices.Contains(match.Except, m.Sequence) && (len(match.From) == 0 || slices.Contains(match.From, m.Source.Name))
 }
 
 // lacksBody reports whether the filter asks about a body that the peek did not return, or that exceeds the
 // limits of decoding. m must be the message that was last passed to matches.
-func (f *matcher) lacksBody(m *engine.Peeked) bool {
+func (match *matcher) lacksBody(m *engine.Peeked) bool {
 	bodyInline := m.Large == nil && m.ReadError == nil
-	if bodyInline || m.Redacted || !f.admits(m) {
-		return f.incomplete
+	if bodyInline || m.Redacted || !match.admits(m) {
+		return match.incomplete
 	}
 	// The attributes of a large message are there, but those of an encrypted one are not.
-	lacksAttributes := m.ReadError != nil && f.hasConditions()
-	return lacksAttributes || len(f.bodyFields) > 0 || f.Text != ""
+	lacksAttributes := m.ReadError != nil && match.hasConditions()
+	return lacksAttributes || len(match.bodyFields) > 0 || match.Text != ""
 }
 
-func (f *matcher) hasText(m *engine.Peeked) bool {
-	body := f.budget.Decode(m.Body)
-	f.incomplete = body.Incomplete
-	in := f.contains
-	isPartOfID := len(f.Text) >= minIDPrefix && (strings.HasPrefix(m.ID.String(), f.Text) || in(m.Dedup))
+func (match *matcher) hasText(m *engine.Peeked) bool {
+	body := match.budget.Decode(m.Body)
+	match.incomplete = body.Incomplete
+	in := match.contains
+	isPartOfID := len(match.Text) >= minIDPrefix && (strings.HasPrefix(m.ID.String(), match.Text) || in(m.Dedup))
 	inAttribute := func(a engine.Attribute) bool { return in(a.Name) || in(string(a.Value)) }
 	inRawBody := len(body.Encodings) > 0 && in(m.Body)
 	inContent := inRawBody || body.ContainsFunc(in) || in(m.Group) || in(m.LastError) || slices.ContainsFunc(m.Attributes, inAttribute)
-	return isPartOfID || strings.EqualFold(m.Dedup, f.Text) || inContent
+	return isPartOfID || strings.EqualFold(m.Dedup, match.Text) || inContent
 }
 
 // contains reports whether text contains the filter's text, ignoring case. It rules out most texts with fold
 // first, because strings.ToLower would take most of a search's time.
-func (f *matcher) contains(text string) bool {
-	f.buffer = fold(f.buffer, text)
-	return bytes.Contains(f.buffer, f.folded) && strings.Contains(strings.ToLower(text), f.Text)
+func (match *matcher) contains(text string) bool {
+	match.buffer = fold(match.buffer, text)
+	return bytes.Contains(match.buffer, match.folded) && strings.Contains(strings.ToLower(text), match.Text)
 }
 
 // fold copies text into buffer, and sets the bit in each byte that makes an ASCII letter lower case.
@@ -155,15 +155,15 @@ func fold(buffer []byte, text string) []byte {
 }
 
 // hasMetadata reports whether m meets the conditions on its last error and its attributes.
-func (f *matcher) hasMetadata(m *engine.Peeked) bool {
-	if len(f.Errors) > 0 && (m.LastError == "" || !slices.Contains(f.Errors, errorPattern(m.LastError))) {
+func (match *matcher) hasMetadata(m *engine.Peeked) bool {
+	if len(match.Errors) > 0 && (m.LastError == "" || !slices.Contains(match.Errors, errorPattern(m.LastError))) {
 		return false
 	}
 
-	missing := len(f.Where) - len(f.bodyFields)
+	missing := len(match.Where) - len(match.bodyFields)
 	if missing > 0 {
 		metadata(m, func(kind Kind, path, value string) {
-			if kind == KindAttribute && slices.Contains(f.Where[path], value) {
+			if kind == KindAttribute && slices.Contains(match.Where[path], value) {
 				missing-- // the names of attributes are unique
 			}
 		})

@@ -55,15 +55,15 @@ type entry struct {
 	isDeadLetter bool
 }
 
-func (l *Checker) entry(m Message) *entry {
-	if l.entries == nil {
-		l.entries = map[Message]*entry{}
-		l.heldUntil = map[string]time.Time{}
+func (c *Checker) entry(m Message) *entry {
+	if c.entries == nil {
+		c.entries = map[Message]*entry{}
+		c.heldUntil = map[string]time.Time{}
 	}
-	if l.entries[m] == nil {
-		l.entries[m] = &entry{firstSeen: now(), receivedIDs: map[string]bool{}, deleted: map[string]bool{}}
+	if c.entries[m] == nil {
+		c.entries[m] = &entry{firstSeen: now(), receivedIDs: map[string]bool{}, deleted: map[string]bool{}}
 	}
-	return l.entries[m]
+	return c.entries[m]
 }
 
 func now() time.Time { return time.Now() } //nolint:forbidigo // the ledger has the time of the clients
@@ -75,88 +75,88 @@ func messageOf(d Delivery) (m Message) {
 
 const timeFormat = "15:04:05.000 "
 
-func (l *Checker) violate(format string, args ...any) {
-	l.violations = append(l.violations, now().Format(timeFormat)+fmt.Sprintf(format, args...))
+func (c *Checker) violate(format string, args ...any) {
+	c.violations = append(c.violations, now().Format(timeFormat)+fmt.Sprintf(format, args...))
 }
 
 // AnyID is the ID of a published message, whose publisher does not learn the IDs of the copies.
 const AnyID = "*"
 
 // Sent records an acknowledged send.
-func (l *Checker) Sent(m Message, id string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.entry(m).sentID = id
-	l.sent++
+func (c *Checker) Sent(m Message, id string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.entry(m).sentID = id
+	c.sent++
 }
 
 // Received records a batch that stays invisible at least until the given time, and checks it for
 // duplicates and order. A batch that arrives after that time is not checked.
-func (l *Checker) Received(batch []Delivery, until time.Time) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (c *Checker) Received(batch []Delivery, until time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
 	at := now()
-	if len(batch) > 0 && !l.last.IsZero() {
-		l.pause = max(l.pause, at.Sub(l.last))
+	if len(batch) > 0 && !c.last.IsZero() {
+		c.pause = max(c.pause, at.Sub(c.last))
 	}
 
 	inBatch := map[Message]bool{}
 	groups := map[string]bool{}
 	for _, d := range batch {
 		m := messageOf(d)
-		e := l.entry(m)
-		l.last = at
+		e := c.entry(m)
+		c.last = at
 		e.receivedIDs[d.ID] = true
 
 		before := Message{Group: m.Group, N: m.N - 1}
 		switch {
-		case !at.Before(until), l.MayRepeat != nil && l.MayRepeat(d.ID):
+		case !at.Before(until), c.MayRepeat != nil && c.MayRepeat(d.ID):
 			continue
-		case e.deleted[d.ID], l.Ordered && len(e.deleted) > 0:
-			l.violate("%s came again after its delete", d.Body)
-		case l.Ordered && m.N > 1 && !inBatch[before] && !l.entry(before).deleteBegun:
-			l.entry(before).overtaken = at
-		case l.Ordered && !groups[m.Group] && at.Before(l.heldUntil[m.Group]):
-			l.violate("%s came while another consumer held its group", d.Body)
+		case e.deleted[d.ID], c.Ordered && len(e.deleted) > 0:
+			c.violate("%s came again after its delete", d.Body)
+		case c.Ordered && m.N > 1 && !inBatch[before] && !c.entry(before).deleteBegun:
+			c.entry(before).overtaken = at
+		case c.Ordered && !groups[m.Group] && at.Before(c.heldUntil[m.Group]):
+			c.violate("%s came while another consumer held its group", d.Body)
 		}
 		inBatch[m] = true
 		groups[m.Group] = true
 	}
 
 	for group := range groups {
-		l.heldUntil[group] = until
+		c.heldUntil[group] = until
 	}
 }
 
 // Deleting records that a consumer is about to delete a batch, which allows the next messages of its
 // groups to be delivered.
-func (l *Checker) Deleting(batch []Delivery) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (c *Checker) Deleting(batch []Delivery) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for _, d := range batch {
 		m := messageOf(d)
-		l.entry(m).deleteBegun = true
-		delete(l.heldUntil, m.Group)
+		c.entry(m).deleteBegun = true
+		delete(c.heldUntil, m.Group)
 	}
 }
 
 // Deleted records a successful delete. It ignores a delete after until, the end of the visibility timeout,
 // because that delete may have had no effect.
-func (l *Checker) Deleted(d Delivery, until time.Time) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (c *Checker) Deleted(d Delivery, until time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if now().Before(until) {
-		l.entry(messageOf(d)).deleted[d.ID] = true
+		c.entry(messageOf(d)).deleted[d.ID] = true
 	}
 }
 
 // DeadLettered records that a message is in the dead-letter queue, so it is not missing and has no place in the
 // order. It returns roughly when the message was sent.
-func (l *Checker) DeadLettered(d Delivery) time.Time {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	e := l.entry(messageOf(d))
+func (c *Checker) DeadLettered(d Delivery) time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e := c.entry(messageOf(d))
 	e.isDeadLetter = true
 	return e.firstSeen
 }
@@ -173,12 +173,12 @@ type Summary struct {
 }
 
 // Summary returns the totals and violations so far.
-func (l *Checker) Summary() Summary {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (c *Checker) Summary() Summary {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 
-	s := Summary{Sent: l.sent, LongestPause: l.pause, Violations: append([]string{}, l.violations...)}
-	for m, e := range l.entries {
+	s := Summary{Sent: c.sent, LongestPause: c.pause, Violations: append([]string{}, c.violations...)}
+	for m, e := range c.entries {
 		if e.isDeadLetter {
 			continue
 		}
@@ -193,7 +193,7 @@ func (l *Checker) Summary() Summary {
 		if e.sentID != "" && !isReceived {
 			s.Missing++
 		}
-		if l.Ordered && len(e.receivedIDs) > 1 {
+		if c.Ordered && len(e.receivedIDs) > 1 {
 			s.Violations = append(s.Violations, m.Body()+" came under several ids")
 		}
 	}

@@ -162,16 +162,16 @@ type heldReads struct {
 	free  chan struct{}
 }
 
-func (s *heldReads) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResult, error) {
-	s.begun.Add(1)
-	<-s.free
-	return s.Store.Peek(ctx, p)
+func (r *heldReads) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResult, error) {
+	r.begun.Add(1)
+	<-r.free
+	return r.Store.Peek(ctx, p)
 }
 
-func (s *heldReads) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
-	s.begun.Add(1)
-	<-s.free
-	return s.Store.Records(ctx, p)
+func (r *heldReads) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
+	r.begun.Add(1)
+	<-r.free
+	return r.Store.Records(ctx, p)
 }
 
 func TestConcurrentLargeResponsesAreLimited(t *testing.T) {

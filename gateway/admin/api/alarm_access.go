@@ -14,30 +14,30 @@ import (
 
 // patternOf returns a placeholder queue whose name is the rule's pattern. A policy for "team*"
 // matches the placeholder "team-a*" but not "*", so it also stands for queues that do not exist yet.
-func (s *callerView) patternOf(rule alarm.Rule) *engine.Queue {
-	return &engine.Queue{Name: s.named(cmp.Or(rule.Queues, "*"))}
+func (v *callerView) patternOf(rule alarm.Rule) *engine.Queue {
+	return &engine.Queue{Name: v.named(cmp.Or(rule.Queues, "*"))}
 }
 
 // seesAlarm reports whether an alarm of the request's namespace covers a queue that the caller may see.
-func (s *callerView) seesAlarm(a alarm.Alarm) bool {
-	if a.Name.Namespace != s.space {
+func (v *callerView) seesAlarm(a alarm.Alarm) bool {
+	if a.Name.Namespace != v.space {
 		return false
 	}
 	isCovered := func(q *monitor.Queue) bool { return a.Rule.Covers(q.Queue.Name.Name) }
-	return s.operator || s.may(s.patternOf(a.Rule), engine.ActionInspect) || slices.ContainsFunc(s.queues(), isCovered)
+	return v.operator || v.may(v.patternOf(a.Rule), engine.ActionInspect) || slices.ContainsFunc(v.queues(), isCovered)
 }
 
 // alarmCauses returns up to maxShownCauses of the problems that triggered an alarm. Unless the caller is
 // an operator, it omits the queues and topics that the caller may not see, and hides the details of other
 // problems.
-func (s *callerView) alarmCauses(a alarm.Alarm) []apitypes.Cause {
+func (v *callerView) alarmCauses(a alarm.Alarm) []apitypes.Cause {
 	shown := []apitypes.Cause{}
 	for _, c := range a.Causes {
 		if len(shown) == maxShownCauses {
 			break
 		}
-		if s.operator || s.seesSubject(c.Subject) {
-			c = s.api.options.Alarms.Current(a, c, s.view)
+		if v.operator || v.seesSubject(c.Subject) {
+			c = v.api.options.Alarms.Current(a, c, v.view)
 			shown = append(shown, apitypes.Cause{Subject: c.Subject, Since: stamp(c.Since), Notice: c.Notice, Text: c.Text})
 		} else if c.Kind != alarm.KindQueue && c.Kind != alarm.KindTopic {
 			// The text can name the server's files and addresses.
@@ -49,33 +49,33 @@ func (s *callerView) alarmCauses(a alarm.Alarm) []apitypes.Cause {
 }
 
 // seesSubject reports whether the subject is a queue or a topic that the caller may see.
-func (s *callerView) seesSubject(subject alarm.Subject) bool {
+func (v *callerView) seesSubject(subject alarm.Subject) bool {
 	if subject.Kind == alarm.KindTopic {
-		return slices.ContainsFunc(s.topics(), func(t *monitor.Topic) bool { return t.Topic.Name.Name == subject.Name })
+		return slices.ContainsFunc(v.topics(), func(t *monitor.Topic) bool { return t.Topic.Name.Name == subject.Name })
 	}
-	return subject.Kind == alarm.KindQueue && s.sees(s.view.Find(s.named(subject.Name)))
+	return subject.Kind == alarm.KindQueue && v.sees(v.view.Find(v.named(subject.Name)))
 }
 
 // maySilence reports whether the caller may silence an alarm with this rule. A silence applies to
 // every queue that the rule covers, so the caller needs queue:Pause on all of them.
-func (s *callerView) maySilence(rule alarm.Rule) bool {
-	if s.operator {
-		return !s.readOnly
+func (v *callerView) maySilence(rule alarm.Rule) bool {
+	if v.operator {
+		return !v.readOnly
 	}
-	return s.may(s.patternOf(rule), engine.ActionPause) && !slices.ContainsFunc(s.unpausableQueues(), rule.Covers)
+	return v.may(v.patternOf(rule), engine.ActionPause) && !slices.ContainsFunc(v.unpausableQueues(), rule.Covers)
 }
 
 // unpausableQueues returns the names of the namespace's queues on which the caller lacks queue:Pause.
-func (s *callerView) unpausableQueues() []string {
-	if s.unpausable == nil {
-		s.unpausable = []string{}
-		for _, q := range s.view.In(s.space) {
-			if !s.may(q.Queue, engine.ActionPause) {
-				s.unpausable = append(s.unpausable, q.Queue.Name.Name)
+func (v *callerView) unpausableQueues() []string {
+	if v.unpausable == nil {
+		v.unpausable = []string{}
+		for _, q := range v.view.In(v.space) {
+			if !v.may(q.Queue, engine.ActionPause) {
+				v.unpausable = append(v.unpausable, q.Queue.Name.Name)
 			}
 		}
 	}
-	return s.unpausable
+	return v.unpausable
 }
 
 // authorizeSilence returns an error unless the caller may silence the alarm in the path.

@@ -32,26 +32,26 @@ func viewFor(r *request, maxAge time.Duration) (*callerView, error) {
 func (r *request) authorizeList() error { return r.api.engine.AuthorizeList(r.ctx, r.who, r.space) }
 
 // sees reports whether the queue exists and the caller may see its statistics.
-func (s *callerView) sees(q *monitor.Queue) bool {
-	return q != nil && (s.readOnly || s.api.engine.May(s.ctx, s.who, engine.ActionInspect, q.Queue))
+func (v *callerView) sees(q *monitor.Queue) bool {
+	return q != nil && (v.readOnly || v.api.engine.May(v.ctx, v.who, engine.ActionInspect, q.Queue))
 }
 
 // queues returns the queues of the namespace that the caller may list and see.
-func (s *callerView) queues() []*monitor.Queue {
-	all := s.view.In(s.space)
-	if s.exchange.Caller.Identity() == nil {
+func (v *callerView) queues() []*monitor.Queue {
+	all := v.view.In(v.space)
+	if v.exchange.Caller.Identity() == nil {
 		return all
 	}
 
-	if s.listed == nil && s.authorizeList() == nil {
-		s.listed = make([]*monitor.Queue, 0, len(all))
+	if v.listed == nil && v.authorizeList() == nil {
+		v.listed = make([]*monitor.Queue, 0, len(all))
 		for _, q := range all {
-			if s.sees(q) {
-				s.listed = append(s.listed, q)
+			if v.sees(q) {
+				v.listed = append(v.listed, q)
 			}
 		}
 	}
-	return s.listed
+	return v.listed
 }
 
 // maxNestedItems is the maximum length of nested lists in a response, such as source queues and subscribers.
@@ -62,10 +62,10 @@ func truncateList[T any](all []T) []T { return all[:min(len(all), maxNestedItems
 
 // sources returns the names of the queues that use q as their dead-letter queue and that the caller may
 // see.
-func (s *callerView) sources(q *monitor.Queue) []string {
+func (v *callerView) sources(q *monitor.Queue) []string {
 	names := []string{}
 	for _, name := range q.Sources {
-		if len(names) < maxNestedItems && s.sees(s.view.Find(s.named(name))) {
+		if len(names) < maxNestedItems && v.sees(v.view.Find(v.named(name))) {
 			names = append(names, name)
 		}
 	}
@@ -74,25 +74,25 @@ func (s *callerView) sources(q *monitor.Queue) []string {
 
 // pagePermissions returns the operations that the caller may perform on the queue name "*" or on at least one queue
 // in page.
-func (s *callerView) pagePermissions(page []*monitor.Queue) apitypes.Permissions {
-	queues := []*engine.Queue{{Name: s.named("*")}}
+func (v *callerView) pagePermissions(page []*monitor.Queue) apitypes.Permissions {
+	queues := []*engine.Queue{{Name: v.named("*")}}
 	for _, q := range page {
 		queues = append(queues, q.Queue)
 	}
-	return s.permissions(queues...)
+	return v.permissions(queues...)
 }
 
 // problemsOf returns all problems of a queue, most severe first.
-func (s *callerView) problemsOf(q *monitor.Queue) (problems []*apitypes.Notice) {
+func (v *callerView) problemsOf(q *monitor.Queue) (problems []*apitypes.Notice) {
 	for _, n := range truncateList(q.Problems) {
-		problems = append(problems, s.noticeWithLink(q, n))
+		problems = append(problems, v.noticeWithLink(q, n))
 	}
 	return problems
 }
 
 // noticeWithLink converts a queue's notice to its API form, with a link to the console page that shows the cause.
 // It returns nil if n is nil.
-func (s *callerView) noticeWithLink(q *monitor.Queue, n *diagnose.Notice) *apitypes.Notice {
+func (v *callerView) noticeWithLink(q *monitor.Queue, n *diagnose.Notice) *apitypes.Notice {
 	if n == nil {
 		return nil
 	}
@@ -107,12 +107,12 @@ func (s *callerView) noticeWithLink(q *monitor.Queue, n *diagnose.Notice) *apity
 		link = "/alarms"
 	case diagnose.Misconfigured:
 		if n.Consumer == "" {
-			fix = new(s.fault(q, s.view.Misconfiguration(q)).Fix)
+			fix = new(v.fault(q, v.view.Misconfiguration(q)).Fix)
 		}
 	case diagnose.GroupBlocked, diagnose.PoisonMessages:
 		link += "/m/" + strconv.FormatUint(n.Message, 10)
 	case diagnose.Failing, diagnose.DeadLetters:
-		if target := s.view.Target(q); s.sees(target) && target.Messages() > 0 {
+		if target := v.view.Target(q); v.sees(target) && target.Messages() > 0 {
 			link = "/q/" + target.Queue.Name.Name
 		}
 	}
@@ -131,16 +131,16 @@ func (s *callerView) noticeWithLink(q *monitor.Queue, n *diagnose.Notice) *apity
 // serverNotice returns the notice shown on every page, or nil. It is the most severe server notice that the
 // caller may see, followed by the texts of the other problems, so that a lasting problem cannot hide a new
 // problem. An informational notice is returned only if there is no problem.
-func (s *callerView) serverNotice() *apitypes.Notice {
+func (v *callerView) serverNotice() *apitypes.Notice {
 	var problems []*apitypes.Notice
 	var information *apitypes.Notice
-	for _, n := range s.api.options.Status().Notices() {
-		if !n.Public && !s.operator {
+	for _, n := range v.api.options.Status().Notices() {
+		if !n.Public && !v.operator {
 			continue
 		}
 
 		notice := &apitypes.Notice{Code: n.Code, Text: n.Text, Informational: n.Informational}
-		if s.operator && n.Detail != "" {
+		if v.operator && n.Detail != "" {
 			notice.Text += " " + n.Detail
 		}
 		if n.Informational {
@@ -149,7 +149,7 @@ func (s *callerView) serverNotice() *apitypes.Notice {
 			problems = append(problems, notice)
 		}
 	}
-	if other := s.otherNotice(); other != nil {
+	if other := v.otherNotice(); other != nil {
 		problems = append(problems, other)
 	}
 
@@ -164,30 +164,30 @@ func (s *callerView) serverNotice() *apitypes.Notice {
 
 // otherNotice returns a problem in the namespace that belongs to no queue or topic: a failing alarm channel,
 // a function without its queue, or an alarm that cannot fire. It returns nil unless the caller is an operator.
-func (s *callerView) otherNotice() *apitypes.Notice {
-	if !s.operator {
+func (v *callerView) otherNotice() *apitypes.Notice {
+	if !v.operator {
 		return nil
 	}
 
-	alarms, channels := s.api.options.Alarms.Known()
+	alarms, channels := v.api.options.Alarms.Known()
 	for _, c := range channels {
-		if notice := channelOf(s.request, c).Notice; notice != nil && c.Name.Namespace == s.space {
+		if notice := channelOf(v.request, c).Notice; notice != nil && c.Name.Namespace == v.space {
 			return notice
 		}
 	}
 
-	for _, c := range s.view.Orphaned() {
-		if c.Queue.Namespace == s.space {
+	for _, c := range v.view.Orphaned() {
+		if c.Queue.Namespace == v.space {
 			return &apitypes.Notice{Code: c.Notice.Code, Text: c.Notice.Text}
 		}
 	}
 
 	var unused *apitypes.Notice
 	for _, a := range alarms {
-		if a.Name.Namespace != s.space || unused != nil && !a.Unreadable {
+		if a.Name.Namespace != v.space || unused != nil && !a.Unreadable {
 			continue
 		}
-		if text := a.Warning(s.view); text != "" {
+		if text := a.Warning(v.view); text != "" {
 			unused = &apitypes.Notice{
 				Code:          diagnose.Misconfigured,
 				Text:          "Check the alarm " + a.Name.Name + ". " + text,

@@ -27,16 +27,16 @@ type page func(*callerView, *renderedPage)
 
 // render builds the data for a page, including the summary that all pages share, and computes its
 // revision.
-func (s *callerView) render(p page) *renderedPage {
-	c := &renderedPage{Changes: apitypes.Changes{Summary: s.summary(), ServerNotice: s.serverNotice(), Can: s.permissions()}}
-	p(s, c)
+func (v *callerView) render(p page) *renderedPage {
+	c := &renderedPage{Changes: apitypes.Changes{Summary: v.summary(), ServerNotice: v.serverNotice(), Can: v.permissions()}}
+	p(v, c)
 
 	for i := range c.Queues {
 		c.rev.rows = append(c.rev.rows, checksum(&c.Queues[i]))
 	}
 	rest := *c
 	rest.Queues = nil
-	c.rev.at = s.api.engine.Clock().Now()
+	c.rev.at = v.api.engine.Clock().Now()
 	c.rev.whole = checksum(&rest, c.rev.rows, c.commits)
 
 	c.Rev = c.rev.String()

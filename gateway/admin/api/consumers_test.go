@@ -31,14 +31,14 @@ func (endpoints) Target(s subscription.Subscription) consumer.Target {
 	return endpoints{consumer.ResultKind(path.Base(url))}
 }
 
-func (p endpoints) Reserve(context.Context) (consumer.Slot, error) { return p, nil }
+func (e endpoints) Reserve(context.Context) (consumer.Slot, error) { return e, nil }
 func (endpoints) Cancel()                                          {}
 
-func (p endpoints) Deliver(context.Context, consumer.Batch) consumer.Result {
-	if p.kind == consumer.Answered {
-		return consumer.Result{Kind: p.kind, Status: 200}
+func (e endpoints) Deliver(context.Context, consumer.Batch) consumer.Result {
+	if e.kind == consumer.Answered {
+		return consumer.Result{Kind: e.kind, Status: 200}
 	}
-	return consumer.Result{Kind: p.kind, Text: "card 4242 is declined"}
+	return consumer.Result{Kind: e.kind, Text: "card 4242 is declined"}
 }
 
 func (e *env) subscribe(queue string, answers consumer.ResultKind) {

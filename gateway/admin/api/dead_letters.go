@@ -52,13 +52,13 @@ func deadLettersPage(r *request) (page, error) {
 }
 
 // holdsDeadLetters reports whether a queue is the dead-letter queue of a queue or of a topic subscription.
-func (s *callerView) holdsDeadLetters(q *monitor.Queue) bool {
-	return len(q.Sources) > 0 || slices.ContainsFunc(s.view.Feeds(q.Queue.Name), func(f monitor.Feed) bool { return f.DeadLetters })
+func (v *callerView) holdsDeadLetters(q *monitor.Queue) bool {
+	return len(q.Sources) > 0 || slices.ContainsFunc(v.view.Feeds(q.Queue.Name), func(f monitor.Feed) bool { return f.DeadLetters })
 }
 
 // deadLetterTopics returns the names of the topics with a subscription whose dead-letter queue is q.
-func (s *callerView) deadLetterTopics(q *monitor.Queue) (names []string) {
-	for _, f := range s.feeds(q) {
+func (v *callerView) deadLetterTopics(q *monitor.Queue) (names []string) {
+	for _, f := range v.feeds(q) {
 		if f.DeadLetters {
 			names = append(names, f.Topic)
 		}

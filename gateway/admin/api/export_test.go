@@ -76,13 +76,13 @@ type laterPeeks struct {
 	before func() error
 }
 
-func (s laterPeeks) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResult, error) {
+func (l laterPeeks) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResult, error) {
 	if p.After != 0 {
-		if err := s.before(); err != nil {
+		if err := l.before(); err != nil {
 			return engine.PeekResult{}, err
 		}
 	}
-	return s.Store.Peek(ctx, p)
+	return l.Store.Peek(ctx, p)
 }
 
 // longExport has a queue of 300 messages with a body of some bytes each.

@@ -9,30 +9,30 @@ import (
 
 // failingCalls returns the failing calls that the caller may see, or nil. They are not limited to the request's
 // region and account, because a wrong region or account may be why a call fails.
-func (s *callerView) failingCalls() *apitypes.FailingCalls {
-	return s.failingCallsWhere(func(*diagnose.FailingCall) bool { return true })
+func (v *callerView) failingCalls() *apitypes.FailingCalls {
+	return v.failingCallsWhere(func(*diagnose.FailingCall) bool { return true })
 }
 
 // failingCallsTo is like failingCalls, but for one queue. It includes the calls that look for the queue's name in a
 // region or account that has no such queue.
-func (s *callerView) failingCallsTo(queue engine.QueueName) *apitypes.FailingCalls {
-	return s.failingCallsWhere(func(c *diagnose.FailingCall) bool {
+func (v *callerView) failingCallsTo(queue engine.QueueName) *apitypes.FailingCalls {
+	return v.failingCallsWhere(func(c *diagnose.FailingCall) bool {
 		if c.IsTopic || c.Resource.Name != queue.Name {
 			return false
 		}
-		return c.Resource == queue || s.view.Find(c.Resource) == nil
+		return c.Resource == queue || v.view.Find(c.Resource) == nil
 	})
 }
 
-func (s *callerView) failingCallsWhere(matches func(*diagnose.FailingCall) bool) *apitypes.FailingCalls {
+func (v *callerView) failingCallsWhere(matches func(*diagnose.FailingCall) bool) *apitypes.FailingCalls {
 	var list apitypes.FailingCalls
-	for i := range s.view.FailingCalls {
-		c := &s.view.FailingCalls[i]
-		if !matches(c) || !s.seesCall(c) {
+	for i := range v.view.FailingCalls {
+		c := &v.view.FailingCalls[i]
+		if !matches(c) || !v.seesCall(c) {
 			continue
 		}
 		if list.Total++; list.Total <= maxNestedItems {
-			list.Calls = append(list.Calls, s.failingCall(c))
+			list.Calls = append(list.Calls, v.failingCall(c))
 		}
 	}
 
@@ -44,29 +44,29 @@ func (s *callerView) failingCallsWhere(matches func(*diagnose.FailingCall) bool)
 
 // seesCall reports whether the caller may see a failing call. A caller who is no operator needs the permissions to
 // list and see its queue or topic.
-func (s *callerView) seesCall(c *diagnose.FailingCall) bool {
-	if s.operator {
+func (v *callerView) seesCall(c *diagnose.FailingCall) bool {
+	if v.operator {
 		return true
 	}
-	if !c.Authenticated || c.Resource.Name == "" || c.Resource.Account != s.space.Account {
+	if !c.Authenticated || c.Resource.Name == "" || c.Resource.Account != v.space.Account {
 		return false
 	}
 
 	if c.IsTopic {
-		t := s.view.FindTopic(topic.Name(c.Resource))
-		return t != nil && s.authorizeListTopics(c.Resource.Namespace) == nil && s.seesTopic(t.Topic)
+		t := v.view.FindTopic(topic.Name(c.Resource))
+		return t != nil && v.authorizeListTopics(c.Resource.Namespace) == nil && v.seesTopic(t.Topic)
 	}
 
 	q := &engine.Queue{Name: c.Resource}
-	if found := s.view.Find(c.Resource); found != nil {
+	if found := v.view.Find(c.Resource); found != nil {
 		q = found.Queue
 	}
-	return s.api.engine.AuthorizeList(s.ctx, s.who, c.Resource.Namespace) == nil && s.may(q, engine.ActionInspect)
+	return v.api.engine.AuthorizeList(v.ctx, v.who, c.Resource.Namespace) == nil && v.may(q, engine.ActionInspect)
 }
 
-func (s *callerView) failingCall(c *diagnose.FailingCall) apitypes.FailingCall {
+func (v *callerView) failingCall(c *diagnose.FailingCall) apitypes.FailingCall {
 	details := diagnose.CallDetails{Advice: c.Advice}
-	if s.operator {
+	if v.operator {
 		details = c.Private
 	}
 

@@ -17,24 +17,24 @@ const (
 )
 
 // recentIncidents returns the open and recently resolved incidents of the queues that the caller may see.
-func (s *callerView) recentIncidents(all []alarm.Incident) (recent []apitypes.Incident) {
+func (v *callerView) recentIncidents(all []alarm.Incident) (recent []apitypes.Incident) {
 	// listedFrom is zero for a queue that the caller may not see.
 	listedFrom := map[string]time.Time{}
 	for _, in := range all {
-		if in.Queue.Namespace != s.space {
+		if in.Queue.Namespace != v.space {
 			continue
 		}
 
 		from, known := listedFrom[in.Queue.Name]
 		if !known {
-			if q := s.view.Find(in.Queue); s.sees(q) {
+			if q := v.view.Find(in.Queue); v.sees(q) {
 				from = q.Queue.Created // a deleted queue may have had the same name
 			}
 			listedFrom[in.Queue.Name] = from
 		}
 
-		end := cmp.Or(in.Resolved, s.view.Now)
-		if !from.IsZero() && !end.Before(from) && s.view.Now.Sub(end) < incidentAge {
+		end := cmp.Or(in.Resolved, v.view.Now)
+		if !from.IsZero() && !end.Before(from) && v.view.Now.Sub(end) < incidentAge {
 			recent = append(recent, apitypes.Incident{
 				Alarm:      in.Alarm,
 				Queue:      in.Queue.Name,
@@ -49,9 +49,9 @@ func (s *callerView) recentIncidents(all []alarm.Incident) (recent []apitypes.In
 
 // longestIncidents returns the recently resolved incidents that lasted longest, one per queue.
 // Ordering by duration keeps many short incidents from hiding an outage.
-func (s *callerView) longestIncidents() (longest []apitypes.Incident) {
+func (v *callerView) longestIncidents() (longest []apitypes.Incident) {
 	isOpen := func(in apitypes.Incident) bool { return in.ResolvedAt.IsZero() }
-	resolved := slices.DeleteFunc(s.recentIncidents(s.api.options.Alarms.Incidents()), isOpen)
+	resolved := slices.DeleteFunc(v.recentIncidents(v.api.options.Alarms.Incidents()), isOpen)
 	for len(resolved) > 0 && len(longest) < maxLongestIncidents {
 		next := slices.MaxFunc(resolved, func(a, b apitypes.Incident) int {
 			return cmp.Compare(a.ResolvedAt.Sub(a.StartedAt.Time), b.ResolvedAt.Sub(b.StartedAt.Time))

@@ -20,11 +20,11 @@ type sortKey struct {
 
 const cursorFormat = "%d~%d~%s"
 
-func (p sortKey) compare(o sortKey) int {
-	if c := cmp.Or(cmp.Compare(p.first, o.first), cmp.Compare(p.second, o.second)); c != 0 {
+func (k sortKey) compare(o sortKey) int {
+	if c := cmp.Or(cmp.Compare(k.first, o.first), cmp.Compare(k.second, o.second)); c != 0 {
 		return c
 	}
-	return strings.Compare(p.name, o.name)
+	return strings.Compare(k.name, o.name)
 }
 
 func parseCursor(text string) (*sortKey, error) {
@@ -35,7 +35,7 @@ func parseCursor(text string) (*sortKey, error) {
 	return &p, nil
 }
 
-func (p sortKey) String() string { return fmt.Sprintf(cursorFormat, p.first, p.second, p.name) }
+func (k sortKey) String() string { return fmt.Sprintf(cursorFormat, k.first, k.second, k.name) }
 
 // listQuery has the parameters that all lists take.
 type listQuery struct {

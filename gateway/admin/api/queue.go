@@ -13,49 +13,49 @@ import (
 )
 
 // detail returns the full API representation of a queue.
-func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
+func (v *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 	d := &apitypes.QueueDetail{
-		Queue:          s.row(q),
+		Queue:          v.row(q),
 		Settings:       settingsOf(q.Queue),
 		ExtendedLimits: extendedLimitsOf(q.Queue),
 		Tags:           map[string]string{},
-		URL:            s.caller().QueueURL(q.Queue.Name),
+		URL:            v.caller().QueueURL(q.Queue.Name),
 		ARN:            compat.QueueARN(q.Queue.Name),
 		CreatedAt:      wallStamp(q.Queue.CreatedTimestamp()),
 		Bytes:          q.Bytes,
 		LastSend:       stamp(q.LastSend),
 		LastReceive:    stamp(q.LastReceive),
 		FirstExpires:   stamp(q.FirstExpires()),
-		Sources:        s.sources(q),
-		Topics:         s.feeds(q),
+		Sources:        v.sources(q),
+		Topics:         v.feeds(q),
 		ArrivedHour:    q.ArrivedLastHour,
 		Callers:        []apitypes.Caller{},
-		Can:            s.permissions(q.Queue),
+		Can:            v.permissions(q.Queue),
 		Partitions:     q.Queue.Partitions(),
-		FailingCalls:   s.failingCallsTo(q.Queue.Name),
+		FailingCalls:   v.failingCallsTo(q.Queue.Name),
 	}
-	if on, unusable := s.api.engine.Encrypts(q.Queue); on || unusable != nil {
+	if on, unusable := v.api.engine.Encrypts(q.Queue); on || unusable != nil {
 		d.EncryptedBy = q.Queue.EncryptionKey()
 	}
 	d.Attributes = compat.OtherAttributes(q.Queue)
-	maps.Copy(d.Tags, s.queueTags(q.Queue))
-	if files := s.api.options.Files; files != nil {
+	maps.Copy(d.Tags, v.queueTags(q.Queue))
+	if files := v.api.options.Files; files != nil {
 		// Ignore the error so that the statistics are still shown. The server notice reports store
 		// failures.
-		d.Declared, _ = files.Declared(s.ctx, s.who, q.Queue)
+		d.Declared, _ = files.Declared(v.ctx, v.who, q.Queue)
 	}
 
 	h := &d.History
-	h.Sent = s.series(q, monitor.Sent)
-	h.InFlight = s.series(q, monitor.InFlight)
-	h.Deleted = s.series(q, monitor.Deleted)
-	h.Arrived = s.series(q, monitor.DeadArrived)
+	h.Sent = v.series(q, monitor.Sent)
+	h.InFlight = v.series(q, monitor.InFlight)
+	h.Deleted = v.series(q, monitor.Deleted)
+	h.Arrived = v.series(q, monitor.DeadArrived)
 	h.Dead = []int64{}
-	if target := s.view.Target(q); s.sees(target) {
-		h.Dead = s.series(target, monitor.Visible)
+	if target := v.view.Target(q); v.sees(target) {
+		h.Dead = v.series(target, monitor.Visible)
 	}
 
-	for _, c := range s.api.options.Calls.Callers(q.Queue.ID) {
+	for _, c := range v.api.options.Calls.Callers(q.Queue.ID) {
 		d.Callers = append(d.Callers, apitypes.Caller{
 			Name:        c.Name,
 			Address:     c.Address,
@@ -69,7 +69,7 @@ func (s *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 		})
 	}
 	for _, c := range q.Consumers {
-		d.Consumers = append(d.Consumers, s.consumerDetail(q, c))
+		d.Consumers = append(d.Consumers, v.consumerDetail(q, c))
 	}
 
 	return d

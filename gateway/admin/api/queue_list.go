@@ -22,16 +22,16 @@ func shownBy(q *monitor.Queue) [len(showNames)]bool {
 	return [...]bool{true, main, q.Worst() != nil, main && q.Queue.Kind == engine.FIFO, q.Queue.Paused, main && q.Trend.State == diagnose.Idle}
 }
 
-func (s *callerView) summary() apitypes.Summary {
+func (v *callerView) summary() apitypes.Summary {
 	var n [len(showNames)]int
 	var dead int64
-	for _, q := range s.queues() {
+	for _, q := range v.queues() {
 		for i, shown := range shownBy(q) {
 			if shown {
 				n[i]++
 			}
 		}
-		if s.holdsDeadLetters(q) {
+		if v.holdsDeadLetters(q) {
 			dead += q.Messages()
 		}
 	}
@@ -44,9 +44,9 @@ func (s *callerView) summary() apitypes.Summary {
 		Paused:              n[4],
 		Idle:                n[5],
 		DeadLetters:         dead,
-		Topics:              len(s.topics()),
-		TopicsNeedAttention: len(s.topicsWithNotices()),
-		AlarmsFiring:        firingAlarms(s),
+		Topics:              len(v.topics()),
+		TopicsNeedAttention: len(v.topicsWithNotices()),
+		AlarmsFiring:        firingAlarms(v),
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"queues/gateway/internal/wire"
 )
 
-func (s *callerView) row(q *monitor.Queue) apitypes.Queue {
+func (v *callerView) row(q *monitor.Queue) apitypes.Queue {
 	return apitypes.Queue{
 		Name:              q.Queue.Name.Name,
 		Type:              wire.Type(q.Queue),
@@ -19,18 +19,18 @@ func (s *callerView) row(q *monitor.Queue) apitypes.Queue {
 		Visible:           q.Counts.Visible,
 		Delayed:           q.Counts.Delayed,
 		InFlight:          q.Counts.InFlight,
-		Oldest:            stamp(q.WaitsSince(s.view.Now)),
+		Oldest:            stamp(q.WaitsSince(v.view.Now)),
 		Sent:              q.Minute.Sent,
 		Received:          q.Minute.Received,
 		Deleted:           q.Minute.Deleted,
 		Returned:          q.Minute.Returned,
 		DeadLettered:      q.Minute.Dead,
 		DeadLetteredHour:  q.DeadLetteredLastHour,
-		History:           apitypes.History{Visible: s.series(q, monitor.Visible)},
-		DeadLetters:       s.target(q),
-		Notice:            s.noticeWithLink(q, q.Worst()),
+		History:           apitypes.History{Visible: v.series(q, monitor.Visible)},
+		DeadLetters:       v.target(q),
+		Notice:            v.noticeWithLink(q, q.Worst()),
 		DeduplicatedTotal: q.Lifetime.Deduplicated,
-		Problems:          s.problemsOf(q),
+		Problems:          v.problemsOf(q),
 		Stage:             q.Stage(),
 		Trend: apitypes.Trend{
 			State:   q.Trend.State,
@@ -42,9 +42,9 @@ func (s *callerView) row(q *monitor.Queue) apitypes.Queue {
 }
 
 // series returns a statistic for each minute of the last hour, or an empty slice if all values are zero.
-func (s *callerView) series(q *monitor.Queue, f monitor.Statistic) []int64 {
+func (v *callerView) series(q *monitor.Queue, f monitor.Statistic) []int64 {
 	values := make([]int64, engine.KeptMinutes)
-	q.Series(f, s.view.Now, values)
+	q.Series(f, v.view.Now, values)
 	if slices.Max(values) == 0 {
 		return []int64{}
 	}
@@ -52,14 +52,14 @@ func (s *callerView) series(q *monitor.Queue, f monitor.Statistic) []int64 {
 }
 
 // target describes the queue's dead-letter queue, or returns nil if there is no redrive policy.
-func (s *callerView) target(q *monitor.Queue) *apitypes.Target {
+func (v *callerView) target(q *monitor.Queue) *apitypes.Target {
 	r := q.Queue.Redrive
 	if r == nil {
 		return nil
 	}
-	target := s.view.Target(q)
+	target := v.view.Target(q)
 	t := &apitypes.Target{Queue: r.Target.Name, MaxReceiveCount: r.MaxReceives, Missing: target == nil}
-	if s.sees(target) {
+	if v.sees(target) {
 		t.Count = target.Messages()
 	}
 	return t

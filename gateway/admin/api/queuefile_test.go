@@ -35,14 +35,14 @@ func (e *env) apply(text string, flags ...string) response {
 }
 
 // wantText checks that the response contains the texts and does not contain the test secret.
-func (a response) wantText(texts ...string) response {
-	a.t.Helper()
+func (r response) wantText(texts ...string) response {
+	r.t.Helper()
 	for _, text := range texts {
-		if body := a.Body.String(); !strings.Contains(body, text) || strings.Contains(body, "hunter") {
-			a.t.Errorf("%s = %s, want %q and no secret in it", a.call, body, text)
+		if body := r.Body.String(); !strings.Contains(body, text) || strings.Contains(body, "hunter") {
+			r.t.Errorf("%s = %s, want %q and no secret in it", r.call, body, text)
 		}
 	}
-	return a
+	return r
 }
 
 func TestFileRoundTrip(t *testing.T) {

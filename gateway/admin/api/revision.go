@@ -19,10 +19,10 @@ type revision struct {
 	rows  []uint32
 }
 
-func (v revision) String() string {
-	b := binary.BigEndian.AppendUint64(nil, uint64(v.at.UnixMilli()))
-	b = binary.BigEndian.AppendUint32(b, v.whole)
-	for _, row := range v.rows {
+func (r revision) String() string {
+	b := binary.BigEndian.AppendUint64(nil, uint64(r.at.UnixMilli()))
+	b = binary.BigEndian.AppendUint32(b, r.whole)
+	for _, row := range r.rows {
 		b = binary.BigEndian.AppendUint32(b, row)
 	}
 	return base64.RawURLEncoding.EncodeToString(b)

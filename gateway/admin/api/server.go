@@ -36,8 +36,8 @@ func getServer(r *request) (any, error) {
 }
 
 // hasUpstreams reports whether a queue that the caller may see has an upstream.
-func (s *callerView) hasUpstreams() bool {
-	for _, q := range s.queues() {
+func (v *callerView) hasUpstreams() bool {
+	for _, q := range v.queues() {
 		if q.Queue.HasUpstream {
 			return true
 		}
@@ -46,9 +46,9 @@ func (s *callerView) hasUpstreams() bool {
 }
 
 // namespaces returns the caller's namespace, and then those with queues or topics that the caller may list.
-func (s *callerView) namespaces() []apitypes.Namespace {
-	list := []apitypes.Namespace{{Region: s.space.Region, Account: s.space.Account}}
-	index := map[engine.Namespace]int{s.space: 0}
+func (v *callerView) namespaces() []apitypes.Namespace {
+	list := []apitypes.Namespace{{Region: v.space.Region, Account: v.space.Account}}
+	index := map[engine.Namespace]int{v.space: 0}
 	count := func(space engine.Namespace, queues, topics, needAttention int) {
 		if _, known := index[space]; !known && len(list) <= maxNamespaces {
 			index[space] = len(list)
@@ -61,11 +61,11 @@ func (s *callerView) namespaces() []apitypes.Namespace {
 		}
 	}
 
-	for space, n := range s.view.Namespaces() {
-		if s.api.engine.AuthorizeList(s.ctx, s.who, space) == nil {
+	for space, n := range v.view.Namespaces() {
+		if v.api.engine.AuthorizeList(v.ctx, v.who, space) == nil {
 			needAttention := 0
-			for _, q := range s.view.In(space) {
-				if q.Worst() != nil && s.sees(q) {
+			for _, q := range v.view.In(space) {
+				if q.Worst() != nil && v.sees(q) {
 					needAttention++
 				}
 			}
@@ -73,10 +73,10 @@ func (s *callerView) namespaces() []apitypes.Namespace {
 		}
 	}
 
-	for _, t := range s.view.Topics {
-		if s.authorizeListTopics(t.Name.Namespace) == nil {
+	for _, t := range v.view.Topics {
+		if v.authorizeListTopics(t.Name.Namespace) == nil {
 			needAttention := 0
-			if t.Worst() != nil && s.seesTopic(t.Topic) {
+			if t.Worst() != nil && v.seesTopic(t.Topic) {
 				needAttention = 1
 			}
 			count(t.Name.Namespace, 0, 1, needAttention)

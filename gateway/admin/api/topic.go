@@ -58,25 +58,25 @@ func (r *request) callSNS(op protocol.Operation, input any) (created bool, _ err
 	return result.Created, nil
 }
 
-func (s *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
+func (v *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
 	d := &apitypes.TopicDetail{
-		Topic:             s.topicRow(t),
+		Topic:             v.topicRow(t),
 		ARN:               t.ARN,
 		CreatedAt:         wallStamp(t.Created),
 		MaxMessageBytes:   t.MaxMessageBytes,
 		ContentBasedDedup: t.Attributes[topic.ContentBasedDeduplication] == "true",
 		Subscriptions:     []apitypes.TopicSubscription{},
-		OtherNodes:        s.otherNodes(),
-		Can:               s.topicPermissions(t.Topic),
+		OtherNodes:        v.otherNodes(),
+		Can:               v.topicPermissions(t.Topic),
 		Attributes:        t.Attributes,
-		Tags:              s.topicTags(t.Topic),
+		Tags:              v.topicTags(t.Topic),
 	}
 
 	for _, sub := range worstFirst(t) {
 		one := apitypes.TopicSubscription{
 			Subscriber:     subscriberWithNotice(sub),
 			ARN:            sub.ARN,
-			Endpoint:       s.endpointOf(sub.Subscription),
+			Endpoint:       v.endpointOf(sub.Subscription),
 			Expires:        stamp(sub.Expires),
 			Counts:         apitypes.CopyCounts(sub.Counts),
 			Waiting:        sub.Waiting,

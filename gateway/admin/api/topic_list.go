@@ -26,20 +26,20 @@ func (r *request) seesTopic(t *topic.Topic) bool {
 }
 
 // topics returns the topics in the request's account and region that the caller may list and see, with the
-// most severe problems first. The result is cached in s.
-func (s *callerView) topics() []*monitor.Topic {
-	if s.listedTopics != nil || len(s.view.Topics) == 0 || s.authorizeListTopics(s.space) != nil {
-		return s.listedTopics
+// most severe problems first. The result is cached in v.
+func (v *callerView) topics() []*monitor.Topic {
+	if v.listedTopics != nil || len(v.view.Topics) == 0 || v.authorizeListTopics(v.space) != nil {
+		return v.listedTopics
 	}
 
-	s.listedTopics = []*monitor.Topic{}
-	for _, t := range s.view.Topics {
-		if t.Name.Namespace == s.space && s.seesTopic(t.Topic) {
-			s.listedTopics = append(s.listedTopics, t)
+	v.listedTopics = []*monitor.Topic{}
+	for _, t := range v.view.Topics {
+		if t.Name.Namespace == v.space && v.seesTopic(t.Topic) {
+			v.listedTopics = append(v.listedTopics, t)
 		}
 	}
-	slices.SortFunc(s.listedTopics, func(a, b *monitor.Topic) int { return topicSortKey(a).compare(topicSortKey(b)) })
-	return s.listedTopics
+	slices.SortFunc(v.listedTopics, func(a, b *monitor.Topic) int { return topicSortKey(a).compare(topicSortKey(b)) })
+	return v.listedTopics
 }
 
 func topicSortKey(t *monitor.Topic) sortKey {
@@ -47,16 +47,16 @@ func topicSortKey(t *monitor.Topic) sortKey {
 }
 
 // topicsWithNotices returns the topics that have a diagnosed problem and that the caller may see.
-func (s *callerView) topicsWithNotices() []*monitor.Topic {
-	all := s.topics()
+func (v *callerView) topicsWithNotices() []*monitor.Topic {
+	all := v.topics()
 	if i := slices.IndexFunc(all, func(t *monitor.Topic) bool { return t.Worst() == nil }); i >= 0 {
 		return all[:i]
 	}
 	return all
 }
 
-func (s *callerView) topicNotices() (notices []apitypes.TopicNotice) {
-	for _, t := range truncateList(s.topicsWithNotices()) {
+func (v *callerView) topicNotices() (notices []apitypes.TopicNotice) {
+	for _, t := range truncateList(v.topicsWithNotices()) {
 		for _, n := range t.Overview() {
 			notices = append(notices, apitypes.TopicNotice{Topic: t.Name.Name, Notice: *topicNotice(t.Name, n)})
 		}
@@ -94,17 +94,17 @@ func topicsPage(r *request) (page, error) {
 
 // topicsLike returns the caller's topics whose name, or a subscriber's name, contains the lower-case text.
 // A text that starts with tagPrefix matches tags instead.
-func (s *callerView) topicsLike(text string) (found []*monitor.Topic) {
+func (v *callerView) topicsLike(text string) (found []*monitor.Topic) {
 	has := func(name string) bool { return strings.Contains(strings.ToLower(name), text) }
 	subscriberHas := func(sub topic.SubscriptionStatus) bool { return has(subscriberName(sub.Subscription)) }
 	matches := func(t *monitor.Topic) bool {
 		if wanted, byTag := strings.CutPrefix(text, tagPrefix); byTag {
-			return hasTag(s.topicTags(t.Topic), wanted)
+			return hasTag(v.topicTags(t.Topic), wanted)
 		}
 		return has(t.Name.Name) || slices.ContainsFunc(t.Subscriptions, subscriberHas)
 	}
 
-	for _, t := range s.topics() {
+	for _, t := range v.topics() {
 		if matches(t) {
 			found = append(found, t)
 		}
@@ -112,7 +112,7 @@ func (s *callerView) topicsLike(text string) (found []*monitor.Topic) {
 	return found
 }
 
-func (s *callerView) topicRow(t *monitor.Topic) apitypes.Topic {
+func (v *callerView) topicRow(t *monitor.Topic) apitypes.Topic {
 	row := apitypes.Topic{
 		Name:              t.Name.Name,
 		Type:              "standard",
@@ -130,7 +130,7 @@ func (s *callerView) topicRow(t *monitor.Topic) apitypes.Topic {
 		row.Type = "fifo"
 	}
 
-	t.Series(s.view.Now, row.History)
+	t.Series(v.view.Now, row.History)
 	if slices.Max(row.History) == 0 {
 		row.History = []int64{}
 	}
@@ -205,9 +205,9 @@ func namespaceParam(to, from engine.Namespace) string {
 }
 
 // feeds returns the subscriptions that send to a queue, of the topics that the caller may see.
-func (s *callerView) feeds(q *monitor.Queue) (feeds []apitypes.Feed) {
-	for _, f := range s.view.Feeds(q.Queue.Name) {
-		if len(feeds) < maxNestedItems && s.seesTopic(f.Topic.Topic) {
+func (v *callerView) feeds(q *monitor.Queue) (feeds []apitypes.Feed) {
+	for _, f := range v.view.Feeds(q.Queue.Name) {
+		if len(feeds) < maxNestedItems && v.seesTopic(f.Topic.Topic) {
 			feeds = append(feeds, apitypes.Feed{
 				Topic:        f.Topic.Name.Name,
 				In:           namespaceParam(f.Topic.Name.Namespace, q.Queue.Name.Namespace),

@@ -271,16 +271,16 @@ type topicReads struct {
 	count atomic.Int32
 }
 
-func (s *topicReads) ListQueues(ctx context.Context, p engine.ListQueuesParams) (engine.ListQueuesResult, error) {
-	s.count.Add(1)
-	return s.Store.ListQueues(ctx, p)
+func (r *topicReads) ListQueues(ctx context.Context, p engine.ListQueuesParams) (engine.ListQueuesResult, error) {
+	r.count.Add(1)
+	return r.Store.ListQueues(ctx, p)
 }
 
-func (s *topicReads) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
+func (r *topicReads) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
 	if strings.HasPrefix(p.Kind, "topic") {
-		s.count.Add(1)
+		r.count.Add(1)
 	}
-	return s.Store.Records(ctx, p)
+	return r.Store.Records(ctx, p)
 }
 
 func TestUnchangedTopicsAreNotReread(t *testing.T) {

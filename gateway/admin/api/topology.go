@@ -69,14 +69,14 @@ func topologyPage(r *request) (page, error) {
 }
 
 // fault describes a queue's dead-letter misconfiguration and the request that fixes it.
-func (s *callerView) fault(q *monitor.Queue, code monitor.Misconfiguration) apitypes.Misconfiguration {
+func (v *callerView) fault(q *monitor.Queue, code monitor.Misconfiguration) apitypes.Misconfiguration {
 	f := apitypes.Misconfiguration{Code: code}
 	target := q.Queue.Redrive.Target.Name
 	var longest, noRedrive apitypes.Settings
 	longest.RetentionSeconds = inSeconds(monitor.LongestRetention)
 	noRedrive.Redrive.Given = true
 
-	f.Queue, f.Text = s.view.Explain(q, code)
+	f.Queue, f.Text = v.view.Explain(q, code)
 	switch code {
 	case monitor.TargetMissing:
 		f.Fix = apitypes.Fix{Label: "Create " + target, Queue: target, Create: &apitypes.NewQueue{Name: target, Settings: longest}}
@@ -89,11 +89,11 @@ func (s *callerView) fault(q *monitor.Queue, code monitor.Misconfiguration) apit
 }
 
 // wire returns a queue's topology row, with the producers and consumers of the last hour.
-func (s *callerView) wire(q *monitor.Queue) apitypes.TopologyQueue {
+func (v *callerView) wire(q *monitor.Queue) apitypes.TopologyQueue {
 	sends := map[string]int64{}
 	receives := map[string]int64{}
-	from := s.view.Now.Add(-time.Hour)
-	for _, c := range s.api.options.Calls.Callers(q.Queue.ID) {
+	from := v.view.Now.Add(-time.Hour)
+	for _, c := range v.api.options.Calls.Callers(q.Queue.ID) {
 		name := cmp.Or(c.Name, c.Address)
 		if c.LastSend.After(from) {
 			sends[name] += c.Total.Sends
@@ -117,9 +117,9 @@ func (s *callerView) wire(q *monitor.Queue) apitypes.TopologyQueue {
 		LastReceive:      stamp(q.LastReceive),
 		Senders:          busiestFirst(sends),
 		Consumers:        busiestFirst(receives),
-		Topics:           s.feeds(q),
-		Target:           s.target(q),
-		Problems:         s.problemsOf(q),
+		Topics:           v.feeds(q),
+		Target:           v.target(q),
+		Problems:         v.problemsOf(q),
 	}
 }
 

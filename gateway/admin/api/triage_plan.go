@@ -48,12 +48,12 @@ func leftOutOf(counts map[triage.Reason]int64) []apitypes.LeftOut {
 
 // problemsOfTarget returns the problems of a redrive's target queue, or nil if the caller may not see the queue. It
 // omits the queue's dead letters, which are the reason for the redrive.
-func (s *callerView) problemsOfTarget(name engine.QueueName) []*apitypes.Notice {
-	q := s.view.Find(name)
-	if !s.sees(q) {
+func (v *callerView) problemsOfTarget(name engine.QueueName) []*apitypes.Notice {
+	q := v.view.Find(name)
+	if !v.sees(q) {
 		return nil
 	}
-	return slices.DeleteFunc(s.problemsOf(q), func(n *apitypes.Notice) bool { return n.Code == diagnose.DeadLetters })
+	return slices.DeleteFunc(v.problemsOf(q), func(n *apitypes.Notice) bool { return n.Code == diagnose.DeadLetters })
 }
 
 func noProblems(engine.QueueName) []*apitypes.Notice { return nil }

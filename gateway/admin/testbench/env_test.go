@@ -102,20 +102,20 @@ type response struct {
 }
 
 // want requires a status, and texts in the body.
-func (a response) want(status int, texts ...string) response {
-	a.t.Helper()
+func (r response) want(status int, texts ...string) response {
+	r.t.Helper()
 	for _, text := range append(texts, "") {
-		if a.status != status || !strings.Contains(a.body, text) {
-			a.t.Fatalf("%.300s = %d %.2000s\nwant %d with %#q", a.call, a.status, a.body, status, text)
+		if r.status != status || !strings.Contains(r.body, text) {
+			r.t.Fatalf("%.300s = %d %.2000s\nwant %d with %#q", r.call, r.status, r.body, status, text)
 		}
 	}
-	return a
+	return r
 }
 
 // into decodes a successful response.
-func (a response) into(v any) {
-	a.t.Helper()
-	if err := json.Unmarshal([]byte(a.want(http.StatusOK).body), v); err != nil {
-		a.t.Fatalf("%.300s = %.2000s, want JSON: %v", a.call, a.body, err)
+func (r response) into(v any) {
+	r.t.Helper()
+	if err := json.Unmarshal([]byte(r.want(http.StatusOK).body), v); err != nil {
+		r.t.Fatalf("%.300s = %.2000s, want JSON: %v", r.call, r.body, err)
 	}
 }

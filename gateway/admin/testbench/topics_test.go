@@ -29,11 +29,11 @@ func attribute(name, value string) string {
 }
 
 // wantNoText requires that the body has none of the texts.
-func (a response) wantNoText(texts ...string) {
-	a.t.Helper()
+func (r response) wantNoText(texts ...string) {
+	r.t.Helper()
 	for _, text := range texts {
-		if strings.Contains(a.body, text) {
-			a.t.Errorf("%.300s = %.2000s\nwant no %s", a.call, a.body, text)
+		if strings.Contains(r.body, text) {
+			r.t.Errorf("%.300s = %.2000s\nwant no %s", r.call, r.body, text)
 		}
 	}
 }

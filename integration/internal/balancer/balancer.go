@@ -50,16 +50,16 @@ func New() (*Balancer, error) {
 }
 
 // Nodes returns the addresses at which the nodes must listen.
-func (d *Balancer) Nodes() []string { return d.nodes }
+func (b *Balancer) Nodes() []string { return b.nodes }
 
 // URL is the endpoint for clients.
-func (d *Balancer) URL() string { return "http://" + d.listener.Addr().String() }
+func (b *Balancer) URL() string { return "http://" + b.listener.Addr().String() }
 
 // Close ends all connections.
-func (d *Balancer) Close() error {
-	defer d.running.Wait()
-	d.stop()
-	return d.listener.Close()
+func (b *Balancer) Close() error {
+	defer b.running.Wait()
+	b.stop()
+	return b.listener.Close()
 }
 
 // caller is a client's connection, and whether its last request has a response.
@@ -76,12 +76,12 @@ func (c *caller) Write(p []byte) (int, error) {
 
 // forward relays a client's requests to alternating nodes, starting with node turn, until the client
 // disconnects or an error occurs.
-func (d *Balancer) forward(ctx context.Context, c *caller, turn int) {
+func (b *Balancer) forward(ctx context.Context, c *caller, turn int) {
 	ctx, hangUp := context.WithCancel(ctx)
 	defer hangUp()
 	context.AfterFunc(ctx, func() { _ = c.conn.Close() })
 
-	nodes := make([]net.Conn, len(d.nodes))
+	nodes := make([]net.Conn, len(b.nodes))
 	for buffer := make([]byte, 64<<10); ; {
 		n, err := c.conn.Read(buffer)
 		if err != nil {
@@ -92,7 +92,7 @@ func (d *Balancer) forward(ctx context.Context, c *caller, turn int) {
 			turn = (turn + 1) % len(nodes)
 		}
 		if nodes[turn] == nil {
-			if nodes[turn], err = d.connect(ctx, c, turn); err != nil {
+			if nodes[turn], err = b.connect(ctx, c, turn); err != nil {
 				return
 			}
 		}
@@ -101,13 +101,13 @@ func (d *Balancer) forward(ctx context.Context, c *caller, turn int) {
 }
 
 // connect dials a node, and copies its responses and its EOF to the client.
-func (d *Balancer) connect(ctx context.Context, c *caller, turn int) (net.Conn, error) {
-	node, err := (&net.Dialer{}).DialContext(ctx, "tcp", d.nodes[turn])
+func (b *Balancer) connect(ctx context.Context, c *caller, turn int) (net.Conn, error) {
+	node, err := (&net.Dialer{}).DialContext(ctx, "tcp", b.nodes[turn])
 	if err != nil {
 		return nil, err
 	}
 	context.AfterFunc(ctx, func() { _ = node.Close() })
-	d.running.Go(func() {
+	b.running.Go(func() {
 		_, _ = io.Copy(c, node)
 		_ = c.conn.(*net.TCPConn).CloseWrite()
 	})

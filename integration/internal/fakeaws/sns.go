@@ -36,9 +36,9 @@ type members []struct {
 }
 
 // as returns the list as an element of the given name.
-func (list members) as(name string) string {
+func (ms members) as(name string) string {
 	var items strings.Builder
-	for _, m := range list {
+	for _, m := range ms {
 		items.WriteString(element("member", m.XML))
 	}
 	return element(name, items.String())

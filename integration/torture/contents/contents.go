@@ -180,9 +180,9 @@ func Copy(from, to string) error {
 // manualClock is a clock that is set by hand.
 type manualClock struct{ at time.Time }
 
-func (l *manualClock) Now() time.Time                  { return l.at }
-func (l *manualClock) Trusted() bool                   { return true }
-func (l *manualClock) NewTimer(time.Time) engine.Timer { return neverTimer{} }
+func (c *manualClock) Now() time.Time                  { return c.at }
+func (c *manualClock) Trusted() bool                   { return true }
+func (c *manualClock) NewTimer(time.Time) engine.Timer { return neverTimer{} }
 
 // neverTimer is a timer that does not fire; stores do not wait.
 type neverTimer struct{}

@@ -82,14 +82,14 @@ func (h *History) Check() []Violation {
 
 // checkMessage checks one message's deliveries for duplication, corruption, overlapping leases and
 // redelivery after deletion.
-func (x *index) checkMessage(f *findings, m *message) {
-	if m.start >= 0 && len(m.ids) > 1 && !x.moves(m) {
+func (idx *index) checkMessage(f *findings, m *message) {
+	if m.start >= 0 && len(m.ids) > 1 && !idx.moves(m) {
 		f.add(Duplicated, "%s was stored as %s", m.key, strings.Join(m.ids, " and "))
 	}
 	checkTopicSequence(f, m, "")
 
-	gone, by := x.mustBeGone(m)
-	places := x.places(m)
+	gone, by := idx.mustBeGone(m)
+	places := idx.places(m)
 	for i, d := range m.deliveries {
 		switch {
 		case m.outcome == Refused || d.End < m.start:
@@ -108,31 +108,31 @@ func (x *index) checkMessage(f *findings, m *message) {
 				continue // the same receive again
 			}
 			// Of two receives at the same time either may have been the first.
-			first := before.End <= d.Start || x.heldUntil(m, d, before.End) > before.End+margin
-			until := x.heldUntil(m, before, d.End)
+			first := before.End <= d.Start || idx.heldUntil(m, d, before.End) > before.End+margin
+			until := idx.heldUntil(m, before, d.End)
 			if first && until > d.End+margin {
 				f.add(HeldTwice, "%s was delivered at %v and again by %v, held until %v", m.key, before.Start, d.End, until)
 			}
 		}
 
-		x.checkDead(f, m, d.Queue, d.End)
+		idx.checkDead(f, m, d.Queue, d.End)
 	}
 
 	for _, e := range slices.Concat(m.deletes, m.changes) {
-		x.checkHandle(f, m, e)
+		idx.checkHandle(f, m, e)
 	}
 }
 
 // moves reports whether a move task may have given a message a new ID.
-func (x *index) moves(m *message) bool {
-	return slices.ContainsFunc(x.places(m), func(q string) bool { return x.h.Queues[q].MovesTo != "" })
+func (idx *index) moves(m *message) bool {
+	return slices.ContainsFunc(idx.places(m), func(q string) bool { return idx.h.Queues[q].MovesTo != "" })
 }
 
 // checkHandle reports a receipt handle that was rejected although its message certainly existed and its
 // lease was valid.
-func (x *index) checkHandle(f *findings, m *message, e *Event) {
-	d := x.handles[e.Handle]
-	if e.Outcome != Refused || e.Error == "" || d == nil || x.heldUntil(m, d, e.End) <= e.End+margin {
+func (idx *index) checkHandle(f *findings, m *message, e *Event) {
+	d := idx.handles[e.Handle]
+	if e.Outcome != Refused || e.Error == "" || d == nil || idx.heldUntil(m, d, e.End) <= e.End+margin {
 		return
 	}
 
@@ -141,12 +141,12 @@ func (x *index) checkHandle(f *findings, m *message, e *Event) {
 			return
 		}
 	}
-	for _, w := range x.wipes[d.Queue] {
+	for _, w := range idx.wipes[d.Queue] {
 		if w.End > m.start && w.Start < e.End {
 			return
 		}
 	}
-	if x.missedNewQueue(e) {
+	if idx.missedNewQueue(e) {
 		return
 	}
 
@@ -155,17 +155,17 @@ func (x *index) checkHandle(f *findings, m *message, e *Event) {
 
 // missedNewQueue reports whether a call may have reached a node that did not know its queue yet:
 // see [Outage]. Only a queue that is wiped can be new.
-func (x *index) missedNewQueue(e *Event) bool {
+func (idx *index) missedNewQueue(e *Event) bool {
 	during := func(o Outage) bool { return e.Start < o.End && e.End > o.Start }
-	return e.Error == noSuchQueue && len(x.wipes[e.Queue]) > 0 && slices.ContainsFunc(x.h.outages, during)
+	return e.Error == noSuchQueue && len(idx.wipes[e.Queue]) > 0 && slices.ContainsFunc(idx.h.outages, during)
 }
 
 const noSuchQueue = "AWS.SimpleQueueService.NonExistentQueue"
 
 // checkDead checks that a message found in its dead-letter queue can have reached maxReceiveCount by the
 // time at.
-func (x *index) checkDead(f *findings, m *message, in string, at time.Duration) {
-	source := x.h.Queues[m.queue]
+func (idx *index) checkDead(f *findings, m *message, in string, at time.Duration) {
+	source := idx.h.Queues[m.queue]
 	if in != source.DeadLetters || in == m.queue || source.DeadLetters == "" {
 		return
 	}
@@ -176,7 +176,7 @@ func (x *index) checkDead(f *findings, m *message, in string, at time.Duration) 
 			seen++
 		}
 	}
-	for _, lost := range x.lost[m.queue] {
+	for _, lost := range idx.lost[m.queue] {
 		if lost.End > m.start && lost.Start < at {
 			seen++
 		}
@@ -189,17 +189,17 @@ func (x *index) checkDead(f *findings, m *message, in string, at time.Duration) 
 
 // checkState checks the store's contents for lost, duplicated, corrupt, misplaced and resurrected
 // messages.
-func (x *index) checkState(f *findings, s *State) {
+func (idx *index) checkState(f *findings, s *State) {
 	found := make(map[string][]string)
 	held := make(map[string]int)
 	for queue, stored := range s.Contents {
-		if x.h.Queues[queue].Retention > 0 {
+		if idx.h.Queues[queue].Retention > 0 {
 			continue
 		}
 
 		for _, one := range stored {
 			found[one.Key] = append(found[one.Key], queue)
-			m := x.messages[one.Key]
+			m := idx.messages[one.Key]
 			if m == nil || m.outcome == Refused || m.start > s.At {
 				f.add(NeverSent, "%s is in %s at %v and was not sent", one.Key, queue, s.At)
 				continue
@@ -208,50 +208,50 @@ func (x *index) checkState(f *findings, s *State) {
 			if one.Altered {
 				f.add(Corrupted, "%s is in %s with another body", one.Key, queue)
 			}
-			if !slices.Contains(x.places(m), queue) {
+			if !slices.Contains(idx.places(m), queue) {
 				f.add(Misplaced, "%s was sent to %s and is in %s", one.Key, m.queue, queue)
 			}
-			if gone, by := x.mustBeGone(m); by != nil && gone <= s.At {
+			if gone, by := idx.mustBeGone(m); by != nil && gone <= s.At {
 				f.add(Resurrected, "%s is in %s at %v, after the %s acknowledged at %v", one.Key, queue, s.At, by.Op, by.End)
 			}
 			checkTopicSequence(f, m, one.Sequence)
-			x.checkDead(f, m, queue, s.At)
+			idx.checkDead(f, m, queue, s.At)
 
-			if d := m.lastDelivery(s.At); d != nil && d.Queue == queue && x.heldUntil(m, d, s.At) > s.At+margin {
+			if d := m.lastDelivery(s.At); d != nil && d.Queue == queue && idx.heldUntil(m, d, s.At) > s.At+margin {
 				held[queue]++
 			}
 		}
-		x.checkStoredOrder(f, queue, stored)
+		idx.checkStoredOrder(f, queue, stored)
 	}
 
-	for _, key := range x.keys {
-		m := x.messages[key]
+	for _, key := range idx.keys {
+		m := idx.messages[key]
 		in := found[key]
 		if len(in) > 1 {
 			f.add(Duplicated, "%s is stored %d times at %v, in %s", key, len(in), s.At, strings.Join(in, " and "))
 		}
-		if len(in) == 0 && m.outcome == Done && m.end <= s.At && x.h.Queues[m.queue].Retention == 0 {
-			if at, may := x.mayBeGone(m); !may || at > s.At {
+		if len(in) == 0 && m.outcome == Done && m.end <= s.At && idx.h.Queues[m.queue].Retention == 0 {
+			if at, may := idx.mayBeGone(m); !may || at > s.At {
 				f.add(Lost, "%s, acknowledged at %v with id %s, is not in %s at %v", key, m.end, strings.Join(m.ids, ", "), m.queue, s.At)
 			}
 		}
 	}
 
-	for queue, rule := range x.h.Queues {
+	for queue, rule := range idx.h.Queues {
 		if _, ok := s.Contents[queue]; !ok && rule.Lasting {
 			f.add(QueueGone, "%s does not exist at %v", queue, s.At)
 		}
 	}
 
-	x.checkAllOrNone(f, s.At, found)
-	x.checkCounts(f, s, held)
+	idx.checkAllOrNone(f, s.At, found)
+	idx.checkCounts(f, s, held)
 }
 
 // checkCounts compares the server's reported counts with the stored messages. A queue and its dead-letter
 // queue are summed, because messages move between them in the background.
-func (x *index) checkCounts(f *findings, s *State, held map[string]int) {
+func (idx *index) checkCounts(f *findings, s *State, held map[string]int) {
 	dead := make(map[string]bool)
-	for _, rule := range x.h.Queues {
+	for _, rule := range idx.h.Queues {
 		dead[rule.DeadLetters] = true
 	}
 
@@ -263,14 +263,14 @@ func (x *index) checkCounts(f *findings, s *State, held map[string]int) {
 		if dead[queue] {
 			continue
 		}
-		if kept := x.h.Queues[queue].Retention; kept > 0 {
-			x.checkRetention(f, s, queue, kept, c)
+		if kept := idx.h.Queues[queue].Retention; kept > 0 {
+			idx.checkRetention(f, s, queue, kept, c)
 			continue
 		}
 
 		n := len(s.Contents[queue])
 		sum := c.Visible + c.Hidden + c.Delayed
-		if letters := x.h.Queues[queue].DeadLetters; letters != "" {
+		if letters := idx.h.Queues[queue].DeadLetters; letters != "" {
 			c := s.Counts[letters]
 			n += len(s.Contents[letters])
 			sum += c.Visible + c.Hidden + c.Delayed
@@ -293,10 +293,10 @@ func checkTask(f *findings, t Task) {
 
 // checkSettings checks that each read of a queue setting returns the last value written. One client per
 // queue makes these calls sequentially.
-func (x *index) checkSettings(f *findings) {
+func (idx *index) checkSettings(f *findings) {
 	may := make(map[string][]int)
-	for i := range x.h.events {
-		e := &x.h.events[i]
+	for i := range idx.h.events {
+		e := &idx.h.events[i]
 		switch {
 		case e.Op == Set && e.Outcome == Done:
 			may[e.Queue] = []int{e.Value}

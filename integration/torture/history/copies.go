@@ -20,23 +20,23 @@ func PublishedKey(key string) string {
 }
 
 // addPublish indexes a publish as one send to each subscribed queue.
-func (x *index) addPublish(e *Event) {
+func (idx *index) addPublish(e *Event) {
 	var copies []*message
-	for _, queue := range x.subscribers[e.Queue] {
+	for _, queue := range idx.subscribers[e.Queue] {
 		send := *e
 		send.Queue = queue
 		send.Key = CopyKey(e.Key, queue)
 		send.ID = "" // each copy has its own
-		x.addSend(&send)
+		idx.addSend(&send)
 
-		m := x.messages[send.Key]
+		m := idx.messages[send.Key]
 		if e.Outcome == Done {
 			m.addTopicSequence(e.Sequence)
 		}
 		copies = append(copies, m)
 	}
 
-	x.copies[e.Key] = copies
+	idx.copies[e.Key] = copies
 }
 
 func (m *message) addTopicSequence(number string) {
@@ -57,19 +57,19 @@ func checkTopicSequence(f *findings, m *message, stored string) {
 
 // checkAllOrNone checks that each publish with an unknown outcome reached either all subscribed queues or
 // none. found maps each stored key to its queues.
-func (x *index) checkAllOrNone(f *findings, at time.Duration, found map[string][]string) {
+func (idx *index) checkAllOrNone(f *findings, at time.Duration, found map[string][]string) {
 	arrived := func(m *message) bool {
 		return len(found[m.key]) > 0 || slices.ContainsFunc(m.deliveries, func(d *Event) bool { return d.End <= at })
 	}
 
-	for key, copies := range x.copies {
+	for key, copies := range idx.copies {
 		witness := slices.IndexFunc(copies, arrived)
 		if witness < 0 || copies[witness].outcome != Unknown {
 			continue // Lost and NeverSent cover the other outcomes
 		}
 
 		for _, m := range copies {
-			gone, may := x.mayBeGone(m)
+			gone, may := idx.mayBeGone(m)
 			if len(found[m.key]) == 0 && (!may || gone > at) {
 				f.add(Partial, "%s has reached %s, and is not in %s at %v", key, copies[witness].queue, m.queue, at)
 			}

@@ -71,60 +71,60 @@ func newIndex(h *History) *index {
 	return x
 }
 
-func (x *index) add(e *Event) {
+func (idx *index) add(e *Event) {
 	switch e.Op {
 	case Send:
-		x.addSend(e)
+		idx.addSend(e)
 	case Publish:
-		x.addPublish(e)
+		idx.addPublish(e)
 	case Receive:
 		if e.Outcome == Unknown {
-			x.lost[e.Queue] = append(x.lost[e.Queue], e)
+			idx.lost[e.Queue] = append(idx.lost[e.Queue], e)
 		}
 	case Deliver:
-		x.handles[e.Handle] = e
-		m := x.message(e.Key)
+		idx.handles[e.Handle] = e
+		m := idx.message(e.Key)
 		m.deliveries = append(m.deliveries, e)
 		m.addID(e.ID)
 		m.addTopicSequence(e.Sequence)
 	case Delete:
 		if e.Key != "" {
-			m := x.message(e.Key)
+			m := idx.message(e.Key)
 			m.deletes = append(m.deletes, e)
 		}
 	case Change:
-		m := x.message(e.Key)
+		m := idx.message(e.Key)
 		m.changes = append(m.changes, e)
 	case Wipe:
 		if e.Outcome != Refused {
-			x.wipes[e.Queue] = append(x.wipes[e.Queue], e)
+			idx.wipes[e.Queue] = append(idx.wipes[e.Queue], e)
 		}
 	}
 }
 
 // message returns the record for a key, creating it if needed. A new record counts as never sent until a
 // send is added.
-func (x *index) message(key string) *message {
-	m := x.messages[key]
+func (idx *index) message(key string) *message {
+	m := idx.messages[key]
 	if m == nil {
 		m = &message{key: key, outcome: Refused, start: -1}
-		x.messages[key] = m
-		x.keys = append(x.keys, key)
+		idx.messages[key] = m
+		idx.keys = append(idx.keys, key)
 	}
 	return m
 }
 
-func (x *index) addSend(e *Event) {
-	m := x.message(e.Key)
+func (idx *index) addSend(e *Event) {
+	m := idx.message(e.Key)
 	if m.start < 0 {
 		m.queue = e.Queue
 		m.group = e.Group
 		m.start = e.Start
 		m.outcome = e.Outcome
-		if x.h.Queues[e.Queue].FIFO {
+		if idx.h.Queues[e.Queue].FIFO {
 			name := e.Queue + "/" + e.Group
-			m.order = len(x.groups[name])
-			x.groups[name] = append(x.groups[name], m)
+			m.order = len(idx.groups[name])
+			idx.groups[name] = append(idx.groups[name], m)
 		}
 	}
 
@@ -146,10 +146,10 @@ func (m *message) addID(id string) {
 }
 
 // places returns the queues that a message may be in.
-func (x *index) places(m *message) []string {
+func (idx *index) places(m *message) []string {
 	places := []string{m.queue}
 	for i := 0; i < len(places); i++ {
-		q := x.h.Queues[places[i]]
+		q := idx.h.Queues[places[i]]
 		for _, next := range []string{q.DeadLetters, q.MovesTo} {
 			if next != "" && !slices.Contains(places, next) {
 				places = append(places, next)
@@ -161,7 +161,7 @@ func (x *index) places(m *message) []string {
 
 // heldUntil returns the time until which delivery d certainly hides its message, given the visibility
 // changes that began by asOf. It returns zero if that is uncertain.
-func (x *index) heldUntil(m *message, d *Event, asOf time.Duration) time.Duration {
+func (idx *index) heldUntil(m *message, d *Event, asOf time.Duration) time.Duration {
 	if d == nil {
 		return 0
 	}
@@ -190,13 +190,13 @@ func (x *index) heldUntil(m *message, d *Event, asOf time.Duration) time.Duratio
 
 // certainlyDeleted reports whether the delete d certainly removed m, because it succeeded while its lease was
 // valid.
-func (x *index) certainlyDeleted(m *message, d *Event) bool {
-	return d.Outcome == Done && x.heldUntil(m, x.handles[d.Handle], d.End) > d.End+margin
+func (idx *index) certainlyDeleted(m *message, d *Event) bool {
+	return d.Outcome == Done && idx.heldUntil(m, idx.handles[d.Handle], d.End) > d.End+margin
 }
 
 // mayBeGone returns the earliest time at which a message may have been removed,
 // if any.
-func (x *index) mayBeGone(m *message) (time.Duration, bool) {
+func (idx *index) mayBeGone(m *message) (time.Duration, bool) {
 	at := time.Duration(0)
 	may := false
 	note := func(t time.Duration) {
@@ -211,8 +211,8 @@ func (x *index) mayBeGone(m *message) (time.Duration, bool) {
 			note(d.Start)
 		}
 	}
-	for _, place := range x.places(m) {
-		for _, w := range x.wipes[place] {
+	for _, place := range idx.places(m) {
+		for _, w := range idx.wipes[place] {
 			if w.End > m.start {
 				note(w.Start)
 			}
@@ -224,7 +224,7 @@ func (x *index) mayBeGone(m *message) (time.Duration, bool) {
 
 // mustBeGone returns when a message was certainly gone, and the event that
 // removed it.
-func (x *index) mustBeGone(m *message) (at time.Duration, by *Event) {
+func (idx *index) mustBeGone(m *message) (at time.Duration, by *Event) {
 	note := func(e *Event) {
 		if by == nil || e.End < at {
 			at = e.End
@@ -233,12 +233,12 @@ func (x *index) mustBeGone(m *message) (at time.Duration, by *Event) {
 	}
 
 	for _, d := range m.deletes {
-		if x.certainlyDeleted(m, d) {
+		if idx.certainlyDeleted(m, d) {
 			note(d)
 		}
 	}
-	if len(x.places(m)) == 1 {
-		for _, w := range x.wipes[m.queue] {
+	if len(idx.places(m)) == 1 {
+		for _, w := range idx.wipes[m.queue] {
 			if w.Outcome == Done && w.Start > m.end {
 				note(w)
 			}

@@ -9,8 +9,8 @@ import (
 
 // checkOrder checks FIFO delivery order. A message may be delivered only if each earlier message of its
 // group may have left the queue or precedes it in the same response.
-func (x *index) checkOrder(f *findings) {
-	for _, group := range x.groups {
+func (idx *index) checkOrder(f *findings) {
+	for _, group := range idx.groups {
 		var deliveries []*Event
 		for _, m := range group {
 			for _, d := range m.deliveries {
@@ -23,15 +23,15 @@ func (x *index) checkOrder(f *findings) {
 
 		low := 0
 		for _, d := range deliveries {
-			for low < len(group) && x.mayHaveLeft(group[low], d.End) {
+			for low < len(group) && idx.mayHaveLeft(group[low], d.End) {
 				low++
 			}
 
 			for _, before := range group[min(low, len(group)):] {
-				if before.order >= x.messages[d.Key].order {
+				if before.order >= idx.messages[d.Key].order {
 					break
 				}
-				if !x.mayHaveLeft(before, d.End) && !precedesInResponse(before, d) {
+				if !idx.mayHaveLeft(before, d.End) && !precedesInResponse(before, d) {
 					f.add(Reordered, "%s was delivered at %v before %s of the same group", d.Key, d.End, before.key)
 				}
 			}
@@ -41,7 +41,7 @@ func (x *index) checkOrder(f *findings) {
 
 // mayHaveLeft reports whether a message may have left its queue, or never been in it,
 // by then.
-func (x *index) mayHaveLeft(m *message, by time.Duration) bool {
+func (idx *index) mayHaveLeft(m *message, by time.Duration) bool {
 	seen := 0
 	for _, d := range m.deliveries {
 		if d.Queue != m.queue && d.Start < by {
@@ -55,15 +55,15 @@ func (x *index) mayHaveLeft(m *message, by time.Duration) bool {
 	if m.outcome != Done && len(m.deliveries) == 0 {
 		return true
 	}
-	if at, may := x.mayBeGone(m); may && at < by {
+	if at, may := idx.mayBeGone(m); may && at < by {
 		return true
 	}
 
-	q := x.h.Queues[m.queue]
+	q := idx.h.Queues[m.queue]
 	if q.DeadLetters == "" {
 		return false
 	}
-	for _, lost := range x.lost[m.queue] {
+	for _, lost := range idx.lost[m.queue] {
 		if lost.End > m.start && lost.Start < by {
 			seen++
 		}
@@ -77,14 +77,14 @@ func precedesInResponse(m *message, of *Event) bool {
 }
 
 // checkStoredOrder checks that each FIFO group is stored in the order in which it was sent.
-func (x *index) checkStoredOrder(f *findings, queue string, stored []Stored) {
-	if !x.h.Queues[queue].FIFO {
+func (idx *index) checkStoredOrder(f *findings, queue string, stored []Stored) {
+	if !idx.h.Queues[queue].FIFO {
 		return
 	}
 
 	last := make(map[string]*message)
 	for _, one := range stored {
-		m := x.messages[one.Key]
+		m := idx.messages[one.Key]
 		if m == nil || m.queue != queue {
 			continue
 		}
@@ -101,9 +101,9 @@ func (x *index) checkStoredOrder(f *findings, queue string, stored []Stored) {
 
 // checkSequences checks that a FIFO message has a higher sequence number than every message acknowledged
 // before its first send began.
-func (x *index) checkSequences(f *findings) {
+func (idx *index) checkSequences(f *findings) {
 	queues := make(map[string][]*message)
-	for _, m := range x.messages {
+	for _, m := range idx.messages {
 		if m.outcome == Done && m.sequence != "" {
 			queues[m.queue] = append(queues[m.queue], m)
 		}

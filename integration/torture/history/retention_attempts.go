@@ -9,13 +9,13 @@ import (
 const minCountingTime = 5 * time.Second
 
 // checkRetention checks the size of a queue that loses messages only by expiry.
-func (x *index) checkRetention(f *findings, s *State, queue string, kept time.Duration, c Counts) {
+func (idx *index) checkRetention(f *findings, s *State, queue string, kept time.Duration, c Counts) {
 	at := s.At
 	counting := max(minCountingTime, s.CountingTime)
 
 	least := 0
 	most := 0
-	for _, m := range x.messages {
+	for _, m := range idx.messages {
 		if m.queue != queue || m.outcome == Refused || m.start > at {
 			continue
 		}
@@ -34,17 +34,17 @@ func (x *index) checkRetention(f *findings, s *State, queue string, kept time.Du
 
 // checkAttempts checks that a receive retried with the same attempt ID returns the same messages and
 // receipt handles, as long as those messages are certainly in flight and unmodified.
-func (x *index) checkAttempts(f *findings) {
+func (idx *index) checkAttempts(f *findings) {
 	got := make(map[int][]*Event) // by the call
 	last := make(map[string]*Event)
-	for i := range x.h.events {
-		if e := &x.h.events[i]; e.Op == Deliver && e.Attempt != "" {
+	for i := range idx.h.events {
+		if e := &idx.h.events[i]; e.Op == Deliver && e.Attempt != "" {
 			got[e.Call] = append(got[e.Call], e)
 		}
 	}
 
-	for i := range x.h.events {
-		e := &x.h.events[i]
+	for i := range idx.h.events {
+		e := &idx.h.events[i]
 		if e.Op != Receive || e.Attempt == "" || e.Outcome != Done {
 			continue
 		}
@@ -52,7 +52,7 @@ func (x *index) checkAttempts(f *findings) {
 		name := e.Queue + "/" + e.Attempt
 		before := last[name]
 		last[name] = e
-		if before == nil || len(got[before.Call]) == 0 || before.End > e.Start || !x.untouched(got[before.Call], e.End) {
+		if before == nil || len(got[before.Call]) == 0 || before.End > e.Start || !idx.untouched(got[before.Call], e.End) {
 			continue
 		}
 		if !slices.EqualFunc(got[before.Call], got[e.Call], func(a, b *Event) bool { return a.Key == b.Key && a.Handle == b.Handle }) {
@@ -63,11 +63,11 @@ func (x *index) checkAttempts(f *findings) {
 
 // untouched reports whether all deliveries certainly remain in flight until the given time, with no
 // delete, visibility change or purge attempted.
-func (x *index) untouched(deliveries []*Event, until time.Duration) bool {
+func (idx *index) untouched(deliveries []*Event, until time.Duration) bool {
 	return !slices.ContainsFunc(deliveries, func(d *Event) bool {
-		m := x.messages[d.Key]
+		m := idx.messages[d.Key]
 		settles := func(e *Event) bool { return e.Outcome != Refused && e.Start < until && e.End > d.Start }
 		return d.Start+d.Hidden <= until+margin || slices.ContainsFunc(m.deletes, settles) || slices.ContainsFunc(m.changes, settles) ||
-			slices.ContainsFunc(x.wipes[d.Queue], settles)
+			slices.ContainsFunc(idx.wipes[d.Queue], settles)
 	})
 }

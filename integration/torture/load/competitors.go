@@ -58,9 +58,9 @@ func NewCompetitors(client *wire.Client, seed uint64) *Competitors {
 }
 
 // Subscribe subscribes the endpoint at this URL to the contested queues, which must exist.
-func (r *Competitors) Subscribe(ctx context.Context, endpoint string) error {
+func (c *Competitors) Subscribe(ctx context.Context, endpoint string) error {
 	for _, queue := range Contested {
-		a := r.Client.Native(ctx, wire.Queues+"/"+queue+"/subscription", wire.Args{
+		a := c.Client.Native(ctx, wire.Queues+"/"+queue+"/subscription", wire.Args{
 			"endpoint":              endpoint + "/" + queue,
 			"batchTimeoutSeconds":   0,
 			"maxConcurrency":        3,
@@ -76,10 +76,10 @@ func (r *Competitors) Subscribe(ctx context.Context, endpoint string) error {
 
 // UseFunction sets the Runtime API addresses of a queue's function. Workers are assigned to them round
 // robin.
-func (r *Competitors) UseFunction(queue string, addresses ...string) { r.ports.Store(queue, addresses) }
+func (c *Competitors) UseFunction(queue string, addresses ...string) { c.ports.Store(queue, addresses) }
 
 // Start starts the clients and the functions' workers, as [Load.Start] does.
-func (r *Competitors) Start(ctx context.Context) {
+func (c *Competitors) Start(ctx context.Context) {
 	const most = 20_000
 	// These consumers never extend a timeout, so their messages become visible soon after they stop.
 	hasty := consumerProfile{hidden: orderly.hidden, release: 10, keep: 2, forget: 1}
@@ -88,43 +88,43 @@ func (r *Competitors) Start(ctx context.Context) {
 	for i := range 2 {
 		all = append(all, sender(Contested[0], 0, most), fifoSender(Contested[1], most))
 		for _, queue := range Contested {
-			all = append(all, consumer(queue, hasty), r.function(queue, i))
+			all = append(all, consumer(queue, hasty), c.function(queue, i))
 		}
 	}
-	if r.Cluster {
+	if c.Cluster {
 		all = append(all, func(w *worker) { raisePartitions(w, Contested[:1]) })
 	}
 
-	r.start(ctx, all)
+	c.start(ctx, all)
 }
 
 // Served returns the number of deliveries for each queue and delivery method.
-func (r *Competitors) Served() map[string]int {
-	r.counting.Lock()
-	defer r.counting.Unlock()
-	return maps.Clone(r.served)
+func (c *Competitors) Served() map[string]int {
+	c.counting.Lock()
+	defer c.counting.Unlock()
+	return maps.Clone(c.served)
 }
 
-func (r *Competitors) count(queue, way string, n int) {
-	r.counting.Lock()
-	defer r.counting.Unlock()
-	r.served[queue+" by "+way] += n
+func (c *Competitors) count(queue, way string, n int) {
+	c.counting.Lock()
+	defer c.counting.Unlock()
+	c.served[queue+" by "+way] += n
 }
 
 // overEitherAPI sends a call through SQS or the Queues API at random, so that receipt handles are used
 // across APIs.
-func (r *Competitors) overEitherAPI(ctx context.Context, action string, in wire.Args) (a wire.Response) {
+func (c *Competitors) overEitherAPI(ctx context.Context, action string, in wire.Args) (a wire.Response) {
 	url := fmt.Sprint(in["QueueUrl"])
 	way := bySQS
 	if action == "TagQueue" || rand.IntN(2) == 0 {
-		a = r.Client.Call(ctx, action, in)
+		a = c.Client.Call(ctx, action, in)
 	} else {
-		a = r.Client.CallNative(ctx, path.Base(url), action, in)
+		a = c.Client.CallNative(ctx, path.Base(url), action, in)
 		way = byNative
 	}
 
 	if action == "ReceiveMessage" {
-		r.count(strings.TrimPrefix(url, wire.QueueURL("")), way, len(a.Messages))
+		c.count(strings.TrimPrefix(url, wire.QueueURL("")), way, len(a.Messages))
 	}
 	return a
 }

@@ -23,12 +23,12 @@ const claimLead = 12 * time.Second
 // handle simulates processing a pushed or invoked batch, and records it. It returns the IDs of the failed
 // messages and whether to simulate a crash. The resulting deletes have unknown outcomes, because the
 // server does not confirm them.
-func (r *Competitors) handle(queue, way string, batch []wire.Message, deadline time.Time) (failed []string, broke bool) {
-	arrived := r.History.Now()
-	call := r.History.NewCall()
+func (c *Competitors) handle(queue, way string, batch []wire.Message, deadline time.Time) (failed []string, broke bool) {
+	arrived := c.History.Now()
+	call := c.History.NewCall()
 	sent := arrived + min(0, time.Until(deadline)-BatchTimeout)
 
-	time.Sleep(rand.N(3 * r.Interval))
+	time.Sleep(rand.N(3 * c.Interval))
 	good := len(batch)
 	if broke = rand.IntN(100) == 0; broke {
 		good = 0
@@ -36,15 +36,15 @@ func (r *Competitors) handle(queue, way string, batch []wire.Message, deadline t
 		good = rand.IntN(good + 1) // all that follow fail too, as FIFO demands
 	}
 
-	answered := r.History.Now()
+	answered := c.History.Now()
 	for i, m := range batch {
 		key, altered := Key(m.Body)
-		settled := history.Event{Op: history.Delete, Queue: queue, Key: key, Handle: r.History.NewHandle(), Start: answered, End: answered}
+		settled := history.Event{Op: history.Delete, Queue: queue, Key: key, Handle: c.History.NewHandle(), Start: answered, End: answered}
 		if i >= good {
 			settled.Op = history.Change
 			failed = append(failed, m.MessageId)
 		}
-		r.History.Add(settled, history.Event{
+		c.History.Add(settled, history.Event{
 			Op:       history.Deliver,
 			Queue:    queue,
 			Key:      key,
@@ -61,24 +61,24 @@ func (r *Competitors) handle(queue, way string, batch []wire.Message, deadline t
 		})
 	}
 
-	r.live[queue].Add(int64(-good))
-	r.count(queue, way, len(batch))
+	c.live[queue].Add(int64(-good))
+	c.count(queue, way, len(batch))
 	return failed, broke
 }
 
 // ServeHTTP takes a push for the queue that the path names.
-func (r *Competitors) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+func (c *Competitors) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	var push struct {
 		SentAt   time.Time
 		Messages []wire.Message
 	}
 	queue := strings.TrimPrefix(req.URL.Path, "/")
-	if r.live[queue] == nil || json.NewDecoder(req.Body).Decode(&push) != nil { // a kill may cut it off
+	if c.live[queue] == nil || json.NewDecoder(req.Body).Decode(&push) != nil { // a kill may cut it off
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
 
-	failed, broke := r.handle(queue, byPush, push.Messages, push.SentAt.Add(BatchTimeout))
+	failed, broke := c.handle(queue, byPush, push.Messages, push.SentAt.Add(BatchTimeout))
 	if broke {
 		w.WriteHeader(http.StatusInternalServerError)
 		return
@@ -94,12 +94,12 @@ func (r *Competitors) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 
 // function returns a client that acts as a Lambda worker for a queue. After an error it reconnects, like a
 // restarted process.
-func (r *Competitors) function(queue string, number int) func(*worker) {
+func (c *Competitors) function(queue string, number int) func(*worker) {
 	return func(w *worker) {
 		connection := &http.Transport{MaxConnsPerHost: 1}
 		defer connection.CloseIdleConnections()
 		for w.sleep(w.Interval) && w.gate.enter() {
-			if r.invoke(w, connection, queue, number) != nil {
+			if c.invoke(w, connection, queue, number) != nil {
 				connection.CloseIdleConnections()
 			}
 			w.gate.leave()
@@ -108,8 +108,8 @@ func (r *Competitors) function(queue string, number int) func(*worker) {
 }
 
 // invoke waits for one event of the Lambda Runtime API, and answers it.
-func (r *Competitors) invoke(w *worker, connection *http.Transport, queue string, number int) error {
-	ports, _ := r.ports.Load(queue)
+func (c *Competitors) invoke(w *worker, connection *http.Transport, queue string, number int) error {
+	ports, _ := c.ports.Load(queue)
 	addresses := ports.([]string)
 	address := addresses[number%len(addresses)]
 	exchange := func(method, path string, body []byte) (http.Header, []byte, error) {
@@ -136,7 +136,7 @@ func (r *Competitors) invoke(w *worker, connection *http.Transport, queue string
 		return err
 	}
 
-	failed, broke := r.handle(queue, byFunction, event.Records, time.UnixMilli(deadline))
+	failed, broke := c.handle(queue, byFunction, event.Records, time.UnixMilli(deadline))
 	if broke {
 		return errors.New("the worker crashes")
 	}

@@ -63,67 +63,67 @@ func NewFileSystem() *FileSystem {
 }
 
 // Apply replays one record. It fails if the record refers to a file that was never created.
-func (w *FileSystem) Apply(r *Record) error {
-	w.count++
+func (fs *FileSystem) Apply(r *Record) error {
+	fs.count++
 	switch r.Kind {
 	case Create:
 		f := &file{}
-		w.names[r.Path] = f
-		w.byID[r.File] = f
-		w.pending = append(w.pending, change{kind: Create, at: w.count, name: r.Path, file: f})
+		fs.names[r.Path] = f
+		fs.byID[r.File] = f
+		fs.pending = append(fs.pending, change{kind: Create, at: fs.count, name: r.Path, file: f})
 	case Open:
 		if r.Path == "" {
-			w.folder = r.File
-		} else if w.names[r.Path] == nil {
+			fs.folder = r.File
+		} else if fs.names[r.Path] == nil {
 			return fmt.Errorf("%s was opened and never created", r.Path)
 		}
 	case Write, Truncate, Allocate:
-		f := w.byID[r.File]
+		f := fs.byID[r.File]
 		if f == nil {
 			return fmt.Errorf("a file that nobody created was changed")
 		}
-		f.pending = append(f.pending, change{kind: r.Kind, at: w.count, offset: r.Offset, data: r.Data})
+		f.pending = append(f.pending, change{kind: r.Kind, at: fs.count, offset: r.Offset, data: r.Data})
 	case SyncBegin:
-		w.beginSync(r)
+		fs.beginSync(r)
 	case SyncEnd:
-		m := w.syncs[r.ID]
+		m := fs.syncs[r.ID]
 		if r.Result == 0 {
-			w.endSync(m)
+			fs.endSync(m)
 		} else if m.file != nil {
 			for i := range m.upTo - m.file.done {
 				m.file.pending[i].lost = true
 			}
 		}
 	case Link:
-		w.names[r.Target] = w.names[r.Path]
-		w.pending = append(w.pending, change{kind: Link, at: w.count, name: r.Path, target: r.Target, file: w.names[r.Path]})
+		fs.names[r.Target] = fs.names[r.Path]
+		fs.pending = append(fs.pending, change{kind: Link, at: fs.count, name: r.Path, target: r.Target, file: fs.names[r.Path]})
 	case Unlink:
-		delete(w.names, r.Path)
-		w.pending = append(w.pending, change{kind: Unlink, at: w.count, name: r.Path})
+		delete(fs.names, r.Path)
+		fs.pending = append(fs.pending, change{kind: Unlink, at: fs.count, name: r.Path})
 	case Rename:
-		w.names[r.Target] = w.names[r.Path]
-		delete(w.names, r.Path)
-		w.pending = append(w.pending, change{kind: Rename, at: w.count, name: r.Path, target: r.Target})
+		fs.names[r.Target] = fs.names[r.Path]
+		delete(fs.names, r.Path)
+		fs.pending = append(fs.pending, change{kind: Rename, at: fs.count, name: r.Path, target: r.Target})
 	}
 	return nil
 }
 
-func (w *FileSystem) beginSync(r *Record) {
-	f := w.byID[r.File]
+func (fs *FileSystem) beginSync(r *Record) {
+	f := fs.byID[r.File]
 	switch {
-	case r.File == w.folder:
-		w.syncs[r.ID] = mark{nil, w.done + len(w.pending)}
+	case r.File == fs.folder:
+		fs.syncs[r.ID] = mark{nil, fs.done + len(fs.pending)}
 	case f != nil:
-		w.syncs[r.ID] = mark{f, f.done + len(f.pending)}
+		fs.syncs[r.ID] = mark{f, f.done + len(f.pending)}
 	}
 }
 
-func (w *FileSystem) endSync(m mark) {
+func (fs *FileSystem) endSync(m mark) {
 	if m.file == nil {
-		for n := m.upTo - w.done; n > 0; n-- {
-			w.pending[0].link(w.durable)
-			w.pending = w.pending[1:]
-			w.done++
+		for n := m.upTo - fs.done; n > 0; n-- {
+			fs.pending[0].link(fs.durable)
+			fs.pending = fs.pending[1:]
+			fs.done++
 		}
 		return
 	}
@@ -181,12 +181,12 @@ type Image map[string][]byte
 
 // Image returns the directory's contents after a power loss at this point, with s deciding which unsynced
 // changes survive.
-func (w *FileSystem) Image(s *Survival) Image {
-	s.begin(w)
-	names := maps.Clone(w.durable)
-	for i := range w.pending {
-		if s.survives(&w.pending[i]) {
-			w.pending[i].link(names)
+func (fs *FileSystem) Image(s *Survival) Image {
+	s.begin(fs)
+	names := maps.Clone(fs.durable)
+	for i := range fs.pending {
+		if s.survives(&fs.pending[i]) {
+			fs.pending[i].link(names)
 		}
 	}
 
@@ -210,11 +210,11 @@ func (w *FileSystem) Image(s *Survival) Image {
 }
 
 // Write writes an image into a new directory.
-func (m Image) Write(dir string) error {
+func (img Image) Write(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	for name, b := range m {
+	for name, b := range img {
 		if err := os.WriteFile(filepath.Join(dir, name), b, 0o600); err != nil {
 			return err
 		}

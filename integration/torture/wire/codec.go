@@ -68,19 +68,19 @@ type xmlResult struct {
 }
 
 // decode parses a success or error response in the JSON or Query protocol.
-func (a *Response) decode(text []byte, query bool) error {
-	good := a.Status == 200
+func (resp *Response) decode(text []byte, query bool) error {
+	good := resp.Status == 200
 	if !query {
 		if good {
 			if len(text) == 0 {
 				return nil
 			}
-			return json.Unmarshal(text, &a.Result)
+			return json.Unmarshal(text, &resp.Result)
 		}
 
 		var e struct{ Message string }
 		err := json.Unmarshal(text, &e)
-		a.Message = e.Message
+		resp.Message = e.Message
 		return err
 	}
 
@@ -97,9 +97,9 @@ func (a *Response) decode(text []byte, query bool) error {
 	}
 
 	r := &x.Result
-	a.Code = x.Error.Code
-	a.Message = x.Error.Message
-	a.Result = Result{
+	resp.Code = x.Error.Code
+	resp.Message = x.Error.Message
+	resp.Result = Result{
 		MessageId:      r.MessageId,
 		SequenceNumber: r.SequenceNumber,
 		TaskHandle:     r.TaskHandle,
@@ -111,10 +111,10 @@ func (a *Response) decode(text []byte, query bool) error {
 		Tags:           make(map[string]string, len(r.Tags)),
 	}
 	for _, tag := range r.Tags {
-		a.Tags[tag.Key] = tag.Value
+		resp.Tags[tag.Key] = tag.Value
 	}
 	for _, attribute := range r.Attributes {
-		a.Attributes[attribute.Name] = attribute.Value
+		resp.Attributes[attribute.Name] = attribute.Value
 	}
 	return nil
 }

@@ -88,7 +88,9 @@ type Response struct {
 
 // Faulty reports whether the status is a server error other than 503, which the server should never
 // return.
-func (a *Response) Faulty() bool { return a.Status >= 500 && a.Status != http.StatusServiceUnavailable }
+func (resp *Response) Faulty() bool {
+	return resp.Status >= 500 && resp.Status != http.StatusServiceUnavailable
+}
 
 // Call calls an action once. SQS calls alternate between the JSON and Query protocols.
 func (c *Client) Call(ctx context.Context, action string, in Args) Response {

@@ -38,14 +38,14 @@ func (c Candidate) String() string {
 type Candidates []Candidate
 
 // String lists the first few candidates.
-func (all Candidates) String() string {
+func (cs Candidates) String() string {
 	const maxListed = 6
 	var names []string
-	for _, c := range all[:min(len(all), maxListed)] {
+	for _, c := range cs[:min(len(cs), maxListed)] {
 		names = append(names, c.String())
 	}
-	if len(all) > maxListed {
-		names = append(names, fmt.Sprintf("and %d more", len(all)-maxListed))
+	if len(cs) > maxListed {
+		names = append(names, fmt.Sprintf("and %d more", len(cs)-maxListed))
 	}
 	return strings.Join(names, ", ")
 }

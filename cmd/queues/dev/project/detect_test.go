@@ -14,12 +14,12 @@ import (
 type tree map[string]string
 
 // enter writes the files and makes their directory, which is named "shop", the working directory.
-func (files tree) enter(t *testing.T) {
+func (tr tree) enter(t *testing.T) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "shop")
 	os.Mkdir(dir, 0o700)
 	t.Chdir(dir)
-	for name, text := range files {
+	for name, text := range tr {
 		os.MkdirAll(filepath.Dir(name), 0o700)
 		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

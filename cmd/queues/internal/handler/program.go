@@ -80,36 +80,36 @@ func (p Program) Start(env []string, output io.Writer) (*Process, error) {
 	return process, nil
 }
 
-func (r *Process) start(p Program, env []string, output io.Writer) (err error) {
+func (proc *Process) start(p Program, env []string, output io.Writer) (err error) {
 	if p.Handler != "" {
 		env = slices.Concat(env, []string{"_HANDLER=" + p.Handler})
-		if r.temp, err = os.MkdirTemp("", tempPrefix); err != nil {
+		if proc.temp, err = os.MkdirTemp("", tempPrefix); err != nil {
 			return err
 		}
-		if err := os.CopyFS(r.temp, runtimes); err != nil {
+		if err := os.CopyFS(proc.temp, runtimes); err != nil {
 			return err
 		}
 	}
 
-	args, err := p.commandLine(filepath.Join(r.temp, "runtimes"))
+	args, err := p.commandLine(filepath.Join(proc.temp, "runtimes"))
 	if err != nil {
 		return err
 	}
-	r.Process, err = procgroup.Start(p.Dir, args, env, output)
+	proc.Process, err = procgroup.Start(p.Dir, args, env, output)
 	return err
 }
 
 // Wait waits for the process to exit and removes its temporary directory. It always returns an error: a
 // [*LoadError] if the runtime could not load the handler, and otherwise the exit status.
-func (r *Process) Wait() error {
-	exitErr := errors.New(r.Exit())
-	if r.temp == "" {
+func (proc *Process) Wait() error {
+	exitErr := errors.New(proc.Exit())
+	if proc.temp == "" {
 		return exitErr
 	}
-	if reason, err := os.ReadFile(filepath.Join(r.temp, "runtimes", "load-error")); err == nil {
+	if reason, err := os.ReadFile(filepath.Join(proc.temp, "runtimes", "load-error")); err == nil {
 		exitErr = &LoadError{Text: strings.TrimSpace(string(reason))}
 	}
-	return errors.Join(exitErr, os.RemoveAll(r.temp))
+	return errors.Join(exitErr, os.RemoveAll(proc.temp))
 }
 
 // commandLine returns the executable and arguments that start the program, given the directory that

@@ -136,54 +136,54 @@ type sizeClass[R Request] struct {
 func New[R Request]() *Inbox[R] { return &Inbox[R]{wake: make(chan struct{}, 1)} }
 
 // Put adds a request whose size is given in bytes. It returns an Overloaded error if the inbox is full.
-func (b *Inbox[R]) Put(r R, size int) error {
+func (in *Inbox[R]) Put(r R, size int) error {
 	t := r.ticket()
 	t.bytes = min(size, maxCountedBytes)
 	t.done = make(chan struct{})
-	return b.add(r, t.bytes)
+	return in.add(r, t.bytes)
 }
 
 // PutBack requeues a request that was taken from another inbox but has had no effect. If this inbox is
 // full or closed, it completes the request with that error.
-func (b *Inbox[R]) PutBack(r R) {
+func (in *Inbox[R]) PutBack(r R) {
 	t := r.ticket()
 	t.phase.CompareAndSwap(taken, waiting)
-	if err := b.add(r, t.bytes); err != nil && t.Begin() {
+	if err := in.add(r, t.bytes); err != nil && t.Begin() {
 		t.Complete(err)
 	}
 }
 
-func (b *Inbox[R]) add(r R, size int) error {
-	b.mu.Lock()
-	if err := b.checkCapacity(size, r.ticket().Settles); err != nil {
-		b.mu.Unlock()
+func (in *Inbox[R]) add(r R, size int) error {
+	in.mu.Lock()
+	if err := in.checkCapacity(size, r.ticket().Settles); err != nil {
+		in.mu.Unlock()
 		return err
 	}
 
-	to := b.classOf(size)
+	to := in.classOf(size)
 	to.queue = append(to.queue, r)
 	to.bytes += size
-	b.mu.Unlock()
+	in.mu.Unlock()
 
-	b.notify()
+	in.notify()
 	return nil
 }
 
-// checkCapacity returns an error if the inbox is closed or too full for a request of the given size. b.mu must
+// checkCapacity returns an error if the inbox is closed or too full for a request of the given size. in.mu must
 // be held.
-func (b *Inbox[R]) checkCapacity(size int, settles bool) error {
-	large := b.large.bytes
-	bytes := b.small.bytes + large
+func (in *Inbox[R]) checkCapacity(size int, settles bool) error {
+	large := in.large.bytes
+	bytes := in.small.bytes + large
 	tooManyBytes := bytes > 0 && bytes+size > maxWaitingBytes
-	tooManyLargeBytes := b.classOf(size) == &b.large && large > 0 && large+size > maxLargeWaitingBytes
-	full := b.count() >= maxWaiting || tooManyBytes || tooManyLargeBytes
+	tooManyLargeBytes := in.classOf(size) == &in.large && large > 0 && large+size > maxLargeWaitingBytes
+	full := in.count() >= maxWaiting || tooManyBytes || tooManyLargeBytes
 	if settles {
-		full = b.count() >= 2*maxWaiting
+		full = in.count() >= 2*maxWaiting
 	}
 
 	switch {
-	case b.closed != nil:
-		return b.closed
+	case in.closed != nil:
+		return in.closed
 	case full:
 		return &engine.Error{
 			Code:  engine.Overloaded,
@@ -195,68 +195,68 @@ func (b *Inbox[R]) checkCapacity(size int, settles bool) error {
 }
 
 // classOf returns the size class of a request of the given size.
-func (b *Inbox[R]) classOf(size int) *sizeClass[R] {
+func (in *Inbox[R]) classOf(size int) *sizeClass[R] {
 	if size > smallBytes {
-		return &b.large
+		return &in.large
 	}
-	return &b.small
+	return &in.small
 }
 
 // Busy reports whether a call with the given body size would be rejected because
 // too much work is waiting for the disk. It does not block.
-func (b *Inbox[R]) Busy(bytes int64) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.closed == nil && b.checkCapacity(int(min(bytes, maxCountedBytes)), false) != nil
+func (in *Inbox[R]) Busy(bytes int64) bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.closed == nil && in.checkCapacity(int(min(bytes, maxCountedBytes)), false) != nil
 }
 
-func (b *Inbox[R]) notify() {
+func (in *Inbox[R]) notify() {
 	select {
-	case b.wake <- struct{}{}:
+	case in.wake <- struct{}{}:
 	default:
 	}
 }
 
 // Idle reports whether the inbox is open and empty.
-func (b *Inbox[R]) Idle() bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.closed == nil && b.count() == 0
+func (in *Inbox[R]) Idle() bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.closed == nil && in.count() == 0
 }
 
-// count returns how many requests wait. b.mu must be held.
-func (b *Inbox[R]) count() int { return len(b.small.queue) + len(b.large.queue) }
+// count returns how many requests wait. in.mu must be held.
+func (in *Inbox[R]) count() int { return len(in.small.queue) + len(in.large.queue) }
 
 // Wait blocks until a request is waiting. It returns false if the inbox is closed and empty.
-func (b *Inbox[R]) Wait() bool {
+func (in *Inbox[R]) Wait() bool {
 	for {
-		b.mu.Lock()
-		hasRequests := b.count() > 0
-		closed := b.closed != nil
-		b.mu.Unlock()
+		in.mu.Lock()
+		hasRequests := in.count() > 0
+		closed := in.closed != nil
+		in.mu.Unlock()
 		if hasRequests || closed {
 			return hasRequests
 		}
-		<-b.wake
+		<-in.wake
 	}
 }
 
 // Take moves at most one transaction's worth of requests into batch. It drops
 // those whose callers have left.
-func (b *Inbox[R]) Take(batch []R) []R {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+func (in *Inbox[R]) Take(batch []R) []R {
+	in.mu.Lock()
+	defer in.mu.Unlock()
 
-	if len(b.large.queue) == 0 {
-		return b.small.take(batch, maxBatch, maxBatchBytes)
+	if len(in.large.queue) == 0 {
+		return in.small.take(batch, maxBatch, maxBatchBytes)
 	}
 
 	// Every transaction has space for both size classes, so neither starves.
-	batch = b.small.take(batch, maxBatch-1, maxBatchBytes)
+	batch = in.small.take(batch, maxBatch-1, maxBatchBytes)
 	if len(batch) > 0 {
-		return b.large.take(batch, maxBatch, maxSharedBytes)
+		return in.large.take(batch, maxBatch, maxSharedBytes)
 	}
-	return b.large.take(batch, maxBatch, maxBatchBytes)
+	return in.large.take(batch, maxBatch, maxBatchBytes)
 }
 
 // take moves requests into batch until it holds maxRequests requests or the moved requests would exceed
@@ -285,25 +285,25 @@ func (c *sizeClass[R]) take(batch []R, maxRequests, maxBytes int) []R {
 }
 
 // Close rejects further requests with err. Requests that are already waiting stay in the inbox.
-func (b *Inbox[R]) Close(err error) {
-	b.mu.Lock()
-	if b.closed == nil {
-		b.closed = err
+func (in *Inbox[R]) Close(err error) {
+	in.mu.Lock()
+	if in.closed == nil {
+		in.closed = err
 	}
-	b.mu.Unlock()
-	b.notify()
+	in.mu.Unlock()
+	in.notify()
 }
 
 // Len returns how many requests wait, and how many of them were abandoned.
-func (b *Inbox[R]) Len() (all, abandoned int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, queue := range [][]R{b.small.queue, b.large.queue} {
+func (in *Inbox[R]) Len() (all, abandoned int) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for _, queue := range [][]R{in.small.queue, in.large.queue} {
 		for _, r := range queue {
 			if r.ticket().phase.Load() == callerLeft {
 				abandoned++
 			}
 		}
 	}
-	return b.count(), abandoned
+	return in.count(), abandoned
 }

@@ -26,8 +26,8 @@ func Generation(t Time) int64 { return int64(t) / GenerationSpan.Milliseconds() 
 
 // Generations yields the generations in which the entry must be stored. Every second generation is enough,
 // because a lookup reads both the current and the previous generation.
-func (m DedupEntry) Generations(yield func(int64) bool) {
-	for g := Generation(m.At); g <= Generation(m.Until-1); g += 2 {
+func (e DedupEntry) Generations(yield func(int64) bool) {
+	for g := Generation(e.At); g <= Generation(e.Until-1); g += 2 {
 		if !yield(g) {
 			return
 		}
@@ -92,14 +92,14 @@ func (w *workingSet) dedupEntry(key Key) DedupEntry {
 	return w.dedup.known[key]
 }
 
-func (ms *dedupEntries) add(m DedupEntry) {
-	put(&ms.known, m.Key, m)
-	put(&ms.added, m.Key, true)
+func (e *dedupEntries) add(m DedupEntry) {
+	put(&e.known, m.Key, m)
+	put(&e.added, m.Key, true)
 }
 
-func (ms *dedupEntries) assumeAbsent(key Key) {
-	put(&ms.known, key, DedupEntry{})
-	ms.assumed = append(ms.assumed, key)
+func (e *dedupEntries) assumeAbsent(key Key) {
+	put(&e.known, key, DedupEntry{})
+	e.assumed = append(e.assumed, key)
 }
 
 // put sets a value in a map that may be nil.

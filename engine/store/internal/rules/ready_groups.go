@@ -9,8 +9,8 @@ type readyGroups struct{ q *Queue }
 
 // count adds a message to its group's counters (n = 1) or subtracts it (n = -1). If that can affect the
 // group's position, it marks the group for the next update.
-func (l readyGroups) count(m *Message, n int64) {
-	q := l.q
+func (r readyGroups) count(m *Message, n int64) {
+	q := r.q
 	g := q.rows.group(m.Group)
 	blocksGroup := q.fifo() && (m.Place == Delayed || m.Parked)
 	if m.Place == InFlight || blocksGroup {
@@ -32,8 +32,8 @@ func (l readyGroups) count(m *Message, n int64) {
 
 // update adds, moves or removes each changed group in the ready-group list. Every operation that changes
 // messages must end by calling it.
-func (l readyGroups) update() {
-	q := l.q
+func (r readyGroups) update() {
+	q := r.q
 	var qs queries
 	for _, g := range q.misplaced {
 		if !q.fifo() || g.mixed() {
@@ -47,12 +47,12 @@ func (l readyGroups) update() {
 		switch {
 		case !q.fifo():
 			head, _ := q.rows.at(&g.members, 0)
-			l.setPosition(g, head.Key)
-		case !l.available(g):
-			l.setPosition(g, 0)
+			r.setPosition(g, head.Key)
+		case !r.available(g):
+			r.setPosition(g, 0)
 		case g.Position == 0:
 			q.State.LastPosition++
-			l.setPosition(g, q.State.LastPosition)
+			r.setPosition(g, q.State.LastPosition)
 			q.report.Ready++
 		}
 	}
@@ -64,9 +64,9 @@ func (g *group) mixed() bool { return g.Hidden > 0 && g.Hidden < g.Members.Size 
 
 // available reports whether the first message of a FIFO group is visible and has not been set aside
 // because of an unusable data key.
-func (l readyGroups) available(g *group) bool {
+func (r readyGroups) available(g *group) bool {
 	if g.mixed() {
-		head := l.q.rows.head(g)
+		head := r.q.rows.head(g)
 		return !head.Place.Hidden() && !head.Parked
 	}
 	return g.Hidden < g.Members.Size
@@ -74,15 +74,15 @@ func (l readyGroups) available(g *group) bool {
 
 // sendToBack removes a changed message's FIFO group from the ready-group list. The next update appends the
 // group again if it has a receivable message. On a standard queue, it does nothing.
-func (l readyGroups) sendToBack(m *Message) {
-	if l.q.fifo() {
-		l.setPosition(l.q.rows.group(m.Group), 0)
+func (r readyGroups) sendToBack(m *Message) {
+	if r.q.fifo() {
+		r.setPosition(r.q.rows.group(m.Group), 0)
 	}
 }
 
 // setPosition moves a group within the ready-group list. Position zero removes it.
-func (l readyGroups) setPosition(g *group, position int64) {
-	groups := &l.q.rows.lists[ReadyGroupList]
+func (r readyGroups) setPosition(g *group, position int64) {
+	groups := &r.q.rows.lists[ReadyGroupList]
 	if g.Position != 0 {
 		groups.remove(g.entry())
 	}
@@ -95,8 +95,8 @@ func (l readyGroups) setPosition(g *group, position int64) {
 
 // members returns the message list of the i-th ready group. If that list must be read, it also prefetches
 // the following groups, so that a long scan needs few round trips.
-func (l readyGroups) members(i int) *list {
-	w := &l.q.rows
+func (r readyGroups) members(i int) *list {
+	w := &r.q.rows
 	groups := w.lists[ReadyGroupList].loadedPrefix()
 	members := &groups[i].group.members
 	if len(members.loadedPrefix()) == 0 {

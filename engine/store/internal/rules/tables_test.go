@@ -28,14 +28,14 @@ type dedupRow struct {
 	key        rules.Key
 }
 
-func (db *tables) index(id rules.ID) (int, bool) {
-	return slices.BinarySearchFunc(db.messages, id, func(m *rules.Message, id rules.ID) int { return cmp.Compare(m.ID, id) })
+func (tbl *tables) index(id rules.ID) (int, bool) {
+	return slices.BinarySearchFunc(tbl.messages, id, func(m *rules.Message, id rules.ID) int { return cmp.Compare(m.ID, id) })
 }
 
 // message returns a row, or nil if there is none.
-func (db *tables) message(id rules.ID) *rules.Message {
-	if i, found := db.index(id); found {
-		return db.messages[i]
+func (tbl *tables) message(id rules.ID) *rules.Message {
+	if i, found := tbl.index(id); found {
+		return tbl.messages[i]
 	}
 	return nil
 }
@@ -61,69 +61,69 @@ func rowOf(m *rules.Message, withContent bool) *rules.Message {
 	return row
 }
 
-func (db *tables) runQuery(q *rules.Query) {
+func (tbl *tables) runQuery(q *rules.Query) {
 	switch q.Kind {
 	case rules.OneMessage:
-		if m := db.message(rules.ID(q.From.Key)); m != nil {
+		if m := tbl.message(rules.ID(q.From.Key)); m != nil {
 			q.Messages = append(q.Messages, rowOf(m, m.Size <= q.ContentUpTo))
 		}
 	case rules.BodyPrefix:
-		if m := db.message(rules.ID(q.From.Key)); m != nil {
+		if m := tbl.message(rules.ID(q.From.Key)); m != nil {
 			q.Messages = append(q.Messages, &rules.Message{ID: m.ID, Meta: m.Meta, Body: m.Body[:min(len(m.Body), int(q.Limit))]})
 		}
 	case rules.OneGroup:
-		if g, found := db.groups[q.Key]; found {
+		if g, found := tbl.groups[q.Key]; found {
 			q.Groups = append(q.Groups, g)
 		}
 	case rules.ReadyGroupList:
-		q.Groups = db.readyGroups(q)
+		q.Groups = tbl.readyGroups(q)
 	case rules.OneDedupEntry:
-		q.DedupEntry = db.dedupEntry(q.Key, rules.Time(q.From.Key))
+		q.DedupEntry = tbl.dedupEntry(q.Key, rules.Time(q.From.Key))
 	case rules.DueIDs, rules.RetriedIDs:
-		for _, m := range db.list(q) {
+		for _, m := range tbl.list(q) {
 			if q.Kind == rules.DueIDs || m.Receives >= 2 {
 				q.IDs = append(q.IDs, m.ID)
 			}
 		}
 	default:
-		for _, m := range db.list(q) {
+		for _, m := range tbl.list(q) {
 			q.Messages = append(q.Messages, rowOf(m, m.Size <= q.ContentUpTo))
 		}
 	}
 }
 
-func (db *tables) list(q *rules.Query) []*rules.Message {
+func (tbl *tables) list(q *rules.Query) []*rules.Message {
 	switch q.Kind {
 	case rules.AgedList:
-		return db.byTime(q, func(m *rules.Message) (rules.Time, bool) { return m.Sent, m.IsAged() })
+		return tbl.byTime(q, func(m *rules.Message) (rules.Time, bool) { return m.Sent, m.IsAged() })
 	case rules.DueList, rules.DueIDs:
-		return db.byTime(q, func(m *rules.Message) (rules.Time, bool) { return m.Due, m.Due != 0 })
+		return tbl.byTime(q, func(m *rules.Message) (rules.Time, bool) { return m.Due, m.Due != 0 })
 	case rules.GroupList:
-		return db.byID(q, func(m *rules.Message) bool { return m.Group == q.Key && db.kind == engine.FIFO })
+		return tbl.byID(q, func(m *rules.Message) bool { return m.Group == q.Key && tbl.kind == engine.FIFO })
 	case rules.FairList:
-		return db.byID(q, func(m *rules.Message) bool { return m.Group == q.Key && m.ListKey(db.kind) == q.Key })
+		return tbl.byID(q, func(m *rules.Message) bool { return m.Group == q.Key && m.ListKey(tbl.kind) == q.Key })
 	case rules.ReadyList, rules.LateList:
-		return db.byID(q, func(m *rules.Message) bool { return m.Group != q.Key && m.ListKey(db.kind) == q.Key })
+		return tbl.byID(q, func(m *rules.Message) bool { return m.Group != q.Key && m.ListKey(tbl.kind) == q.Key })
 	case rules.RetriedIDs:
-		return db.byID(q, func(m *rules.Message) bool { return m.Place != rules.Fresh })
+		return tbl.byID(q, func(m *rules.Message) bool { return m.Place != rules.Fresh })
 	case rules.NewestList:
-		return db.newest(q)
+		return tbl.newest(q)
 	}
-	return db.byID(q, func(*rules.Message) bool { return true })
+	return tbl.byID(q, func(*rules.Message) bool { return true })
 }
 
-func (db *tables) byID(q *rules.Query, listed func(*rules.Message) bool) (found []*rules.Message) {
-	for i, _ := db.index(rules.ID(q.From.Key)); i < len(db.messages) && len(found) < int(q.Limit); i++ {
-		if listed(db.messages[i]) {
-			found = append(found, db.messages[i])
+func (tbl *tables) byID(q *rules.Query, listed func(*rules.Message) bool) (found []*rules.Message) {
+	for i, _ := tbl.index(rules.ID(q.From.Key)); i < len(tbl.messages) && len(found) < int(q.Limit); i++ {
+		if listed(tbl.messages[i]) {
+			found = append(found, tbl.messages[i])
 		}
 	}
 	return found
 }
 
-func (db *tables) newest(q *rules.Query) (found []*rules.Message) {
-	end, _ := db.index(rules.ID(q.From.Key + 1))
-	for _, m := range slices.Backward(db.messages[:end]) {
+func (tbl *tables) newest(q *rules.Query) (found []*rules.Message) {
+	end, _ := tbl.index(rules.ID(q.From.Key + 1))
+	for _, m := range slices.Backward(tbl.messages[:end]) {
 		if m.ID < q.From.ID || len(found) == int(q.Limit) {
 			break
 		}
@@ -132,8 +132,8 @@ func (db *tables) newest(q *rules.Query) (found []*rules.Message) {
 	return found
 }
 
-func (db *tables) byTime(q *rules.Query, key func(*rules.Message) (at rules.Time, listed bool)) (found []*rules.Message) {
-	for _, m := range db.messages {
+func (tbl *tables) byTime(q *rules.Query, key func(*rules.Message) (at rules.Time, listed bool)) (found []*rules.Message) {
+	for _, m := range tbl.messages {
 		at, listed := key(m)
 		if listed && cmp.Or(cmp.Compare(int64(at), q.From.Key), cmp.Compare(m.ID, q.From.ID)) >= 0 {
 			found = append(found, m)
@@ -147,8 +147,8 @@ func (db *tables) byTime(q *rules.Query, key func(*rules.Message) (at rules.Time
 	return found[:min(len(found), int(q.Limit))]
 }
 
-func (db *tables) readyGroups(q *rules.Query) (found []rules.Group) {
-	for _, g := range db.groups {
+func (tbl *tables) readyGroups(q *rules.Query) (found []rules.Group) {
+	for _, g := range tbl.groups {
 		if g.Position != 0 && g.Position >= q.From.Key {
 			found = append(found, g)
 		}
@@ -157,9 +157,9 @@ func (db *tables) readyGroups(q *rules.Query) (found []rules.Group) {
 	return found[:min(len(found), int(q.Limit))]
 }
 
-func (db *tables) dedupEntry(key rules.Key, now rules.Time) rules.DedupEntry {
+func (tbl *tables) dedupEntry(key rules.Key, now rules.Time) rules.DedupEntry {
 	for _, generation := range []int64{rules.Generation(now), rules.Generation(now) - 1} {
-		if m := db.dedupEntries[dedupRow{generation, key}]; m.Until > now {
+		if m := tbl.dedupEntries[dedupRow{generation, key}]; m.Until > now {
 			return m
 		}
 	}
@@ -170,12 +170,12 @@ func (db *tables) dedupEntry(key rules.Key, now rules.Time) rules.DedupEntry {
 var errConflict = errors.New("the changes conflict with the tables")
 
 // apply writes changes. It rejects whatever one of the drivers would refuse.
-func (db *tables) apply(c *rules.Changes) error {
-	if *c.Before != db.state {
-		return fmt.Errorf("%w: they start from %+v, not %+v", errConflict, *c.Before, db.state)
+func (tbl *tables) apply(c *rules.Changes) error {
+	if *c.Before != tbl.state {
+		return fmt.Errorf("%w: they start from %+v, not %+v", errConflict, *c.Before, tbl.state)
 	}
 	for _, key := range c.Assumed {
-		if db.dedupEntry(key, c.Now).Value != nil {
+		if tbl.dedupEntry(key, c.Now).Value != nil {
 			return fmt.Errorf("%w: there is a deduplication entry", errConflict)
 		}
 	}
@@ -183,52 +183,52 @@ func (db *tables) apply(c *rules.Changes) error {
 	if c.After == nil {
 		return nil
 	}
-	if c.After.Version != db.state.Version+1 || c.After.Token == db.state.Token || c.After.Committed != c.Now {
-		return fmt.Errorf("the state %+v does not follow %+v", *c.After, db.state)
+	if c.After.Version != tbl.state.Version+1 || c.After.Token == tbl.state.Token || c.After.Committed != c.Now {
+		return fmt.Errorf("the state %+v does not follow %+v", *c.After, tbl.state)
 	}
 
-	if c.After.Epoch != db.state.Epoch {
-		db.messages = nil
-		clear(db.groups)
-		clear(db.dedupEntries)
+	if c.After.Epoch != tbl.state.Epoch {
+		tbl.messages = nil
+		clear(tbl.groups)
+		clear(tbl.dedupEntries)
 	}
 	state, err := rules.DecodeState(c.After.Encode())
-	db.state = state
+	tbl.state = state
 
 	for _, entry := range c.DedupEntries {
 		for generation := range entry.Generations {
-			db.dedupEntries[dedupRow{generation, entry.Key}] = entry
+			tbl.dedupEntries[dedupRow{generation, entry.Key}] = entry
 		}
 	}
 	for _, g := range c.Groups {
-		err = errors.Join(err, db.putGroup(g))
+		err = errors.Join(err, tbl.putGroup(g))
 	}
 	for _, m := range c.Messages {
-		err = errors.Join(err, db.putMessage(m))
+		err = errors.Join(err, tbl.putMessage(m))
 	}
 	return err
 }
 
-func (db *tables) putGroup(g rules.GroupChange) error {
-	old := db.groups[g.Key]
+func (tbl *tables) putGroup(g rules.GroupChange) error {
+	old := tbl.groups[g.Key]
 	if g.Version != old.Version || !g.Moved && g.Position != old.Position {
 		return fmt.Errorf("the group %+v does not follow %+v", g, old)
 	}
-	g.Version = db.state.Version
-	db.groups[g.Key] = g.Group
+	g.Version = tbl.state.Version
+	tbl.groups[g.Key] = g.Group
 	return nil
 }
 
-func (db *tables) putMessage(m *rules.Message) error {
+func (tbl *tables) putMessage(m *rules.Message) error {
 	message, delivery := m.RowChanges()
-	i, exists := db.index(m.ID)
+	i, exists := tbl.index(m.ID)
 	if message == rules.Insert && !exists {
 		row := rowOf(m, true)
 		row.Delivery = rules.Delivery{}
-		db.messages = slices.Insert(db.messages, i, row)
+		tbl.messages = slices.Insert(tbl.messages, i, row)
 	}
 
-	row := db.message(m.ID)
+	row := tbl.message(m.ID)
 	if row == nil && message == rules.Keep && delivery == rules.Keep {
 		return nil // it came and went in one transaction
 	}
@@ -246,7 +246,7 @@ func (db *tables) putMessage(m *rules.Message) error {
 
 	switch {
 	case message == rules.Delete:
-		db.messages = slices.Delete(db.messages, i, i+1)
+		tbl.messages = slices.Delete(tbl.messages, i, i+1)
 	case delivery == rules.Delete:
 		row.Delivery = rules.Delivery{}
 	case delivery != rules.Keep:
@@ -256,23 +256,23 @@ func (db *tables) putMessage(m *rules.Message) error {
 }
 
 // findings runs the store's consistency check.
-func (db *tables) findings(number rules.Number, settings *engine.Queue) error {
-	state := &db.state
+func (tbl *tables) findings(number rules.Number, settings *engine.Queue) error {
+	state := &tbl.state
 	c := check.New(rules.Never)
 	c.Queue(number, state.Revision, settings, nil)
 	c.State(check.StateRow{Queue: number, Epoch: state.Epoch, Committed: state.Committed, Bytes: state.Bytes, Data: state.Encode()})
 	c.Sweep(number, state.SweepAt)
 
 	members := make(map[rules.Key][]*rules.Message)
-	for _, m := range db.messages {
+	for _, m := range tbl.messages {
 		row := check.MessageRow{
 			Epoch:       state.Epoch,
 			Message:     *m,
 			HasDelivery: m.Place != rules.Fresh,
 			Aged:        m.IsAged(),
-			ListKey:     m.ListKey(db.kind),
+			ListKey:     m.ListKey(tbl.kind),
 		}
-		if db.kind == engine.FIFO {
+		if tbl.kind == engine.FIFO {
 			row.FIFOGroup = m.Group
 		} else {
 			row.FairGroup = m.Group
@@ -284,13 +284,13 @@ func (db *tables) findings(number rules.Number, settings *engine.Queue) error {
 		members[m.Group] = append(members[m.Group], m)
 	}
 
-	for _, key := range slices.SortedFunc(maps.Keys(db.groups), func(a, b rules.Key) int { return bytes.Compare(a[:], b[:]) }) {
+	for _, key := range slices.SortedFunc(maps.Keys(tbl.groups), func(a, b rules.Key) int { return bytes.Compare(a[:], b[:]) }) {
 		for _, m := range members[key] {
 			c.Member(state.Epoch, key, m.ID, m.StoredPlace())
 		}
-		c.Group(state.Epoch, db.groups[key])
+		c.Group(state.Epoch, tbl.groups[key])
 	}
-	for row, entry := range db.dedupEntries {
+	for row, entry := range tbl.dedupEntries {
 		c.DedupEntry(state.Epoch, row.generation, entry)
 	}
 

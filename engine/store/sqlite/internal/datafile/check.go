@@ -21,16 +21,16 @@ func Check(ctx context.Context, dir string, rules Rules) error {
 	return errors.Join(f.check(ctx), f.release())
 }
 
-func (f *Directory) check(ctx context.Context) error {
-	path := f.path()
-	if err := f.examine(); err != nil {
-		return f.openError(err)
+func (d *Directory) check(ctx context.Context) error {
+	path := d.path()
+	if err := d.examine(); err != nil {
+		return d.openError(err)
 	}
 	c, err := openReadOnly(path)
 	if err != nil {
-		return f.openError(err)
+		return d.openError(err)
 	}
-	return errors.Join(checkAll(ctx, c, f.options.Rules), c.Close())
+	return errors.Join(checkAll(ctx, c, d.options.Rules), c.Close())
 }
 
 // CheckFile is like [Check], but checks a single database file, such as a backup, without modifying it. No

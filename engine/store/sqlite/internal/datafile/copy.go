@@ -159,7 +159,7 @@ func rejectPartialBackup(path string) error {
 }
 
 // removeLeftovers deletes the temporary files of unfinished backups and restores from the data directory.
-func (f *Directory) removeLeftovers() error { return removeMatching(f.options.Dir, leftovers...) }
+func (d *Directory) removeLeftovers() error { return removeMatching(d.options.Dir, leftovers...) }
 
 func removeMatching(dir string, patterns ...string) error {
 	var errs []error

@@ -90,15 +90,15 @@ func warnIfShared(dir string, log *slog.Logger) {
 }
 
 // fault returns the error that a test injects at point, if any.
-func (f *Directory) fault(point string) error {
-	if f.options.Fault == nil {
+func (d *Directory) fault(point string) error {
+	if d.options.Fault == nil {
 		return nil
 	}
-	return f.options.Fault(point)
+	return d.options.Fault(point)
 }
 
 // path returns the path of the data file, with symbolic links resolved.
-func (f *Directory) path() string { return dataPath(f.options.Dir) }
+func (d *Directory) path() string { return dataPath(d.options.Dir) }
 
 // dataPath returns the path of a directory's data file. It resolves symbolic
 // links, because SQLite keeps its other files next to the target.
@@ -155,27 +155,27 @@ func sizeOf(path string) (int64, error) {
 
 // FreeReserve frees the reserve file after Open failed on a full disk. Even
 // reading needs a little free space.
-func (f *Directory) FreeReserve() {
-	if !f.reserveIsWAL() {
-		_ = os.Truncate(filepath.Join(f.options.Dir, reserveName), 0)
+func (d *Directory) FreeReserve() {
+	if !d.reserveIsWAL() {
+		_ = os.Truncate(filepath.Join(d.options.Dir, reserveName), 0)
 	}
 }
 
 // reserveIsWAL reports whether the reserve file is a hard link to the current WAL. That happens if a close
 // could not checkpoint after keepWAL. Writing to the reserve file would then corrupt the WAL.
-func (f *Directory) reserveIsWAL() bool {
-	reserve, reserveErr := os.Stat(filepath.Join(f.options.Dir, reserveName))
-	wal, walErr := os.Stat(f.path() + "-wal")
+func (d *Directory) reserveIsWAL() bool {
+	reserve, reserveErr := os.Stat(filepath.Join(d.options.Dir, reserveName))
+	wal, walErr := os.Stat(d.path() + "-wal")
 	return reserveErr == nil && walErr == nil && os.SameFile(reserve, wal)
 }
 
 // ReleaseAfterError unlocks the directory after opening its data failed with err. It returns err converted
 // to an [engine.Error].
-func (f *Directory) ReleaseAfterError(err error) error {
-	return errors.Join(f.openError(err), f.release())
+func (d *Directory) ReleaseAfterError(err error) error {
+	return errors.Join(d.openError(err), d.release())
 }
 
 // openError converts a failure to open the directory's data file to an [engine.Error] that says what to do.
-func (f *Directory) openError(err error) error {
-	return openError(filepath.Join(f.options.Dir, DataName), err)
+func (d *Directory) openError(err error) error {
+	return openError(filepath.Join(d.options.Dir, DataName), err)
 }

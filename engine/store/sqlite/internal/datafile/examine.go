@@ -19,8 +19,8 @@ const fullCheckLimit = 64 << 20
 
 // examine checks the directory before anything modifies it. It rejects a corrupt
 // store, because opening one would worsen or hide the corruption.
-func (f *Directory) examine() error {
-	path := f.path()
+func (d *Directory) examine() error {
+	path := d.path()
 	size, err := sizeOf(path)
 	if err != nil {
 		return err
@@ -31,20 +31,20 @@ func (f *Directory) examine() error {
 	}
 
 	if size <= 1 { // SQLite takes a file of one byte for an empty one
-		return f.examineEmpty(path, size, walSize)
+		return d.examineEmpty(path, size, walSize)
 	}
-	if f.unclean && walSize < 0 && !isCopy(path) {
-		return unusable("the last server on "+f.options.Dir+" was killed, and its WAL "+path+"-wal is missing. It holds the latest messages: put it back, or "+
-			adviceRestore+"; if another program such as sqlite3 has opened the data since, nothing is lost: remove "+filepath.Join(f.options.Dir, LockName), nil)
+	if d.unclean && walSize < 0 && !isCopy(path) {
+		return unusable("the last server on "+d.options.Dir+" was killed, and its WAL "+path+"-wal is missing. It holds the latest messages: put it back, or "+
+			adviceRestore+"; if another program such as sqlite3 has opened the data since, nothing is lost: remove "+filepath.Join(d.options.Dir, LockName), nil)
 	}
 
 	if journal, err := sizeOf(path + "-journal"); err != nil || journal > 0 {
 		// A rollback journal comes from another journal mode or from a renewal. SQLite
 		// must roll it back, which needs a writable connection.
-		return errors.Join(err, f.recoverJournal(path))
+		return errors.Join(err, d.recoverJournal(path))
 	}
-	if f.synced && walSize > 0 {
-		if err := f.checkWAL(); err != nil {
+	if d.synced && walSize > 0 {
+		if err := d.checkWAL(); err != nil {
 			return err
 		}
 	}
@@ -53,14 +53,14 @@ func (f *Directory) examine() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.examineData(c, path, size, walSize), c.Close())
+	return errors.Join(d.examineData(c, path, size, walSize), c.Close())
 }
 
 // examineEmpty rejects a data file that is empty or missing (size -1) in a
 // directory that had data.
-func (f *Directory) examineEmpty(path string, size, walSize int64) error {
-	kept, err := sizeOf(filepath.Join(f.options.Dir, reserveName))
-	hadData := walSize > 0 || kept > 0 || f.unclean
+func (d *Directory) examineEmpty(path string, size, walSize int64) error {
+	kept, err := sizeOf(filepath.Join(d.options.Dir, reserveName))
+	hadData := walSize > 0 || kept > 0 || d.unclean
 	if err != nil || !hadData {
 		return err
 	}
@@ -98,12 +98,12 @@ func openReadOnly(path string) (*sqlitedb.Conn, error) {
 
 // examineData runs the startup checks on the database's identity, WAL, length, pages and schema. It only
 // reads, because the file may belong to another program.
-func (f *Directory) examineData(c *sqlitedb.Conn, path string, size, walSize int64) error {
+func (d *Directory) examineData(c *sqlitedb.Conn, path string, size, walSize int64) error {
 	version, err := identify(c)
 	if err != nil {
 		return err
 	}
-	if version == 0 && f.unclean { // the previous owner had finished creating the store
+	if version == 0 && d.unclean { // the previous owner had finished creating the store
 		return unusable("the last server on "+path+" was killed, and now there is no data in the file or in its WAL "+path+
 			"-wal: put them back, or "+adviceRestore+"; "+adviceEmpty, nil)
 	}
@@ -124,7 +124,7 @@ func (f *Directory) examineData(c *sqlitedb.Conn, path string, size, walSize int
 	}
 
 	// At any size, check the rows that the store loads into memory.
-	err = errors.Join(checkSchema(c, version), checkMeta(c), checkCounters(c), f.options.Rules.AtStartup(context.Background(), c))
+	err = errors.Join(checkSchema(c, version), checkMeta(c), checkCounters(c), d.options.Rules.AtStartup(context.Background(), c))
 	if err != nil {
 		return Incomplete(path, err)
 	}
@@ -194,7 +194,7 @@ func checkPages(ctx context.Context, c *sqlitedb.Conn, checks ...string) error {
 }
 
 // recoverJournal lets SQLite roll back an interrupted transaction.
-func (f *Directory) recoverJournal(path string) error {
+func (d *Directory) recoverJournal(path string) error {
 	c, err := sqlitedb.Open(path)
 	if err != nil {
 		return err

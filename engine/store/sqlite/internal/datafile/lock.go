@@ -97,52 +97,52 @@ const maxLockText = 64
 // writeLockFile overwrites the lock file with the process ID and mark, which says whether the database is
 // open and synced. It truncates last, because on a full disk another program could take the freed block.
 // The process ID has a fixed width, so a crash in between leaves the old or the new mark.
-func (f *Directory) writeLockFile(mark string) error {
+func (d *Directory) writeLockFile(mark string) error {
 	text := fmt.Sprintf("%-10d\n%s", os.Getpid(), mark)
-	if _, err := f.lock.WriteAt([]byte(text), 0); err != nil {
+	if _, err := d.lock.WriteAt([]byte(text), 0); err != nil {
 		return err
 	}
-	return f.lock.Truncate(int64(len(text)))
+	return d.lock.Truncate(int64(len(text)))
 }
 
 // markOpen records in the lock file that the database is open. It first syncs the WAL's directory entry,
 // so a WAL that is missing at the next start must have been removed. synced means that every transaction,
 // past and future, is synced before the next.
-func (f *Directory) markOpen(synced bool) error {
-	if err := system.SyncDirectory(filepath.Dir(f.lock.Name())); err != nil {
+func (d *Directory) markOpen(synced bool) error {
+	if err := system.SyncDirectory(filepath.Dir(d.lock.Name())); err != nil {
 		return err
 	}
 	if synced {
-		return f.writeLockFile(syncedMark + openMark)
+		return d.writeLockFile(syncedMark + openMark)
 	}
-	return f.writeLockFile(openMark)
+	return d.writeLockFile(openMark)
 }
 
 // markUnsynced durably removes the lock file's marker that every commit is synced to disk, if the marker
 // is present. Call it before the first unsynced write.
-func (f *Directory) markUnsynced() error {
-	if !f.synced {
+func (d *Directory) markUnsynced() error {
+	if !d.synced {
 		return nil
 	}
-	f.synced = false
-	return errors.Join(f.writeLockFile(openMark), f.lock.Sync())
+	d.synced = false
+	return errors.Join(d.writeLockFile(openMark), d.lock.Sync())
 }
 
 // markClosed records a clean shutdown in the lock file. Call it before the WAL is removed.
-func (f *Directory) markClosed() error {
-	f.unclean = false
-	f.synced = false
-	return errors.Join(f.writeLockFile(""), f.lock.Sync())
+func (d *Directory) markClosed() error {
+	d.unclean = false
+	d.synced = false
+	return errors.Join(d.writeLockFile(""), d.lock.Sync())
 }
 
 // hasLock reports whether the locked file is still at its path. If not, another
 // process can lock a new file there.
-func (f *Directory) hasLock() bool {
-	own, err := f.lock.Stat()
+func (d *Directory) hasLock() bool {
+	own, err := d.lock.Stat()
 	if err != nil {
 		return false
 	}
-	named, err := os.Stat(f.lock.Name())
+	named, err := os.Stat(d.lock.Name())
 	return err == nil && os.SameFile(own, named)
 }
 
@@ -162,9 +162,9 @@ func lockOwner(file *os.File) string {
 
 // release unlocks the directory. The lock file stays: removing it would let two
 // processes lock two files of one name.
-func (f *Directory) release() error {
-	if f.lock == nil {
+func (d *Directory) release() error {
+	if d.lock == nil {
 		return nil
 	}
-	return errors.Join(system.Unlock(f.lock), f.lock.Close())
+	return errors.Join(system.Unlock(d.lock), d.lock.Close())
 }

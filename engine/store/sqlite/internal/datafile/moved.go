@@ -36,8 +36,8 @@ func MarkMoved(dir, to string) (undo func() error, err error) {
 }
 
 // checkNotMoved fails with DataUnusable for a directory that [MarkMoved] has marked.
-func (f *Directory) checkNotMoved() error {
-	path := filepath.Join(f.options.Dir, movedName)
+func (d *Directory) checkNotMoved() error {
+	path := filepath.Join(d.options.Dir, movedName)
 	to, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -45,7 +45,7 @@ func (f *Directory) checkNotMoved() error {
 	if err != nil {
 		return err
 	}
-	return unusable("the data in "+f.options.Dir+" was moved to "+strings.TrimSpace(string(to))+
+	return unusable("the data in "+d.options.Dir+" was moved to "+strings.TrimSpace(string(to))+
 		", and serving both would deliver its messages twice: start with --store; "+
 		"if the move did not finish, or that database will not be served, remove "+path, nil)
 }

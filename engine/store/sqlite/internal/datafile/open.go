@@ -48,16 +48,16 @@ type File struct {
 // The order of the steps keeps the data safe. Checks come first, so rejected
 // data stays unchanged. Work on the raw files follows, because SQLite trusts
 // the WAL that it finds. Only then does Open connect and migrate.
-func (f *Directory) Open() (*File, error) {
-	if err := f.fault("open"); err != nil {
+func (d *Directory) Open() (*File, error) {
+	if err := d.fault("open"); err != nil {
 		return nil, err
 	}
-	file := &File{dir: f, path: f.path(), synced: f.options.Synced}
+	file := &File{dir: d, path: d.path(), synced: d.options.Synced}
 	for _, step := range []func() error{
 		file.checkNotOpenElsewhere, // no other process may have the data open
-		f.checkNotMoved,            // the data must not have moved to another store
-		f.removeLeftovers,          // their space may be needed
-		f.examine,                  // the store is intact or empty
+		d.checkNotMoved,            // the data must not have moved to another store
+		d.removeLeftovers,          // their space may be needed
+		d.examine,                  // the store is intact or empty
 
 		file.clearSyncedMark, // before anything is written without a sync
 		file.rewriteWAL,      // before any append or checkpoint

@@ -87,8 +87,8 @@ func missingDirs(path string) (paths []string, err error) {
 
 // restore copies a backup to a temporary file in the directory, verifies it and renames it to the data
 // file.
-func (f *Directory) restore(ctx context.Context, from source) (err error) {
-	dir := f.options.Dir
+func (d *Directory) restore(ctx context.Context, from source) (err error) {
+	dir := d.options.Dir
 	path := filepath.Join(dir, DataName)
 	if existing := existingDataFiles(path); len(existing) > 0 {
 		return unusable("there is data in "+dir+" already, which is not overwritten: restore into an empty directory, or move "+
@@ -101,19 +101,19 @@ func (f *Directory) restore(ctx context.Context, from source) (err error) {
 	}
 	defer func() { _ = in.Close() }() // it was only read
 
-	if err := f.removeLeftovers(); err != nil {
+	if err := d.removeLeftovers(); err != nil {
 		return err
 	}
 	staged := filepath.Join(dir, restoreName)
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, f.removeLeftovers())
+			err = errors.Join(err, d.removeLeftovers())
 		}
 	}()
 
 	var content io.Reader = in
-	if f.options.RestoreProgress != nil {
-		content = io.TeeReader(in, f.options.RestoreProgress)
+	if d.options.RestoreProgress != nil {
+		content = io.TeeReader(in, d.options.RestoreProgress)
 	}
 	if err := writeFile(ctx, content, staged); err != nil {
 		if sqlitedb.IsDiskFull(err) {
@@ -122,7 +122,7 @@ func (f *Directory) restore(ctx context.Context, from source) (err error) {
 		return unusable(from.name+" cannot be copied into "+dir, err)
 	}
 
-	if err := f.prepareRestored(ctx, staged); err != nil {
+	if err := d.prepareRestored(ctx, staged); err != nil {
 		if errors.As(err, new(*engine.Error)) {
 			return err
 		}
@@ -147,7 +147,7 @@ func existingDataFiles(path string) (existing []string) {
 
 // prepareRestored prepares the temporary file of a restore for use. It verifies the file, migrates its
 // schema, runs OnRestore and marks the file as a backup.
-func (f *Directory) prepareRestored(ctx context.Context, path string) (err error) {
+func (d *Directory) prepareRestored(ctx context.Context, path string) (err error) {
 	size, err := sizeOf(path)
 	if err != nil || size == 0 {
 		return errors.Join(err, errors.New("it is empty"))
@@ -168,28 +168,28 @@ func (f *Directory) prepareRestored(ctx context.Context, path string) (err error
 	}
 
 	// Check first: a migration would build on any corruption.
-	if err := checkAll(ctx, c, f.options.Rules); err != nil {
+	if err := checkAll(ctx, c, d.options.Rules); err != nil {
 		return err
 	}
 
 	if err := c.Exec(unmarkCopySQL); err != nil {
 		return err
 	}
-	if err := f.migrateCopy(ctx, c); err != nil {
+	if err := d.migrateCopy(ctx, c); err != nil {
 		return err
 	}
-	if f.options.OnRestore != nil {
-		if err := f.options.OnRestore(ctx, c); err != nil {
+	if d.options.OnRestore != nil {
+		if err := d.options.OnRestore(ctx, c); err != nil {
 			return err
 		}
 	}
 
-	return markCopy(c, f.options.Now(), func(int64) error { return ctx.Err() })
+	return markCopy(c, d.options.Now(), func(int64) error { return ctx.Err() })
 }
 
 // migrateCopy upgrades the schema of a backup that is being restored, and then checks its consistency. It
 // does nothing if the schema is current.
-func (f *Directory) migrateCopy(ctx context.Context, c *sqlitedb.Conn) error {
+func (d *Directory) migrateCopy(ctx context.Context, c *sqlitedb.Conn) error {
 	version, err := identify(c)
 	if err != nil || version == int64(SchemaVersion()) {
 		return err
@@ -197,7 +197,7 @@ func (f *Directory) migrateCopy(ctx context.Context, c *sqlitedb.Conn) error {
 	if err := migrate(c); err != nil {
 		return err
 	}
-	return checkAll(ctx, c, f.options.Rules)
+	return checkAll(ctx, c, d.options.Rules)
 }
 
 // writeFile copies in to a new file and syncs it.

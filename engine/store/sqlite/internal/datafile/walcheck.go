@@ -66,12 +66,12 @@ func checkWAL(path string) (err error) {
 }
 
 // checkWAL rejects a directory whose WAL is corrupt.
-func (f *Directory) checkWAL() error {
-	path := f.path() + "-wal"
+func (d *Directory) checkWAL() error {
+	path := d.path() + "-wal"
 	err := checkWAL(path)
 	if errors.Is(err, errWALCorrupt) {
 		damage := corrupt("the WAL "+path+", with the latest messages, is corrupt", err)
-		damage.Advice += "; to keep the data before the corruption and lose all later writes, remove " + filepath.Join(f.options.Dir, LockName)
+		damage.Advice += "; to keep the data before the corruption and lose all later writes, remove " + filepath.Join(d.options.Dir, LockName)
 		return damage
 	}
 	return err
