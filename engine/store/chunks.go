@@ -1,7 +1,6 @@
 package store
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -33,8 +32,11 @@ func (t *Transaction) putChunk(entry *Entry, params *engine.PutChunkParams, size
 	if err != nil && !errors.Is(err, ErrQueueNotFound) && !errors.Is(err, errCorruptState) {
 		rules.Abort(err)
 	}
-	if err := cmp.Or(err, t.diskFullErr); err != nil {
+	if err != nil {
 		return err
+	}
+	if t.diskFullErr != nil {
+		return t.diskFullErr
 	}
 
 	query := &rules.Query{Kind: rules.OneUpload, Key: rules.Key(params.Body)}
@@ -90,8 +92,12 @@ func (s *Store) DropUpload(ctx context.Context, body engine.BodyID) error {
 // slow download holds no connection or snapshot.
 func (s *Store) Chunk(ctx context.Context, body engine.BodyID, index int) ([]byte, error) {
 	data, err := withReader(ctx, s, ForChunk, func(r Reader) ([]byte, error) { return r.Chunk(body, index) })
-	if err == nil && data == nil {
+	if err != nil {
+		return nil, err
+	}
+
+	if data == nil {
 		return nil, &engine.Error{Code: engine.BodyGone, Text: "this chunk of the message body does not exist; the message may have been deleted"}
 	}
-	return data, err
+	return data, nil
 }

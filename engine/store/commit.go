@@ -89,11 +89,13 @@ func (s *Store) tryUntilCommitted(ctx context.Context, group *callGroup) error {
 		err := s.driver.Update(ctx, options, func(tx Tx) error {
 			t := newTransaction(s, tx, numbers)
 			err := rules.Run(func() error { return group.run(t) })
-			numbers = t.numbers
-			if err == nil {
-				group.finish(t)
+			numbers = t.numbers // a retry also locks the queues that this attempt added
+			if err != nil {
+				return err
 			}
-			return err
+
+			group.finish(t)
+			return nil
 		})
 		if err == nil && group.worker.isShared() {
 			group.worker.noteCommit(start, group.calls)

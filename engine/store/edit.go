@@ -67,40 +67,49 @@ func (s *Store) editTargets(ctx context.Context, edits []engine.Edit) (numbers [
 		seen[edit.Target] = true
 
 		e, err := s.Entry(ctx, edit.Target)
-		switch {
-		case err == nil:
-			numbers = append(numbers, e.Number)
-		case engine.ErrorCode(err) != engine.QueueNotFound:
+		if engine.HasCode(err, engine.QueueNotFound) {
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
+
+		numbers = append(numbers, e.Number)
 	}
 
 	return numbers, nil
 }
 
-func (t *Transaction) edit(queue *rules.Queue, params *engine.EditParams, targets []rules.Number, size AccountSize) (result engine.EditResult, err error) {
+func (t *Transaction) edit(queue *rules.Queue, params *engine.EditParams, targets []rules.Number, size AccountSize) (engine.EditResult, error) {
 	// A task that removes messages frees space, so it may update its record even on a full disk.
 	addsData := slices.ContainsFunc(params.Edits, func(e engine.Edit) bool { return e.Op >= engine.EditMove })
 	addsRecord := params.Record != nil && params.Record.Version == 0
 	if t.diskFullErr != nil && (addsData || addsRecord) {
-		return result, t.diskFullErr
+		return engine.EditResult{}, t.diskFullErr
 	}
 
 	byID := make(map[engine.QueueID]*rules.Queue)
 	for _, number := range targets {
 		target, err := t.Queue(number)
-		switch {
-		case err == nil:
-			byID[target.ID] = target
-		case engine.ErrorCode(err) != engine.QueueNotFound:
-			return result, err
+		if engine.HasCode(err, engine.QueueNotFound) {
+			continue
 		}
+		if err != nil {
+			return engine.EditResult{}, err
+		}
+
+		byID[target.ID] = target
 	}
 
-	result.Edits, err = queue.Edit(params, t.otherBytes(size, queue.Name.Account, queue.Number), byID)
-	if err == nil && params.Record != nil {
+	edits, err := queue.Edit(params, t.otherBytes(size, queue.Name.Account, queue.Number), byID)
+	if err != nil {
+		return engine.EditResult{}, err
+	}
+
+	result := engine.EditResult{Edits: edits}
+	if params.Record != nil {
 		// A RecordChanged error must undo the edits, so it aborts the transaction.
 		result.Record = must(t.driver.PutRecord(params.RecordAfter(result.Edits)))
 	}
-	return result, err
+	return result, nil
 }

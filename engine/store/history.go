@@ -65,22 +65,22 @@ func (s *Store) readPoints(from Reader, e *Entry, p engine.PointsParams) (sum en
 
 // readPartitionPoints builds the time series of one partition from its history blocks, its per-minute rows
 // and the current minute.
-func (s *Store) readPartitionPoints(from Reader, stored QueueState, params engine.PointsParams) (none engine.PointsResult, _ error) {
+func (s *Store) readPartitionPoints(from Reader, stored QueueState, params engine.PointsParams) (engine.PointsResult, error) {
 	queue := stored.Number
 	state := stored.State
 	oldest := state.OldestQueries()
 	if err := from.Read(oldest); err != nil {
-		return none, err
+		return engine.PointsResult{}, err
 	}
 
 	first := params.Resolution.Start(params.From)
 	blocks, err := from.Blocks([]BlockRange{{Queue: queue, BlockKey: codec.BlockAt(params.Resolution, first)}})
 	if err != nil {
-		return none, err
+		return engine.PointsResult{}, err
 	}
 	rows, err := from.Minutes([]rules.Number{queue}, first.UnixMilli()/codec.MinuteMS)
 	if err != nil {
-		return none, err
+		return engine.PointsResult{}, err
 	}
 
 	moment := s.driver.Now()

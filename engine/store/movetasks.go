@@ -63,10 +63,14 @@ func (s *Store) ListMoves(ctx context.Context, p engine.ListMovesParams) ([]engi
 	return onQueue(ctx, s, p.Source, func(e *Entry, list *[]engine.MoveTask) error {
 		return s.driver.View(ctx, ForOther, func(r Reader) error {
 			tasks, err := r.MoveTasks(e.Number)
+			if err != nil {
+				return err
+			}
+
 			for _, task := range tasks[:min(len(tasks), max(1, p.Limit))] {
 				*list = append(*list, task.MoveTask)
 			}
-			return err
+			return nil
 		})
 	})
 }

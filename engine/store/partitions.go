@@ -151,15 +151,17 @@ func (r *Registry) readStates(from Reader, queues []rules.Number) (found []queue
 
 // readStatesOf returns the partition states of one queue. It fails if the queue does not exist or a state
 // is corrupt.
-func (r *Registry) readStatesOf(from Reader, e *Entry) (none queueStates, _ error) {
+func (r *Registry) readStatesOf(from Reader, e *Entry) (queueStates, error) {
 	found, err := r.readStates(from, []rules.Number{e.Number})
+	if err != nil {
+		return queueStates{}, err
+	}
+
 	switch {
-	case err != nil:
-		return none, err
 	case len(found) == 0 || found[0].ID != e.ID: // a database that was rolled back reuses numbers
-		return none, ErrQueueNotFound
+		return queueStates{}, ErrQueueNotFound
 	case found[0].corrupt():
-		return none, errCorruptState
+		return queueStates{}, errCorruptState
 	}
 	return found[0], nil
 }
@@ -210,12 +212,20 @@ func submitRefs[T any](ctx context.Context, s *Store, entry *Entry, name string,
 	outcomes := make([]error, len(items))
 	err := inParallel(numbers, name, func(number rules.Number) error {
 		part, err := submit(number, parts[number])
+		if err != nil {
+			return err
+		}
+
 		for i, outcome := range part {
 			outcomes[positions[number][i]] = outcome
 		}
-		return err
+		return nil
 	})
-	return outcomes, err
+	if err != nil {
+		return nil, err
+	}
+
+	return outcomes, nil
 }
 
 // inParallel runs part concurrently for each partition. If some parts fail while others may have

@@ -69,10 +69,12 @@ func (s *Store) chooseDestination(ctx context.Context, e *Entry, limits engine.B
 	}
 
 	snap, err := s.partitionSnapshot(ctx, e)
-	if err == nil {
-		to.bytesElsewhere = snap.sumExcept(to.number, bytesOf)
+	if err != nil {
+		return destination{}, err
 	}
-	return to, err
+
+	to.bytesElsewhere = snap.sumExcept(to.number, bytesOf)
+	return to, nil
 }
 
 // nextPartition returns the index of the partition for the next send. If the queue has fewer partitions
@@ -177,10 +179,14 @@ func (s *Store) raisePartitions(entry *Entry, queueTraffic *traffic, wanted int,
 	go func() {
 		unchanged := engine.UpdateQueueParams{Queue: entry.ID, Change: func(*engine.Queue) error { return nil }}
 		q, err := s.updateQueue(context.Background(), unchanged, wanted)
-		switch {
-		case err != nil && engine.ErrorCode(err) != engine.Closed:
-			s.options.Log.Warn("cannot add partitions to a queue", slog.String("queue", entry.Name.Name), slog.Any("error", err))
-		case err == nil && q.Partitions() > entry.Partitions():
+		if err != nil {
+			if engine.ErrorCode(err) != engine.Closed {
+				s.options.Log.Warn("cannot add partitions to a queue", slog.String("queue", entry.Name.Name), slog.Any("error", err))
+			}
+			return
+		}
+
+		if q.Partitions() > entry.Partitions() {
 			s.options.Log.Info("added partitions to a queue", slog.String("queue", entry.Name.Name), slog.Int("partitions", q.Partitions()))
 		}
 	}()

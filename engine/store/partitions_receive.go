@@ -100,13 +100,20 @@ type partitionedReceive struct {
 
 // receiveFromPartitions takes messages from one partition after another until it has enough. It tries only
 // partitions in which a snapshot shows messages, so an empty receive locks nothing.
-func (s *Store) receiveFromPartitions(ctx context.Context, entry *Entry, params *engine.ReceiveParams) (none engine.ReceiveResult, _ error) {
+func (s *Store) receiveFromPartitions(ctx context.Context, entry *Entry, params *engine.ReceiveParams) (engine.ReceiveResult, error) {
 	snap, err := s.partitionSnapshot(ctx, entry)
-	if err == nil && snap.mayOvercountInFlight(params) {
-		snap, err = s.settledSnapshot(ctx, entry)
+	if err != nil {
+		return engine.ReceiveResult{}, err
 	}
-	if err != nil || snap.Paused {
-		return none, err
+
+	if snap.mayOvercountInFlight(params) {
+		snap, err = s.settledSnapshot(ctx, entry)
+		if err != nil {
+			return engine.ReceiveResult{}, err
+		}
+	}
+	if snap.Paused {
+		return engine.ReceiveResult{}, nil
 	}
 
 	attempt := partitionedReceive{params: *params, shared: &s.registry.traffic(entry.Number).snapshots, snapshot: snap}
@@ -120,11 +127,11 @@ func (s *Store) receiveFromPartitions(ctx context.Context, entry *Entry, params 
 		attempt.leavePartition(index)
 		if err != nil {
 			s.reportReady(entry) // other receives may have skipped the messages that this receive intended to take
-		}
-		if err != nil && len(attempt.result.Messages) == 0 {
-			return none, err
-		}
-		if err != nil { // return the messages already claimed; a later receive reports the error
+			if len(attempt.result.Messages) == 0 {
+				return engine.ReceiveResult{}, err
+			}
+
+			// Return the messages already claimed. A later receive reports the error.
 			attempt.result.More = true
 			break
 		}

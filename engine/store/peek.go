@@ -40,10 +40,16 @@ func (s *Store) Peek(ctx context.Context, p engine.PeekParams) (engine.PeekResul
 		partitions = len(vs)
 		return vs.Peek(p), nil
 	})
-	if err == nil && p.Barrier && partitions > 1 {
-		err = s.alignPartitionIDs(ctx, p.Queue)
+	if err != nil {
+		return engine.PeekResult{}, err
 	}
-	return page, err
+
+	if p.Barrier && partitions > 1 {
+		if err := s.alignPartitionIDs(ctx, p.Queue); err != nil {
+			return engine.PeekResult{}, err
+		}
+	}
+	return page, nil
 }
 
 // DeliveryStatus reports what delays a message's next receive.

@@ -146,9 +146,11 @@ func (f *fanOut) expect(q *rules.Queue) {
 // an error leaves all queues unchanged.
 func (f *fanOut) run(t *Transaction) ([]engine.Published, error) {
 	topic, err := t.Queue(f.topic.Number)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+
+	switch {
 	case topic.Extra[engine.ExtraVersion] != f.Version:
 		return nil, engine.ErrTopicChanged
 	case t.diskFullErr != nil:

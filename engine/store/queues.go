@@ -106,14 +106,18 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 	})
 }
 
-func (c catalog) createQueue(params *engine.CreateQueueParams) (none engine.CreateQueueResult, err error) {
+func (c catalog) createQueue(params *engine.CreateQueueParams) (engine.CreateQueueResult, error) {
 	tx := c.t
 	if entry := cmp.Or(c.byName(params.Name), c.byName(params.ConflictingQueueName())); entry != nil {
 		tx.changes.Confirm = true
 		return engine.CreateQueueResult{Queue: entry.Queue}, nil
 	}
-	if err := cmp.Or(c.require(params.Requires), tx.diskFullErr); err != nil {
-		return none, err
+
+	if err := c.require(params.Requires); err != nil {
+		return engine.CreateQueueResult{}, err
+	}
+	if tx.diskFullErr != nil {
+		return engine.CreateQueueResult{}, tx.diskFullErr
 	}
 
 	deleted := c.deletedAt(params.Name)
@@ -121,14 +125,18 @@ func (c catalog) createQueue(params *engine.CreateQueueParams) (none engine.Crea
 	now := tx.rules.Now
 	if deleted != 0 && max(now, deleted) < deleted.Add(params.Cooldown) {
 		left := deleted.Add(params.Cooldown).Sub(now)
-		return none, &engine.Error{Code: engine.QueueDeletedRecently, Text: "a queue of that name was deleted a moment ago", RetryAfter: left}
+		return engine.CreateQueueResult{}, &engine.Error{
+			Code:       engine.QueueDeletedRecently,
+			Text:       "a queue of that name was deleted a moment ago",
+			RetryAfter: left,
+		}
 	}
 
 	if err := params.CheckQuotas(c.count(params.Name.Namespace)); err != nil {
-		return none, err
+		return engine.CreateQueueResult{}, err
 	}
 	if err := params.MaxMemory.Check(c.memory(), nil, &engine.Queue{Name: params.Name, Settings: params.Settings, Tags: params.Tags}); err != nil {
-		return none, err
+		return engine.CreateQueueResult{}, err
 	}
 
 	number := must(tx.driver.NextNumber())

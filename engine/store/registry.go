@@ -170,11 +170,14 @@ func (r *Registry) Refresh(from Reader) error {
 	if r.cluster == nil {
 		return nil
 	}
+
 	update, err := from.Catalog(r.Revision())
-	if err == nil {
-		r.Apply(update)
+	if err != nil {
+		return err
 	}
-	return err
+
+	r.Apply(update)
+	return nil
 }
 
 // current returns the registry entry of the queue whose state was read from the database. If the entry is
@@ -185,9 +188,14 @@ func (r *Registry) current(from Reader, stored QueueState) (*Entry, error) {
 	if e != nil && stored.State != nil && (stored.Corrupt || e.Revision == stored.State.Revision) {
 		return e, nil
 	}
-	if err := r.Refresh(from); err != nil || stored.State == nil {
+
+	if err := r.Refresh(from); err != nil {
 		return nil, err
 	}
+	if stored.State == nil {
+		return nil, nil
+	}
+
 	return r.ByNumber(stored.Number), nil
 }
 

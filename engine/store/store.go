@@ -87,9 +87,13 @@ func (s *Store) Enter(ctx context.Context) error {
 	if s.closing {
 		return errClosed()
 	}
-	if err := cmp.Or(s.driver.Failed(), ctx.Err()); err != nil {
+	if err := s.driver.Failed(); err != nil {
 		return err
 	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
 	s.calls.Add(1)
 	return nil
 }

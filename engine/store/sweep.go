@@ -52,13 +52,19 @@ func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
 // sweepDue sweeps up to [maxQueuesPerStep] queues that are due. A queue with remaining work stays due.
 func (s *Store) sweepDue(ctx context.Context) (engine.SweepResult, error) {
 	due, err := s.readDue(ctx, ForSweep, maxQueuesPerStep)
-	if err != nil || len(due.Queues) == 0 {
-		return engine.SweepResult{Next: due.Next.UTC()}, err
+	if err != nil {
+		return engine.SweepResult{}, err
+	}
+	if len(due.Queues) == 0 {
+		return engine.SweepResult{Next: due.Next.UTC()}, nil
 	}
 
 	err = s.submit(ctx, sweepCall(due.Queues))
-	result := engine.SweepResult{More: err == nil}
+	if err == nil {
+		return engine.SweepResult{More: true}, nil
+	}
 
+	var result engine.SweepResult
 	if len(due.Queues) > 1 && mayBeCorruption(ctx, err) {
 		// One corrupt queue must not stop the others.
 		for i := range due.Queues {

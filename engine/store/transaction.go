@@ -240,10 +240,12 @@ func (t *Transaction) runCall(c *call) {
 	c.err = nil
 	if c.queue != 0 {
 		q, c.err = t.partitionOrFirst(c.queue)
+		if c.err != nil {
+			return
+		}
 	}
-	if c.err == nil {
-		c.err = c.run(t, q)
-	}
+
+	c.err = c.run(t, q)
 }
 
 // otherBytes returns the size of an account excluding the given queue, including this transaction's

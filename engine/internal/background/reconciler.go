@@ -44,10 +44,11 @@ type ReconcilerOptions struct {
 // Records with other keys are skipped.
 func ByQueue(apply func(context.Context, engine.QueueID, engine.Record) error) func(context.Context, engine.Record) error {
 	return func(ctx context.Context, record engine.Record) error {
-		if id, err := uuid.Parse(record.Key); err == nil {
-			return apply(ctx, engine.QueueID(id), record)
+		id, err := uuid.Parse(record.Key)
+		if err != nil {
+			return nil //nolint:nilerr // the record belongs to no queue
 		}
-		return nil
+		return apply(ctx, engine.QueueID(id), record)
 	}
 }
 
@@ -108,18 +109,22 @@ func (r *Reconciler) apply(ctx context.Context, record engine.Record) error {
 // number of stored records, the time at which AfterPass asks to run again, and the first error.
 func (r *Reconciler) pass(ctx context.Context) (count int, due time.Time, err error) {
 	if err := r.lock.Acquire(ctx); err != nil {
-		return 0, due, err
+		return 0, time.Time{}, err
 	}
 	defer r.lock.Release()
 
 	stored, err := engine.AllRecords(ctx, r.engine, r.options.Kind)
-	if err == nil && len(stored) > 0 && r.options.BeforePass != nil {
-		err = r.options.BeforePass(ctx)
-	}
 	if err != nil {
-		return 0, due, err
+		return 0, time.Time{}, err
 	}
 
+	if len(stored) > 0 && r.options.BeforePass != nil {
+		if err := r.options.BeforePass(ctx); err != nil {
+			return 0, time.Time{}, err
+		}
+	}
+
+	// A record that fails must not hold up the other records or AfterPass.
 	for _, record := range slices.Concat(stored, r.removedRecords(stored)) {
 		applyErr := r.apply(ctx, record)
 		err = cmp.Or(err, applyErr)
@@ -151,7 +156,7 @@ func (r *Reconciler) run(ctx context.Context, passed func()) {
 		records := r.engine.Notified(engine.RecordsOf(r.options.Kind))
 		queues := r.engine.Notified(engine.QueueChanges)
 		count, due, err := r.pass(ctx)
-		passed()
+		passed() // a failed pass counts too
 		if ctx.Err() != nil {
 			return
 		}

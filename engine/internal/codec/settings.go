@@ -104,8 +104,13 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 	if err != nil {
 		return "", "", err
 	}
+
 	t, err := json.Marshal(q.Tags)
-	return string(s), string(t), err
+	if err != nil {
+		return "", "", err
+	}
+
+	return string(s), string(t), nil
 }
 
 // DecodeSettings decodes the output of [EncodeSettings] into q.

@@ -261,5 +261,9 @@ func (l *Lease) release() {
 // callStore requests the lease for a term. A zero term releases it.
 func (l *Lease) callStore(ctx context.Context, term time.Duration) (granted bool, err error) {
 	granted, err = l.engine.Lease(ctx, engine.LeaseParams{Name: l.options.Name, Holder: l.holder, For: term})
-	return granted && err == nil, err
+	if err != nil {
+		return false, err
+	}
+
+	return granted, nil
 }

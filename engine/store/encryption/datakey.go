@@ -94,12 +94,14 @@ func (w wrappedKey) unwrap(f *File) *dataKey {
 	}
 
 	k, err := f.find(w.Key)
-	var v Version
-	if err == nil {
-		v, err = k.version(w.Version)
-	}
-	d.err = err
 	if err != nil {
+		d.err = err
+		return d
+	}
+
+	v, err := k.version(w.Version)
+	if err != nil {
+		d.err = err
 		return d
 	}
 

@@ -55,10 +55,12 @@ func (s *Store) readDataKeys(ctx context.Context) ([]wrappedKey, error) {
 // loadDataKeys reads the data keys from the database and adds them to the in-memory key ring.
 func (s *Store) loadDataKeys(ctx context.Context) error {
 	stored, err := s.readDataKeys(ctx)
-	if err == nil {
-		s.updateRing(func(r *keyRing) *keyRing { return r.withStored(stored) })
+	if err != nil {
+		return err
 	}
-	return err
+
+	s.updateRing(func(r *keyRing) *keyRing { return r.withStored(stored) })
+	return nil
 }
 
 // putDataKey stores a data key and adds it to the key ring. If another node has written the record first, it
@@ -146,5 +148,9 @@ func (s *Store) ringFor(ctx context.Context, n int, message func(int) *engine.Me
 		}
 		return nil
 	})
-	return s.ring.Load(), err
+	if err != nil {
+		return nil, err
+	}
+
+	return s.ring.Load(), nil
 }

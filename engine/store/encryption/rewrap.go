@@ -26,7 +26,7 @@ type RewrappedKey struct {
 
 // Rewrap reads the key file again, and wraps every data key under the newest version of its
 // key. It touches no message. Each data key changes in a commit of its own, so it is safe to
-// interrupt and to repeat.
+// interrupt and to repeat. After an error, the result holds what was found so far, for the audit log.
 func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 	if s.options.Keys == nil {
 		return res, keyError(engine.KeyNotFound, "The server has no key file. Start it with --encryption-keys.")
@@ -40,6 +40,11 @@ func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 	res.Problems = []string{}
 	rewrapAll := func(ctx context.Context) error {
 		stored, err := s.readDataKeys(ctx)
+		if err != nil {
+			return err
+		}
+
+		// After a failed write, the loop only collects the remaining problems.
 		for _, w := range stored {
 			d := w.unwrap(file)
 			if d.err != nil {

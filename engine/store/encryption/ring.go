@@ -124,8 +124,11 @@ func (r *keyRing) keysOf(q *engine.Queue) (k *Key, sealer, hasher *dataKey, err 
 	}
 
 	k, err = r.file.keyOf(q)
-	if k == nil || err != nil {
-		return nil, nil, hasher, err
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	if k == nil {
+		return nil, nil, hasher, nil
 	}
 
 	// Messages encrypted with the wrong material would be lost once the right file is restored.

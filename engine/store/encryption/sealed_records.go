@@ -81,10 +81,13 @@ func (s *Store) PutRecord(ctx context.Context, r engine.Record) (engine.Record, 
 
 	plain := r.Value
 	r.Value = seal(plain)
-	if r, err = s.Store.PutRecord(ctx, r); err == nil {
-		r.Value = plain
+	stored, err := s.Store.PutRecord(ctx, r)
+	if err != nil {
+		return engine.Record{}, err
 	}
-	return r, err
+
+	stored.Value = plain
+	return stored, nil
 }
 
 func isStillSealed(r engine.Record) bool {
@@ -110,17 +113,25 @@ func (s *Store) sealRecord(ctx context.Context, p *engine.EditParams) error {
 // Record returns a record, with its secret fields decrypted if the key is available.
 func (s *Store) Record(ctx context.Context, kind, key string) (engine.Record, error) {
 	r, err := s.Store.Record(ctx, kind, key)
+	if err != nil {
+		return engine.Record{}, err
+	}
+
 	s.ring.Load().openRecord(&r)
-	return r, err
+	return r, nil
 }
 
 // Records returns one page of records, with their secret fields decrypted if the key is available.
 func (s *Store) Records(ctx context.Context, p engine.ListRecordsParams) ([]engine.Record, error) {
 	page, err := s.Store.Records(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+
 	for i := range page {
 		s.ring.Load().openRecord(&page[i])
 	}
-	return page, err
+	return page, nil
 }
 
 // openRecord decrypts a record's secret fields in place. If it cannot, it leaves the record unchanged.

@@ -11,7 +11,11 @@ import (
 // used.
 func (s *Store) Encrypts(q *engine.Queue) (bool, error) {
 	k, _, _, err := s.ring.Load().keysOf(q)
-	return k != nil && err == nil, err
+	if err != nil {
+		return false, err
+	}
+
+	return k != nil, nil
 }
 
 // keysFor returns the data keys for a queue's new messages, creating them if necessary. sealer encrypts
@@ -19,22 +23,30 @@ func (s *Store) Encrypts(q *engine.Queue) (bool, error) {
 // queue, and may be nil for an unencrypted queue.
 func (s *Store) keysFor(ctx context.Context, queue engine.QueueID) (sealer, hasher *dataKey, _ error) {
 	q, err := s.LookupQueue(ctx, engine.QueueKey{ID: queue})
-	// A second round follows the creation of a key. More are needed only if the key file is reloaded in
-	// between.
-	for round := 0; err == nil && round < 4; round++ {
-		var k *Key
-		k, sealer, hasher, err = s.ring.Load().keysOf(q)
-		complete := sealer != nil && (hasher != nil || q.Kind != engine.FIFO)
-		if k == nil || err != nil || complete {
-			return sealer, hasher, err
-		}
-		err = s.withKeyLock(ctx, s.loadDataKeys, s.ensureDataKeys, func(ctx context.Context) error { return s.ensureDataKeyFor(ctx, k) })
+	if err != nil {
+		return nil, nil, err
 	}
 
-	if err == nil {
-		err = &engine.Error{Code: engine.Unavailable, Text: "the encryption keys keep changing"}
+	// A second round follows the creation of a key. More are needed only if the key file is reloaded in
+	// between.
+	for range 4 {
+		k, sealer, hasher, err := s.ring.Load().keysOf(q)
+		if err != nil {
+			return nil, nil, err
+		}
+
+		complete := sealer != nil && (hasher != nil || q.Kind != engine.FIFO)
+		if k == nil || complete {
+			return sealer, hasher, nil
+		}
+
+		err = s.withKeyLock(ctx, s.loadDataKeys, s.ensureDataKeys, func(ctx context.Context) error { return s.ensureDataKeyFor(ctx, k) })
+		if err != nil {
+			return nil, nil, err
+		}
 	}
-	return nil, nil, err
+
+	return nil, nil, &engine.Error{Code: engine.Unavailable, Text: "the encryption keys keep changing"}
 }
 
 // Send encrypts the messages with their queue's key and stores them. It stores nothing if the key cannot
@@ -69,12 +81,13 @@ func (s *Store) Publish(ctx context.Context, p engine.PublishParams) ([]engine.P
 		m := &p.Messages[i]
 		if m.Dedup != "" {
 			common, err := s.commonKey(ctx)
-			if err == nil {
-				err = common.err
-			}
 			if err != nil {
 				return nil, err
 			}
+			if common.err != nil {
+				return nil, common.err
+			}
+
 			m.OtherDedup = m.Dedup
 			m.Dedup = common.hash(p.Topic, m.Dedup)
 		}
@@ -158,6 +171,10 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 	}
 
 	res, err := s.Store.Edit(ctx, p)
+	if err != nil {
+		return engine.EditResult{}, err
+	}
+
 	s.ring.Load().openRecord(&res.Record)
-	return res, err
+	return res, nil
 }

@@ -87,11 +87,16 @@ func (t *transaction) collectChunks(first, now rules.Time) (engine.SweepResult, 
 	if first > now {
 		return engine.SweepResult{Next: first.UTC()}, nil
 	}
+
 	var body [16]byte
 	found, err := t.row(lockEndedUploadSQL, []any{first, now}, &body)
-	if !found { // other nodes have locked all expired uploads
-		return engine.SweepResult{Next: (now + busyPause).UTC()}, err
+	if err != nil {
+		return engine.SweepResult{}, err
 	}
+	if !found { // other nodes have locked all expired uploads
+		return engine.SweepResult{Next: (now + busyPause).UTC()}, nil
+	}
+
 	t.write(collectChunksSQL, body, stepChunks, now)
-	return engine.SweepResult{More: true}, err
+	return engine.SweepResult{More: true}, nil
 }

@@ -199,8 +199,11 @@ func (t *clockTimer) Stop() { t.timer.Stop() }
 // clock may be wrong, so no message expires during ExpiryGrace.
 func (d *driver) startClock(ctx context.Context, c *conn) error {
 	var latest int64
-	if err := c.QueryRow(ctx, lastCommitSQL).Scan(&latest); err != nil || latest == 0 {
+	if err := c.QueryRow(ctx, lastCommitSQL).Scan(&latest); err != nil {
 		return err
+	}
+	if latest == 0 {
+		return nil
 	}
 
 	now := d.now()

@@ -83,21 +83,26 @@ func (d *dialer) connect(ctx context.Context) (*conn, error) {
 	// A pooler reports a fake process ID to its client.
 	var pid uint32
 	err = c.QueryRow(ctx, "select pg_backend_pid()", pgx.QueryExecModeExec).Scan(&pid)
-	c.pooler = pid != c.PgConn().PID()
-	fit := true
-	if err == nil && c.pooler && config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement {
-		fit, err = c.poolerPrepares(ctx)
+	if err != nil {
+		c.close()
+		return nil, err
 	}
 
-	if err == nil && fit {
+	c.pooler = pid != c.PgConn().PID()
+	if !c.pooler || config.DefaultQueryExecMode != pgx.QueryExecModeCacheStatement {
+		return c, nil
+	}
+
+	prepares, err := c.poolerPrepares(ctx)
+	if err != nil {
+		c.close()
+		return nil, err
+	}
+	if prepares {
 		return c, nil
 	}
 
 	c.close()
-	if err != nil {
-		return nil, err
-	}
-
 	d.unnamed.Store(true)
 	return d.connect(ctx)
 }

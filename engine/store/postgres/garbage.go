@@ -61,8 +61,12 @@ func (t *transaction) CollectGarbage(now rules.Time, _ bool) (engine.SweepResult
 	}
 
 	result, err := t.collectChunks(rules.Time(uploadEnds), now)
+	if err != nil {
+		return engine.SweepResult{}, err
+	}
+
 	result.More = result.More || garbage || old
-	return result, err
+	return result, nil
 }
 
 // collectGarbage deletes some rows of a purged or deleted queue, and reports whether there was such a
@@ -158,15 +162,16 @@ func (r *oldRows) collect(ctx context.Context, c *conn, now int64) (more bool, e
 		}
 
 		last, err := pgx.CollectOneRow(rows, pgx.CollectableRow.Values)
-		switch {
-		case err == nil:
-			r.from[i] = last
-			more = true
-		case errors.Is(err, pgx.ErrNoRows):
+		if errors.Is(err, pgx.ErrNoRows) {
 			r.from[i] = kind.kept
-		default:
+			continue
+		}
+		if err != nil {
 			return false, err
 		}
+
+		r.from[i] = last
+		more = true
 	}
 
 	if !more {

@@ -127,14 +127,17 @@ func (d *driver) Health(ctx context.Context) error {
 		forceReplicatedCommit(&b)
 		return c.commit(ctx, &b)
 	})
+	if err != nil {
+		return err
+	}
 
-	if err == nil && d.health.outage.Swap(nil) != nil {
+	if d.health.outage.Swap(nil) != nil {
 		d.log.Info("the database is available again")
 	}
-	if err == nil && d.diskFull(fullDiskMemory) {
+	if d.diskFull(fullDiskMemory) {
 		return engine.ErrDiskFull
 	}
-	return err
+	return nil
 }
 
 // recheckPermissions verifies the role's permissions if a statement was denied earlier, and returns an
@@ -144,13 +147,16 @@ func (d *driver) recheckPermissions(ctx context.Context, c *conn) error {
 	if !d.health.denied.Load() {
 		return nil
 	}
-	err := schema.CheckPermissions(ctx, c.Conn, d.options.Schema)
-	if err == nil {
-		d.health.denied.Store(false)
-	} else if engine.ErrorCode(err) == engine.DataUnusable {
-		return &engine.Error{Code: engine.Unavailable, Text: textMissingPermission, Err: err}
+
+	if err := schema.CheckPermissions(ctx, c.Conn, d.options.Schema); err != nil {
+		if engine.ErrorCode(err) == engine.DataUnusable {
+			return &engine.Error{Code: engine.Unavailable, Text: textMissingPermission, Err: err}
+		}
+		return err
 	}
-	return err
+
+	d.health.denied.Store(false)
+	return nil
 }
 
 func (d *driver) status() engine.StoreStatus {

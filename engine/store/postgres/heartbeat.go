@@ -205,8 +205,12 @@ func (h *heartbeat) catchUp(ctx context.Context) error {
 		h.caughtUp = h.snapshot
 	}
 
-	if err := d.changes.runIfWanted(ctx); err != nil || !elapsed(h.vacuumBlockers.checked, h.now, blockerCheckInterval) {
+	if err := d.changes.runIfWanted(ctx); err != nil {
 		return err
+	}
+
+	if !elapsed(h.vacuumBlockers.checked, h.now, blockerCheckInterval) {
+		return nil
 	}
 	return d.withConn(ctx, func(ctx context.Context, c *conn) error { return h.vacuumBlockers.check(ctx, c, h.now, d.log) })
 }
@@ -227,15 +231,16 @@ func (h *heartbeat) wakeWaiting(ctx context.Context) error {
 	tokens := map[rules.Number]int64{}
 	for _, id := range h.waiting() {
 		e, err := h.driver.store.Entry(ctx, id)
-		switch {
-		case err == nil:
-			for _, number := range e.Numbers() {
-				wake[number] = id
-			}
-		case engine.HasCode(err, engine.QueueNotFound):
+		if engine.HasCode(err, engine.QueueNotFound) {
 			reports = append(reports, engine.Report{Queue: id, Deleted: true, Remote: true})
-		default:
+			continue
+		}
+		if err != nil {
 			return err
+		}
+
+		for _, number := range e.Numbers() {
+			wake[number] = id
 		}
 	}
 

@@ -16,9 +16,13 @@ const (
 func (s *Store) Identity(ctx context.Context) (identity string, _ error) {
 	err := retrying(ctx, s.driver.withConn, func(ctx context.Context, c *conn) error {
 		var isAllowed bool
-		if err := c.QueryRow(ctx, mayIdentifySQL).Scan(&isAllowed); err != nil || !isAllowed {
+		if err := c.QueryRow(ctx, mayIdentifySQL).Scan(&isAllowed); err != nil {
 			return err
 		}
+		if !isAllowed {
+			return nil
+		}
+
 		return c.QueryRow(ctx, identitySQL, s.driver.options.Schema).Scan(&identity)
 	})
 	return identity, err

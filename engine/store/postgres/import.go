@@ -97,9 +97,11 @@ func (im *importer) exec(sql string) error {
 func (im *importer) checkTargetUnused() error {
 	var served, filled bool
 	err := im.conn.QueryRow(im.ctx, importTargetSQL).Scan(&served, &filled, &im.number)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+
+	switch {
 	case filled:
 		return &engine.Error{Code: engine.DataInUse, Text: "the schema already has queues or other data; name a new schema, or drop this one"}
 	case served:

@@ -89,8 +89,11 @@ func (im *importer) message(m transfer.Message) error {
 	fifoGroup, fairGroup := groupColumns(m.Message, m.Kind)
 	err := im.add(table{"messages", "epoch id arrived sent group_key origin meta body"}, size,
 		int64(m.Epoch), int64(m.ID), int64(m.Arrived), sent, nullIfZero([16]byte(fifoGroup)), m.Origin.Encode(), m.Meta, []byte(m.Body))
-	if err != nil || m.Place == rules.Fresh {
+	if err != nil {
 		return err
+	}
+	if m.Place == rules.Fresh {
+		return nil
 	}
 
 	return im.add(table{"deliveries", "epoch id due stamp first received previous receives place touched group_key list"}, 0,

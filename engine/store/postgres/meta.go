@@ -107,10 +107,10 @@ func (d *driver) verifyDatabase(ctx context.Context, c *conn) error {
 	renewed := d.timeline.renewed.Load()
 	transactions := d.timeline.transactions.Load()
 	m, err := d.readMeta(ctx, c)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case string(m.secret) != string(d.secret[:]):
+	}
+	if string(m.secret) != string(d.secret[:]) {
 		return d.fail(unusable("the schema was replaced by another store since this node started; restart the node", nil))
 	}
 	if err := schema.CheckVersion(m.version); err != nil {

@@ -27,10 +27,10 @@ const (
 func (r *reader) MoveTasks(source rules.Number) (rules.MoveTasks, error) {
 	var stored []byte
 	found, err := r.row(readTasksSQL, []any{source}, &stored)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
-	case !found:
+	}
+	if !found {
 		return nil, store.ErrQueueNotFound
 	}
 	return rules.DecodeMoveTasks(stored)
@@ -40,10 +40,12 @@ func (r *reader) MoveTasks(source rules.Number) (rules.MoveTasks, error) {
 // is sent with the next round trip.
 func (t *transaction) PutMoveTasks(source rules.Number, tasks rules.MoveTasks, now rules.Time) error {
 	args, err := putTasksArgs(source, tasks, now)
-	if err == nil {
-		t.write(putTasksSQL, args...)
+	if err != nil {
+		return err
 	}
-	return err
+
+	t.write(putTasksSQL, args...)
+	return nil
 }
 
 func putTasksArgs(source rules.Number, tasks rules.MoveTasks, now rules.Time) ([]any, error) {
@@ -54,8 +56,13 @@ func putTasksArgs(source rules.Number, tasks rules.MoveTasks, now rules.Time) ([
 	if task != nil && task.Pace.Due > int64(now) {
 		due = task.Pace.Due
 	}
+
 	stored, err := tasks.Encode()
-	return []any{source, now, due, stored, task != nil}, err
+	if err != nil {
+		return nil, err
+	}
+
+	return []any{source, now, due, stored, task != nil}, nil
 }
 
 // dueTasks returns up to limit source queues whose move tasks are due and that no other node is working

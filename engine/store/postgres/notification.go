@@ -104,10 +104,18 @@ func decodeNotification(secret [32]byte, payload string) (notification, bool) {
 
 	var head packedHead
 	size, err := binary.Decode(raw, binary.BigEndian, &head)
+	if err != nil {
+		return notification{}, false
+	}
+
 	b := notification{from: head.From, about: head.About}
-	for raw = raw[size:]; err == nil && len(raw) > 0; raw = raw[size:] {
+	for raw = raw[size:]; len(raw) > 0; raw = raw[size:] {
 		var r packedReport
 		size, err = binary.Decode(raw, binary.BigEndian, &r)
+		if err != nil {
+			return notification{}, false
+		}
+
 		b.reports = append(b.reports, engine.Report{
 			Queue:   r.Queue,
 			Ready:   int(r.Ready),
@@ -116,5 +124,5 @@ func decodeNotification(secret [32]byte, payload string) (notification, bool) {
 			Remote:  true,
 		})
 	}
-	return b, err == nil
+	return b, true
 }

@@ -1,7 +1,6 @@
 package postgres
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -98,8 +97,11 @@ func withStandaloneConn(ctx context.Context, o Options, dial func(*dialer, conte
 	}
 	defer c.close()
 
-	err = fn(d, c)
-	return openingError(cmp.Or(err, c.unconfirmed))
+	if err := fn(d, c); err != nil {
+		return openingError(err)
+	}
+
+	return openingError(c.unconfirmed)
 }
 
 // openingError converts a startup failure to an [engine.Error]: Unavailable if a retry may succeed, and

@@ -161,7 +161,10 @@ func (d *driver) followPromotion() {
 
 		hosts := hostsOf(config)
 		found, err := searchPrimary(ctx, hosts)
-		if err != nil || found.walTimeline <= known.walTimeline || !d.dialer.primary.CompareAndSwap(known, found) {
+		if err != nil {
+			return
+		}
+		if found.walTimeline <= known.walTimeline || !d.dialer.primary.CompareAndSwap(known, found) {
 			return
 		}
 

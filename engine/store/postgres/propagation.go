@@ -32,9 +32,13 @@ func (d *driver) awaitPropagation(ctx context.Context, revision int64) {
 		err := d.withConn(ctx, func(ctx context.Context, c *conn) error {
 			return c.QueryRow(ctx, nodeLagsSQL, d.node.id, revision).Scan(&lags)
 		})
-		if err != nil || !lags {
+		if err != nil {
 			return
 		}
+		if !lags {
+			return
+		}
+
 		sleep(ctx, pause)
 	}
 }

@@ -65,10 +65,10 @@ func (t *transaction) PutRecord(r engine.Record) (engine.Record, error) {
 	}
 
 	found, err := t.row(sql, args, &r.Version)
-	switch {
-	case err != nil:
+	if err != nil {
 		return r, err
-	case !found:
+	}
+	if !found {
 		return r, store.ErrRecordChanged(r)
 	}
 

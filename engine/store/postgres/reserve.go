@@ -150,14 +150,21 @@ func (d *driver) refillReserve(ctx context.Context, c *conn, wanted, held int64,
 		pause = drainingRefillPause
 	}
 	claim, err := c.Exec(ctx, claimRefillSQL, pause)
-	if err != nil || claim.RowsAffected() == 0 {
+	if err != nil {
 		return err
+	}
+	if claim.RowsAffected() == 0 {
+		return nil
 	}
 
 	done, err := d.resizeReserve(ctx, c, wanted, recoveredSQL)
-	switch {
-	case err != nil || done:
+	if err != nil {
 		return err
+	}
+
+	switch {
+	case done:
+		return nil
 	case draining:
 		return d.reuseTables(ctx, c, wanted)
 	}
@@ -173,8 +180,11 @@ func (d *driver) refillReserve(ctx context.Context, c *conn, wanted, held int64,
 func (d *driver) refillInPart(ctx context.Context, c *conn, wanted, held int64, onSuccess string) (done bool, err error) {
 	for bytes := wanted / 2; bytes > held && bytes >= minReserve; bytes /= 2 {
 		done, err := d.resizeReserve(ctx, c, bytes, onSuccess)
-		if err != nil || done {
-			return done, err
+		if err != nil {
+			return false, err
+		}
+		if done {
+			return true, nil
 		}
 	}
 	return false, nil
@@ -192,15 +202,21 @@ func (d *driver) reuseTables(ctx context.Context, c *conn, wanted int64) error {
 		return err
 	}
 	var vacuumed bool
-	if err := c.QueryRow(ctx, vacuumedSQL).Scan(&vacuumed); err != nil || !vacuumed {
+	if err := c.QueryRow(ctx, vacuumedSQL).Scan(&vacuumed); err != nil {
 		return err
+	}
+	if !vacuumed {
+		return nil
 	}
 
 	// Reserve the remaining space first. Otherwise sends would use it, and the next backlog could not be
 	// drained.
 	done, err := d.refillInPart(ctx, c, wanted, 0, endDrainingSQL)
-	if err != nil || done {
+	if err != nil {
 		return err
+	}
+	if done {
+		return nil
 	}
 
 	_, err = c.Exec(ctx, endDrainingSQL)
@@ -212,15 +228,23 @@ func (d *driver) reuseTables(ctx context.Context, c *conn, wanted int64) error {
 // false without an error.
 func (d *driver) resizeReserve(ctx context.Context, c *conn, bytes int64, onSuccess string) (done bool, err error) {
 	err = pgx.BeginFunc(ctx, c, func(tx pgx.Tx) error {
-		err := tx.QueryRow(ctx, resizeSQL, bytes).Scan(&done)
-		if err == nil && done && onSuccess != "" {
-			_, err = tx.Exec(ctx, onSuccess)
+		if err := tx.QueryRow(ctx, resizeSQL, bytes).Scan(&done); err != nil {
+			return err
 		}
+		if !done || onSuccess == "" {
+			return nil
+		}
+
+		_, err := tx.Exec(ctx, onSuccess)
 		return err
 	})
 	if state := sqlState(err); state == stateDiskFull || state == stateLockTimeout {
 		d.log.Debug("the disk reserve could not be resized", slog.Any("error", err))
 		return false, nil
 	}
-	return done && err == nil, err
+	if err != nil {
+		return false, err
+	}
+
+	return done, nil
 }

@@ -110,9 +110,10 @@ func (v *vacuumBlockers) find(ctx context.Context, c *conn, now int64) (found *e
 		}
 		return nil
 	})
-
-	if err == nil {
-		v.since = since
+	if err != nil {
+		return nil, err
 	}
-	return found, err
+
+	v.since = since
+	return found, nil
 }

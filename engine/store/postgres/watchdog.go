@@ -90,8 +90,12 @@ func (d *driver) evict(ctx context.Context, c *conn) error {
 	last := rules.Number(d.store.Registry().Revision()).Partition(engine.MaxPartitions - 1) // no queue has a higher number
 	rows, _ := c.Query(ctx, evictSQL, d.lockKey(0), d.lockKey(last))                        // the rows have the error too
 	ended, err := pgx.CollectRows(rows, pgx.RowTo[int])
+	if err != nil {
+		return err
+	}
+
 	for _, pid := range ended {
 		d.log.Warn("ended the database session of a node that has stalled while it held a lock", slog.Int("pid", pid))
 	}
-	return err
+	return nil
 }

@@ -131,7 +131,7 @@ func (s *Store) copyFile(ctx context.Context) (*os.File, error) {
 	s.backupHoldsWAL.Store(true)
 	defer s.backupHoldsWAL.Store(false)
 	file, err := s.file.Copy(s.options.cacheSize(2), func() error { return s.checkCanContinue(ctx, size) })
-	err = errors.Join(err, s.catchUpWAL(from), from.Close())
+	err = errors.Join(err, s.catchUpWAL(from), from.Close()) // the WAL has grown even if the copy failed
 	if err != nil && file != nil {
 		err = errors.Join(err, file.Close())
 	}

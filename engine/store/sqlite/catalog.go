@@ -35,6 +35,10 @@ func (r reader) Catalog(int64) (store.CatalogUpdate, error) {
 	var space engine.Namespace
 	err := r.query(readQueues, func(row sqlitedb.Row) error {
 		e, err := scanQueue(row)
+		if err != nil {
+			return err
+		}
+
 		// Consecutive queues usually have the same namespace. Sharing its strings saves memory.
 		if e.Name.Namespace != space {
 			space = e.Name.Namespace
@@ -42,9 +46,13 @@ func (r reader) Catalog(int64) (store.CatalogUpdate, error) {
 		e.Name.Namespace = space
 		all.Queues = append(all.Queues, e)
 		all.Revision = max(all.Revision, e.Revision)
-		return err
+		return nil
 	})
-	return all, err
+	if err != nil {
+		return store.CatalogUpdate{}, err
+	}
+
+	return all, nil
 }
 
 // scanQueue decodes a row of queueColumns. If the row is corrupt, it returns the partly decoded entry
@@ -89,7 +97,11 @@ func (w rowWriter) putDeletedName(name engine.QueueName, at rules.Time) error {
 // DeletedAt returns when a queue with this name was last deleted, or zero if no deletion is recorded.
 func (t *tx) DeletedAt(name engine.QueueName) (rules.Time, error) {
 	at, err := t.session.queryInt(readDeletedName, 0, name.Account, name.Region, name.Name)
-	return rules.Time(at), err
+	if err != nil {
+		return 0, err
+	}
+
+	return rules.Time(at), nil
 }
 
 func (t *tx) changeCatalog(c *store.CatalogChange) error {

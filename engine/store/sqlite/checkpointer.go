@@ -137,18 +137,24 @@ const (
 // true if a background checkpoint has just finished.
 func (w *writer) checkpointIfDue(ended bool) {
 	pages, copied, err := w.store.file.WALPages()
+	if err != nil {
+		w.checkpointFailed(err)
+		return
+	}
+
 	tooFarBehind := pages-copied >= walMaxPending || pages >= walLong
-	if err == nil && w.checkpointer.running && tooFarBehind {
+	if w.checkpointer.running && tooFarBehind {
 		w.awaitRound()
 		if w.fatal != nil || w.postponed() {
 			return
 		}
+
 		ended = true
 		pages, copied, err = w.store.file.WALPages()
-	}
-	if err != nil {
-		w.checkpointFailed(err)
-		return
+		if err != nil {
+			w.checkpointFailed(err)
+			return
+		}
 	}
 
 	if w.checkpointer.running {
@@ -185,11 +191,16 @@ func (w *writer) checkpointRest(before int64) error {
 	if _, err := w.checkpoint("PASSIVE"); err != nil {
 		return err
 	}
+
 	pages, copied, err := w.store.file.WALPages()
-	if err == nil && copied <= before && copied < pages {
+	if err != nil {
+		return err
+	}
+
+	if copied <= before && copied < pages {
 		w.postponeCheckpoint() // a reader is in the way
 	}
-	return err
+	return nil
 }
 
 // postponeCheckpoint postpones checkpoints for walCheckEvery transactions or walPages pages.
@@ -263,17 +274,20 @@ func (w *writer) setLockTimeout() error {
 // checkpoint copies the WAL into the data file, using a mode of SQLite's wal_checkpoint pragma. busy
 // reports that another connection blocked the checkpoint. A failed sync stops the store.
 func (w *writer) checkpoint(mode string) (busy bool, err error) {
-	err = w.fault("checkpoint")
-	if err == nil {
-		err = w.conn.Query("PRAGMA wal_checkpoint("+mode+")", func(r sqlitedb.Row) error {
-			busy = r.Int(0) != 0
-			return nil
-		})
+	defer func() {
+		if err != nil && sqlitedb.SeverityOf(err) == sqlitedb.Fatal {
+			w.fail(err)
+		}
+	}()
+
+	if err := w.fault("checkpoint"); err != nil {
+		return false, err
 	}
 
-	if err != nil && sqlitedb.SeverityOf(err) == sqlitedb.Fatal {
-		w.fail(err)
-	}
+	err = w.conn.Query("PRAGMA wal_checkpoint("+mode+")", func(r sqlitedb.Row) error {
+		busy = r.Int(0) != 0
+		return nil
+	})
 	return busy, err
 }
 

@@ -1,7 +1,6 @@
 package sqlite
 
 import (
-	"errors"
 	"log/slog"
 	"time"
 
@@ -40,9 +39,13 @@ func (w *writer) startClock() error {
 		return nil
 	}
 
-	doubted, doubtedErr := w.control.queryInt(readClockMark, 0, "grace")
-	ahead, aheadErr := w.control.queryInt(readClockMark, 0, "ahead")
-	if err := errors.Join(doubtedErr, aheadErr); err != nil {
+	doubted, err := w.control.queryInt(readClockMark, 0, "grace")
+	if err != nil {
+		return err
+	}
+
+	ahead, err := w.control.queryInt(readClockMark, 0, "ahead")
+	if err != nil {
 		return err
 	}
 	w.savedClock = clockMarks{doubted: rules.Time(doubted), ahead: ahead != 0}

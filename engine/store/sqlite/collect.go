@@ -89,7 +89,11 @@ func (t *tx) CollectGarbage(now rules.Time, idle bool) (engine.SweepResult, erro
 	}
 
 	next, err := t.shrink(now, idle)
-	return engine.SweepResult{More: next == now, Next: min(c.next, next).UTC()}, err
+	if err != nil {
+		return engine.SweepResult{}, err
+	}
+
+	return engine.SweepResult{More: next == now, Next: min(c.next, next).UTC()}, nil
 }
 
 // collectDeleted finishes the garbage collection of purged queues, deleted queues and the large bodies of
@@ -140,16 +144,20 @@ func (c *collector) deleteExpiredChunks() error {
 			body = row.Blob(1)
 			return nil
 		})
-		if err != nil || until > c.now {
-			c.next = min(c.next, until)
-			return err
-		}
-
-		removed, err := c.remove(deleteChunks, body, limit)
-		c.left -= removed * chunkRows
 		if err != nil {
 			return err
 		}
+		if until > c.now {
+			c.next = min(c.next, until)
+			return nil
+		}
+
+		removed, err := c.remove(deleteChunks, body, limit)
+		if err != nil {
+			return err
+		}
+
+		c.left -= removed * chunkRows
 		if removed == limit {
 			return c.exec(endUpload, body, int64(c.now)) // a partly deleted upload must not look complete
 		}
@@ -167,18 +175,28 @@ func (c *collector) deleteExpiredChunks() error {
 func (c *collector) deleteDiscardedEpochs() error {
 	for c.left > 0 {
 		epoch, err := c.queryInt(firstGarbage, 0)
-		if err != nil || epoch == 0 {
+		if err != nil {
 			return err
 		}
+		if epoch == 0 {
+			return nil
+		}
 
-		if err := c.deleteMessages(epoch); err != nil || c.left <= 0 {
+		if err := c.deleteMessages(epoch); err != nil {
 			return err
+		}
+		if c.left <= 0 {
+			return nil
 		}
 
 		removed, err := c.remove(deleteGarbageGroups, epoch, c.left)
-		c.left -= removed
-		if err != nil || c.left == 0 {
+		if err != nil {
 			return err
+		}
+
+		c.left -= removed
+		if c.left == 0 {
+			return nil
 		}
 
 		c.left--
@@ -228,8 +246,11 @@ func (c *collector) deleteMessages(epoch int64) error {
 // generation has expired.
 func (c *collector) deleteExpiredDedupEntries() error {
 	generation, err := c.queryInt(firstGeneration, -1)
-	if err != nil || generation < 0 {
+	if err != nil {
 		return err
+	}
+	if generation < 0 {
+		return nil
 	}
 
 	if end := rules.Time((generation + 2) * rules.GenerationSpan.Milliseconds()); end > c.now {
@@ -238,8 +259,12 @@ func (c *collector) deleteExpiredDedupEntries() error {
 	}
 
 	removed, err := c.remove(deleteDedupEntries, generation, c.left)
+	if err != nil {
+		return err
+	}
+
 	c.left -= removed
-	return err
+	return nil
 }
 
 // shrink returns some free pages to the file system when there are many. It returns the time for the next step,
@@ -269,6 +294,7 @@ func (t *tx) shrink(now rules.Time, idle bool) (rules.Time, error) {
 		return w.nextShrink, t.session.exec(vacuum)
 	}
 
+	// The pause also follows a vacuum that failed.
 	took, err := t.vacuumWhileIdle()
 	if isDiskShort {
 		return now, err
@@ -277,15 +303,19 @@ func (t *tx) shrink(now rules.Time, idle bool) (rules.Time, error) {
 	return w.nextShrink, err
 }
 
-// vacuumWhileIdle runs the vacuum statements of one idle step, and returns how long they took.
-func (t *tx) vacuumWhileIdle() (took time.Duration, err error) {
+// vacuumWhileIdle runs the vacuum statements of one idle step, and returns how long they took, even if one fails.
+func (t *tx) vacuumWhileIdle() (time.Duration, error) {
+	var took time.Duration
 	start := time.Now() //nolint:forbidigo // times the disk, not a message
 	for range idleVacuums {
-		err = t.session.exec(vacuum)
+		err := t.session.exec(vacuum)
 		took = time.Since(start) //nolint:forbidigo // as above
-		if err != nil || took > maxVacuumTime {
+		if err != nil {
+			return took, err
+		}
+		if took > maxVacuumTime {
 			break
 		}
 	}
-	return took, err
+	return took, nil
 }

@@ -1,7 +1,6 @@
 package sqlite
 
 import (
-	"cmp"
 	"context"
 
 	"queues/engine/internal/codec"
@@ -119,15 +118,22 @@ func (exp export) queue(r sqlitedb.Row) error {
 // message yields a message, followed by the chunks of its large body if it has one. It decompresses the
 // body, because only this driver stores compressed bodies.
 func (exp export) message(m transfer.Message) error {
+	if m.OriginErr != nil {
+		return m.OriginErr
+	}
+
 	body, err := codec.DecompressBody(m.Body, m.SavedBytes)
-	if err := cmp.Or(m.OriginErr, err); err != nil {
+	if err != nil {
 		return err
 	}
 
 	m.Body = body
 	m.SavedBytes = 0
-	if err := exp.yield(m); err != nil || m.Large == nil {
+	if err := exp.yield(m); err != nil {
 		return err
+	}
+	if m.Large == nil {
+		return nil
 	}
 
 	return exp.conn.Query(exportChunksSQL, func(r sqlitedb.Row) error {

@@ -34,22 +34,19 @@ func (w *writer) fail(err error) {
 // checkFiles returns an error if one of the store's files is missing or replaced. The
 // store rejects new data until the same file is back.
 func (s *Store) checkFiles() error {
-	err := s.file.CheckFilesExist()
-	if err == nil {
-		err = s.file.CheckLockFile()
-	}
-
-	if err == nil {
-		if s.lost.Swap(nil) != nil {
-			s.log.Info("the data files are back; accepting new data again", slog.String("dir", s.options.Dir))
+	for _, check := range [...]func() error{s.file.CheckFilesExist, s.file.CheckLockFile} {
+		if err := check(); err != nil {
+			if s.lost.Swap(new(err)) == nil {
+				s.log.Error("rejecting new data because a data file is missing", slog.String("dir", s.options.Dir), slog.Any("error", err))
+			}
+			return err
 		}
-		return nil
 	}
 
-	if s.lost.Swap(&err) == nil {
-		s.log.Error("rejecting new data because a data file is missing", slog.String("dir", s.options.Dir), slog.Any("error", err))
+	if s.lost.Swap(nil) != nil {
+		s.log.Info("the data files are back; accepting new data again", slog.String("dir", s.options.Dir))
 	}
-	return err
+	return nil
 }
 
 // markIfCorrupt marks the store unhealthy if err indicates corruption. It ignores other errors.

@@ -102,8 +102,12 @@ func (r reader) MoveTasks(source rules.Number) (tasks rules.MoveTasks, err error
 		}
 		return err
 	}, int64(source))
-	if err == nil && !exists {
+	if err != nil {
+		return nil, err
+	}
+
+	if !exists {
 		return nil, store.ErrQueueNotFound
 	}
-	return tasks, err
+	return tasks, nil
 }

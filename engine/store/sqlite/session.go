@@ -125,15 +125,16 @@ func (s *session) add(sql *statement, row ...any) {
 
 // flush writes the buffered rows, in the order in which their statements are declared. After
 // an error it discards the rest.
-func (s *session) flush() (err error) {
+func (s *session) flush() error {
+	defer s.discard()
+
 	slices.Sort(s.buffering)
 	for _, i := range s.buffering {
-		if err == nil {
-			err = s.inserts[i].Flush(func(stmt *sqlitedb.Stmt) error { return s.step(stmt, nil) })
+		if err := s.inserts[i].Flush(func(stmt *sqlitedb.Stmt) error { return s.step(stmt, nil) }); err != nil {
+			return err
 		}
 	}
-	s.discard()
-	return err
+	return nil
 }
 
 // discard drops the buffered rows.

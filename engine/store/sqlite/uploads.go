@@ -36,13 +36,20 @@ func (r reader) readUpload(q *rules.Query) error {
 		q.Upload = scanUpload(row)
 		return nil
 	}, q.Key[:])
-	if err != nil || found {
+	if err != nil {
 		return err
+	}
+	if found {
+		return nil
 	}
 
 	taken, err := r.queryInt(hasChunks, 0, q.Key[:])
+	if err != nil {
+		return err
+	}
+
 	q.Taken = taken != 0
-	return err
+	return nil
 }
 
 // scanUpload decodes the progress and expiry of a large body's upload from a result row of readUpload.
@@ -107,9 +114,13 @@ func (w rowWriter) changeOwner(body engine.BodyID, change rules.BodyChange, now 
 // endUploads expires the unfinished uploads of the previous process, because no client can resume them.
 func (w *writer) endUploads() error {
 	live, err := w.conn.Int(`SELECT count(*) FROM uploads WHERE queue <> 0`)
-	if err != nil || live == 0 {
+	if err != nil {
 		return err
 	}
+	if live == 0 {
+		return nil
+	}
+
 	if err := w.conn.Exec(`UPDATE uploads SET queue = 0, until = 1`); !sqlitedb.IsDiskFull(err) {
 		return err
 	}

@@ -83,8 +83,12 @@ func (w *writer) loadCounters() error {
 	}
 
 	committed, err := w.sizes.load(w.conn)
+	if err != nil {
+		return err
+	}
+
 	w.latest.Store(max(latest, committed))
-	return err
+	return nil
 }
 
 // fault returns the error that a test injects at point, if any.

@@ -102,11 +102,14 @@ func (r *fanOutRace) replacePassing() error {
 	if err := r.e.store.DeleteQueue(r.e.t.Context(), engine.DeleteQueueParams{Queue: r.passing.Load().ID}); err != nil {
 		return err
 	}
+
 	made, err := createWith(r.e, "passing", 0)
-	if err == nil {
-		r.passing.Store(made.Queue)
+	if err != nil {
+		return err
 	}
-	return err
+
+	r.passing.Store(made.Queue)
+	return nil
 }
 
 // publish publishes one message, mostly under the newest version. The body of its copies is
@@ -161,8 +164,11 @@ func (r *fanOutRace) consume(q *engine.Queue) error {
 	for {
 		done := r.publishers.Load() == 0
 		got, err := r.e.store.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 10})
-		if err != nil || done && len(got.Messages) == 0 {
+		if err != nil {
 			return err
+		}
+		if done && len(got.Messages) == 0 {
+			return nil
 		}
 
 		r.mu.Lock()

@@ -170,6 +170,10 @@ func testContextReceive(t testing.TB, e *env) {
 	raceWithCancel(e, n, func(ctx context.Context, _ int) error {
 		r, receiveErr := e.store.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 1})
 		f, err := outcomeOf(receiveErr)
+		if err != nil {
+			return err
+		}
+
 		mu.Lock()
 		defer mu.Unlock()
 		for _, d := range r.Messages {
@@ -181,7 +185,7 @@ func testContextReceive(t testing.TB, e *env) {
 		if f == unknown {
 			lost++
 		}
-		return err
+		return nil
 	})
 
 	if c := e.counts(q); int(c.InFlight) < len(held) || int(c.InFlight) > len(held)+lost {
@@ -235,7 +239,10 @@ func testContextFIFO(t testing.TB, e *env) {
 	held := make(map[string]bool)
 	raceWithCancel(e, n, func(ctx context.Context, _ int) error {
 		r, receiveErr := e.store.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 2})
-		_, err := outcomeOf(receiveErr)
+		if _, err := outcomeOf(receiveErr); err != nil {
+			return err
+		}
+
 		mu.Lock()
 		defer mu.Unlock()
 		for _, d := range r.Messages {
@@ -244,7 +251,7 @@ func testContextFIFO(t testing.TB, e *env) {
 			}
 			held[d.Body] = true
 		}
-		return err
+		return nil
 	})
 
 	e.clock.Advance(time.Minute)

@@ -256,8 +256,12 @@ func testConcurrentAttempt(t testing.TB, e *env) {
 		refs := make([]string, workers)
 		parallel(t, workers, func(w int) error {
 			r, err := e.store.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 10, AttemptID: id})
+			if err != nil {
+				return err
+			}
+
 			refs[w] = fmt.Sprint(refsOf(r.Messages))
-			return err
+			return nil
 		})
 
 		for w := range workers {
@@ -285,9 +289,13 @@ func testConcurrentRedrive(t testing.TB, e *env) {
 	parallel(t, workers, func(w int) error {
 		for range 20 * n {
 			r, err := e.store.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1 + w})
-			if err != nil || len(r.Messages) == 0 && !r.More {
+			if err != nil {
 				return err
 			}
+			if len(r.Messages) == 0 && !r.More {
+				return nil
+			}
+
 			mu.Lock()
 			for _, d := range r.Messages {
 				seen[d.Body]++
@@ -386,8 +394,11 @@ func testConcurrentMovers(t testing.TB, e *env) {
 	parallel(t, 4, func(int) error {
 		for range maxSweeps {
 			r, err := e.store.Move(t.Context())
-			if err != nil || !r.More {
+			if err != nil {
 				return err
+			}
+			if !r.More {
+				return nil
 			}
 		}
 		return fmt.Errorf("there is still more to do after %d steps", maxSweeps)

@@ -2,7 +2,6 @@ package storetest
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -199,20 +198,30 @@ func testStepsContentsBesidePurges(t testing.TB, e *env) {
 	receive := func() error {
 		m := message("")
 		m.Body = bodyOf(m.ID)
-		_, sent := e.store.Send(ctx, engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{m}})
+		if _, err := e.store.Send(ctx, engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{m}}); err != nil {
+			return err
+		}
+
 		r, err := e.store.Receive(ctx, engine.ReceiveParams{Queue: q.ID, Max: 10})
+		if err != nil {
+			return err
+		}
+
 		for _, d := range r.Messages {
 			if d.Body != bodyOf(d.ID) {
 				return fmt.Errorf("message %v has another body, of %d bytes", d.ID, len(d.Body))
 			}
 		}
-		return errors.Join(sent, err)
+		return nil
 	}
 
 	purge := func() error {
-		purged := e.store.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID})
+		if err := e.store.PurgeQueue(ctx, engine.PurgeQueueParams{Queue: q.ID}); err != nil {
+			return err
+		}
+
 		_, err := e.store.Sweep(ctx)
-		return errors.Join(purged, err)
+		return err
 	}
 
 	calls := []func() error{receive, receive, receive, purge}
@@ -255,7 +264,7 @@ func testStepsStats(t testing.TB, e *env) {
 	follow := func(want int64) (err error) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		for sum != want && err == nil {
+		for sum != want {
 			select {
 			case <-follower.Changed(r.Revision):
 			case <-ctx.Done():
@@ -263,6 +272,10 @@ func testStepsStats(t testing.TB, e *env) {
 			}
 
 			r, err = follower.Stats(ctx, engine.StatsParams{Since: r.Revision, Minutes: true})
+			if err != nil {
+				return err
+			}
+
 			for _, s := range r.Queues {
 				if s.Totals.Sent != s.Counts.Visible {
 					return fmt.Errorf("%+v and %+v are not from one commit", s.Totals, s.Counts)
@@ -274,19 +287,22 @@ func testStepsStats(t testing.TB, e *env) {
 				}
 			}
 		}
-		return err
+		return nil
 	}
 
 	for range minutes {
 		want := sum + queues*sends
-		parallel(t, queues+1, func(worker int) (err error) {
+		parallel(t, queues+1, func(worker int) error {
 			if worker == queues {
 				return follow(want)
 			}
-			for i := 0; i < sends && err == nil; i++ {
-				_, err = e.store.Send(t.Context(), engine.SendParams{Queue: all[worker].ID, Messages: []engine.NewMessage{message("m")}})
+			for range sends {
+				_, err := e.store.Send(t.Context(), engine.SendParams{Queue: all[worker].ID, Messages: []engine.NewMessage{message("m")}})
+				if err != nil {
+					return err
+				}
 			}
-			return err
+			return nil
 		})
 		e.clock.Advance(time.Minute)
 	}

@@ -94,12 +94,14 @@ func (d *modelData) checkUploads(q *modelQueue, messages []engine.NewMessage, no
 func (m *Model) DropUpload(ctx context.Context, body engine.BodyID) error {
 	m.data.mu.Lock()
 	defer m.data.mu.Unlock()
-	_, err := m.begin(ctx)
-	b := m.data.bodies[body]
-	if err == nil && b != nil && !b.taken {
+	if _, err := m.begin(ctx); err != nil {
+		return err
+	}
+
+	if b := m.data.bodies[body]; b != nil && !b.taken {
 		b.end(false)
 	}
-	return err
+	return nil
 }
 
 // Chunk returns one chunk of a message's body.

@@ -52,10 +52,10 @@ func (m *Model) Edit(ctx context.Context, p engine.EditParams) (res engine.EditR
 	return res, nil
 }
 
-func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time) (none engine.Sent, err error) {
+func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time) (engine.Sent, error) {
 	i := q.indexOf(e.Sequence)
 	if i < 0 {
-		return none, fail(engine.MessageGone, "the message is gone")
+		return engine.Sent{}, fail(engine.MessageGone, "the message is gone")
 	}
 
 	msg := q.messages[i]
@@ -63,28 +63,28 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 	switch {
 	case e.Op == engine.EditSetError:
 		msg.lastError = cmp.Or(e.LastError, msg.lastError)
-		return none, nil
+		return engine.Sent{}, nil
 	case e.Op == engine.EditRelease && msg.place != inFlight:
-		return none, fail(engine.MessageNotInFlight, "the message is not in flight")
+		return engine.Sent{}, fail(engine.MessageNotInFlight, "the message is not in flight")
 	case e.Op == engine.EditRelease:
 		msg.hide(now, 0)
 		msg.touched = true
 		q.countReturn(msg)
-		return none, nil
+		return engine.Sent{}, nil
 	case msg.place == inFlight && !evenHeld:
-		return none, fail(engine.MessageInFlight, "the message is in flight")
+		return engine.Sent{}, fail(engine.MessageInFlight, "the message is in flight")
 	case e.Op == engine.EditRemove:
 		q.remove(msg)
 		q.uncommittedLifetime.Removed++
-		return none, nil
+		return engine.Sent{}, nil
 	case q.Kind == engine.FIFO && !evenHeld && q.groups[msg.Group].head.place == inFlight:
-		return none, fail(engine.MessageInFlight, "the first message of its group is in flight")
+		return engine.Sent{}, fail(engine.MessageInFlight, "the first message of its group is in flight")
 	case target == nil || target == q && e.Op == engine.EditDeadLetter:
-		return none, fail(engine.NoTarget, "the target queue does not exist or is the source queue")
+		return engine.Sent{}, fail(engine.NoTarget, "the target queue does not exist or is the source queue")
 	case target.Kind != q.Kind && e.Content == nil:
-		return none, fail(engine.TargetKindMismatch, "the source and the target must both be standard queues or both be FIFO queues")
+		return engine.Sent{}, fail(engine.TargetKindMismatch, "the source and the target must both be standard queues or both be FIFO queues")
 	case e.Content != nil && e.Content.Large != nil && (msg.Large == nil || msg.Large.ID != e.Content.Large.ID):
-		return none, fail(engine.BodyGone, "the content has the body of no message, or of another")
+		return engine.Sent{}, fail(engine.BodyGone, "the content has the body of no message, or of another")
 	case e.Op == engine.EditDeadLetter:
 		m.data.commit(m.deadLetter(q, target, []*modelMessage{msg}, now))
 	case e.Content == nil:

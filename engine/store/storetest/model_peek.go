@@ -118,9 +118,13 @@ func (m *Model) BlockedGroups(ctx context.Context, queue engine.QueueID, limit i
 	m.data.mu.Lock()
 	defer m.data.mu.Unlock()
 	q, now, err := m.queue(ctx, queue)
-	if err != nil || q.Kind != engine.FIFO {
+	if err != nil {
 		return nil, err
 	}
+	if q.Kind != engine.FIFO {
+		return nil, nil
+	}
+
 	m.data.commit(m.settleAndReport(q, now))
 	for _, run := range q.messagesByGroup(now) {
 		if head := run[0]; head.receivesHere >= 2 && len(run) > 1 && len(blocked) < limit {

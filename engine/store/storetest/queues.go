@@ -356,7 +356,11 @@ func testQueueMemoryLimit(t testing.TB, e *env) {
 	tags := func(bytes int) map[string]string { return map[string]string{"k": strings.Repeat("v", bytes)} }
 	create := func(name string, bytes int) (*engine.Queue, error) {
 		r, err := e.store.CreateQueue(t.Context(), engine.CreateQueueParams{Name: named(name), Settings: defaults(), Tags: tags(bytes), MaxMemory: limit})
-		return r.Queue, err
+		if err != nil {
+			return nil, err
+		}
+
+		return r.Queue, nil
 	}
 	setPolicy := func(q *engine.Queue, bytes int, limit engine.QueueMemoryLimit) error {
 		_, err := e.store.UpdateQueue(t.Context(), engine.UpdateQueueParams{

@@ -281,10 +281,14 @@ func testLeaseRace(t testing.TB, e *env) {
 	var holders atomic.Int64
 	parallel(t, 8, func(w int) error {
 		got, err := e.store.Lease(t.Context(), engine.LeaseParams{Name: "n", Holder: fmt.Sprint(w), For: time.Minute})
+		if err != nil {
+			return err
+		}
+
 		if got {
 			holders.Add(1)
 		}
-		return err
+		return nil
 	})
 	if n := holders.Load(); n != 1 {
 		t.Errorf("%d holders got one lease, want 1", n)

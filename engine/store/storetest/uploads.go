@@ -215,11 +215,14 @@ func testUploadRace(t testing.TB, e *env) {
 			}
 
 			_, err := e.store.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: []engine.NewMessage{withBody(message("a"), body)}})
-			if err == nil {
-				sends.Add(1)
-			} else if engine.ErrorCode(err) != engine.BodyGone {
+			if engine.HasCode(err, engine.BodyGone) {
+				return nil
+			}
+			if err != nil {
 				return err
 			}
+
+			sends.Add(1)
 			return nil
 		})
 

@@ -94,45 +94,45 @@ func (m *Message) keepsBody(content *engine.NewMessage) bool {
 
 // apply performs one edit. to is the target of a move, or nil. The result is set only if the message
 // moves.
-func (ed editor) apply(e engine.Edit, to *Queue) (none engine.Sent, err error) {
+func (ed editor) apply(e engine.Edit, to *Queue) (engine.Sent, error) {
 	q := ed.q
 	m := q.find(ID(e.Sequence))
 	switch {
 	case m == nil:
-		return none, reject(engine.MessageGone, "the message is gone")
+		return engine.Sent{}, reject(engine.MessageGone, "the message is gone")
 	case e.Op == engine.EditSetError:
 		q.rows.setLastError(m, e.LastError)
-		return none, nil
+		return engine.Sent{}, nil
 	case e.Op == engine.EditRelease && !q.inFlight(m):
-		return none, reject(engine.MessageNotInFlight, "the message is not in flight")
+		return engine.Sent{}, reject(engine.MessageNotInFlight, "the message is not in flight")
 	case e.Op == engine.EditRelease:
 		m.Touched = true
 		q.endHiding(m)
-		return none, nil
+		return engine.Sent{}, nil
 	case !ed.evenInFlight && q.inFlight(m):
-		return none, reject(engine.MessageInFlight, "the message is in flight")
+		return engine.Sent{}, reject(engine.MessageInFlight, "the message is in flight")
 	case e.Op == engine.EditRemove:
 		q.remove(m)
 		q.State.Lifetime.Removed++
-		return none, nil
+		return engine.Sent{}, nil
 	case !ed.evenInFlight && q.fifo() && q.inFlight(q.retention().liveHead(m)):
-		return none, reject(engine.MessageInFlight, "the first message of its group is in flight")
+		return engine.Sent{}, reject(engine.MessageInFlight, "the first message of its group is in flight")
 	}
 	return ed.move(e, m, to)
 }
 
-func (ed editor) move(e engine.Edit, m *Message, to *Queue) (none engine.Sent, err error) {
+func (ed editor) move(e engine.Edit, m *Message, to *Queue) (engine.Sent, error) {
 	q := ed.q
 	deadLettersToItself := to != nil && to.ID == q.ID && e.Op == engine.EditDeadLetter
 	switch {
 	case to == nil || deadLettersToItself:
-		return none, reject(engine.NoTarget, "the target queue does not exist or is the source queue")
+		return engine.Sent{}, reject(engine.NoTarget, "the target queue does not exist or is the source queue")
 	case e.Content != nil && !m.keepsBody(e.Content):
-		return none, reject(engine.BodyGone, "the large body belongs to a different message")
+		return engine.Sent{}, reject(engine.BodyGone, "the large body belongs to a different message")
 	case e.Content != nil:
 		return sender{q}.moveWithContent(m, to, *e.Content, ""), nil
 	case to.Kind != q.Kind:
-		return none, reject(engine.TargetKindMismatch, "the source and the target must both be standard queues or both be FIFO queues")
+		return engine.Sent{}, reject(engine.TargetKindMismatch, "the source and the target must both be standard queues or both be FIFO queues")
 	case e.Op == engine.EditMove:
 		sent := sender{q}.moveUnchanged(m, to)
 		to.rows.setLastError(to.rows.message(ID(sent.Sequence)), e.LastError)

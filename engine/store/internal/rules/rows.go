@@ -188,6 +188,7 @@ func (m *Message) content(kind engine.Kind) content {
 	}
 }
 
+// decode returns the message. After an error it also returns the parts that could be read, which a peek shows.
 func (c content) decode() (engine.Message, error) {
 	m, err := codec.DecodeMessage(c.meta)
 	body, bodyErr := codec.DecompressBody(c.body, c.saved)

@@ -44,13 +44,16 @@ func newHome(parent string) (h *home, err error) {
 	janitor := exec.CommandContext(context.Background(), "sh", "-c", `read -r _; rm -rf "$0" || { sleep 2; rm -rf "$0"; }`, h.path)
 	janitor.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	input, err := janitor.StdinPipe()
-	if err == nil && h.user != nil {
-		err = os.Chown(h.path, int(h.user.Uid), int(h.user.Gid))
-	}
-	if err == nil {
-		err = janitor.Start()
-	}
 	if err != nil {
+		return nil, errors.Join(err, os.Remove(h.path))
+	}
+
+	if h.user != nil {
+		if err := os.Chown(h.path, int(h.user.Uid), int(h.user.Gid)); err != nil {
+			return nil, errors.Join(err, os.Remove(h.path))
+		}
+	}
+	if err := janitor.Start(); err != nil {
 		return nil, errors.Join(err, os.Remove(h.path))
 	}
 
@@ -70,7 +73,11 @@ func unprivileged() (*syscall.Credential, error) {
 	}
 	var c syscall.Credential
 	_, err = fmt.Sscan(nobody.Uid+" "+nobody.Gid, &c.Uid, &c.Gid)
-	return &c, err
+	if err != nil {
+		return nil, err
+	}
+
+	return &c, nil
 }
 
 func (h *home) command(ctx context.Context, program string, args ...string) *exec.Cmd {

@@ -171,7 +171,7 @@ func (p *Proxy) forward(ctx context.Context, d direction, from, to net.Conn, ask
 		buffer := make([]byte, 64<<10)
 		for last := false; !last; {
 			n, err := from.Read(buffer)
-			last = err != nil
+			last = err != nil // a failed read may still return data
 			select {
 			case packets <- packet{data: bytes.Clone(buffer[:n]), sent: time.Now()}:
 			case <-ctx.Done():

@@ -88,8 +88,11 @@ func makeServer(ctx context.Context, o ServerOptions, settings []string, program
 		return nil, err
 	}
 	_, err = fmt.Fprintf(conf, "port = %d\n%s\n", s.port, strings.Join(settings, "\n"))
+	if err := errors.Join(err, conf.Close()); err != nil {
+		return nil, err
+	}
 
-	if err := errors.Join(err, conf.Close(), s.Start(ctx)); err != nil {
+	if err := s.Start(ctx); err != nil {
 		return nil, err
 	}
 	return s, nil

@@ -32,12 +32,14 @@ func (s *Server) NewStandby(ctx context.Context, o StandbyOptions) (*Server, err
 		return nil, err
 	}
 
-	err = s.Await(ctx, "select true from pg_stat_replication where state = 'streaming'")
-	if err == nil && !o.Async {
-		err = s.synchronize(ctx)
-	}
-	if err != nil {
+	if err := s.Await(ctx, "select true from pg_stat_replication where state = 'streaming'"); err != nil {
 		return nil, errors.Join(err, standby.Close())
+	}
+
+	if !o.Async {
+		if err := s.synchronize(ctx); err != nil {
+			return nil, errors.Join(err, standby.Close())
+		}
 	}
 	return standby, nil
 }

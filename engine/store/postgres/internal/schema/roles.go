@@ -31,9 +31,13 @@ const (
 // schema with the given name.
 func CheckPermissions(ctx context.Context, c *pgx.Conn, name string) error {
 	var missing string
-	if err := c.QueryRow(ctx, missingSQL, name).Scan(&missing); err != nil || missing == "" {
+	if err := c.QueryRow(ctx, missingSQL, name).Scan(&missing); err != nil {
 		return err
 	}
+	if missing == "" {
+		return nil
+	}
+
 	return errMissingPermissions(c, name, fmt.Errorf("it needs %s", missing))
 }
 

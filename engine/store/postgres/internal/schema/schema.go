@@ -49,8 +49,11 @@ func readMigrations(from fs.FS) ([]migration, error) {
 	var all []migration
 	for number := 1; ; number++ {
 		names, err := fs.Glob(from, fmt.Sprintf("migrations/%04d_*.sql", number))
-		if err != nil || len(names) == 0 {
-			return all, err
+		if err != nil {
+			return nil, err
+		}
+		if len(names) == 0 {
+			return all, nil
 		}
 
 		m := migration{number: number}
@@ -133,30 +136,38 @@ type status struct {
 
 // inspect returns the status of a schema. It rejects a schema that holds something other than a store,
 // because our grants would apply to those objects too.
-func inspect(ctx context.Context, c *pgx.Conn, name string) (s status, err error) {
+func inspect(ctx context.Context, c *pgx.Conn, name string) (status, error) {
+	var s status
 	var ours, used bool
-	err = c.QueryRow(ctx, findSQL, name).Scan(&s.exists, &ours, &used, &s.mayCreate)
+	if err := c.QueryRow(ctx, findSQL, name).Scan(&s.exists, &ours, &used, &s.mayCreate); err != nil {
+		return status{}, err
+	}
+
 	switch {
-	case err != nil:
-		return s, err
 	case ours:
-		err = c.QueryRow(ctx, "select max(number) from "+quote(name)+".migrations").Scan(&s.version)
+		if err := c.QueryRow(ctx, "select max(number) from "+quote(name)+".migrations").Scan(&s.version); err != nil {
+			return status{}, err
+		}
 	case used:
-		err = &engine.Error{
+		return status{}, &engine.Error{
 			Code: engine.DataForeign,
 			Text: "the schema " + name + " was written by another program or an incompatible pre-release version of Queues, and was not changed: " +
 				"open it with the program that wrote it, or choose another schema with --store-schema",
 		}
 	}
-	return s, err
+	return s, nil
 }
 
 // plan returns the migrations that the schema lacks, or an error if they cannot be applied now.
 func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migration, error) {
 	s, err := inspect(ctx, tx.Conn(), name)
-	switch {
-	case err != nil || s.version == len(all):
+	if err != nil {
 		return nil, err
+	}
+
+	switch {
+	case s.version == len(all):
+		return nil, nil
 	case s.version > len(all):
 		return nil, errNewer
 	case !s.mayCreate:
@@ -165,9 +176,11 @@ func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migra
 	case !s.exists:
 		all[0].sql = "create schema " + quote(name) + ";" + all[0].sql
 	case s.version > 0:
-		err = checkNoNodes(ctx, tx)
+		if err := checkNoNodes(ctx, tx); err != nil {
+			return nil, err
+		}
 	}
-	return all[s.version:], err
+	return all[s.version:], nil
 }
 
 // checkNoNodes returns DataInUse if a node is running. Such a node has the schema's current format number.
@@ -177,9 +190,13 @@ func checkNoNodes(ctx context.Context, tx pgx.Tx) error {
 	}
 
 	var hasNodes bool
-	if err := tx.QueryRow(ctx, hasNodesSQL).Scan(&hasNodes); err != nil || !hasNodes {
+	if err := tx.QueryRow(ctx, hasNodesSQL).Scan(&hasNodes); err != nil {
 		return err
 	}
+	if !hasNodes {
+		return nil
+	}
+
 	return &engine.Error{
 		Code: engine.DataInUse,
 		Text: "this version changes the data format, but older nodes are running; stop them first. A killed node counts as running for up to 15 seconds",
@@ -190,10 +207,10 @@ func checkNoNodes(ctx context.Context, tx pgx.Tx) error {
 // nothing and takes no lock.
 func Verify(ctx context.Context, c *pgx.Conn, name string) error {
 	s, err := inspect(ctx, c, name)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case s.version == 0:
+	}
+	if s.version == 0 {
 		return unusable(nil, "there is no data in the schema %s", name)
 	}
 	return CheckVersion(s.version)

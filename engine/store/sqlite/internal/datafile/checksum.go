@@ -58,14 +58,22 @@ func checksumOf(c *sqlitedb.Conn, onRow func(size int64) error) (sum int64, err 
 func verifyChecksum(ctx context.Context, c *sqlitedb.Conn) error {
 	copied, _ := readNumber(c, metaCopied) // checkMeta reports the error
 	want, err := readNumber(c, metaChecksum)
-	isLive := copied == 0 && want == 0
-	if err != nil || isLive {
+	if err != nil {
 		return err
 	}
 
+	isLive := copied == 0 && want == 0
+	if isLive {
+		return nil
+	}
+
 	got, err := checksumOf(c, func(int64) error { return ctx.Err() })
-	if err == nil && got != want {
+	if err != nil {
+		return err
+	}
+
+	if got != want {
 		return errors.New("the checksum does not match, so the backup was changed after it was written")
 	}
-	return err
+	return nil
 }

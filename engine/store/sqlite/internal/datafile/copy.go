@@ -42,6 +42,7 @@ func (f *File) Copy(cacheSize string, mayContinue func() error) (*os.File, error
 
 	p := &copyProgress{sync: file.Sync, mayContinue: mayContinue}
 	if err := f.copyTo(path, cacheSize, p); err != nil {
+		// Prefer p.err, because SQLite keeps only the text of a callback's error.
 		return nil, errors.Join(cmp.Or(p.err, err), file.Close(), os.Remove(path))
 	}
 	return system.Unlink(file)
@@ -79,7 +80,10 @@ func (f *File) copyTo(path, cacheSize string, p *copyProgress) (err error) {
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
 
-	if err := errors.Join(setLayout(c), c.Raw().RegisterFunc("progress", p.add, false)); err != nil {
+	if err := setLayout(c); err != nil {
+		return err
+	}
+	if err := c.Raw().RegisterFunc("progress", p.add, false); err != nil {
 		return err
 	}
 	if err := c.AttachReadOnly(f.Path(), "live"); err != nil {
@@ -166,10 +170,13 @@ func removeMatching(dir string, patterns ...string) error {
 	for _, path := range filesIn(dir) {
 		for _, pattern := range patterns {
 			matches, err := filepath.Match(pattern, filepath.Base(path))
-			if matches {
-				err = os.Remove(path)
+			if err != nil {
+				errs = append(errs, err)
+				continue
 			}
-			errs = append(errs, err)
+			if matches {
+				errs = append(errs, os.Remove(path))
+			}
 		}
 	}
 	return errors.Join(errs...)

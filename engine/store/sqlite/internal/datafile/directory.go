@@ -74,11 +74,14 @@ func Lock(o Options) (*Directory, error) {
 	if err := makeDirectory(o.Dir, o.Log); err != nil {
 		return nil, err
 	}
+
 	f, err := lockDirectory(o, true)
-	if err == nil { // next to an error, the warning would look like its cause
-		warnIfShared(o.Dir, o.Log)
+	if err != nil {
+		return nil, err
 	}
-	return f, err
+
+	warnIfShared(o.Dir, o.Log) // only now, because next to an error the warning would look like its cause
+	return f, nil
 }
 
 // warnIfShared warns if other users have any access to a directory.
@@ -164,9 +167,17 @@ func (d *Directory) FreeReserve() {
 // reserveIsWAL reports whether the reserve file is a hard link to the current WAL. That happens if a close
 // could not checkpoint after keepWAL. Writing to the reserve file would then corrupt the WAL.
 func (d *Directory) reserveIsWAL() bool {
-	reserve, reserveErr := os.Stat(filepath.Join(d.options.Dir, reserveName))
-	wal, walErr := os.Stat(d.path() + "-wal")
-	return reserveErr == nil && walErr == nil && os.SameFile(reserve, wal)
+	reserve, err := os.Stat(filepath.Join(d.options.Dir, reserveName))
+	if err != nil {
+		return false
+	}
+
+	wal, err := os.Stat(d.path() + "-wal")
+	if err != nil {
+		return false
+	}
+
+	return os.SameFile(reserve, wal)
 }
 
 // ReleaseAfterError unlocks the directory after opening its data failed with err. It returns err converted

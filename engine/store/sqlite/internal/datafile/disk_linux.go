@@ -36,36 +36,48 @@ func writeInPlace(dir string) {
 // fileSystem returns the kind of file system that a file is on.
 func fileSystem(file *os.File) (uint32, error) {
 	var system unix.Statfs_t
-	err := unix.Fstatfs(int(file.Fd()), &system)
-	return uint32(system.Type), err
+	if err := unix.Fstatfs(int(file.Fd()), &system); err != nil {
+		return 0, err
+	}
+
+	return uint32(system.Type), nil
 }
 
 // allocated returns the disk space of a file, including blocks beyond its end.
 func allocated(file *os.File) (int64, error) {
 	var stat unix.Stat_t
-	err := unix.Fstat(int(file.Fd()), &stat)
-	return stat.Blocks * 512, err
+	if err := unix.Fstat(int(file.Fd()), &stat); err != nil {
+		return 0, err
+	}
+
+	return stat.Blocks * 512, nil
 }
 
 // allocateBeyond preallocates disk space up to length without changing the
 // file's size. It returns [errors.ErrUnsupported] if the file system cannot.
 func allocateBeyond(file *os.File, length int64) error {
 	system, err := fileSystem(file)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case system == bcachefs, system == zfs:
+	}
+
+	switch system {
+	case bcachefs, zfs:
 		return errors.ErrUnsupported
-	case system == unix.BTRFS_SUPER_MAGIC:
+	case unix.BTRFS_SUPER_MAGIC:
 		if flags, err := unix.IoctlGetUint32(int(file.Fd()), unix.FS_IOC_GETFLAGS); err != nil || flags&inPlace == 0 {
 			return errors.ErrUnsupported
 		}
 	}
 
 	info, err := file.Stat()
-	if err != nil || info.Size() >= length {
+	if err != nil {
 		return err
 	}
+	if info.Size() >= length {
+		return nil
+	}
+
 	return unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_KEEP_SIZE, info.Size(), length-info.Size())
 }
 

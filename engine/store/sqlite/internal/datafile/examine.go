@@ -60,9 +60,13 @@ func (d *Directory) examine() error {
 // directory that had data.
 func (d *Directory) examineEmpty(path string, size, walSize int64) error {
 	kept, err := sizeOf(filepath.Join(d.options.Dir, reserveName))
-	hadData := walSize > 0 || kept > 0 || d.unclean
-	if err != nil || !hadData {
+	if err != nil {
 		return err
+	}
+
+	hadData := walSize > 0 || kept > 0 || d.unclean
+	if !hadData {
+		return nil
 	}
 
 	what := "empty"

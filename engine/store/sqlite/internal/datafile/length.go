@@ -25,8 +25,11 @@ const (
 // the WAL, which resets only after the file has its full length.
 func checkLength(path string, size, walSize int64) error {
 	page, count, err := readLength(path)
-	if err != nil || page == 0 {
-		return err // other checks catch a file that is not a database
+	if err != nil {
+		return err
+	}
+	if page == 0 {
+		return nil // other checks catch a file that is not a database
 	}
 
 	if walSize > 0 {
@@ -97,8 +100,11 @@ func readWALPages(path string, page, from int64) (pages int64, inWAL map[int64]b
 
 	r := bufio.NewReaderSize(file, 1<<20)
 	head, err := readWALHeader(r)
-	if err != nil || !head.valid || head.pageSize != page {
+	if err != nil {
 		return 0, nil, ignoreEOF(err)
+	}
+	if !head.valid || head.pageSize != page {
+		return 0, nil, nil
 	}
 
 	sum := head.sum

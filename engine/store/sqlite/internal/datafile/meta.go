@@ -28,16 +28,21 @@ func readNumber(c *sqlitedb.Conn, key string) (n int64, err error) {
 }
 
 // readSecret returns the random secret that was generated when the store was created.
-func readSecret(c *sqlitedb.Conn) (secret [32]byte, err error) {
+func readSecret(c *sqlitedb.Conn) ([32]byte, error) {
+	var secret [32]byte
 	n := 0
-	err = c.Query("SELECT value FROM meta WHERE key = 'secret'", func(r sqlitedb.Row) error {
+	err := c.Query("SELECT value FROM meta WHERE key = 'secret'", func(r sqlitedb.Row) error {
 		n = copy(secret[:], r.Blob(0))
 		return nil
 	})
-	if err == nil && n != len(secret) {
-		err = corrupt("the data has lost the secret of its receipt handles", nil)
+	if err != nil {
+		return [32]byte{}, err
 	}
-	return secret, err
+
+	if n != len(secret) {
+		return [32]byte{}, corrupt("the data has lost the secret of its receipt handles", nil)
+	}
+	return secret, nil
 }
 
 // checkMeta verifies that the secret and the backup and restore times in the meta table can be decoded.
@@ -53,8 +58,12 @@ func checkMeta(c *sqlitedb.Conn) error {
 func checkCounters(c *sqlitedb.Conn) error {
 	// No counter can reach these limits, and no time is after the year 9999.
 	n, err := c.Int("SELECT count(*) FROM counters WHERE last_number BETWEEN 0 AND 1 << 62 AND committed BETWEEN 0 AND 253402300799999")
-	if err == nil && n != 1 {
+	if err != nil {
+		return err
+	}
+
+	if n != 1 {
 		return errors.New("the counters of the store are missing or invalid")
 	}
-	return err
+	return nil
 }

@@ -121,12 +121,16 @@ func (f *File) migrate() error { return migrate(f.Conn) }
 func (f *File) restrictModes() error {
 	for _, file := range []string{f.path, f.path + "-wal", f.path + "-shm"} {
 		info, err := os.Stat(file)
-		isPrivate := err == nil && system.Mode(info).Perm()&0o077 == 0
-		if errors.Is(err, fs.ErrNotExist) || isPrivate {
+		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
 			return err
+		}
+
+		isPrivate := system.Mode(info).Perm()&0o077 == 0
+		if isPrivate {
+			continue
 		}
 
 		f.dir.options.Log.Warn("others could read the data file; setting its mode to 600", slog.String("file", file))

@@ -29,8 +29,11 @@ func (f *File) checkNotOpenElsewhere() error {
 	}
 
 	locked, pid, err := system.ByteHolder(file, openByte)
-	if err := errors.Join(err, file.Close()); err != nil || !locked {
+	if err := errors.Join(err, file.Close()); err != nil {
 		return err
+	}
+	if !locked {
+		return nil
 	}
 
 	owner := ""

@@ -33,11 +33,23 @@ func Read(ctx context.Context, dir string, rules Rules, use func(Contents) error
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
 
-	version, versionErr := identify(c)
-	copied, copiedErr := readNumber(c, metaCopied)
-	renewed, renewedErr := readNumber(c, metaRenewed)
+	version, err := identify(c)
+	if err != nil {
+		return f.openError(err)
+	}
+
+	copied, err := readNumber(c, metaCopied)
+	if err != nil {
+		return f.openError(err)
+	}
+
+	renewed, err := readNumber(c, metaRenewed)
+	if err != nil {
+		return f.openError(err)
+	}
+
 	secret, err := readSecret(c)
-	if err := errors.Join(versionErr, copiedErr, renewedErr, err); err != nil {
+	if err != nil {
 		return f.openError(err)
 	}
 

@@ -38,8 +38,11 @@ func markCopy(c *sqlitedb.Conn, at time.Time, onRow func(size int64) error) erro
 // exposes a WAL left behind when somebody replaced a corrupt file with a copy.
 func renew(c *sqlitedb.Conn, now time.Time) error {
 	copied, err := readNumber(c, metaCopied)
-	if err != nil || copied == 0 {
+	if err != nil {
 		return err
+	}
+	if copied == 0 {
+		return nil
 	}
 
 	if err := c.Exec("PRAGMA journal_mode = DELETE; PRAGMA synchronous = FULL"); err != nil {

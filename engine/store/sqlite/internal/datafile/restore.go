@@ -191,9 +191,13 @@ func (d *Directory) prepareRestored(ctx context.Context, path string) (err error
 // does nothing if the schema is current.
 func (d *Directory) migrateCopy(ctx context.Context, c *sqlitedb.Conn) error {
 	version, err := identify(c)
-	if err != nil || version == int64(SchemaVersion()) {
+	if err != nil {
 		return err
 	}
+	if version == int64(SchemaVersion()) {
+		return nil
+	}
+
 	if err := migrate(c); err != nil {
 		return err
 	}

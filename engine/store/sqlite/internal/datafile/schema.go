@@ -67,10 +67,12 @@ func schemaOf(version int64) (map[string]string, error) {
 	}
 
 	schema, err := readSchema(c)
-	if err == nil {
-		schemas.Store(version, schema)
+	if err != nil {
+		return nil, err
 	}
-	return schema, err
+
+	schemas.Store(version, schema)
+	return schema, nil
 }
 
 // readSchema returns the CREATE statement of each table and index, under keys such as "table queues".

@@ -30,17 +30,27 @@ func keepWAL(path string) {
 
 // reuseKeptWAL turns the files that keepWAL saved into an empty WAL and its index, if the database has no
 // WAL. It skips a restored backup, which must not have a WAL (see renew).
-func (f *File) reuseKeptWAL() (err error) {
-	if f.initialWALSize, err = sizeOf(f.path + "-wal"); err != nil || f.initialWALSize >= 0 {
+func (f *File) reuseKeptWAL() error {
+	walSize, err := sizeOf(f.path + "-wal")
+	if err != nil {
 		return err
+	}
+
+	f.initialWALSize = walSize
+	if walSize >= 0 {
+		return nil
 	}
 
 	dir := filepath.Dir(f.path)
 	wal := filepath.Join(dir, reserveName)
 	index := filepath.Join(dir, reserveIndexName)
 	for _, file := range []string{wal, index} {
-		if size, err := sizeOf(file); err != nil || size <= 0 {
+		size, err := sizeOf(file)
+		if err != nil {
 			return err
+		}
+		if size <= 0 {
+			return nil
 		}
 	}
 	if isCopy(f.path) {

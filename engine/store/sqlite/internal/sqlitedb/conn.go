@@ -55,8 +55,12 @@ func OpenAs(mode, path string, pragmas ...string) (*Conn, error) {
 // fileURI returns the URI of a database file. It escapes the path, which may contain URL metacharacters.
 func fileURI(path, query string) (string, error) {
 	path, err := filepath.Abs(path)
+	if err != nil {
+		return "", err
+	}
+
 	uri := url.URL{Scheme: "file", OmitHost: true, Path: path, RawQuery: query}
-	return uri.String(), err
+	return uri.String(), nil
 }
 
 // AttachReadOnly makes the existing database at path readable under the given schema name.
