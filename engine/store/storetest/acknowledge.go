@@ -10,21 +10,21 @@ import (
 
 func acknowledgeTests() []test {
 	return []test{
-		{"Removes", testAck},
-		{"Twice", testAckTwice},
-		{"SameRefTwiceInOneCall", testAckDuplicate},
-		{"AfterTheDeadline", testAckLate},
-		{"RejectExpired", testAckRefuseExpired},
-		{"RejectExpiredFollowsTheChange", testAckRefuseChanged},
-		{"Batch", testAckBatch},
-		{"OtherQueue", testAckForeign},
-		{"Malformed", testAckMalformed},
-		{"CorruptRefs", testAckCorruptRefs},
-		{"LargeBatch", testAckLarge},
+		{"Removes", testAcknowledgeRemoves},
+		{"Twice", testAcknowledgeTwice},
+		{"SameRefTwiceInOneCall", testAcknowledgeSameRefTwiceInOneCall},
+		{"AfterTheDeadline", testAcknowledgeAfterTheDeadline},
+		{"RejectExpired", testAcknowledgeRejectExpired},
+		{"RejectExpiredFollowsTheChange", testAcknowledgeRejectExpiredFollowsTheChange},
+		{"Batch", testAcknowledgeBatch},
+		{"OtherQueue", testAcknowledgeOtherQueue},
+		{"Malformed", testAcknowledgeMalformed},
+		{"CorruptRefs", testAcknowledgeCorruptRefs},
+		{"LargeBatch", testAcknowledgeLargeBatch},
 	}
 }
 
-func testAck(_ testing.TB, e *env) {
+func testAcknowledgeRemoves(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c")
 	got := e.wantReceive(q, "a b c")
@@ -44,7 +44,7 @@ func testAck(_ testing.TB, e *env) {
 	}
 }
 
-func testAckTwice(_ testing.TB, e *env) {
+func testAcknowledgeTwice(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	refs := refsOf(e.wantReceiveFor(q, 0, "a b"))
@@ -62,7 +62,7 @@ func testAckTwice(_ testing.TB, e *env) {
 	}
 }
 
-func testAckDuplicate(_ testing.TB, e *env) {
+func testAcknowledgeSameRefTwiceInOneCall(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	got := refsOf(e.wantReceive(q, "a b"))
@@ -71,7 +71,7 @@ func testAckDuplicate(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testAckLate(_ testing.TB, e *env) {
+func testAcknowledgeAfterTheDeadline(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	got := e.wantReceive(q, "a b")
@@ -83,7 +83,7 @@ func testAckLate(_ testing.TB, e *env) {
 	e.wantReceive(q, "")
 }
 
-func testAckRefuseExpired(_ testing.TB, e *env) {
+func testAcknowledgeRejectExpired(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	got := e.wantReceive(q, "a b")
@@ -105,7 +105,7 @@ func testAckRefuseExpired(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testAckRefuseChanged(_ testing.TB, e *env) {
+func testAcknowledgeRejectExpiredFollowsTheChange(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c")
 	got := e.wantReceive(q, "a b c")
@@ -118,7 +118,7 @@ func testAckRefuseChanged(_ testing.TB, e *env) {
 	e.wantReceive(q, "b c")
 }
 
-func testAckBatch(_ testing.TB, e *env) {
+func testAcknowledgeBatch(_ testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	e.send(q, "a b c d")
@@ -140,7 +140,7 @@ func testAckBatch(_ testing.TB, e *env) {
 	e.wantReceive(other, "x")
 }
 
-func testAckForeign(_ testing.TB, e *env) {
+func testAcknowledgeOtherQueue(_ testing.TB, e *env) {
 	queues := []*engine.Queue{e.create("q"), e.create("p"), e.create("r")}
 	held := make([]engine.Delivery, len(queues))
 	for i, q := range queues {
@@ -163,7 +163,7 @@ func testAckForeign(_ testing.TB, e *env) {
 	}
 }
 
-func testAckMalformed(t testing.TB, e *env) {
+func testAcknowledgeMalformed(t testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	good := string(e.wantReceiveOnly(q, "a").Ref)
@@ -199,7 +199,7 @@ func testAckMalformed(t testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testAckCorruptRefs(t testing.TB, e *env) {
+func testAcknowledgeCorruptRefs(t testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c d e")
 	got := e.wantReceive(q, "a b c d e")
@@ -227,7 +227,7 @@ func testAckCorruptRefs(t testing.TB, e *env) {
 	e.wantCounts(q, counts{InFlight: 5})
 }
 
-func testAckLarge(_ testing.TB, e *env) {
+func testAcknowledgeLargeBatch(_ testing.TB, e *env) {
 	const n = 1200
 	q := e.create("q")
 	e.sendMany(q, n, func(int) time.Duration { return 0 })

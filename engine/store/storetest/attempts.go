@@ -11,29 +11,29 @@ import (
 
 func attemptTests() []test {
 	return []test{
-		{"RetryReturnsSameMessages", testAttempt},
-		{"RetryRestartsTimeouts", testAttemptDeadlines},
-		{"RefsWork", testAttemptRefs},
-		{"OtherIDs", testAttemptOthers},
-		{"SeveralGroups", testAttemptGroups},
-		{"EndedByAcknowledge", testAttemptAck},
-		{"EndedByChange", testAttemptChange},
-		{"RejectChanged", testAttemptRejectChanged},
-		{"RejectChangedAllowsTimeouts", testAttemptRejectAllowsTimeouts},
-		{"SurvivesFailedCalls", testAttemptFailed},
-		{"EndedByDeadline", testAttemptDeadline},
-		{"EndedByAnotherReceive", testAttemptTaken},
-		{"EndedByRelease", testAttemptRelease},
-		{"EndedByPurge", testAttemptPurge},
-		{"EndedByExpiry", testAttemptExpiry},
-		{"Window", testAttemptWindow},
-		{"WindowExpired", testAttemptOver},
-		{"EmptyStoresNothing", testAttemptEmpty},
-		{"NewReceiveWithSameID", testAttemptRenewed},
-		{"QueuesAreIndependent", testAttemptApart},
-		{"IDsAreExact", testAttemptExact},
-		{"StandardIgnoresIt", testAttemptStandard},
-		{"Reports", testAttemptReports},
+		{"RetryReturnsSameMessages", testAttemptsRetryReturnsSameMessages},
+		{"RetryRestartsTimeouts", testAttemptsRetryRestartsTimeouts},
+		{"RefsWork", testAttemptsRefsWork},
+		{"OtherIDs", testAttemptsOtherIDs},
+		{"SeveralGroups", testAttemptsSeveralGroups},
+		{"EndedByAcknowledge", testAttemptsEndedByAcknowledge},
+		{"EndedByChange", testAttemptsEndedByChange},
+		{"RejectChanged", testAttemptsRejectChanged},
+		{"RejectChangedAllowsTimeouts", testAttemptsRejectChangedAllowsTimeouts},
+		{"SurvivesFailedCalls", testAttemptsSurvivesFailedCalls},
+		{"EndedByDeadline", testAttemptsEndedByDeadline},
+		{"EndedByAnotherReceive", testAttemptsEndedByAnotherReceive},
+		{"EndedByRelease", testAttemptsEndedByRelease},
+		{"EndedByPurge", testAttemptsEndedByPurge},
+		{"EndedByExpiry", testAttemptsEndedByExpiry},
+		{"Window", testAttemptsWindow},
+		{"WindowExpired", testAttemptsWindowExpired},
+		{"EmptyStoresNothing", testAttemptsEmptyStoresNothing},
+		{"NewReceiveWithSameID", testAttemptsNewReceiveWithSameID},
+		{"QueuesAreIndependent", testAttemptsQueuesAreIndependent},
+		{"IDsAreExact", testAttemptsIDsAreExact},
+		{"StandardIgnoresIt", testAttemptsStandardIgnoresIt},
+		{"Reports", testAttemptsReports},
 	}
 }
 
@@ -62,7 +62,7 @@ func wantRepeat(e *env, q *engine.Queue, id string, want []engine.Delivery) {
 	}
 }
 
-func testAttempt(_ testing.TB, e *env) {
+func testAttemptsRetryReturnsSameMessages(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	first := wantAttempt(e, q, "x", "a1 a2")
@@ -84,7 +84,7 @@ func testAttempt(_ testing.TB, e *env) {
 	}
 }
 
-func testAttemptRejectChanged(t testing.TB, e *env) {
+func testAttemptsRejectChanged(t testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	e.wantAck(q, engine.RejectStale, refsOf(wantAttempt(e, q, "deleted", "a1 a2")[1:]), ok)
@@ -104,7 +104,7 @@ func testAttemptRejectChanged(t testing.TB, e *env) {
 	e.wantCounts(q, counts{InFlight: 2})
 }
 
-func testAttemptRejectAllowsTimeouts(_ testing.TB, e *env) {
+func testAttemptsRejectChangedAllowsTimeouts(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1")
 	wantAttempt(e, q, "x", "a1")
@@ -114,7 +114,7 @@ func testAttemptRejectAllowsTimeouts(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{InFlight: 1})
 }
 
-func testAttemptDeadlines(_ testing.TB, e *env) {
+func testAttemptsRetryRestartsTimeouts(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	first := wantAttempt(e, q, "x", "a1 a2")
@@ -133,7 +133,7 @@ func testAttemptDeadlines(_ testing.TB, e *env) {
 	e.wantReceive(q, "a1 a2")
 }
 
-func testAttemptRefs(_ testing.TB, e *env) {
+func testAttemptsRefsWork(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3")
 	first := wantAttempt(e, q, "x", "a1 a2 a3")
@@ -149,7 +149,7 @@ func testAttemptRefs(_ testing.TB, e *env) {
 	e.wantAck(q, engine.RejectStale, refsOf(first[2:]), ok)
 }
 
-func testAttemptOthers(_ testing.TB, e *env) {
+func testAttemptsOtherIDs(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 b1 c1")
 	timeout := time.Minute
@@ -171,7 +171,7 @@ func testAttemptOthers(_ testing.TB, e *env) {
 	wantAttempt(e, q, "z", "")
 }
 
-func testAttemptGroups(_ testing.TB, e *env) {
+func testAttemptsSeveralGroups(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 b1 a2 c1")
 	first := wantAttempt(e, q, "x", "a1 a2 b1 c1")
@@ -181,7 +181,7 @@ func testAttemptGroups(_ testing.TB, e *env) {
 	e.wantReceive(q, "d1")
 }
 
-func testAttemptAck(_ testing.TB, e *env) {
+func testAttemptsEndedByAcknowledge(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	first := wantAttempt(e, q, "x", "a1 a2")
@@ -196,7 +196,7 @@ func testAttemptAck(_ testing.TB, e *env) {
 	e.wantReceive(q, "a3")
 }
 
-func testAttemptChange(_ testing.TB, e *env) {
+func testAttemptsEndedByChange(_ testing.TB, e *env) {
 	for name, timeout := range map[string]time.Duration{"Longer": time.Hour, "Shorter": time.Second, "Zero": 0} {
 		q := e.fifo(name)
 		e.sendGrouped(q, "a1 a2")
@@ -213,7 +213,7 @@ func testAttemptChange(_ testing.TB, e *env) {
 	}
 }
 
-func testAttemptFailed(_ testing.TB, e *env) {
+func testAttemptsSurvivesFailedCalls(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	other := e.fifo("other")
 	e.sendGrouped(q, "a1")
@@ -233,7 +233,7 @@ func testAttemptFailed(_ testing.TB, e *env) {
 	wantRepeat(e, q, "x", first)
 }
 
-func testAttemptDeadline(_ testing.TB, e *env) {
+func testAttemptsEndedByDeadline(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	first := wantAttempt(e, q, "x", "a1 a2")
@@ -247,7 +247,7 @@ func testAttemptDeadline(_ testing.TB, e *env) {
 	}
 }
 
-func testAttemptTaken(_ testing.TB, e *env) {
+func testAttemptsEndedByAnotherReceive(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	wantAttempt(e, q, "x", "a1 a2")
@@ -256,7 +256,7 @@ func testAttemptTaken(_ testing.TB, e *env) {
 	wantAttempt(e, q, "x", "")
 }
 
-func testAttemptRelease(_ testing.TB, e *env) {
+func testAttemptsEndedByRelease(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	first := wantAttempt(e, q, "x", "a1 a2")
@@ -268,7 +268,7 @@ func testAttemptRelease(_ testing.TB, e *env) {
 	}
 }
 
-func testAttemptPurge(_ testing.TB, e *env) {
+func testAttemptsEndedByPurge(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	wantAttempt(e, q, "x", "a1 a2")
@@ -278,7 +278,7 @@ func testAttemptPurge(_ testing.TB, e *env) {
 	wantRepeat(e, q, "x", wantAttempt(e, q, "x", "a3"))
 }
 
-func testAttemptExpiry(_ testing.TB, e *env) {
+func testAttemptsEndedByExpiry(_ testing.TB, e *env) {
 	q := e.fifo("q", withRetention(time.Minute))
 	e.sendGrouped(q, "a1")
 	e.clock.Advance(30 * time.Second)
@@ -293,7 +293,7 @@ func testAttemptExpiry(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{InFlight: 1})
 }
 
-func testAttemptWindow(_ testing.TB, e *env) {
+func testAttemptsWindow(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1")
 	hour := time.Hour
@@ -306,7 +306,7 @@ func testAttemptWindow(_ testing.TB, e *env) {
 	}
 }
 
-func testAttemptOver(_ testing.TB, e *env) {
+func testAttemptsWindowExpired(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1")
 	hour := time.Hour
@@ -328,7 +328,7 @@ func testAttemptOver(_ testing.TB, e *env) {
 	}
 }
 
-func testAttemptEmpty(_ testing.TB, e *env) {
+func testAttemptsEmptyStoresNothing(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	wantAttempt(e, q, "x", "")
 	e.sendGrouped(q, "a1")
@@ -340,7 +340,7 @@ func testAttemptEmpty(_ testing.TB, e *env) {
 	wantRepeat(e, q, "y", wantAttempt(e, q, "y", "a2"))
 }
 
-func testAttemptRenewed(_ testing.TB, e *env) {
+func testAttemptsNewReceiveWithSameID(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1")
 	first := wantAttempt(e, q, "x", "a1")
@@ -352,7 +352,7 @@ func testAttemptRenewed(_ testing.TB, e *env) {
 	wantAttempt(e, q, "x", "a2")
 }
 
-func testAttemptApart(_ testing.TB, e *env) {
+func testAttemptsQueuesAreIndependent(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	other := e.fifo("other")
 	e.sendGrouped(q, "a1")
@@ -370,7 +370,7 @@ func testAttemptApart(_ testing.TB, e *env) {
 	wantAttempt(e, other, "x", "c1")
 }
 
-func testAttemptExact(_ testing.TB, e *env) {
+func testAttemptsIDsAreExact(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1")
 	first := wantAttempt(e, q, "x", "a1")
@@ -382,7 +382,7 @@ func testAttemptExact(_ testing.TB, e *env) {
 	wantRepeat(e, q, "x", first)
 }
 
-func testAttemptStandard(_ testing.TB, e *env) {
+func testAttemptsStandardIgnoresIt(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c")
 	p := engine.ReceiveParams{Queue: q.ID, Max: 1, AttemptID: "x"}
@@ -393,7 +393,7 @@ func testAttemptStandard(_ testing.TB, e *env) {
 	}
 }
 
-func testAttemptReports(_ testing.TB, e *env) {
+func testAttemptsReports(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1")
 	first := wantAttempt(e, q, "x", "a1")

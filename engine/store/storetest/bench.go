@@ -19,13 +19,13 @@ func Benchmark(b *testing.B, h Harness) {
 	b.Run("SendBatch10", func(b *testing.B) { benchSend(b, h, 10) })
 	b.Run("Receive1", func(b *testing.B) { benchReceive(b, h, 1) })
 	b.Run("Receive10", func(b *testing.B) { benchReceive(b, h, 10) })
-	b.Run("ReceiveEmpty", func(b *testing.B) { benchEmpty(b, h) })
+	b.Run("ReceiveEmpty", func(b *testing.B) { benchReceiveEmpty(b, h) })
 	b.Run("Acknowledge1", func(b *testing.B) { benchAcknowledge(b, h, 1) })
 	b.Run("Acknowledge10", func(b *testing.B) { benchAcknowledge(b, h, 10) })
-	b.Run("ChangeVisibility1", func(b *testing.B) { benchVisibility(b, h, 1) })
-	b.Run("ChangeVisibility10", func(b *testing.B) { benchVisibility(b, h, 10) })
+	b.Run("ChangeVisibility1", func(b *testing.B) { benchChangeVisibility(b, h, 1) })
+	b.Run("ChangeVisibility10", func(b *testing.B) { benchChangeVisibility(b, h, 10) })
 	b.Run("Counts", func(b *testing.B) { benchCounts(b, h) })
-	b.Run("FindQueue", func(b *testing.B) { benchFind(b, h) })
+	b.Run("FindQueue", func(b *testing.B) { benchFindQueue(b, h) })
 
 	for _, queues := range []int{1, 100, 1000} {
 		b.Run(fmt.Sprintf("Cycle/Queues%d", queues), func(b *testing.B) { benchCycle(b, h, queues) })
@@ -41,7 +41,7 @@ func Benchmark(b *testing.B, h Harness) {
 	for _, kind := range kinds {
 		name := map[string]string{"plain": "Plain", "groups": "Fair", "fifo": "FIFO"}[kind]
 		b.Run("Redrive10/"+name, func(b *testing.B) { benchRedrive(b, h, kind) })
-		b.Run("MoveStep/"+name, func(b *testing.B) { benchMove(b, h, kind) })
+		b.Run("MoveStep/"+name, func(b *testing.B) { benchMoveStep(b, h, kind) })
 	}
 }
 
@@ -99,7 +99,7 @@ func benchReceive(b *testing.B, h Harness, size int) {
 	perMessage(b, n)
 }
 
-func benchEmpty(b *testing.B, h Harness) {
+func benchReceiveEmpty(b *testing.B, h Harness) {
 	b.ReportAllocs()
 	e := newEnv(b, h)
 	defer e.finish()

@@ -69,8 +69,8 @@ func benchRedrive(b *testing.B, h Harness, kind string) {
 	perMessage(b, n)
 }
 
-// benchMove lets a task move messages, step by step.
-func benchMove(b *testing.B, h Harness, kind string) {
+// benchMoveStep lets a task move messages, step by step.
+func benchMoveStep(b *testing.B, h Harness, kind string) {
 	const stock = 2000
 	e := newEnv(b, h)
 	defer e.finish()

@@ -8,8 +8,8 @@ import (
 	"queues/engine"
 )
 
-// benchVisibility sets new deadlines for the same deliveries again and again.
-func benchVisibility(b *testing.B, h Harness, size int) {
+// benchChangeVisibility sets new deadlines for the same deliveries again and again.
+func benchChangeVisibility(b *testing.B, h Harness, size int) {
 	e := newEnv(b, h)
 	defer e.finish()
 	q := e.create("q")
@@ -49,8 +49,8 @@ func benchCounts(b *testing.B, h Harness) {
 	}
 }
 
-// benchFind finds one of a thousand queues.
-func benchFind(b *testing.B, h Harness) {
+// benchFindQueue finds one of a thousand queues.
+func benchFindQueue(b *testing.B, h Harness) {
 	e := newEnv(b, h)
 	defer e.finish()
 	names := make([]engine.QueueName, 1000)

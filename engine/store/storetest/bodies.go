@@ -10,16 +10,16 @@ import (
 
 func bodyTests() []test {
 	return append(forKinds([]kindTest{
-		{"Cycle", testBodyCycle},
-		{"CycleOfCompressibleBodies", testCompressibleBodies},
-		{"DeletedWithItsMessage", testBodyEnds},
-		{"MovesWithItsMessage", testBodyMoves},
-		{"Edits", testBodyEdits},
-		{"Received", testReceived},
-	}), test{"Budgets", testBodyBudgets}, test{"ManyAreSwept", testBodyMany}, test{"AnyBytes", testBodyAnyBytes})
+		{"Cycle", testBodiesCycle},
+		{"CycleOfCompressibleBodies", testBodiesCycleOfCompressibleBodies},
+		{"DeletedWithItsMessage", testBodiesDeletedWithItsMessage},
+		{"MovesWithItsMessage", testBodiesMovesWithItsMessage},
+		{"Edits", testBodiesEdits},
+		{"Received", testBodiesReceived},
+	}), test{"Budgets", testBodiesBudgets}, test{"ManyAreSwept", testBodiesManyAreSwept}, test{"AnyBytes", testBodiesAnyBytes})
 }
 
-func testBodyCycle(t testing.TB, e kindEnv) {
+func testBodiesCycle(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind, withDelay(time.Hour))
 	n, _ := e.sendLarge(q, "")
 	size := storedSize(n.Message)
@@ -49,8 +49,8 @@ func testBodyCycle(t testing.TB, e kindEnv) {
 	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: size, Received: 4, Returned: 3, Deleted: 1}, 0)
 }
 
-// testBodyEnds ends a message in flight, a visible one and a delayed one in each way.
-func testBodyEnds(_ testing.TB, e kindEnv) {
+// testBodiesDeletedWithItsMessage ends a message in flight, a visible one and a delayed one in each way.
+func testBodiesDeletedWithItsMessage(_ testing.TB, e kindEnv) {
 	bystander, _ := e.sendLarge(e.create("other", e.kind), "x")
 	for i, end := range []func(*engine.Queue, []engine.Sent){
 		func(q *engine.Queue, sent []engine.Sent) {
@@ -80,7 +80,7 @@ func testBodyEnds(_ testing.TB, e kindEnv) {
 	e.large.wantReceive(q, "b", after.Large)
 }
 
-func testBodyMoves(t testing.TB, e kindEnv) {
+func testBodiesMovesWithItsMessage(t testing.TB, e kindEnv) {
 	q, dead := e.createWithDLQ("q", "dead", e.kind)
 	last := e.create("last", e.kind)
 	n, _ := e.sendLarge(q, "a")
@@ -124,7 +124,7 @@ func testBodyMoves(t testing.TB, e kindEnv) {
 	e.large.wantSwept(n.Large)
 }
 
-func testBodyEdits(t testing.TB, e kindEnv) {
+func testBodiesEdits(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind)
 	other := e.create("other", e.kind)
 	n, sent := e.sendLarge(q, "a")
@@ -161,7 +161,7 @@ func testBodyEdits(t testing.TB, e kindEnv) {
 	e.large.wantReceive(q, "x", foreign.Large)
 }
 
-func testReceived(t testing.TB, e kindEnv) {
+func testBodiesReceived(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind, withRetention(time.Hour))
 	other := e.create("other", e.kind)
 
@@ -204,8 +204,8 @@ func testReceived(t testing.TB, e kindEnv) {
 	want(q, purged, int(engine.QueueNotFound))
 }
 
-// testBodyBudgets: chunks are read later, so they take no memory from a receive or a peek.
-func testBodyBudgets(t testing.TB, e *env) {
+// testBodiesBudgets: chunks are read later, so they take no memory from a receive or a peek.
+func testBodiesBudgets(t testing.TB, e *env) {
 	q := e.create("q")
 	for _, name := range []string{"a", "b", "c"} {
 		e.large.wantSend(q, name, e.large.upload(q, 5), ok)
@@ -219,7 +219,7 @@ func testBodyBudgets(t testing.TB, e *env) {
 	}
 }
 
-func testBodyMany(_ testing.TB, e *env) {
+func testBodiesManyAreSwept(_ testing.TB, e *env) {
 	q := e.create("q")
 	bodies := []*engine.LargeBody{e.large.upload(q, 70)}
 	for range 70 {
@@ -235,8 +235,8 @@ func testBodyMany(_ testing.TB, e *env) {
 	e.large.wantSwept(bodies...)
 }
 
-// testBodyAnyBytes sends ciphertext, which every store must take.
-func testBodyAnyBytes(t testing.TB, e *env) {
+// testBodiesAnyBytes sends ciphertext, which every store must take.
+func testBodiesAnyBytes(t testing.TB, e *env) {
 	const text = "\x00\xff\xc3\x28é\x00\\x00'\xf0\x9f\x00"
 	for _, kind := range []func(*engine.CreateQueueParams){func(*engine.CreateQueueParams) {}, asFIFO} {
 		q, dead := e.createWithDLQ("q", "dead", kind)

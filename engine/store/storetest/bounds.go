@@ -13,19 +13,19 @@ import (
 // boundTests check that no call does all of a large job, and that others get through meanwhile.
 func boundTests(f Features) []test {
 	tests := slices.Concat(
-		inLayouts("ManyDeadLetters", testBoundDeadLetters, allLayouts...),
-		inLayouts("ManyExpire", testBoundExpiry, allLayouts...),
-		inLayouts("ManyUnreadable", testBoundUnreadable, plainLayout, fairMany, fifoMany),
+		inLayouts("ManyDeadLetters", testBoundsManyDeadLetters, allLayouts...),
+		inLayouts("ManyExpire", testBoundsManyExpire, allLayouts...),
+		inLayouts("ManyUnreadable", testBoundsManyUnreadable, plainLayout, fairMany, fifoMany),
 		[]test{
-			{"LargeDeadLetters", testBoundLargeDeadLetters},
-			{"ReceiveGivesUp", testBoundGivesUp},
-			{"SearchKeepsWhatItFound", testBoundSearch},
-			{"MoveTasksTakeTurns", testBoundMoveTasks},
-			{"Peek", testBoundPeek},
+			{"LargeDeadLetters", testBoundsLargeDeadLetters},
+			{"ReceiveGivesUp", testBoundsReceiveGivesUp},
+			{"SearchKeepsWhatItFound", testBoundsSearchKeepsWhatItFound},
+			{"MoveTasksTakeTurns", testBoundsMoveTasksTakeTurns},
+			{"Peek", testBoundsPeek},
 		},
 	)
 	if !testing.Short() && f.Nodes <= 1 { // it deletes thousands of queues on one node
-		tests = append(tests, test{"ManyDeletions", testBoundDeletions})
+		tests = append(tests, test{"ManyDeletions", testBoundsManyDeletions})
 	}
 	return tests
 }
@@ -62,7 +62,7 @@ func (l layout) wantAtOnce(e *env, q *engine.Queue) engine.ReceiveResult {
 	return r
 }
 
-func testBoundDeadLetters(t testing.TB, e *env, l layout) {
+func testBoundsManyDeadLetters(t testing.TB, e *env, l layout) {
 	n := sized(3000, 400)
 	q, dead := l.exhaustedQueue(e, n)
 
@@ -79,7 +79,7 @@ func testBoundDeadLetters(t testing.TB, e *env, l layout) {
 	e.wantCounts(dead, counts{Visible: int64(n)})
 }
 
-func testBoundExpiry(t testing.TB, e *env, l layout) {
+func testBoundsManyExpire(t testing.TB, e *env, l layout) {
 	n := overAStep()
 	q := e.create("q", l.option, withRetention(time.Hour))
 	l.fill(e, q, n)
@@ -92,9 +92,9 @@ func testBoundExpiry(t testing.TB, e *env, l layout) {
 	e.wantCounts(q, counts{})
 }
 
-// testBoundUnreadable checks that an unreadable backlog is scanned only once, even after a restart and
+// testBoundsManyUnreadable checks that an unreadable backlog is scanned only once, even after a restart and
 // while it expires.
-func testBoundUnreadable(t testing.TB, e *env, l layout) {
+func testBoundsManyUnreadable(t testing.TB, e *env, l layout) {
 	q := e.create("q", l.option, withRetention(time.Hour))
 	n := overAStep() * q.Partitions()
 	sealed := func(m *engine.NewMessage) { m.Key = 7 }
@@ -130,7 +130,7 @@ func testBoundUnreadable(t testing.TB, e *env, l layout) {
 	takeAll(e, q, n, time.Hour)
 }
 
-func testBoundLargeDeadLetters(t testing.TB, e *env) {
+func testBoundsLargeDeadLetters(t testing.TB, e *env) {
 	const n = 10
 	q, dead := e.createWithDLQ("q", "dead")
 	body := strings.Repeat("x", 1<<20)
@@ -145,9 +145,9 @@ func testBoundLargeDeadLetters(t testing.TB, e *env) {
 	}
 }
 
-// testBoundGivesUp has more blocked groups at each end of a queue than one receive looks at. It
+// testBoundsReceiveGivesUp has more blocked groups at each end of a queue than one receive looks at. It
 // is empty, but says that there is more, and the next ones get through.
-func testBoundGivesUp(t testing.TB, e *env) {
+func testBoundsReceiveGivesUp(t testing.TB, e *env) {
 	q, _ := fifoMany.exhaustedQueue(e, mostLooked+5*mostMoved)
 	fifoMany.wantAtOnce(e, q) // the newest message needs no second receive
 	e.sendGrouped(q, "good")
@@ -166,9 +166,9 @@ func testBoundGivesUp(t testing.TB, e *env) {
 	e.wantReceiveRetrying(q, 1, time.Hour, "good")
 }
 
-// testBoundSearch has more messages with a group between two without one than a receive reads.
+// testBoundsSearchKeepsWhatItFound has more messages with a group between two without one than a receive reads.
 // It cannot find the last, but must return those that come first.
-func testBoundSearch(_ testing.TB, e *env) {
+func testBoundsSearchKeepsWhatItFound(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "first")
 	layout{groups: 1}.fill(e, q, 6*mostLooked)
@@ -176,8 +176,8 @@ func testBoundSearch(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 3, time.Hour, "first m0 m1")
 }
 
-// testBoundMoveTasks checks that each task gets a bounded step, and a slow one holds nobody up.
-func testBoundMoveTasks(t testing.TB, e *env) {
+// testBoundsMoveTasksTakeTurns checks that each task gets a bounded step, and a slow one holds nobody up.
+func testBoundsMoveTasksTakeTurns(t testing.TB, e *env) {
 	const n = 2 * mostMoved
 	target := e.create("target")
 	var sources []*engine.Queue
@@ -201,7 +201,7 @@ func testBoundMoveTasks(t testing.TB, e *env) {
 	e.wantCounts(target, counts{Visible: 2*n + 1})
 }
 
-func testBoundPeek(t testing.TB, e *env) {
+func testBoundsPeek(t testing.TB, e *env) {
 	q := e.create("q")
 	plainLayout.fill(e, q, mostLooked+2)
 	want := func(p engine.PeekParams, messages, scanned int, more bool) uint64 {
@@ -222,9 +222,9 @@ func testBoundPeek(t testing.TB, e *env) {
 	want(engine.PeekParams{State: engine.StateVisible, After: next}, 1, 2, false)
 }
 
-// testBoundDeletions checks that a partial result of Stats names all deleted queues, and that
+// testBoundsManyDeletions checks that a partial result of Stats names all deleted queues, and that
 // a store does not remember them for ever.
-func testBoundDeletions(t testing.TB, e *env) {
+func testBoundsManyDeletions(t testing.TB, e *env) {
 	const kept = 1024
 	since := func(revision engine.Revision) engine.StatsResult {
 		r, err := e.store.Stats(t.Context(), engine.StatsParams{Since: revision})

@@ -9,8 +9,8 @@ import (
 )
 
 func byteLimitTests() []test {
-	return append(forKinds([]kindTest{{"Queue", testQueueBytes}}),
-		test{"Account", testAccountBytes}, test{"ConcurrentSends", testBytesAtOnce}, test{"Edits", testEditedBytes})
+	return append(forKinds([]kindTest{{"Queue", testByteLimitsQueue}}),
+		test{"Account", testByteLimitsAccount}, test{"ConcurrentSends", testByteLimitsConcurrentSends}, test{"Edits", testByteLimitsEdits})
 }
 
 // wantSendWithin sends under limits, and expects an outcome.
@@ -24,7 +24,7 @@ func wantSendWithin(e *env, limits engine.ByteLimits, q *engine.Queue, want int,
 	}
 }
 
-func testQueueBytes(_ testing.TB, e kindEnv) {
+func testByteLimitsQueue(_ testing.TB, e kindEnv) {
 	const full = int(engine.QueueFull)
 	q, dead := e.createWithDLQ("q", "dead", e.kind)
 	size := e.put(q, "a")
@@ -50,7 +50,7 @@ func testQueueBytes(_ testing.TB, e kindEnv) {
 	wantSendWithin(e.env, limits, q, ok, e.message("d"))
 }
 
-func testAccountBytes(_ testing.TB, e *env) {
+func testByteLimitsAccount(_ testing.TB, e *env) {
 	const full = int(engine.AccountFull)
 	q := e.create("q")
 	far := e.create("far", inRegion, withRetention(time.Hour))
@@ -84,7 +84,7 @@ func testAccountBytes(_ testing.TB, e *env) {
 	}
 }
 
-func testBytesAtOnce(t testing.TB, e *env) {
+func testByteLimitsConcurrentSends(t testing.TB, e *env) {
 	q := e.create("q")
 	limits := engine.ByteLimits{Queue: 5 * storedSize(message("a").Message)}
 	var wg sync.WaitGroup
@@ -100,7 +100,7 @@ func testBytesAtOnce(t testing.TB, e *env) {
 	e.wantCounts(q, counts{Visible: 5})
 }
 
-func testEditedBytes(t testing.TB, e *env) {
+func testByteLimitsEdits(t testing.TB, e *env) {
 	q := e.create("q")
 	size := storedSize(message("a").Message)
 	wantSendWithin(e, engine.ByteLimits{}, q, ok, message("a"), message("b"))

@@ -17,9 +17,10 @@ func compressibleText(size int) string {
 	return b.String()
 }
 
-// testCompressibleBodies follows bodies through every operation that reads, counts or copies them. A store
-// may compress them, but no caller may see a difference. The shorter body is small once it is compressed.
-func testCompressibleBodies(t testing.TB, e kindEnv) {
+// testBodiesCycleOfCompressibleBodies follows bodies through every operation that reads, counts or copies
+// them. A store may compress them, but no caller may see a difference. The shorter body is small once it is
+// compressed.
+func testBodiesCycleOfCompressibleBodies(t testing.TB, e kindEnv) {
 	for _, size := range []int{10_000, 100_000} {
 		q, dead := e.createWithDLQ(fmt.Sprint("q", size), fmt.Sprint("dead", size), e.kind)
 		n := e.message("a")

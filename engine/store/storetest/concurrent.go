@@ -15,22 +15,22 @@ import (
 
 func concurrentTests() []test {
 	return []test{
-		{"EachMessageOnce", testConcurrentOnce},
-		{"NeverInFlightTwice", testConcurrentHolders},
-		{"AcknowledgeRace", testConcurrentAck},
-		{"CreateRace", testConcurrentCreate},
-		{"DeleteAndCreateUnderLoad", testConcurrentRecreate},
-		{"PurgeUnderLoad", testConcurrentPurge},
-		{"PublishUnderLoad", testConcurrentPublish},
-		{"InFlightLimit", testConcurrentLimit},
-		{"FailuresAreIsolated", testConcurrentFailures},
-		{"CloseUnderLoad", testConcurrentClose},
+		{"EachMessageOnce", testConcurrentEachMessageOnce},
+		{"NeverInFlightTwice", testConcurrentNeverInFlightTwice},
+		{"AcknowledgeRace", testConcurrentAcknowledgeRace},
+		{"CreateRace", testConcurrentCreateRace},
+		{"DeleteAndCreateUnderLoad", testConcurrentDeleteAndCreateUnderLoad},
+		{"PurgeUnderLoad", testConcurrentPurgeUnderLoad},
+		{"PublishUnderLoad", testConcurrentPublishUnderLoad},
+		{"InFlightLimit", testConcurrentInFlightLimit},
+		{"FailuresAreIsolated", testConcurrentFailuresAreIsolated},
+		{"CloseUnderLoad", testConcurrentCloseUnderLoad},
 	}
 }
 
-// testConcurrentOnce sends from many goroutines while others receive and
+// testConcurrentEachMessageOnce sends from many goroutines while others receive and
 // acknowledge: with time standing still nothing is received twice.
-func testConcurrentOnce(t testing.TB, e *env) {
+func testConcurrentEachMessageOnce(t testing.TB, e *env) {
 	const (
 		senders   = 4
 		receivers = 4
@@ -99,9 +99,9 @@ type inFlightPeriod struct {
 	receives int
 }
 
-// testConcurrentHolders lets deadlines pass under many consumers and checks
+// testConcurrentNeverInFlightTwice lets deadlines pass under many consumers and checks
 // that the times during which a message was held never overlap.
-func testConcurrentHolders(t testing.TB, e *env) {
+func testConcurrentNeverInFlightTwice(t testing.TB, e *env) {
 	const (
 		messages = 30
 		workers  = 6
@@ -168,7 +168,7 @@ func wantNoOverlap(t testing.TB, id engine.MessageID, all []inFlightPeriod) {
 	}
 }
 
-func testConcurrentAck(t testing.TB, e *env) {
+func testConcurrentAcknowledgeRace(t testing.TB, e *env) {
 	const (
 		workers  = 8
 		messages = 50
@@ -201,7 +201,7 @@ func testConcurrentAck(t testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testConcurrentLimit(t testing.TB, e *env) {
+func testConcurrentInFlightLimit(t testing.TB, e *env) {
 	const (
 		limit   = 25
 		workers = 8
@@ -231,9 +231,9 @@ func testConcurrentLimit(t testing.TB, e *env) {
 	e.wantCounts(q, counts{Visible: 100 - held.Load(), InFlight: held.Load()})
 }
 
-// testConcurrentClose closes the store under load: acknowledged sends are
+// testConcurrentCloseUnderLoad closes the store under load: acknowledged sends are
 // stored, and rejected ones are not.
-func testConcurrentClose(t testing.TB, e *env) {
+func testConcurrentCloseUnderLoad(t testing.TB, e *env) {
 	const workers = 6
 	q := e.create("q")
 

@@ -56,9 +56,9 @@ func makeFailingCall(e *env, q *engine.Queue, i int) error {
 	return nil
 }
 
-// testConcurrentFailures mixes calls that fail with calls that succeed: a store
+// testConcurrentFailuresAreIsolated mixes calls that fail with calls that succeed: a store
 // that runs several in one transaction must keep them apart.
-func testConcurrentFailures(t testing.TB, e *env) {
+func testConcurrentFailuresAreIsolated(t testing.TB, e *env) {
 	const (
 		workers = 8
 		rounds  = 50

@@ -20,7 +20,7 @@ type busyTopic struct {
 	done  atomic.Int64
 }
 
-// fanOutRace is the state of testConcurrentPublish.
+// fanOutRace is the state of testConcurrentPublishUnderLoad.
 type fanOutRace struct {
 	e      *env
 	topics [2]busyTopic
@@ -36,10 +36,10 @@ type fanOutRace struct {
 	received  map[*engine.Queue][]string
 }
 
-// testConcurrentPublish publishes to overlapping queues, in any order, while they are received
+// testConcurrentPublishUnderLoad publishes to overlapping queues, in any order, while they are received
 // from, a queue is deleted, and the topics change. Each queue gets exactly the copies of the
 // publishes that succeeded, and a FIFO queue in the order of their topic. No call may give up.
-func testConcurrentPublish(t testing.TB, e *env) {
+func testConcurrentPublishUnderLoad(t testing.TB, e *env) {
 	const publishers = 4
 	r := &fanOutRace{e: e, published: map[*engine.Queue][]string{}, received: map[*engine.Queue][]string{}}
 	r.queues = []*engine.Queue{e.create("q"), e.fifo("f"), e.fifo("g")}

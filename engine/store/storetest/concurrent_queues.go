@@ -11,7 +11,7 @@ import (
 	"queues/engine"
 )
 
-func testConcurrentCreate(t testing.TB, e *env) {
+func testConcurrentCreateRace(t testing.TB, e *env) {
 	const (
 		workers = 8
 		names   = 10
@@ -44,10 +44,10 @@ func testConcurrentCreate(t testing.TB, e *env) {
 	}
 }
 
-// testConcurrentRecreate deletes and creates a queue while others use it: a
+// testConcurrentDeleteAndCreateUnderLoad deletes and creates a queue while others use it: a
 // call either works or says that its queue is gone, and no message strays into
 // another queue.
-func testConcurrentRecreate(t testing.TB, e *env) {
+func testConcurrentDeleteAndCreateUnderLoad(t testing.TB, e *env) {
 	const (
 		workers = 5
 		rounds  = 60
@@ -114,7 +114,7 @@ func useOnce(e *env, q *engine.Queue) error {
 	return errors.Join(results...)
 }
 
-func testConcurrentPurge(t testing.TB, e *env) {
+func testConcurrentPurgeUnderLoad(t testing.TB, e *env) {
 	const (
 		workers = 5
 		rounds  = 60

@@ -13,12 +13,12 @@ import (
 
 func contextTests() []test {
 	return []test{
-		{"CanceledBeforeCall", testContextBefore},
-		{"DeadlineBefore", testContextDeadline},
-		{"CanceledDuringSend", testContextSend},
-		{"CanceledDuringReceive", testContextReceive},
-		{"CanceledDuringReceiveFIFO", testContextFIFO},
-		{"CanceledDuringAcknowledge", testContextAck},
+		{"CanceledBeforeCall", testContextCanceledBeforeCall},
+		{"DeadlineBefore", testContextDeadlineBefore},
+		{"CanceledDuringSend", testContextCanceledDuringSend},
+		{"CanceledDuringReceive", testContextCanceledDuringReceive},
+		{"CanceledDuringReceiveFIFO", testContextCanceledDuringReceiveFIFO},
+		{"CanceledDuringAcknowledge", testContextCanceledDuringAcknowledge},
 	}
 }
 
@@ -47,13 +47,13 @@ func outcomeOf(err error) (callOutcome, error) {
 	return unknown, err
 }
 
-func testContextBefore(t testing.TB, e *env) {
+func testContextCanceledBeforeCall(t testing.TB, e *env) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	tryCanceled(ctx, e)
 }
 
-func testContextDeadline(t testing.TB, e *env) {
+func testContextDeadlineBefore(t testing.TB, e *env) {
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
 	tryCanceled(ctx, e)
@@ -126,7 +126,7 @@ func raceWithCancel(e *env, n int, call func(ctx context.Context, i int) error) 
 	})
 }
 
-func testContextSend(t testing.TB, e *env) {
+func testContextCanceledDuringSend(t testing.TB, e *env) {
 	const n = 200
 	q := e.create("q")
 
@@ -159,7 +159,7 @@ func testContextSend(t testing.TB, e *env) {
 	}
 }
 
-func testContextReceive(t testing.TB, e *env) {
+func testContextCanceledDuringReceive(t testing.TB, e *env) {
 	const n = 100
 	q := e.create("q")
 	e.sendMany(q, n, func(int) time.Duration { return 0 })
@@ -196,7 +196,7 @@ func testContextReceive(t testing.TB, e *env) {
 	e.wantCollect(q, n)
 }
 
-func testContextAck(t testing.TB, e *env) {
+func testContextCanceledDuringAcknowledge(t testing.TB, e *env) {
 	const n = 100
 	q := e.create("q")
 	e.sendMany(q, n, func(int) time.Duration { return 0 })
@@ -226,9 +226,9 @@ func testContextAck(t testing.TB, e *env) {
 	}
 }
 
-// testContextFIFO ends the contexts of receives of a FIFO queue: no group stays
+// testContextCanceledDuringReceiveFIFO ends the contexts of receives of a FIFO queue: no group stays
 // locked for ever, and none loses a message or its order.
-func testContextFIFO(t testing.TB, e *env) {
+func testContextCanceledDuringReceiveFIFO(t testing.TB, e *env) {
 	const n = 100
 	q := e.fifo("q")
 	for i := range n {

@@ -10,10 +10,10 @@ import (
 func countsTests() []test {
 	return []test{
 		{"Partition", testCountsPartition},
-		{"FollowEveryStep", testCountsFollow},
-		{"WithoutASweep", testCountsUnswept},
+		{"FollowEveryStep", testCountsFollowEveryStep},
+		{"WithoutASweep", testCountsWithoutASweep},
 		{"Oldest", testCountsOldest},
-		{"SurviveAnUpdate", testCountsUpdate},
+		{"SurviveAnUpdate", testCountsSurviveAnUpdate},
 	}
 }
 
@@ -29,7 +29,7 @@ func testCountsPartition(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{Visible: 9})
 }
 
-func testCountsFollow(_ testing.TB, e *env) {
+func testCountsFollowEveryStep(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c d")
 	e.wantCounts(q, counts{Visible: 4})
@@ -63,7 +63,7 @@ func testCountsFollow(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testCountsUnswept(t testing.TB, e *env) {
+func testCountsWithoutASweep(t testing.TB, e *env) {
 	q := e.create("q")
 	fillStates(e, q)
 	e.clock.Advance(30 * time.Second)
@@ -117,7 +117,7 @@ func testCountsOldest(t testing.TB, e *env) {
 	}
 }
 
-func testCountsUpdate(_ testing.TB, e *env) {
+func testCountsSurviveAnUpdate(_ testing.TB, e *env) {
 	q := e.create("q")
 	fillStates(e, q)
 	e.update(q, func(q *engine.Queue) {

@@ -10,27 +10,27 @@ import (
 
 func dedupTests() []test {
 	return []test{
-		{"Duplicate", testDedup},
+		{"Duplicate", testDedupDuplicate},
 		{"Window", testDedupWindow},
-		{"DuplicateDoesNotExtendWindow", testDedupNotProlonged},
-		{"OutlivesTheMessage", testDedupOutlives},
-		{"ScopeOfTheQueue", testDedupQueue},
-		{"ScopeOfTheGroup", testDedupGroup},
+		{"DuplicateDoesNotExtendWindow", testDedupDuplicateDoesNotExtendWindow},
+		{"OutlivesTheMessage", testDedupOutlivesTheMessage},
+		{"ScopeOfTheQueue", testDedupScopeOfTheQueue},
+		{"ScopeOfTheGroup", testDedupScopeOfTheGroup},
 		{"ScopeChangedToGroup", testDedupScopeChangedToGroup},
 		{"ScopeChangedToQueue", testDedupScopeChangedToQueue},
 		{"ScopeChangedBack", testDedupScopeChangedBack},
 		{"ScopeWithoutChangeTime", testDedupScopeWithoutChangeTime},
 		{"ScopeOfATopic", testDedupScopeOfATopic},
-		{"InOneBatch", testDedupBatch},
-		{"FirstIsKept", testDedupFirst},
+		{"InOneBatch", testDedupInOneBatch},
+		{"FirstIsKept", testDedupFirstIsKept},
 		{"Delayed", testDedupDelayed},
 		{"Purge", testDedupPurge},
 		{"Recreated", testDedupRecreated},
-		{"QueuesAreIndependent", testDedupApart},
-		{"IDsAreExact", testDedupExact},
-		{"StandardStoresAll", testDedupStandard},
-		{"DoesNotUnlock", testDedupLocked},
-		{"WindowStartsAtSend", testDedupMoments},
+		{"QueuesAreIndependent", testDedupQueuesAreIndependent},
+		{"IDsAreExact", testDedupIDsAreExact},
+		{"StandardStoresAll", testDedupStandardStoresAll},
+		{"DoesNotUnlock", testDedupDoesNotUnlock},
+		{"WindowStartsAtSend", testDedupWindowStartsAtSend},
 		{"Many", testDedupMany},
 	}
 }
@@ -64,7 +64,7 @@ func sendDup(e *env, q *engine.Queue, body, id string, of engine.Sent) engine.Se
 // asNew expects a send to be stored as a new message.
 var asNew = engine.Sent{}
 
-func testDedup(_ testing.TB, e *env) {
+func testDedupDuplicate(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	first := sendDup(e, q, "a1", "x", asNew)
 	other := sendDup(e, q, "a2", "y", asNew)
@@ -97,7 +97,7 @@ func testDedupWindow(_ testing.TB, e *env) {
 	e.wantReceive(q, "a1 a3")
 }
 
-func testDedupNotProlonged(_ testing.TB, e *env) {
+func testDedupDuplicateDoesNotExtendWindow(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	first := sendDup(e, q, "a1", "x", asNew)
 	for range 4 {
@@ -108,7 +108,7 @@ func testDedupNotProlonged(_ testing.TB, e *env) {
 	sendDup(e, q, "a3", "x", asNew)
 }
 
-func testDedupOutlives(_ testing.TB, e *env) {
+func testDedupOutlivesTheMessage(_ testing.TB, e *env) {
 	q := e.fifo("q", withRetention(time.Minute))
 	received := sendDup(e, q, "a1", "x", asNew)
 	sendDup(e, q, "b1", "y", asNew)
@@ -132,14 +132,14 @@ func testDedupOutlives(_ testing.TB, e *env) {
 	e.wantReceive(q, "a6 b2")
 }
 
-func testDedupQueue(_ testing.TB, e *env) {
+func testDedupScopeOfTheQueue(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	first := sendDup(e, q, "a1", "x", asNew)
 	sendDup(e, q, "b1", "x", first)
 	e.wantReceive(q, "a1")
 }
 
-func testDedupGroup(_ testing.TB, e *env) {
+func testDedupScopeOfTheGroup(_ testing.TB, e *env) {
 	q := e.fifo("q", func(p *engine.CreateQueueParams) { p.DedupPerGroup = true })
 	a := sendDup(e, q, "a1", "x", asNew)
 	b := sendDup(e, q, "b1", "x", asNew)
@@ -159,7 +159,7 @@ func testDedupGroup(_ testing.TB, e *env) {
 	sendDup(e, q, "b3", "x", asNew)
 }
 
-func testDedupBatch(t testing.TB, e *env) {
+func testDedupInOneBatch(t testing.TB, e *env) {
 	q := e.fifo("q")
 	before := sendDup(e, q, "a1", "old", asNew)
 	messages := []engine.NewMessage{
@@ -188,7 +188,7 @@ func testDedupBatch(t testing.TB, e *env) {
 	e.wantReceive(q, "a1 a2 b1 b3")
 }
 
-func testDedupFirst(_ testing.TB, e *env) {
+func testDedupFirstIsKept(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	first := withDedup("a1", "x")
 	first.Attributes = []engine.Attribute{{Name: "n", Type: "String", Value: []byte("first")}}
@@ -245,7 +245,7 @@ func testDedupRecreated(_ testing.TB, e *env) {
 	e.wantReceive(q, "a2")
 }
 
-func testDedupApart(_ testing.TB, e *env) {
+func testDedupQueuesAreIndependent(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	other := e.fifo("other")
 	first := sendDup(e, q, "a1", "x", asNew)
@@ -256,7 +256,7 @@ func testDedupApart(_ testing.TB, e *env) {
 	sendDup(e, q, "a3", "x", first)
 }
 
-func testDedupExact(_ testing.TB, e *env) {
+func testDedupIDsAreExact(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	var sent []engine.Sent
 	ids := e.texts("x", "X", "x ", "x\x00", "xx", "%", "'", "ä", "a\u0308")
@@ -268,7 +268,7 @@ func testDedupExact(_ testing.TB, e *env) {
 	}
 }
 
-func testDedupStandard(_ testing.TB, e *env) {
+func testDedupStandardStoresAll(_ testing.TB, e *env) {
 	q := e.create("q")
 	sendDup(e, q, "a1", "x", asNew)
 	sendDup(e, q, "a2", "x", asNew)
@@ -279,7 +279,7 @@ func testDedupStandard(_ testing.TB, e *env) {
 	}
 }
 
-func testDedupLocked(_ testing.TB, e *env) {
+func testDedupDoesNotUnlock(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	first := sendDup(e, q, "a1", "x", asNew)
 	e.wantReceive(q, "a1")
@@ -289,9 +289,9 @@ func testDedupLocked(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{InFlight: 1})
 }
 
-// testDedupMoments sends at many moments of the window, with background work
+// testDedupWindowStartsAtSend sends at many moments of the window, with background work
 // in between: whatever a store does by the clock, the window starts at the send.
-func testDedupMoments(_ testing.TB, e *env) {
+func testDedupWindowStartsAtSend(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	type memory struct {
 		id   string

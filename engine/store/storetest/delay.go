@@ -10,18 +10,18 @@ import (
 
 func delayTests() []test {
 	return []test{
-		{"MessageDelay", testDelay},
-		{"QueueDelay", testQueueDelay},
-		{"ZeroOverridesTheQueue", testDelayZero},
-		{"MixedInOneBatch", testDelayMixed},
-		{"RanksBySendOrder", testDelayOrder},
-		{"ManyDueAtOnce", testDelayMany},
-		{"ManyDueInReverse", testDelayReverse},
-		{"SweptOut", testDelaySwept},
+		{"MessageDelay", testDelayMessageDelay},
+		{"QueueDelay", testDelayQueueDelay},
+		{"ZeroOverridesTheQueue", testDelayZeroOverridesTheQueue},
+		{"MixedInOneBatch", testDelayMixedInOneBatch},
+		{"RanksBySendOrder", testDelayRanksBySendOrder},
+		{"ManyDueAtOnce", testDelayManyDueAtOnce},
+		{"ManyDueInReverse", testDelayManyDueInReverse},
+		{"SweptOut", testDelaySweptOut},
 	}
 }
 
-func testDelay(_ testing.TB, e *env) {
+func testDelayMessageDelay(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.sendLater(q, 10*time.Second, "a")
 	e.wantReceive(q, "")
@@ -41,7 +41,7 @@ func testDelay(_ testing.TB, e *env) {
 	}
 }
 
-func testQueueDelay(_ testing.TB, e *env) {
+func testDelayQueueDelay(_ testing.TB, e *env) {
 	q := e.create("q", withDelay(10*time.Second))
 	e.send(q, "a b")
 	e.sendLater(q, 5*time.Second, "c")
@@ -58,14 +58,14 @@ func testQueueDelay(_ testing.TB, e *env) {
 	e.wantReceive(q, "d")
 }
 
-func testDelayZero(_ testing.TB, e *env) {
+func testDelayZeroOverridesTheQueue(_ testing.TB, e *env) {
 	q := e.create("q", withDelay(time.Hour))
 	e.sendLater(q, 0, "a")
 	e.wantCounts(q, counts{Visible: 1})
 	e.wantReceiveOnly(q, "a")
 }
 
-func testDelayMixed(_ testing.TB, e *env) {
+func testDelayMixedInOneBatch(_ testing.TB, e *env) {
 	q := e.create("q", withDelay(20*time.Second))
 	delays := map[string]time.Duration{"a": 30 * time.Second, "b": 0, "d": 10 * time.Second, "e": 0}
 	var messages []engine.NewMessage
@@ -84,7 +84,7 @@ func testDelayMixed(_ testing.TB, e *env) {
 	}
 }
 
-func testDelayOrder(_ testing.TB, e *env) {
+func testDelayRanksBySendOrder(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	e.sendLater(q, 10*time.Second, "b")
@@ -103,7 +103,7 @@ func testDelayOrder(_ testing.TB, e *env) {
 	e.wantReceive(q, "g i j")
 }
 
-func testDelayMany(_ testing.TB, e *env) {
+func testDelayManyDueAtOnce(_ testing.TB, e *env) {
 	const n = 2500
 	q := e.create("q")
 	e.sendMany(q, n, func(int) time.Duration { return 10 * time.Second })
@@ -119,7 +119,7 @@ func testDelayMany(_ testing.TB, e *env) {
 	}
 }
 
-func testDelayReverse(_ testing.TB, e *env) {
+func testDelayManyDueInReverse(_ testing.TB, e *env) {
 	const n = 1500
 	q := e.create("q")
 	e.sendMany(q, n, func(i int) time.Duration { return time.Duration(n-i) * time.Second })
@@ -133,7 +133,7 @@ func testDelayReverse(_ testing.TB, e *env) {
 	e.wantCollect(q, n-20)
 }
 
-func testDelaySwept(_ testing.TB, e *env) {
+func testDelaySweptOut(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.sendLater(q, 10*time.Second, "a b")
 	e.send(q, "c")

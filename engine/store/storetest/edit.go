@@ -18,11 +18,11 @@ func editTests() []test {
 		{"Move", testEditMove},
 		{"Content", testEditContent},
 		{"DeadLetter", testEditDeadLetter},
-		{"LastError", testLastError},
-		{"LastErrorInAMove", testLastErrorInMove},
-		{"UnblocksGroup", testEditUnblocks},
+		{"LastError", testEditLastError},
+		{"LastErrorInAMove", testEditLastErrorInAMove},
+		{"UnblocksGroup", testEditUnblocksGroup},
 		{"Record", testEditRecord},
-		{"ConcurrentEditsApplyOnce", testEditRace},
+		{"ConcurrentEditsApplyOnce", testEditConcurrentEditsApplyOnce},
 	}
 }
 
@@ -170,7 +170,7 @@ func testEditDeadLetter(t testing.TB, e *env) {
 	})
 }
 
-func testEditUnblocks(_ testing.TB, e *env) {
+func testEditUnblocksGroup(_ testing.TB, e *env) {
 	dead := e.fifo("dead")
 	for _, op := range []engine.EditOp{engine.EditRemove, engine.EditMove, engine.EditDeadLetter} {
 		q := e.fifo(fmt.Sprint("q", op))
@@ -215,7 +215,7 @@ func testEditRecord(t testing.TB, e *env) {
 	}
 }
 
-func testEditRace(t testing.TB, e *env) {
+func testEditConcurrentEditsApplyOnce(t testing.TB, e *env) {
 	q := e.create("q")
 	var all sync.WaitGroup
 	for _, m := range e.send(q, "a b c d e f") {

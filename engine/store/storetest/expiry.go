@@ -10,25 +10,25 @@ import (
 
 func expiryTests() []test {
 	return []test{
-		{"WithoutASweep", testExpiry},
-		{"CountsWithoutASweep", testExpiryCounts},
-		{"EveryState", testExpiryStates},
-		{"RankedLastAfterADelay", testExpiryLate},
+		{"WithoutASweep", testExpiryWithoutASweep},
+		{"CountsWithoutASweep", testExpiryCountsWithoutASweep},
+		{"EveryState", testExpiryEveryState},
+		{"RankedLastAfterADelay", testExpiryRankedLastAfterADelay},
 		{"InFlight", testExpiryInFlight},
-		{"BeforeItsDelayIsOver", testExpiryDelayed},
-		{"FromTheSendNotTheReceive", testExpiryFromSend},
-		{"ShorterIsRetroactive", testExpiryShorter},
-		{"LongerIsRetroactive", testExpiryLonger},
-		{"OnlyTheOld", testExpiryOnlyOld},
+		{"BeforeItsDelayIsOver", testExpiryBeforeItsDelayIsOver},
+		{"FromTheSendNotTheReceive", testExpiryFromTheSendNotTheReceive},
+		{"ShorterIsRetroactive", testExpiryShorterIsRetroactive},
+		{"LongerIsRetroactive", testExpiryLongerIsRetroactive},
+		{"OnlyTheOld", testExpiryOnlyTheOld},
 		{"Large", testExpiryLarge},
-		{"ReturnedBehindFresh", testExpiryReturned},
-		{"UntrustedClock", testExpiryUntrusted},
-		{"UntrustedClockReceives", testExpiryUntrustedReceives},
-		{"UntrustedClockOfGroups", testExpiryUntrustedGroups},
+		{"ReturnedBehindFresh", testExpiryReturnedBehindFresh},
+		{"UntrustedClock", testExpiryUntrustedClock},
+		{"UntrustedClockReceives", testExpiryUntrustedClockReceives},
+		{"UntrustedClockOfGroups", testExpiryUntrustedClockOfGroups},
 	}
 }
 
-func testExpiry(t testing.TB, e *env) {
+func testExpiryWithoutASweep(t testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Minute))
 	e.send(q, "a b")
 
@@ -49,7 +49,7 @@ func testExpiry(t testing.TB, e *env) {
 	e.wantReceive(q, "")
 }
 
-func testExpiryCounts(t testing.TB, e *env) {
+func testExpiryCountsWithoutASweep(t testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Minute))
 	e.send(q, "a b c")
 	e.receiveFor(q, 1, time.Hour)
@@ -63,7 +63,7 @@ func testExpiryCounts(t testing.TB, e *env) {
 	}
 }
 
-func testExpiryStates(t testing.TB, e *env) {
+func testExpiryEveryState(t testing.TB, e *env) {
 	q := e.create("q", withRetention(2*time.Minute))
 	held := fillStates(e, q)
 	e.wantChange(q, engine.RejectStale, time.Hour, refsOf(held), ok, ok, ok)
@@ -104,7 +104,7 @@ func testExpiryInFlight(_ testing.TB, e *env) {
 	e.wantReceive(q, "")
 }
 
-func testExpiryDelayed(_ testing.TB, e *env) {
+func testExpiryBeforeItsDelayIsOver(_ testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Minute))
 	e.sendLater(q, 10*time.Minute, "a")
 	e.wantCounts(q, counts{Delayed: 1})
@@ -115,7 +115,7 @@ func testExpiryDelayed(_ testing.TB, e *env) {
 	e.wantReceive(q, "")
 }
 
-func testExpiryFromSend(_ testing.TB, e *env) {
+func testExpiryFromTheSendNotTheReceive(_ testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Minute))
 	e.sendLater(q, 30*time.Second, "a")
 	e.clock.Advance(30 * time.Second)
@@ -131,7 +131,7 @@ func testExpiryFromSend(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testExpiryShorter(_ testing.TB, e *env) {
+func testExpiryShorterIsRetroactive(_ testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Hour))
 	e.send(q, "a")
 	e.clock.Advance(10 * time.Minute)
@@ -147,7 +147,7 @@ func testExpiryShorter(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testExpiryLonger(_ testing.TB, e *env) {
+func testExpiryLongerIsRetroactive(_ testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Minute))
 	e.send(q, "a")
 	e.sendLater(q, 30*time.Minute, "b")
@@ -164,7 +164,7 @@ func testExpiryLonger(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testExpiryOnlyOld(t testing.TB, e *env) {
+func testExpiryOnlyTheOld(t testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Minute))
 	other := e.create("other")
 	e.send(other, "x")
@@ -197,7 +197,7 @@ func testExpiryLarge(_ testing.TB, e *env) {
 	e.wantReceive(q, "")
 }
 
-func testExpiryReturned(_ testing.TB, e *env) {
+func testExpiryReturnedBehindFresh(_ testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Minute), withTimeout(0))
 	e.send(q, "a")
 	for range 3 {
@@ -214,7 +214,7 @@ func testExpiryReturned(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{Visible: 1})
 }
 
-func testExpiryUntrusted(_ testing.TB, e *env) {
+func testExpiryUntrustedClock(_ testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Hour))
 	e.send(q, "a b c d")
 	held := e.receiveFor(q, 1, time.Minute)
@@ -236,9 +236,9 @@ func testExpiryUntrusted(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-// testExpiryUntrustedReceives receives, moves and acknowledges messages that
+// testExpiryUntrustedClockReceives receives, moves and acknowledges messages that
 // would have expired if the clock could be trusted.
-func testExpiryUntrustedReceives(_ testing.TB, e *env) {
+func testExpiryUntrustedClockReceives(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead", withRetention(time.Hour))
 	e.send(q, "a b")
 	e.wantReceiveFor(q, time.Minute, "a b")
@@ -260,9 +260,9 @@ func testExpiryUntrustedReceives(_ testing.TB, e *env) {
 	e.wantCounts(dead, counts{})
 }
 
-// testExpiryUntrustedGroups has heads that would have expired: they are
+// testExpiryUntrustedClockOfGroups has heads that would have expired: they are
 // received, and hold back their group while they are in flight.
-func testExpiryUntrustedGroups(_ testing.TB, e *env) {
+func testExpiryUntrustedClockOfGroups(_ testing.TB, e *env) {
 	q := e.fifo("q", withRetention(time.Hour))
 	e.sendGrouped(q, "a1 b1")
 	e.wantReceiveUpTo(q, 1, 2000*time.Hour, "a1")
@@ -282,9 +282,9 @@ func testExpiryUntrustedGroups(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{InFlight: 1})
 }
 
-// testExpiryLate counts out a message that was delayed at first and ranks behind
+// testExpiryRankedLastAfterADelay counts out a message that was delayed at first and ranks behind
 // all others when it expires.
-func testExpiryLate(_ testing.TB, e *env) {
+func testExpiryRankedLastAfterADelay(_ testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Hour))
 	e.sendLater(q, time.Second, "a")
 	e.clock.Advance(time.Second)

@@ -9,19 +9,19 @@ import (
 )
 
 func extendedLimitTests() []test {
-	return append(forKinds([]kindTest{{"DelayOfDays", testDelayOfDays}}), []test{
-		{"OwnDelayOfDays", testOwnDelayOfDays},
-		{"Windows", testWindows},
-		{"IDsKeepTheirWindow", testWindowKept},
-		{"AttemptsKeepFiveMinutes", testWindowOfAttempts},
-		{"OtherDedup", testOtherDedup},
-		{"OtherDedupScope", testOtherDedupScope},
+	return append(forKinds([]kindTest{{"DelayOfDays", testExtendedLimitsDelayOfDays}}), []test{
+		{"OwnDelayOfDays", testExtendedLimitsOwnDelayOfDays},
+		{"Windows", testExtendedLimitsWindows},
+		{"IDsKeepTheirWindow", testExtendedLimitsIDsKeepTheirWindow},
+		{"AttemptsKeepFiveMinutes", testExtendedLimitsAttemptsKeepFiveMinutes},
+		{"OtherDedup", testExtendedLimitsOtherDedup},
+		{"OtherDedupScope", testExtendedLimitsOtherDedupScope},
 	}...)
 }
 
 const day = 24 * time.Hour
 
-func testDelayOfDays(_ testing.TB, e kindEnv) {
+func testExtendedLimitsDelayOfDays(_ testing.TB, e kindEnv) {
 	const delay = 14*day - time.Second
 	q := e.create("q", e.kind, withRetention(14*day), withDelay(delay))
 	e.put(q, "a")
@@ -39,7 +39,7 @@ func testDelayOfDays(_ testing.TB, e kindEnv) {
 	e.wantReceive(q, "a")
 }
 
-func testOwnDelayOfDays(_ testing.TB, e *env) {
+func testExtendedLimitsOwnDelayOfDays(_ testing.TB, e *env) {
 	q := e.create("q", withRetention(14*day))
 	e.sendLater(q, 13*day, "a")
 	e.sendLater(q, 2*day, "b")
@@ -67,7 +67,7 @@ func setWindow(e *env, q *engine.Queue, window time.Duration) {
 	e.clock.Advance(time.Second)
 }
 
-func testWindows(_ testing.TB, e *env) {
+func testExtendedLimitsWindows(_ testing.TB, e *env) {
 	for _, window := range []time.Duration{time.Second, 7 * time.Minute, time.Hour} {
 		q := e.fifo(window.String(), func(p *engine.CreateQueueParams) { p.Tags = windowTags(window) })
 		for _, between := range []func(){func() {}, func() { e.drain() }, e.restart} {
@@ -82,8 +82,8 @@ func testWindows(_ testing.TB, e *env) {
 	}
 }
 
-// testWindowKept has IDs end in another order than they were sent in.
-func testWindowKept(_ testing.TB, e *env) {
+// testExtendedLimitsIDsKeepTheirWindow has IDs end in another order than they were sent in.
+func testExtendedLimitsIDsKeepTheirWindow(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	sent := make(map[string]engine.Sent)
 	ends := make(map[string]time.Time)
@@ -107,7 +107,7 @@ func testWindowKept(_ testing.TB, e *env) {
 	}
 }
 
-func testWindowOfAttempts(_ testing.TB, e *env) {
+func testExtendedLimitsAttemptsKeepFiveMinutes(_ testing.TB, e *env) {
 	q := e.fifo("q", withTimeout(2*time.Hour))
 	repeat := func(id, want string) {
 		e.t.Helper()
@@ -142,7 +142,7 @@ func sendAlso(e *env, q *engine.Queue, body, id, other string, of engine.Sent) e
 	return got
 }
 
-func testOtherDedup(t testing.TB, e *env) {
+func testExtendedLimitsOtherDedup(t testing.TB, e *env) {
 	q := e.fifo("q")
 	first := sendDup(e, q, "a1", "old", asNew)
 	e.restart()
@@ -166,7 +166,7 @@ func testOtherDedup(t testing.TB, e *env) {
 	sendAlso(e, q, "a9", "last", "late", asNew)
 }
 
-func testOtherDedupScope(_ testing.TB, e *env) {
+func testExtendedLimitsOtherDedupScope(_ testing.TB, e *env) {
 	whole := e.fifo("whole")
 	standard := e.create("standard")
 	apart := e.fifo("apart", func(p *engine.CreateQueueParams) { p.DedupPerGroup = true })

@@ -12,28 +12,28 @@ import (
 
 func fairTests() []test {
 	return []test{
-		{"QuietGoFirst", testFairQuiet},
-		{"NoisyFromThirtyInFlight", testFairThirty},
-		{"NoisyAboveOneTenth", testFairTenth},
-		{"QuietAgainWhenNotInFlight", testFairEnds},
-		{"BecomesNoisyAgain", testFairAgain},
-		{"WithoutAGroup", testFairPlain},
-		{"NoisyAreServed", testFairServed},
-		{"TwoNoisyGroups", testFairTwo},
-		{"TimeoutZeroHoldsNothing", testFairZero},
-		{"OldestFirstWithinClass", testFairOldest},
-		{"DelayedQuiet", testFairDelayed},
-		{"ManyQuietGroups", testFairMany},
-		{"GroupsComeLate", testFairLate},
-		{"QueuesAreIndependent", testFairApart},
-		{"RemovedAreForgotten", testFairRemoved},
-		{"BehindManyExpired", testFairExpired},
+		{"QuietGoFirst", testFairQuietGoFirst},
+		{"NoisyFromThirtyInFlight", testFairNoisyFromThirtyInFlight},
+		{"NoisyAboveOneTenth", testFairNoisyAboveOneTenth},
+		{"QuietAgainWhenNotInFlight", testFairQuietAgainWhenNotInFlight},
+		{"BecomesNoisyAgain", testFairBecomesNoisyAgain},
+		{"WithoutAGroup", testFairWithoutAGroup},
+		{"NoisyAreServed", testFairNoisyAreServed},
+		{"TwoNoisyGroups", testFairTwoNoisyGroups},
+		{"TimeoutZeroHoldsNothing", testFairTimeoutZeroHoldsNothing},
+		{"OldestFirstWithinClass", testFairOldestFirstWithinClass},
+		{"DelayedQuiet", testFairDelayedQuiet},
+		{"ManyQuietGroups", testFairManyQuietGroups},
+		{"GroupsComeLate", testFairGroupsComeLate},
+		{"QueuesAreIndependent", testFairQueuesAreIndependent},
+		{"RemovedAreForgotten", testFairRemovedAreForgotten},
+		{"BehindManyExpired", testFairBehindManyExpired},
 	}
 }
 
-// testFairExpired receives a message that is behind an expired one of its
+// testFairBehindManyExpired receives a message that is behind an expired one of its
 // group, when the same is true of many groups before it.
-func testFairExpired(_ testing.TB, e *env) {
+func testFairBehindManyExpired(_ testing.TB, e *env) {
 	const n = 400
 	q := e.create("q", withRetention(time.Hour))
 	for i := range n {
@@ -75,7 +75,7 @@ func holdGroup(e *env, q *engine.Queue, group string, n int) []engine.Delivery {
 	return e.wantReceiveUpTo(q, n, time.Hour, bodies)
 }
 
-func testFairQuiet(_ testing.TB, e *env) {
+func testFairQuietGoFirst(_ testing.TB, e *env) {
 	q := e.create("q")
 	holdGroup(e, q, "a", 30)
 	sendTo(e, q, "a", "a1 a2")
@@ -87,7 +87,7 @@ func testFairQuiet(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, time.Minute, "b2 c1 a1 a2 a3")
 }
 
-func testFairThirty(_ testing.TB, e *env) {
+func testFairNoisyFromThirtyInFlight(_ testing.TB, e *env) {
 	q := e.create("q")
 	holdGroup(e, q, "a", 29)
 	sendTo(e, q, "a", "a1 a2")
@@ -97,7 +97,7 @@ func testFairThirty(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 1, time.Hour, "a2")
 }
 
-func testFairTenth(_ testing.TB, e *env) {
+func testFairNoisyAboveOneTenth(_ testing.TB, e *env) {
 	q := e.create("q")
 	holdGroup(e, q, "a", 30)
 	others := holdGroup(e, q, "", 270)
@@ -113,7 +113,7 @@ func testFairTenth(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, 0, "a1 c1")
 }
 
-func testFairEnds(_ testing.TB, e *env) {
+func testFairQuietAgainWhenNotInFlight(_ testing.TB, e *env) {
 	for name, end := range map[string]func(q *engine.Queue, held []engine.Delivery){
 		"Acknowledge": func(q *engine.Queue, held []engine.Delivery) {
 			e.wantAck(q, engine.RejectStale, refsOf(held[7:8]), ok)
@@ -144,7 +144,7 @@ func testFairEnds(_ testing.TB, e *env) {
 	}
 }
 
-func testFairAgain(_ testing.TB, e *env) {
+func testFairBecomesNoisyAgain(_ testing.TB, e *env) {
 	q := e.create("q")
 	held := holdGroup(e, q, "a", 30)
 
@@ -161,7 +161,7 @@ func testFairAgain(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, 0, "b1 b2 a1")
 }
 
-func testFairPlain(_ testing.TB, e *env) {
+func testFairWithoutAGroup(_ testing.TB, e *env) {
 	q := e.create("q")
 	holdGroup(e, q, "", 100)
 	sendTo(e, q, "", "a1")
@@ -170,7 +170,7 @@ func testFairPlain(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, 0, "a1 b1 a2")
 }
 
-func testFairServed(_ testing.TB, e *env) {
+func testFairNoisyAreServed(_ testing.TB, e *env) {
 	q := e.create("q")
 	holdGroup(e, q, "a", 30)
 	sendTo(e, q, "a", numbered("a", 50))
@@ -183,7 +183,7 @@ func testFairServed(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{InFlight: 80})
 }
 
-func testFairTwo(_ testing.TB, e *env) {
+func testFairTwoNoisyGroups(_ testing.TB, e *env) {
 	q := e.create("q")
 	holdGroup(e, q, "a", 30)
 	holdGroup(e, q, "b", 40)
@@ -195,7 +195,7 @@ func testFairTwo(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, 0, "c1 d1 b1 a1 b2")
 }
 
-func testFairZero(_ testing.TB, e *env) {
+func testFairTimeoutZeroHoldsNothing(_ testing.TB, e *env) {
 	q := e.create("q")
 	bodies := numbered("a", 40)
 	sendTo(e, q, "a", bodies)
@@ -204,7 +204,7 @@ func testFairZero(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 41, 0, bodies+" b1")
 }
 
-func testFairOldest(_ testing.TB, e *env) {
+func testFairOldestFirstWithinClass(_ testing.TB, e *env) {
 	q := e.create("q")
 	held := holdGroup(e, q, "a", 31)
 	sendTo(e, q, "b", "b1")
@@ -218,7 +218,7 @@ func testFairOldest(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, 0, "b1 c1 b2 "+first+" a1")
 }
 
-func testFairDelayed(_ testing.TB, e *env) {
+func testFairDelayedQuiet(_ testing.TB, e *env) {
 	q := e.create("q")
 	holdGroup(e, q, "a", 30)
 
@@ -234,7 +234,7 @@ func testFairDelayed(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, 0, "b1 a1 a2")
 }
 
-func testFairMany(t testing.TB, e *env) {
+func testFairManyQuietGroups(t testing.TB, e *env) {
 	q := e.create("q")
 	holdGroup(e, q, "a", 30)
 	sendTo(e, q, "a", numbered("a", 200))
@@ -258,8 +258,8 @@ func testFairMany(t testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 2, time.Minute, "a0 a1")
 }
 
-// testFairLate sends messages with groups to a queue that has some without.
-func testFairLate(_ testing.TB, e *env) {
+// testFairGroupsComeLate sends messages with groups to a queue that has some without.
+func testFairGroupsComeLate(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "x1 x2 x3 x4")
 	e.sendLater(q, time.Minute, "x5")
@@ -279,7 +279,7 @@ func testFairLate(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, 0, "x2 x5 b1 x6 a1")
 }
 
-func testFairApart(_ testing.TB, e *env) {
+func testFairQueuesAreIndependent(_ testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	holdGroup(e, q, "a", 30)
@@ -288,7 +288,7 @@ func testFairApart(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(other, 10, 0, "a1 b1")
 }
 
-func testFairRemoved(_ testing.TB, e *env) {
+func testFairRemovedAreForgotten(_ testing.TB, e *env) {
 	for name, remove := range map[string]func(q *engine.Queue){
 		"Purge":  func(q *engine.Queue) { e.purge(q) },
 		"Expiry": func(*engine.Queue) { e.clock.Advance(defaults().Retention) },

@@ -10,34 +10,34 @@ import (
 
 func fifoTests() []test {
 	return []test{
-		{"OrderInAGroup", testFIFOOrder},
-		{"RunsOfSeveralGroups", testFIFORuns},
-		{"FillsUpToMax", testFIFOFits},
-		{"RecordedTimeoutZero", testFIFORecordedZero},
-		{"RecordedFreedHead", testFIFORecordedFreed},
+		{"OrderInAGroup", testFIFOOrderInAGroup},
+		{"RunsOfSeveralGroups", testFIFORunsOfSeveralGroups},
+		{"FillsUpToMax", testFIFOFillsUpToMax},
+		{"RecordedTimeoutZero", testFIFORecordedTimeoutZero},
+		{"RecordedFreedHead", testFIFORecordedFreedHead},
 		{"RecordedTimedOut", testFIFORecordedTimedOut},
 		{"RecordedDeleted", testFIFORecordedDeleted},
-		{"ServedGroupMovesToEnd", testFIFOTurns},
-		{"NewGroupsJoinTheEnd", testFIFOJoin},
-		{"NewMessagesKeepThePlace", testFIFOKeepPlace},
-		{"GroupOrderByAvailability", testFIFOGroupOrder},
+		{"ServedGroupMovesToEnd", testFIFOServedGroupMovesToEnd},
+		{"NewGroupsJoinTheEnd", testFIFONewGroupsJoinTheEnd},
+		{"NewMessagesKeepThePlace", testFIFONewMessagesKeepThePlace},
+		{"GroupOrderByAvailability", testFIFOGroupOrderByAvailability},
 		{"GroupOrderByDeadline", testFIFOGroupOrderByDeadline},
-		{"ReturnsNeverRankLast", testFIFOReturns},
+		{"ReturnsNeverRankLast", testFIFOReturnsNeverRankLast},
 		{"Counts", testFIFOCounts},
-		{"MoreAndNextDue", testFIFOMore},
-		{"InFlightLimit", testFIFOLimit},
+		{"MoreAndNextDue", testFIFOMoreAndNextDue},
+		{"InFlightLimit", testFIFOInFlightLimit},
 		{"Sequence", testFIFOSequence},
-		{"GroupNamesAreExact", testFIFONames},
-		{"QueuesAreIndependent", testFIFOApart},
+		{"GroupNamesAreExact", testFIFOGroupNamesAreExact},
+		{"QueuesAreIndependent", testFIFOQueuesAreIndependent},
 		{"ManyGroups", testFIFOManyGroups},
-		{"DeepGroup", testFIFODeep},
-		{"KindIsKept", testFIFOKind},
-		{"ExpiredGroupBeginsAnew", testFIFOExpiredGroup},
-		{"ExpiredHeadLocksNothing", testFIFOExpiredHead},
+		{"DeepGroup", testFIFODeepGroup},
+		{"KindIsKept", testFIFOKindIsKept},
+		{"ExpiredGroupBeginsAnew", testFIFOExpiredGroupBeginsAnew},
+		{"ExpiredHeadLocksNothing", testFIFOExpiredHeadLocksNothing},
 	}
 }
 
-func testFIFOOrder(t testing.TB, e *env) {
+func testFIFOOrderInAGroup(t testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	e.clock.Advance(time.Second)
@@ -56,14 +56,14 @@ func testFIFOOrder(t testing.TB, e *env) {
 	e.wantReceive(q, "a1 a2 a3 a4 a5")
 }
 
-func testFIFORuns(_ testing.TB, e *env) {
+func testFIFORunsOfSeveralGroups(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 b1 a2 c1 b2 a3")
 	e.wantReceive(q, "a1 a2 a3 b1 b2 c1")
 	e.wantReceive(q, "")
 }
 
-func testFIFOFits(_ testing.TB, e *env) {
+func testFIFOFillsUpToMax(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3 b1 b2 b3 c1 c2")
 	e.wantReceiveUpTo(q, 4, time.Minute, "a1 a2 a3 b1")
@@ -76,7 +76,7 @@ func testFIFOFits(_ testing.TB, e *env) {
 	}
 }
 
-func testFIFOReturns(_ testing.TB, e *env) {
+func testFIFOReturnsNeverRankLast(_ testing.TB, e *env) {
 	q := e.fifo("q", withTimeout(0))
 	e.sendGrouped(q, "a1 a2 a3")
 	for range 5 {
@@ -121,7 +121,7 @@ func testFIFOCounts(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testFIFOMore(t testing.TB, e *env) {
+func testFIFOMoreAndNextDue(t testing.TB, e *env) {
 	q := e.fifo("q")
 	receive := func(most int, want string, more bool, due time.Duration) {
 		t.Helper()
@@ -146,7 +146,7 @@ func testFIFOMore(t testing.TB, e *env) {
 	receive(10, "", false, 20*time.Second)
 }
 
-func testFIFOLimit(_ testing.TB, e *env) {
+func testFIFOInFlightLimit(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 b1 c1")
 	got := wantReceiveLimited(e, q, 3, 10, "a1 a2 b1", false)
@@ -188,7 +188,7 @@ func testFIFOSequence(t testing.TB, e *env) {
 	}
 }
 
-func testFIFONames(_ testing.TB, e *env) {
+func testFIFOGroupNamesAreExact(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	names := e.texts("a", "A", "a.", "a%", "a_", "'a", "a\x00", "ä", "ab", "a/b", "!~")
 	for _, name := range names {
@@ -207,7 +207,7 @@ func testFIFONames(_ testing.TB, e *env) {
 	e.wantReceive(q, "")
 }
 
-func testFIFOApart(_ testing.TB, e *env) {
+func testFIFOQueuesAreIndependent(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	other := e.fifo("other")
 	e.sendGrouped(q, "a1 a2")
@@ -254,7 +254,7 @@ func testFIFOManyGroups(t testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testFIFODeep(t testing.TB, e *env) {
+func testFIFODeepGroup(t testing.TB, e *env) {
 	const n = 2000
 	q := e.fifo("q")
 	for i := 0; i < n; i += 100 {
@@ -283,7 +283,7 @@ func testFIFODeep(t testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testFIFOKind(t testing.TB, e *env) {
+func testFIFOKindIsKept(t testing.TB, e *env) {
 	q := e.fifo("q", func(p *engine.CreateQueueParams) { p.DedupPerGroup = true })
 	plain := e.fifo("plain")
 	e.update(q, func(q *engine.Queue) {
@@ -298,9 +298,9 @@ func testFIFOKind(t testing.TB, e *env) {
 	}
 }
 
-// testFIFOExpiredHead receives from a group whose first message has expired, as
+// testFIFOExpiredHeadLocksNothing receives from a group whose first message has expired, as
 // in many others, and goes on in it.
-func testFIFOExpiredHead(_ testing.TB, e *env) {
+func testFIFOExpiredHeadLocksNothing(_ testing.TB, e *env) {
 	const n = 400
 	q := e.fifo("q", withRetention(time.Hour))
 	var messages []engine.NewMessage

@@ -15,13 +15,13 @@ import (
 
 func fifoConcurrentTests() []test {
 	return []test{
-		{"OneHolderPerGroup", testConcurrentGroups},
-		{"OrderUnderRedelivery", testConcurrentRedelivery},
-		{"DedupRace", testConcurrentDedup},
-		{"AttemptRace", testConcurrentAttempt},
-		{"Redrive", testConcurrentRedrive},
-		{"MoveUnderLoad", testConcurrentMove},
-		{"MoveRace", testConcurrentMovers},
+		{"OneHolderPerGroup", testFIFOConcurrentOneHolderPerGroup},
+		{"OrderUnderRedelivery", testFIFOConcurrentOrderUnderRedelivery},
+		{"DedupRace", testFIFOConcurrentDedupRace},
+		{"AttemptRace", testFIFOConcurrentAttemptRace},
+		{"Redrive", testFIFOConcurrentRedrive},
+		{"MoveUnderLoad", testFIFOConcurrentMoveUnderLoad},
+		{"MoveRace", testFIFOConcurrentMoveRace},
 	}
 }
 
@@ -59,9 +59,9 @@ func numberOf(body string) int {
 	return n
 }
 
-// testConcurrentGroups sends and receives in many goroutines while time stands
+// testFIFOConcurrentOneHolderPerGroup sends and receives in many goroutines while time stands
 // still: each group has one holder at a time, and its messages come in order.
-func testConcurrentGroups(t testing.TB, e *env) {
+func testFIFOConcurrentOneHolderPerGroup(t testing.TB, e *env) {
 	const (
 		groups    = 4
 		consumers = 6
@@ -126,9 +126,9 @@ func testConcurrentGroups(t testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-// testConcurrentRedelivery lets deadlines pass under many consumers:
+// testFIFOConcurrentOrderUnderRedelivery lets deadlines pass under many consumers:
 // acknowledgements follow each group's order.
-func testConcurrentRedelivery(t testing.TB, e *env) {
+func testFIFOConcurrentOrderUnderRedelivery(t testing.TB, e *env) {
 	const (
 		groups    = 3
 		consumers = 5
@@ -206,7 +206,7 @@ func testConcurrentRedelivery(t testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testConcurrentDedup(t testing.TB, e *env) {
+func testFIFOConcurrentDedupRace(t testing.TB, e *env) {
 	const (
 		workers = 8
 		ids     = 40
@@ -243,7 +243,7 @@ func testConcurrentDedup(t testing.TB, e *env) {
 	e.wantCounts(q, counts{Visible: ids})
 }
 
-func testConcurrentAttempt(t testing.TB, e *env) {
+func testFIFOConcurrentAttemptRace(t testing.TB, e *env) {
 	const (
 		workers = 6
 		rounds  = 20
@@ -273,9 +273,9 @@ func testConcurrentAttempt(t testing.TB, e *env) {
 	}
 }
 
-// testConcurrentRedrive receives everything as often as it can be: each message
+// testFIFOConcurrentRedrive receives everything as often as it can be: each message
 // exactly twice, then it is a dead letter.
-func testConcurrentRedrive(t testing.TB, e *env) {
+func testFIFOConcurrentRedrive(t testing.TB, e *env) {
 	const (
 		workers = 6
 		n       = 120
@@ -319,9 +319,9 @@ func testConcurrentRedrive(t testing.TB, e *env) {
 	}
 }
 
-// testConcurrentMove moves messages while others send to the target and
+// testFIFOConcurrentMoveUnderLoad moves messages while others send to the target and
 // receive from it: each arrives once.
-func testConcurrentMove(t testing.TB, e *env) {
+func testFIFOConcurrentMoveUnderLoad(t testing.TB, e *env) {
 	const (
 		n    = 300
 		sent = 100
@@ -383,8 +383,8 @@ func testConcurrentMove(t testing.TB, e *env) {
 	e.wantCounts(target, counts{InFlight: n + sent})
 }
 
-// testConcurrentMovers steps the tasks from several goroutines.
-func testConcurrentMovers(t testing.TB, e *env) {
+// testFIFOConcurrentMoveRace steps the tasks from several goroutines.
+func testFIFOConcurrentMoveRace(t testing.TB, e *env) {
 	const n = 400
 	dead := e.create("dead")
 	target := e.create("target")

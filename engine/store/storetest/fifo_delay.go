@@ -9,18 +9,18 @@ import (
 
 func fifoDelayTests() []test {
 	return []test{
-		{"QueueDelay", testFIFODelay},
-		{"HoldsBackLaterMessages", testFIFODelayHolds},
-		{"ShorterIsRetroactive", testFIFODelayShorter},
-		{"LongerIsRetroactive", testFIFODelayLonger},
-		{"RemovingItReleasesMessages", testFIFODelayZero},
-		{"AddingItHidesMessages", testFIFODelayFromZero},
-		{"MessageDelayIsIgnored", testFIFODelayOwn},
-		{"NeverAfterAReceive", testFIFODelayReturned},
+		{"QueueDelay", testFIFODelayQueueDelay},
+		{"HoldsBackLaterMessages", testFIFODelayHoldsBackLaterMessages},
+		{"ShorterIsRetroactive", testFIFODelayShorterIsRetroactive},
+		{"LongerIsRetroactive", testFIFODelayLongerIsRetroactive},
+		{"RemovingItReleasesMessages", testFIFODelayRemovingItReleasesMessages},
+		{"AddingItHidesMessages", testFIFODelayAddingItHidesMessages},
+		{"MessageDelayIsIgnored", testFIFODelayMessageDelayIsIgnored},
+		{"NeverAfterAReceive", testFIFODelayNeverAfterAReceive},
 		{"Expiry", testFIFODelayExpiry},
 		{"GroupOrder", testFIFODelayGroupOrder},
 		{"Swept", testFIFODelaySwept},
-		{"LongerHidesOnlyNewerMessages", testFIFODelayBetween},
+		{"LongerHidesOnlyNewerMessages", testFIFODelayLongerHidesOnlyNewerMessages},
 	}
 }
 
@@ -30,7 +30,7 @@ func setDelay(e *env, q *engine.Queue, delay time.Duration) {
 	e.update(q, func(q *engine.Queue) { q.Delay = delay })
 }
 
-func testFIFODelay(t testing.TB, e *env) {
+func testFIFODelayQueueDelay(t testing.TB, e *env) {
 	q := e.fifo("q", withDelay(10*time.Second))
 	e.sendGrouped(q, "a1 a2 b1")
 	e.wantCounts(q, counts{Delayed: 3})
@@ -55,7 +55,7 @@ func testFIFODelay(t testing.TB, e *env) {
 	}
 }
 
-func testFIFODelayHolds(_ testing.TB, e *env) {
+func testFIFODelayHoldsBackLaterMessages(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(10*time.Second))
 	e.sendGrouped(q, "a1")
 	e.clock.Advance(6 * time.Second)
@@ -75,7 +75,7 @@ func testFIFODelayHolds(_ testing.TB, e *env) {
 	}
 }
 
-func testFIFODelayShorter(_ testing.TB, e *env) {
+func testFIFODelayShorterIsRetroactive(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(time.Minute))
 	e.sendGrouped(q, "a1")
 	e.clock.Advance(10 * time.Second)
@@ -98,7 +98,7 @@ func testFIFODelayShorter(_ testing.TB, e *env) {
 	}
 }
 
-func testFIFODelayLonger(_ testing.TB, e *env) {
+func testFIFODelayLongerIsRetroactive(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(10*time.Second))
 	e.sendGrouped(q, "a1")
 	e.clock.Advance(5 * time.Second)
@@ -115,7 +115,7 @@ func testFIFODelayLonger(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, 0, "a1")
 }
 
-func testFIFODelayZero(_ testing.TB, e *env) {
+func testFIFODelayRemovingItReleasesMessages(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(time.Minute))
 	e.sendGrouped(q, "a1 b1")
 	e.wantReceive(q, "")
@@ -128,7 +128,7 @@ func testFIFODelayZero(_ testing.TB, e *env) {
 	}
 }
 
-func testFIFODelayFromZero(_ testing.TB, e *env) {
+func testFIFODelayAddingItHidesMessages(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1")
 	e.clock.Advance(5 * time.Second)
@@ -146,7 +146,7 @@ func testFIFODelayFromZero(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{Visible: 3})
 }
 
-func testFIFODelayOwn(_ testing.TB, e *env) {
+func testFIFODelayMessageDelayIsIgnored(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(10*time.Second))
 	long := time.Hour
 	none := time.Duration(0)
@@ -165,9 +165,9 @@ func testFIFODelayOwn(_ testing.TB, e *env) {
 	}
 }
 
-// testFIFODelayReturned changes the delay of a queue some of whose messages are
+// testFIFODelayNeverAfterAReceive changes the delay of a queue some of whose messages are
 // held: what is held comes back at its deadline.
-func testFIFODelayReturned(_ testing.TB, e *env) {
+func testFIFODelayNeverAfterAReceive(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	e.wantReceiveUpTo(q, 1, 30*time.Second, "a1")
@@ -232,9 +232,9 @@ func testFIFODelaySwept(_ testing.TB, e *env) {
 	e.wantReceive(q, "b1 a1 a2")
 }
 
-// testFIFODelayBetween raises the delay to what one message has waited and the
+// testFIFODelayLongerHidesOnlyNewerMessages raises the delay to what one message has waited and the
 // next has not.
-func testFIFODelayBetween(_ testing.TB, e *env) {
+func testFIFODelayLongerHidesOnlyNewerMessages(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1")
 	e.clock.Advance(10 * time.Second)

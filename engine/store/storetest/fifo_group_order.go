@@ -8,14 +8,14 @@ import (
 	"queues/engine"
 )
 
-func testFIFORecordedZero(_ testing.TB, e *env) {
+func testFIFORecordedTimeoutZero(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 b1 b2 c1 a2")
 	e.wantReceiveUpTo(q, 3, 0, "a1 a2 b1")
 	e.wantReceiveUpTo(q, 10, 0, "c1 a1 a2 b1 b2")
 }
 
-func testFIFORecordedFreed(_ testing.TB, e *env) {
+func testFIFORecordedFreedHead(_ testing.TB, e *env) {
 	for name, free := range map[string]func(q *engine.Queue, d engine.Delivery){
 		"ByChange": func(q *engine.Queue, d engine.Delivery) {
 			e.wantChange(q, engine.RejectStale, 0, []engine.Ref{d.Ref}, ok)
@@ -50,7 +50,7 @@ func testFIFORecordedDeleted(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, time.Minute, "b1 b2 a3 a4 c1", "b1 b2 c1 a3 a4")
 }
 
-func testFIFOTurns(_ testing.TB, e *env) {
+func testFIFOServedGroupMovesToEnd(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3 b1 c1 c2")
 	for range 3 {
@@ -65,7 +65,7 @@ func testFIFOTurns(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, 0, "c1 c2 a1 a2 a3")
 }
 
-func testFIFOJoin(_ testing.TB, e *env) {
+func testFIFONewGroupsJoinTheEnd(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "c1")
 	e.sendGrouped(q, "b1")
@@ -75,7 +75,7 @@ func testFIFOJoin(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, time.Minute, "b1 a1 d1 c1 e1")
 }
 
-func testFIFOKeepPlace(_ testing.TB, e *env) {
+func testFIFONewMessagesKeepThePlace(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 b1")
 	e.clock.Advance(time.Second)
@@ -85,9 +85,9 @@ func testFIFOKeepPlace(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, time.Minute, "b1 b2 b3 c1")
 }
 
-// testFIFOGroupOrder checks that groups are served in the order in which they became available, regardless of
-// their age.
-func testFIFOGroupOrder(_ testing.TB, e *env) {
+// testFIFOGroupOrderByAvailability checks that groups are served in the order in which they became
+// available, regardless of their age.
+func testFIFOGroupOrderByAvailability(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 b1 b2 c1 c2 d1")
 	held := make(map[string]engine.Ref)
@@ -120,9 +120,9 @@ func testFIFOGroupOrderByDeadline(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, time.Minute, "b1 d1 c1 e1 a1 f1")
 }
 
-// testFIFOExpiredGroup checks that a fully expired group that gets a new message is served after the
+// testFIFOExpiredGroupBeginsAnew checks that a fully expired group that gets a new message is served after the
 // existing groups.
-func testFIFOExpiredGroup(_ testing.TB, e *env) {
+func testFIFOExpiredGroupBeginsAnew(_ testing.TB, e *env) {
 	const n = 200
 	q := e.fifo("q", withRetention(time.Hour))
 	var messages []engine.NewMessage

@@ -9,31 +9,31 @@ import (
 
 func fifoLockTests() []test {
 	return []test{
-		{"HeldHeadLocksTheRest", testLockHead},
-		{"NewMessagesDoNotUnlock", testLockNew},
-		{"DeleteOfSome", testLockDeleteSome},
-		{"DeleteOfTheMiddle", testLockDeleteMiddle},
-		{"DeadlineOfTheFirst", testLockDeadline},
-		{"DeadlineOfTheSecond", testLockDeadlineSecond},
-		{"ChangeToZero", testLockZero},
-		{"Extension", testLockExtend},
-		{"HiddenAgain", testLockHideAgain},
-		{"ExpiredHead", testLockExpiry},
-		{"ExpiredHeadSwept", testLockExpirySwept},
-		{"ExpiredDeepGroup", testLockExpiryDeep},
-		{"ExpiredManyGroups", testLockExpiryMany},
-		{"Purge", testLockPurge},
-		{"Release", testLockRelease},
-		{"ReleaseOfSome", testLockReleaseSome},
-		{"RejectExpired", testLockRefuse},
-		{"LateDelete", testLockLate},
-		{"OldReferences", testLockOld},
-		{"Recreated", testLockRecreated},
-		{"ManyDeadlinesAtOnce", testLockMany},
+		{"HeldHeadLocksTheRest", testFIFOLocksHeldHeadLocksTheRest},
+		{"NewMessagesDoNotUnlock", testFIFOLocksNewMessagesDoNotUnlock},
+		{"DeleteOfSome", testFIFOLocksDeleteOfSome},
+		{"DeleteOfTheMiddle", testFIFOLocksDeleteOfTheMiddle},
+		{"DeadlineOfTheFirst", testFIFOLocksDeadlineOfTheFirst},
+		{"DeadlineOfTheSecond", testFIFOLocksDeadlineOfTheSecond},
+		{"ChangeToZero", testFIFOLocksChangeToZero},
+		{"Extension", testFIFOLocksExtension},
+		{"HiddenAgain", testFIFOLocksHiddenAgain},
+		{"ExpiredHead", testFIFOLocksExpiredHead},
+		{"ExpiredHeadSwept", testFIFOLocksExpiredHeadSwept},
+		{"ExpiredDeepGroup", testFIFOLocksExpiredDeepGroup},
+		{"ExpiredManyGroups", testFIFOLocksExpiredManyGroups},
+		{"Purge", testFIFOLocksPurge},
+		{"Release", testFIFOLocksRelease},
+		{"ReleaseOfSome", testFIFOLocksReleaseOfSome},
+		{"RejectExpired", testFIFOLocksRejectExpired},
+		{"LateDelete", testFIFOLocksLateDelete},
+		{"OldReferences", testFIFOLocksOldReferences},
+		{"Recreated", testFIFOLocksRecreated},
+		{"ManyDeadlinesAtOnce", testFIFOLocksManyDeadlinesAtOnce},
 	}
 }
 
-func testLockHead(_ testing.TB, e *env) {
+func testFIFOLocksHeldHeadLocksTheRest(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3 b1")
 	d := e.wantReceiveUpTo(q, 1, 30*time.Second, "a1")[0]
@@ -45,7 +45,7 @@ func testLockHead(_ testing.TB, e *env) {
 	e.wantReceive(q, "a2 a3")
 }
 
-func testLockNew(_ testing.TB, e *env) {
+func testFIFOLocksNewMessagesDoNotUnlock(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1")
 	e.wantReceive(q, "a1")
@@ -56,7 +56,7 @@ func testLockNew(_ testing.TB, e *env) {
 	e.wantReceive(q, "a1 a2 a3")
 }
 
-func testLockDeleteSome(_ testing.TB, e *env) {
+func testFIFOLocksDeleteOfSome(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3 a4")
 	got := e.wantReceiveUpTo(q, 3, time.Minute, "a1 a2 a3")
@@ -68,7 +68,7 @@ func testLockDeleteSome(_ testing.TB, e *env) {
 	e.wantReceive(q, "a4")
 }
 
-func testLockDeleteMiddle(_ testing.TB, e *env) {
+func testFIFOLocksDeleteOfTheMiddle(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3 a4 a5")
 	got := e.wantReceiveUpTo(q, 3, time.Minute, "a1 a2 a3")
@@ -80,7 +80,7 @@ func testLockDeleteMiddle(_ testing.TB, e *env) {
 	e.wantReceive(q, "a3 a4 a5")
 }
 
-func testLockDeadline(_ testing.TB, e *env) {
+func testFIFOLocksDeadlineOfTheFirst(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3")
 	got := e.wantReceiveUpTo(q, 2, 10*time.Second, "a1 a2")
@@ -96,7 +96,7 @@ func testLockDeadline(_ testing.TB, e *env) {
 	e.wantReceive(q, "a1 a2 a3")
 }
 
-func testLockDeadlineSecond(_ testing.TB, e *env) {
+func testFIFOLocksDeadlineOfTheSecond(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3")
 	got := e.wantReceiveUpTo(q, 2, 10*time.Second, "a1 a2")
@@ -108,7 +108,7 @@ func testLockDeadlineSecond(_ testing.TB, e *env) {
 	e.wantReceive(q, "a2 a3")
 }
 
-func testLockZero(_ testing.TB, e *env) {
+func testFIFOLocksChangeToZero(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3")
 	got := e.wantReceiveUpTo(q, 2, time.Minute, "a1 a2")
@@ -128,7 +128,7 @@ func testLockZero(_ testing.TB, e *env) {
 	e.wantReceive(q, "a1 a2 a3")
 }
 
-func testLockExtend(_ testing.TB, e *env) {
+func testFIFOLocksExtension(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3 a4")
 	got := e.wantReceiveUpTo(q, 4, 10*time.Second, "a1 a2 a3 a4")
@@ -145,7 +145,7 @@ func testLockExtend(_ testing.TB, e *env) {
 	e.wantReceive(q, "a3 a4")
 }
 
-func testLockHideAgain(_ testing.TB, e *env) {
+func testFIFOLocksHiddenAgain(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	d := e.wantReceiveUpTo(q, 1, time.Second, "a1")[0]
@@ -162,7 +162,7 @@ func testLockHideAgain(_ testing.TB, e *env) {
 	e.wantReceive(q, "a1 a2")
 }
 
-func testLockExpiry(_ testing.TB, e *env) {
+func testFIFOLocksExpiredHead(_ testing.TB, e *env) {
 	q := e.fifo("q", withRetention(time.Minute))
 	e.sendGrouped(q, "a1 a2")
 	e.clock.Advance(30 * time.Second)
@@ -179,7 +179,7 @@ func testLockExpiry(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{InFlight: 1})
 }
 
-func testLockExpirySwept(_ testing.TB, e *env) {
+func testFIFOLocksExpiredHeadSwept(_ testing.TB, e *env) {
 	q := e.fifo("q", withRetention(time.Minute))
 	e.sendGrouped(q, "a1 b1")
 	e.clock.Advance(30 * time.Second)
@@ -193,9 +193,9 @@ func testLockExpirySwept(_ testing.TB, e *env) {
 	}
 }
 
-// testLockExpiryDeep: more messages of a group have expired than one step of
+// testFIFOLocksExpiredDeepGroup: more messages of a group have expired than one step of
 // background work may remove.
-func testLockExpiryDeep(_ testing.TB, e *env) {
+func testFIFOLocksExpiredDeepGroup(_ testing.TB, e *env) {
 	const n = 1500
 	q := e.fifo("q", withRetention(time.Minute))
 	for range n / 100 {
@@ -218,7 +218,7 @@ func testLockExpiryDeep(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{Visible: 2})
 }
 
-func testLockExpiryMany(_ testing.TB, e *env) {
+func testFIFOLocksExpiredManyGroups(_ testing.TB, e *env) {
 	const n = 300
 	q := e.fifo("q", withRetention(time.Minute))
 	push := func(number string) {
@@ -244,7 +244,7 @@ func testLockExpiryMany(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{InFlight: n})
 }
 
-func testLockPurge(_ testing.TB, e *env) {
+func testFIFOLocksPurge(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 b1 b2")
 	held := e.wantReceiveUpTo(q, 1, time.Hour, "a1")
@@ -267,7 +267,7 @@ func testLockPurge(_ testing.TB, e *env) {
 	}
 }
 
-func testLockRelease(_ testing.TB, e *env) {
+func testFIFOLocksRelease(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3")
 	got := e.wantReceiveUpTo(q, 2, time.Minute, "a1 a2")
@@ -280,7 +280,7 @@ func testLockRelease(_ testing.TB, e *env) {
 	}
 }
 
-func testLockReleaseSome(_ testing.TB, e *env) {
+func testFIFOLocksReleaseOfSome(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3 a4")
 	got := e.wantReceiveUpTo(q, 3, time.Minute, "a1 a2 a3")
@@ -296,7 +296,7 @@ func testLockReleaseSome(_ testing.TB, e *env) {
 	e.wantReceive(q, "a1 a3 a4")
 }
 
-func testLockRefuse(_ testing.TB, e *env) {
+func testFIFOLocksRejectExpired(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	d := e.wantReceiveUpTo(q, 1, time.Second, "a1")[0]
@@ -320,7 +320,7 @@ func testLockRefuse(_ testing.TB, e *env) {
 	e.wantReceive(q, "a2")
 }
 
-func testLockLate(_ testing.TB, e *env) {
+func testFIFOLocksLateDelete(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3")
 	got := e.wantReceiveUpTo(q, 2, time.Second, "a1 a2")
@@ -335,7 +335,7 @@ func testLockLate(_ testing.TB, e *env) {
 	e.wantReceive(q, "a2 a3")
 }
 
-func testLockOld(_ testing.TB, e *env) {
+func testFIFOLocksOldReferences(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	old := refsOf(e.wantReceiveUpTo(q, 1, 0, "a1"))
@@ -352,7 +352,7 @@ func testLockOld(_ testing.TB, e *env) {
 	e.wantReceive(q, "a2")
 }
 
-func testLockRecreated(_ testing.TB, e *env) {
+func testFIFOLocksRecreated(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	e.wantReceiveUpTo(q, 1, time.Hour, "a1")
@@ -368,9 +368,9 @@ func testLockRecreated(_ testing.TB, e *env) {
 	e.wantReceive(q, "a3")
 }
 
-// testLockMany frees more groups at one instant than one step of background
+// testFIFOLocksManyDeadlinesAtOnce frees more groups at one instant than one step of background
 // work may touch.
-func testLockMany(_ testing.TB, e *env) {
+func testFIFOLocksManyDeadlinesAtOnce(_ testing.TB, e *env) {
 	const n = 600
 	q := e.fifo("q")
 	for i := 0; i < n; i += 50 {

@@ -9,17 +9,17 @@ import (
 
 func fifoReportTests() []test {
 	return []test{
-		{"Send", testFIFOReportSend},
-		{"Acknowledge", testFIFOReportAck},
-		{"MessageReturned", testFIFOReportBack},
-		{"Deadline", testFIFOReportDeadline},
-		{"ExpiredHead", testFIFOReportExpiry},
-		{"DelayChanged", testFIFOReportDelay},
-		{"ExpiryFreesInFlightCapacity", testFIFOReportRoom},
+		{"Send", testFIFOReportsSend},
+		{"Acknowledge", testFIFOReportsAcknowledge},
+		{"MessageReturned", testFIFOReportsMessageReturned},
+		{"Deadline", testFIFOReportsDeadline},
+		{"ExpiredHead", testFIFOReportsExpiredHead},
+		{"DelayChanged", testFIFOReportsDelayChanged},
+		{"ExpiryFreesInFlightCapacity", testFIFOReportsExpiryFreesInFlightCapacity},
 	}
 }
 
-func testFIFOReportSend(_ testing.TB, e *env) {
+func testFIFOReportsSend(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.log.take()
 	e.sendGrouped(q, "a1 a2 b1")
@@ -30,7 +30,7 @@ func testFIFOReportSend(_ testing.TB, e *env) {
 	wantReport(e, q, 0, 10*time.Second)
 }
 
-func testFIFOReportAck(_ testing.TB, e *env) {
+func testFIFOReportsAcknowledge(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3")
 	got := e.wantReceiveUpTo(q, 1, time.Minute, "a1")
@@ -40,7 +40,7 @@ func testFIFOReportAck(_ testing.TB, e *env) {
 	wantReport(e, q, 1, 0)
 }
 
-func testFIFOReportBack(_ testing.TB, e *env) {
+func testFIFOReportsMessageReturned(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3")
 	got := e.wantReceiveUpTo(q, 1, time.Minute, "a1")
@@ -56,7 +56,7 @@ func testFIFOReportBack(_ testing.TB, e *env) {
 	wantReport(e, q, 1, 0)
 }
 
-func testFIFOReportDeadline(_ testing.TB, e *env) {
+func testFIFOReportsDeadline(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2")
 	e.log.take()
@@ -73,7 +73,7 @@ func testFIFOReportDeadline(_ testing.TB, e *env) {
 	wantReport(e, q, 1, 0)
 }
 
-func testFIFOReportExpiry(_ testing.TB, e *env) {
+func testFIFOReportsExpiredHead(_ testing.TB, e *env) {
 	q := e.fifo("q", withRetention(time.Minute))
 	e.sendGrouped(q, "a1")
 	e.clock.Advance(30 * time.Second)
@@ -93,7 +93,7 @@ func testFIFOReportExpiry(_ testing.TB, e *env) {
 	e.wantReceive(q, "a2 a3")
 }
 
-func testFIFOReportDelay(_ testing.TB, e *env) {
+func testFIFOReportsDelayChanged(_ testing.TB, e *env) {
 	q := e.fifo("q", withDelay(time.Minute))
 	e.sendGrouped(q, "a1")
 	e.clock.Advance(10 * time.Second)
@@ -113,9 +113,9 @@ func testFIFOReportDelay(_ testing.TB, e *env) {
 	wantReport(e, q, 1, 0)
 }
 
-// testFIFOReportRoom has messages expire while they are held: that makes room
+// testFIFOReportsExpiryFreesInFlightCapacity has messages expire while they are held: that makes room
 // under the in-flight limit for other groups.
-func testFIFOReportRoom(_ testing.TB, e *env) {
+func testFIFOReportsExpiryFreesInFlightCapacity(_ testing.TB, e *env) {
 	q := e.fifo("q", withRetention(time.Minute), withTimeout(time.Hour))
 	e.sendGrouped(q, "a1 b1")
 	e.clock.Advance(time.Second)

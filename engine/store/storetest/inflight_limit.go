@@ -18,7 +18,7 @@ func wantReceiveLimited(e *env, q *engine.Queue, limit int64, most int, want str
 	return r.Messages
 }
 
-func testLimit(_ testing.TB, e *env) {
+func testReceiveInFlightLimit(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c d e f")
 	wantReceiveLimited(e, q, 3, 2, "a b", false)
@@ -37,7 +37,7 @@ func testLimit(_ testing.TB, e *env) {
 	wantReceiveLimited(e, q, 3, 10, "", true)
 }
 
-func testLimitRoom(t testing.TB, e *env) {
+func testReceiveInFlightLimitCapacity(t testing.TB, e *env) {
 	full := func(name string) (*engine.Queue, []engine.Ref) {
 		q := e.create(name, withRetention(time.Hour))
 		e.send(q, "a b c")
@@ -78,7 +78,7 @@ func testLimitRoom(t testing.TB, e *env) {
 	wantReceiveLimited(e, q, 2, 10, "", true)
 }
 
-func testLimitZero(_ testing.TB, e *env) {
+func testReceiveInFlightLimitTimeoutZero(_ testing.TB, e *env) {
 	q := e.create("q", withTimeout(0))
 	e.send(q, "a b c")
 	wantReceiveLimited(e, q, 2, 10, "a b", false)
@@ -86,7 +86,7 @@ func testLimitZero(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{Visible: 3})
 }
 
-func testLimitHiddenAgain(_ testing.TB, e *env) {
+func testReceiveInFlightLimitCountsHiddenAgain(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c")
 	refs := refsOf(e.receiveFor(q, 2, time.Second))

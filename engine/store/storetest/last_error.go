@@ -23,7 +23,7 @@ func wantErrors(e *env, q *engine.Queue, want ...string) {
 	}
 }
 
-func testLastError(_ testing.TB, e *env) {
+func testEditLastError(_ testing.TB, e *env) {
 	const sealed = "any\x00bytes\xff"
 	q, dead := e.createWithDLQ("q", "dead")
 	sent := e.send(q, "a b c")
@@ -41,7 +41,7 @@ func testLastError(_ testing.TB, e *env) {
 	wantErrors(e, dead, sealed, "second", "")
 }
 
-func testLastErrorInMove(t testing.TB, e *env) {
+func testEditLastErrorInAMove(t testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	sent := e.send(q, "a b c")

@@ -10,12 +10,12 @@ import (
 
 func listTests() []test {
 	return []test{
-		{"Empty", testListEmpty},
-		{"OrderAndPrefix", testListPrefix},
-		{"PrefixIsLiteral", testListLiteral},
-		{"Pages", testListPages},
-		{"Namespaces", testListNamespaces},
-		{"SeesEveryChange", testListFresh},
+		{"Empty", testListsEmpty},
+		{"OrderAndPrefix", testListsOrderAndPrefix},
+		{"PrefixIsLiteral", testListsPrefixIsLiteral},
+		{"Pages", testListsPages},
+		{"Namespaces", testListsNamespaces},
+		{"SeesEveryChange", testListsSeesEveryChange},
 	}
 }
 
@@ -48,12 +48,12 @@ func wantList(e *env, p engine.ListQueuesParams, want string) {
 	}
 }
 
-func testListEmpty(_ testing.TB, e *env) {
+func testListsEmpty(_ testing.TB, e *env) {
 	wantList(e, engine.ListQueuesParams{}, "")
 	wantList(e, engine.ListQueuesParams{Prefix: "a", After: "a"}, "")
 }
 
-func testListPrefix(_ testing.TB, e *env) {
+func testListsOrderAndPrefix(_ testing.TB, e *env) {
 	for name := range strings.FieldsSeq("b10 a B b b2 ab b1 a.fifo a-b a_b c A") {
 		e.create(name)
 	}
@@ -74,7 +74,7 @@ func testListPrefix(_ testing.TB, e *env) {
 	wantList(e, engine.ListQueuesParams{After: "b"}, "b1 b10 b2 c")
 }
 
-func testListLiteral(_ testing.TB, e *env) {
+func testListsPrefixIsLiteral(_ testing.TB, e *env) {
 	for name := range strings.FieldsSeq("a_c abc a%c a*c a[b]c a?c a\\c 'a é éa êa a\U0010ffffz") {
 		e.create(name)
 	}
@@ -97,7 +97,7 @@ func testListLiteral(_ testing.TB, e *env) {
 	}
 }
 
-func testListPages(t testing.TB, e *env) {
+func testListsPages(t testing.TB, e *env) {
 	var all []string
 	for _, a := range "abcde" {
 		for _, b := range "vwxyz" {
@@ -135,7 +135,7 @@ func testListPages(t testing.TB, e *env) {
 	}
 }
 
-func testListNamespaces(_ testing.TB, e *env) {
+func testListsNamespaces(_ testing.TB, e *env) {
 	other := engine.Namespace{Account: "000000000001", Region: "us-east-1"}
 	region := engine.Namespace{Account: "000000000000", Region: "us-east-2"}
 	e.create("a")
@@ -151,7 +151,7 @@ func testListNamespaces(_ testing.TB, e *env) {
 	}
 }
 
-func testListFresh(t testing.TB, e *env) {
+func testListsSeesEveryChange(t testing.TB, e *env) {
 	a := e.create("a")
 	e.create("b")
 	e.delete(a)

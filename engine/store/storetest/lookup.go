@@ -10,14 +10,14 @@ import (
 
 func lookupTests() []test {
 	return []test{
-		{"ByEachKey", testLookup},
-		{"ConflictingName", testConflictingName},
-		{"NamespaceLimit", testNamespaceLimit},
-		{"CooldownRetryAfter", testTimeLeft},
+		{"ByEachKey", testLookupByEachKey},
+		{"ConflictingName", testLookupConflictingName},
+		{"NamespaceLimit", testLookupNamespaceLimit},
+		{"CooldownRetryAfter", testLookupCooldownRetryAfter},
 	}
 }
 
-func testLookup(t testing.TB, e *env) {
+func testLookupByEachKey(t testing.TB, e *env) {
 	e.create("other")
 	q := e.create("q")
 	e.send(q, "a")
@@ -47,7 +47,7 @@ func testLookup(t testing.TB, e *env) {
 	}
 }
 
-func testConflictingName(t testing.TB, e *env) {
+func testLookupConflictingName(t testing.TB, e *env) {
 	q := e.create("a", func(p *engine.CreateQueueParams) { p.ConflictingName = "b" })
 	r, err := e.store.CreateQueue(t.Context(), engine.CreateQueueParams{Name: named("b"), ConflictingName: "a", Settings: defaults()})
 	if err != nil || r.Created || r.Queue.ID != q.ID {
@@ -55,7 +55,7 @@ func testConflictingName(t testing.TB, e *env) {
 	}
 }
 
-func testNamespaceLimit(t testing.TB, e *env) {
+func testLookupNamespaceLimit(t testing.TB, e *env) {
 	one := func(p *engine.CreateQueueParams) { p.MaxInNamespace = 1 }
 	e.create("a", one, func(p *engine.CreateQueueParams) { p.Name.Region = "elsewhere" })
 	q := e.create("a", one)
@@ -66,7 +66,7 @@ func testNamespaceLimit(t testing.TB, e *env) {
 }
 
 // Rejections say how much is left of a cooldown, and of the time that a message may be held.
-func testTimeLeft(t testing.TB, e *env) {
+func testLookupCooldownRetryAfter(t testing.TB, e *env) {
 	q := e.create("q")
 	e.delete(e.create("gone"))
 	e.purge(q)

@@ -15,23 +15,23 @@ import (
 // not see that the store lags.
 func stepTests() []test {
 	return slices.Concat(
-		inLayouts("DelayChanges", testStepsDelay, fifoOne, fifoMany),
+		inLayouts("DelayChanges", testStepsDelayChanges, fifoOne, fifoMany),
 		inLayouts("ExpiredStayGone", testStepsExpiredStayGone, plainLayout, fairFew, fifoMany),
 		inLayouts("FIFODuringExpiry", testStepsFIFODuringExpiry, fifoOne, fifoMany),
 		inLayouts("DueInOrder", testStepsDueInOrder, plainLayout, fairMany, fifoOne),
 		[]test{
 			{"ExpiredDeadLetters", testStepsExpiredDeadLetters},
 			{"DeadLetterToExpiredGroup", testStepsDeadLetterToExpiredGroup},
-			{"EditWhileMuchIsDue", testStepsEdit},
-			{"MoveWhileMuchIsDue", testStepsMove},
-			{"ContentsDuringPurges", testStepsContentsBesidePurges},
-			{"StatsMissNoCommit", testStepsStats},
+			{"EditWhileMuchIsDue", testStepsEditWhileMuchIsDue},
+			{"MoveWhileMuchIsDue", testStepsMoveWhileMuchIsDue},
+			{"ContentsDuringPurges", testStepsContentsDuringPurges},
+			{"StatsMissNoCommit", testStepsStatsMissNoCommit},
 		},
 	)
 }
 
-// testStepsDelay changes the delay of a FIFO queue, and restarts before the store has applied it.
-func testStepsDelay(_ testing.TB, e *env, l layout) {
+// testStepsDelayChanges changes the delay of a FIFO queue, and restarts before the store has applied it.
+func testStepsDelayChanges(_ testing.TB, e *env, l layout) {
 	n := 2 * overAStep()
 	q := e.fifo("q", withDelay(10*time.Second))
 	l.fill(e, q, n)
@@ -157,8 +157,8 @@ func testStepsDeadLetterToExpiredGroup(_ testing.TB, e *env) {
 	e.wantReceiveRetrying(dead, 1, time.Hour, "a1")
 }
 
-// testStepsEdit moves a message whose deadline has passed, but that no step has reached yet.
-func testStepsEdit(t testing.TB, e *env) {
+// testStepsEditWhileMuchIsDue moves a message whose deadline has passed, but that no step has reached yet.
+func testStepsEditWhileMuchIsDue(t testing.TB, e *env) {
 	n := overAStep()
 	q := e.fifo("q")
 	fifoOne.fill(e, q, n)
@@ -172,9 +172,9 @@ func testStepsEdit(t testing.TB, e *env) {
 	e.wantCounts(q, counts{Visible: int64(n)})
 }
 
-// testStepsMove checks that a task does not end before the store has seen all passed deadlines.
+// testStepsMoveWhileMuchIsDue checks that a task does not end before the store has seen all passed deadlines.
 // Those of later messages come first.
-func testStepsMove(_ testing.TB, e *env) {
+func testStepsMoveWhileMuchIsDue(_ testing.TB, e *env) {
 	q := e.create("q")
 	target := e.create("target")
 	e.send(q, "held")
@@ -188,9 +188,9 @@ func testStepsMove(_ testing.TB, e *env) {
 	e.wantReceive(target, "held")
 }
 
-// testStepsContentsBesidePurges receives contents that a store may read after its commit. Each
+// testStepsContentsDuringPurges receives contents that a store may read after its commit. Each
 // comes whole and under its own ID, or not at all.
-func testStepsContentsBesidePurges(t testing.TB, e *env) {
+func testStepsContentsDuringPurges(t testing.TB, e *env) {
 	q := e.create("q")
 	bodyOf := func(id engine.MessageID) string { return strings.Repeat(id.String(), 1000) }
 	ctx := t.Context()
@@ -235,9 +235,9 @@ func testStepsContentsBesidePurges(t testing.TB, e *env) {
 	})
 }
 
-// testStepsStats follows the changes of queues that are written meanwhile. It looks only when
+// testStepsStatsMissNoCommit follows the changes of queues that are written meanwhile. It looks only when
 // Changed says so, and must find each send in a minute.
-func testStepsStats(t testing.TB, e *env) {
+func testStepsStatsMissNoCommit(t testing.TB, e *env) {
 	const (
 		queues  = 4
 		minutes = 3

@@ -11,13 +11,13 @@ import (
 // moveLockTests cover move tasks over fully or partly locked groups.
 func moveLockTests() []test {
 	return []test{
-		{"HeldHead", testMoveHeldHead},
-		{"HeldInTheMiddle", testMoveHeldMiddle},
-		{"DelayedHead", testMoveDelayedHead},
-		{"FreedMeanwhile", testMoveGroupFreed},
-		{"ExpiredHead", testMoveExpiredHead},
-		{"ManyBehindALock", testMoveBehindMany},
-		{"Rate", testMoveLockedRate},
+		{"HeldHead", testMoveLocksHeldHead},
+		{"HeldInTheMiddle", testMoveLocksHeldInTheMiddle},
+		{"DelayedHead", testMoveLocksDelayedHead},
+		{"FreedMeanwhile", testMoveLocksFreedMeanwhile},
+		{"ExpiredHead", testMoveLocksExpiredHead},
+		{"ManyBehindALock", testMoveLocksManyBehindALock},
+		{"Rate", testMoveLocksRate},
 	}
 }
 
@@ -33,9 +33,9 @@ func pushRun(e *env, q *engine.Queue, group string, n int) {
 	}
 }
 
-// testMoveHeldHead holds a group's head while a task runs, then releases it.
+// testMoveLocksHeldHead holds a group's head while a task runs, then releases it.
 // The group must be in order at the target.
-func testMoveHeldHead(_ testing.TB, e *env) {
+func testMoveLocksHeldHead(_ testing.TB, e *env) {
 	dead := e.fifo("dead")
 	target := e.fifo("target")
 	e.sendGrouped(dead, "a1 b1 a2 b2")
@@ -53,7 +53,7 @@ func testMoveHeldHead(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(target, 10, time.Minute, "b1 b2 a1 a2")
 }
 
-func testMoveHeldMiddle(_ testing.TB, e *env) {
+func testMoveLocksHeldInTheMiddle(_ testing.TB, e *env) {
 	dead := e.fifo("dead")
 	target := e.fifo("target")
 	e.sendGrouped(dead, "a1 a2 a3 a4")
@@ -71,9 +71,9 @@ func testMoveHeldMiddle(_ testing.TB, e *env) {
 	e.wantReceive(target, "a1 a3 a4")
 }
 
-// testMoveDelayedHead has a dead letter, which no delay holds back, behind a
+// testMoveLocksDelayedHead has a dead letter, which no delay holds back, behind a
 // delayed message of its group.
-func testMoveDelayedHead(_ testing.TB, e *env) {
+func testMoveLocksDelayedHead(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead", asFIFO)
 	target := e.fifo("target")
 	e.update(dead, func(q *engine.Queue) { q.Delay = time.Minute })
@@ -94,7 +94,7 @@ func testMoveDelayedHead(_ testing.TB, e *env) {
 	e.wantReceive(target, "a1 a2")
 }
 
-func testMoveGroupFreed(_ testing.TB, e *env) {
+func testMoveLocksFreedMeanwhile(_ testing.TB, e *env) {
 	dead := e.fifo("dead")
 	target := e.fifo("target")
 	e.sendGrouped(dead, "a1 a2 b1 b2 b3")
@@ -108,7 +108,7 @@ func testMoveGroupFreed(_ testing.TB, e *env) {
 	}
 }
 
-func testMoveExpiredHead(_ testing.TB, e *env) {
+func testMoveLocksExpiredHead(_ testing.TB, e *env) {
 	dead := e.fifo("dead", withRetention(time.Minute))
 	target := e.fifo("target")
 	e.sendGrouped(dead, "a1")
@@ -123,9 +123,9 @@ func testMoveExpiredHead(_ testing.TB, e *env) {
 	e.wantReceive(target, "a2 a3")
 }
 
-// testMoveBehindMany puts several movable groups behind a locked group that is
+// testMoveLocksManyBehindALock puts several movable groups behind a locked group that is
 // longer than one step can scan.
-func testMoveBehindMany(t testing.TB, e *env) {
+func testMoveLocksManyBehindALock(t testing.TB, e *env) {
 	const (
 		locked = 1500
 		groups = 40
@@ -161,7 +161,7 @@ func testMoveBehindMany(t testing.TB, e *env) {
 	e.wantReceiveUpTo(target, 3, time.Hour, "a0 a1 a2")
 }
 
-func testMoveLockedRate(_ testing.TB, e *env) {
+func testMoveLocksRate(_ testing.TB, e *env) {
 	dead := e.fifo("dead")
 	target := e.fifo("target")
 	pushRun(e, dead, "a", 300)

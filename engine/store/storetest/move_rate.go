@@ -10,19 +10,19 @@ import (
 
 func moveRateTests() []test {
 	return []test{
-		{"LaterArrivalsStay", testMoveLater},
-		{"WaitsForHidden", testMoveHidden},
-		{"EndsWhileWaiting", testMoveEndsWhileWaiting},
-		{"NoBurstAfterWaiting", testMoveRateAfterWaiting},
-		{"FreedMeanwhile", testMoveFreed},
-		{"Rate", testMoveRate},
-		{"NoCatchUpAfterPause", testMovePause},
-		{"Many", testMoveMany},
-		{"StepsAreAtomic", testMoveWhole},
+		{"LaterArrivalsStay", testMoveRateLaterArrivalsStay},
+		{"WaitsForHidden", testMoveRateWaitsForHidden},
+		{"EndsWhileWaiting", testMoveRateEndsWhileWaiting},
+		{"NoBurstAfterWaiting", testMoveRateNoBurstAfterWaiting},
+		{"FreedMeanwhile", testMoveRateFreedMeanwhile},
+		{"Rate", testMoveRateRate},
+		{"NoCatchUpAfterPause", testMoveRateNoCatchUpAfterPause},
+		{"Many", testMoveRateMany},
+		{"StepsAreAtomic", testMoveRateStepsAreAtomic},
 	}
 }
 
-func testMoveLater(_ testing.TB, e *env) {
+func testMoveRateLaterArrivalsStay(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	target := e.create("target")
 	e.send(dead, "a b c")
@@ -46,7 +46,7 @@ func testMoveLater(_ testing.TB, e *env) {
 	e.wantReceive(target, "d e f g")
 }
 
-func testMoveHidden(t testing.TB, e *env) {
+func testMoveRateWaitsForHidden(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b")
@@ -73,7 +73,7 @@ func testMoveHidden(t testing.TB, e *env) {
 	e.wantReceive(dead, "later")
 }
 
-func testMoveEndsWhileWaiting(t testing.TB, e *env) {
+func testMoveRateEndsWhileWaiting(t testing.TB, e *env) {
 	target := e.create("target")
 	for name, c := range map[string]struct {
 		end     func(*engine.Queue, engine.MoveTask, []engine.Ref)
@@ -124,7 +124,7 @@ func testMoveEndsWhileWaiting(t testing.TB, e *env) {
 	}
 }
 
-func testMoveRateAfterWaiting(_ testing.TB, e *env) {
+func testMoveRateNoBurstAfterWaiting(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	e.send(dead, "a b c")
 	e.wantReceiveUpTo(dead, 3, 10*time.Second, "a b c")
@@ -133,7 +133,7 @@ func testMoveRateAfterWaiting(_ testing.TB, e *env) {
 	e.moves.want(dead, task, engine.MoveRunning, engine.NoFailure, 1)
 }
 
-func testMoveFreed(_ testing.TB, e *env) {
+func testMoveRateFreedMeanwhile(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c")
@@ -148,9 +148,9 @@ func testMoveFreed(_ testing.TB, e *env) {
 	e.wantCounts(target, counts{Visible: 3})
 }
 
-// testMoveRate steps tasks by the clock: at most the rate in any second, and
+// testMoveRateRate steps tasks by the clock: at most the rate in any second, and
 // not much less.
-func testMoveRate(t testing.TB, e *env) {
+func testMoveRateRate(t testing.TB, e *env) {
 	for _, rate := range []int{1, 2, 10, 100} {
 		dead := e.create(fmt.Sprint("dead", rate))
 		target := e.create(fmt.Sprint("target", rate))
@@ -181,7 +181,7 @@ func testMoveRate(t testing.TB, e *env) {
 	}
 }
 
-func testMovePause(t testing.TB, e *env) {
+func testMoveRateNoCatchUpAfterPause(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.sendMany(dead, 50, func(int) time.Duration { return 0 })
@@ -195,7 +195,7 @@ func testMovePause(t testing.TB, e *env) {
 	}
 }
 
-func testMoveMany(t testing.TB, e *env) {
+func testMoveRateMany(t testing.TB, e *env) {
 	const n = 2500
 	dead := e.create("dead")
 	target := e.create("target")
@@ -213,7 +213,7 @@ func testMoveMany(t testing.TB, e *env) {
 	e.wantCollectBy(target, n-20, 100)
 }
 
-func testMoveWhole(t testing.TB, e *env) {
+func testMoveRateStepsAreAtomic(t testing.TB, e *env) {
 	const n = 400
 	dead := e.create("dead")
 	target := e.create("target")

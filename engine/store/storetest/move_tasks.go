@@ -12,19 +12,19 @@ import (
 
 func moveTaskTests() []test {
 	return []test{
-		{"Cancel", testTaskCancel},
-		{"CancelErrors", testTaskCancelErrors},
-		{"OneActivePerSource", testTaskActive},
-		{"SeveralSources", testTaskSources},
-		{"StartErrors", testTaskErrors},
-		{"NewestFirst", testTaskList},
-		{"TenAreKept", testTaskKept},
-		{"SourceDeleted", testTaskSourceDeleted},
-		{"Snapshots", testTaskSnapshots},
+		{"Cancel", testMoveTasksCancel},
+		{"CancelErrors", testMoveTasksCancelErrors},
+		{"OneActivePerSource", testMoveTasksOneActivePerSource},
+		{"SeveralSources", testMoveTasksSeveralSources},
+		{"StartErrors", testMoveTasksStartErrors},
+		{"NewestFirst", testMoveTasksNewestFirst},
+		{"TenAreKept", testMoveTasksTenAreKept},
+		{"SourceDeleted", testMoveTasksSourceDeleted},
+		{"Snapshots", testMoveTasksSnapshots},
 	}
 }
 
-func testTaskCancel(t testing.TB, e *env) {
+func testMoveTasksCancel(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c d e")
@@ -57,7 +57,7 @@ func testTaskCancel(t testing.TB, e *env) {
 	e.moves.start(dead, target, 0)
 }
 
-func testTaskCancelErrors(_ testing.TB, e *env) {
+func testMoveTasksCancelErrors(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a")
@@ -85,7 +85,7 @@ func testTaskCancelErrors(_ testing.TB, e *env) {
 	wantCode(e.t, "CancelMove on a deleted queue", err, engine.QueueNotFound)
 }
 
-func testTaskActive(t testing.TB, e *env) {
+func testMoveTasksOneActivePerSource(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c")
@@ -109,7 +109,7 @@ func testTaskActive(t testing.TB, e *env) {
 	e.moves.start(dead, target, 0)
 }
 
-func testTaskSources(_ testing.TB, e *env) {
+func testMoveTasksSeveralSources(_ testing.TB, e *env) {
 	a := e.create("a")
 	b := e.create("b")
 	c := e.create("c")
@@ -131,7 +131,7 @@ func testTaskSources(_ testing.TB, e *env) {
 	e.wantCounts(target, counts{Visible: 154})
 }
 
-func testTaskErrors(t testing.TB, e *env) {
+func testMoveTasksStartErrors(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a")
@@ -154,7 +154,7 @@ func testTaskErrors(t testing.TB, e *env) {
 	wantCode(t, "ListMoves of a deleted queue", err, engine.QueueNotFound)
 }
 
-func testTaskList(t testing.TB, e *env) {
+func testMoveTasksNewestFirst(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	other := e.create("other")
@@ -187,7 +187,7 @@ func testTaskList(t testing.TB, e *env) {
 	}
 }
 
-func testTaskKept(t testing.TB, e *env) {
+func testMoveTasksTenAreKept(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	var started []engine.MoveTask
@@ -210,7 +210,7 @@ func testTaskKept(t testing.TB, e *env) {
 	wantCode(t, "CancelMove of a task that is not kept", err, engine.MoveNotFound)
 }
 
-func testTaskSourceDeleted(t testing.TB, e *env) {
+func testMoveTasksSourceDeleted(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c")
@@ -238,7 +238,7 @@ func testTaskSourceDeleted(t testing.TB, e *env) {
 	e.wantCounts(target, counts{Visible: moved + 1})
 }
 
-func testTaskSnapshots(t testing.TB, e *env) {
+func testMoveTasksSnapshots(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b")

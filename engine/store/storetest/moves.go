@@ -12,30 +12,30 @@ import (
 
 func moveTests() []test {
 	return []test{
-		{"AllToATarget", testMoveAll},
-		{"NewIdentity", testMoveIdentity},
-		{"OldReferences", testMoveRefs},
-		{"EachToItsOrigin", testMoveOrigin},
-		{"OriginUnknown", testMoveUnknown},
-		{"OriginGone", testMoveOriginGone},
-		{"OriginRecreated", testMoveOriginRecreated},
-		{"TargetGone", testMoveTargetGone},
-		{"TargetOfAnotherKind", testMoveTargetKind},
-		{"OldestFirst", testMoveOrder},
-		{"Empty", testMoveEmpty},
-		{"Expired", testMoveExpired},
-		{"RetentionStartsAnew", testMoveRetention},
-		{"TargetsDelay", testMoveDelay},
-		{"ReceivesStartAnew", testMoveReceives},
-		{"Reports", testMoveReports},
-		{"FIFO", testMoveFIFO},
-		{"FIFOToItsOrigin", testMoveFIFOOrigin},
-		{"Released", testMoveReleased},
-		{"BehindExpiredMessage", testMoveBehindExpired},
+		{"AllToATarget", testMovesAllToATarget},
+		{"NewIdentity", testMovesNewIdentity},
+		{"OldReferences", testMovesOldReferences},
+		{"EachToItsOrigin", testMovesEachToItsOrigin},
+		{"OriginUnknown", testMovesOriginUnknown},
+		{"OriginGone", testMovesOriginGone},
+		{"OriginRecreated", testMovesOriginRecreated},
+		{"TargetGone", testMovesTargetGone},
+		{"TargetOfAnotherKind", testMovesTargetOfAnotherKind},
+		{"OldestFirst", testMovesOldestFirst},
+		{"Empty", testMovesEmpty},
+		{"Expired", testMovesExpired},
+		{"RetentionStartsAnew", testMovesRetentionStartsAnew},
+		{"TargetsDelay", testMovesTargetsDelay},
+		{"ReceivesStartAnew", testMovesReceivesStartAnew},
+		{"Reports", testMovesReports},
+		{"FIFO", testMovesFIFO},
+		{"FIFOToItsOrigin", testMovesFIFOToItsOrigin},
+		{"Released", testMovesReleased},
+		{"BehindExpiredMessage", testMovesBehindExpiredMessage},
 	}
 }
 
-func testMoveAll(t testing.TB, e *env) {
+func testMovesAllToATarget(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.sendMany(dead, 25, func(int) time.Duration { return 0 })
@@ -61,7 +61,7 @@ func testMoveAll(t testing.TB, e *env) {
 	}
 }
 
-func testMoveIdentity(t testing.TB, e *env) {
+func testMovesNewIdentity(t testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	n := message("body")
 	n.Sender = "me"
@@ -92,7 +92,7 @@ func testMoveIdentity(t testing.TB, e *env) {
 	}
 }
 
-func testMoveRefs(_ testing.TB, e *env) {
+func testMovesOldReferences(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a")
@@ -108,7 +108,7 @@ func testMoveRefs(_ testing.TB, e *env) {
 	e.wantReceiveOnly(target, "a")
 }
 
-func testMoveOrigin(_ testing.TB, e *env) {
+func testMovesEachToItsOrigin(_ testing.TB, e *env) {
 	a, dead := e.createWithDLQ("a", "dead")
 	b := e.create("b", withRedrive("dead", 1))
 	other := e.create("other")
@@ -129,7 +129,7 @@ func testMoveOrigin(_ testing.TB, e *env) {
 	e.wantCounts(other, counts{})
 }
 
-func testMoveUnknown(_ testing.TB, e *env) {
+func testMovesOriginUnknown(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	e.deadLetter(q, "a")
 	e.send(dead, "b")
@@ -143,7 +143,7 @@ func testMoveUnknown(_ testing.TB, e *env) {
 	e.wantReceive(dead, "b c")
 }
 
-func testMoveOriginGone(_ testing.TB, e *env) {
+func testMovesOriginGone(_ testing.TB, e *env) {
 	a, dead := e.createWithDLQ("a", "dead")
 	b := e.create("b", withRedrive("dead", 1))
 	e.deadLetter(a, "a1")
@@ -157,7 +157,7 @@ func testMoveOriginGone(_ testing.TB, e *env) {
 	e.wantReceive(dead, "b1")
 }
 
-func testMoveOriginRecreated(_ testing.TB, e *env) {
+func testMovesOriginRecreated(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	e.deadLetter(q, "a")
 	e.delete(q)
@@ -168,7 +168,7 @@ func testMoveOriginRecreated(_ testing.TB, e *env) {
 	e.wantReceive(q, "a")
 }
 
-func testMoveTargetGone(_ testing.TB, e *env) {
+func testMovesTargetGone(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c d")
@@ -193,7 +193,7 @@ func testMoveTargetGone(_ testing.TB, e *env) {
 	e.moves.start(dead, e.find(target.Name), 0)
 }
 
-func testMoveTargetKind(_ testing.TB, e *env) {
+func testMovesTargetOfAnotherKind(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a")
@@ -207,7 +207,7 @@ func testMoveTargetKind(_ testing.TB, e *env) {
 	e.wantReceive(dead, "a")
 }
 
-func testMoveOrder(_ testing.TB, e *env) {
+func testMovesOldestFirst(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c d e")
@@ -221,7 +221,7 @@ func testMoveOrder(_ testing.TB, e *env) {
 	e.wantReceive(target, "x a b c d e y")
 }
 
-func testMoveEmpty(_ testing.TB, e *env) {
+func testMovesEmpty(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	task := e.moves.start(dead, target, 0)
@@ -238,7 +238,7 @@ func testMoveEmpty(_ testing.TB, e *env) {
 	e.moves.want(dead, task, engine.MoveCompleted, engine.NoFailure, 0)
 }
 
-func testMoveExpired(_ testing.TB, e *env) {
+func testMovesExpired(_ testing.TB, e *env) {
 	dead := e.create("dead", withRetention(time.Minute))
 	target := e.create("target")
 	e.send(dead, "a b")
@@ -256,7 +256,7 @@ func testMoveExpired(_ testing.TB, e *env) {
 	e.wantReceive(target, "c")
 }
 
-func testMoveRetention(_ testing.TB, e *env) {
+func testMovesRetentionStartsAnew(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target", withRetention(time.Minute))
 	e.send(dead, "a")
@@ -275,7 +275,7 @@ func testMoveRetention(_ testing.TB, e *env) {
 	e.wantReceive(target, "")
 }
 
-func testMoveDelay(_ testing.TB, e *env) {
+func testMovesTargetsDelay(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target", withDelay(10*time.Second))
 	e.send(dead, "a")
@@ -290,7 +290,7 @@ func testMoveDelay(_ testing.TB, e *env) {
 	e.wantReceive(target, "a")
 }
 
-func testMoveReceives(_ testing.TB, e *env) {
+func testMovesReceivesStartAnew(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	e.deadLetter(q, "a b")
 
@@ -313,7 +313,7 @@ func testMoveReceives(_ testing.TB, e *env) {
 	}
 }
 
-func testMoveReports(_ testing.TB, e *env) {
+func testMovesReports(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c")
@@ -324,7 +324,7 @@ func testMoveReports(_ testing.TB, e *env) {
 	wantReport(e, target, 3, 0)
 }
 
-func testMoveFIFO(_ testing.TB, e *env) {
+func testMovesFIFO(_ testing.TB, e *env) {
 	dead := e.fifo("dead")
 	target := e.fifo("target")
 	n := withDedup("a1", "x")
@@ -361,7 +361,7 @@ func testMoveFIFO(_ testing.TB, e *env) {
 	e.wantReceive(dead, "a9")
 }
 
-func testMoveFIFOOrigin(_ testing.TB, e *env) {
+func testMovesFIFOToItsOrigin(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead", asFIFO)
 	e.deadLetter(q, "a1 a2 b1 a3")
 	e.sendGrouped(q, "a4")
@@ -382,9 +382,9 @@ func testMoveFIFOOrigin(_ testing.TB, e *env) {
 // isRest reports whether a list of bodies is the end of another.
 func isRest(bodies, of string) bool { return strings.HasSuffix(of, bodies) }
 
-// testMoveReleased releases messages that were in flight when a task started.
+// testMovesReleased releases messages that were in flight when a task started.
 // The task goes back for them.
-func testMoveReleased(_ testing.TB, e *env) {
+func testMovesReleased(_ testing.TB, e *env) {
 	for _, kind := range kinds {
 		q := e.createOfKind(kind, kind)
 		target := e.createOfKind(kind, kind+"-target")
@@ -417,9 +417,9 @@ func testMoveReleased(_ testing.TB, e *env) {
 	}
 }
 
-// testMoveBehindExpired moves a message that is behind an expired message of
+// testMovesBehindExpiredMessage moves a message that is behind an expired message of
 // its group.
-func testMoveBehindExpired(_ testing.TB, e *env) {
+func testMovesBehindExpiredMessage(_ testing.TB, e *env) {
 	for _, kind := range kinds {
 		q := e.createOfKind(kind, kind, withRetention(time.Hour))
 		target := e.createOfKind(kind, kind+"-target")

@@ -10,9 +10,9 @@ import (
 
 func pauseTests() []test {
 	return []test{
-		{"ReceivesFindNothing", testPausedReceives},
-		{"NoAttemptAndNoRedrive", testPausedAttempt},
-		{"ResumeReportsNextDueTime", testResumeReportsDue},
+		{"ReceivesFindNothing", testPauseReceivesFindNothing},
+		{"NoAttemptAndNoRedrive", testPauseNoAttemptAndNoRedrive},
+		{"ResumeReportsNextDueTime", testPauseResumeReportsNextDueTime},
 	}
 }
 
@@ -34,7 +34,7 @@ func wantPaused(e *env, p engine.ReceiveParams) {
 	}
 }
 
-func testPausedReceives(t testing.TB, e *env) {
+func testPauseReceivesFindNothing(t testing.TB, e *env) {
 	eachKind(e, func(q, _ *engine.Queue, _ []engine.Sent, held []engine.Ref) {
 		setPaused(e, q, true)
 		wantPaused(e, engine.ReceiveParams{Queue: q.ID, Max: 10, InFlightLimit: 1})
@@ -50,7 +50,7 @@ func testPausedReceives(t testing.TB, e *env) {
 	})
 }
 
-func testPausedAttempt(_ testing.TB, e *env) {
+func testPauseNoAttemptAndNoRedrive(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead", asFIFO)
 	e.sendGrouped(q, "a1 b1")
 	attempt := engine.ReceiveParams{Queue: q.ID, Max: 1, AttemptID: "x"}
@@ -62,7 +62,7 @@ func testPausedAttempt(_ testing.TB, e *env) {
 	e.wantCounts(dead, counts{})
 }
 
-func testResumeReportsDue(t testing.TB, e *env) {
+func testPauseResumeReportsNextDueTime(t testing.TB, e *env) {
 	q := e.create("q")
 	setPaused(e, q, true)
 	e.sendLater(q, time.Minute, "a")

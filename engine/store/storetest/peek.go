@@ -15,15 +15,15 @@ import (
 func peekTests() []test {
 	return []test{
 		{"ChangesNothing", testPeekChangesNothing},
-		{"OrderAndPages", testPeekOrder},
-		{"StatesFollowTheClock", testPeekStates},
+		{"OrderAndPages", testPeekOrderAndPages},
+		{"StatesFollowTheClock", testPeekStatesFollowTheClock},
 		{"FIFODelay", testPeekFIFODelay},
 		{"DeadLetter", testPeekDeadLetter},
-		{"HidesExpiredAndPurged", testPeekHides},
+		{"HidesExpiredAndPurged", testPeekHidesExpiredAndPurged},
 		{"Bytes", testPeekBytes},
-		{"Ahead", testStatusAhead},
-		{"Noisy", testStatusNoisy},
-		{"BlockedGroups", testBlockedGroups},
+		{"Ahead", testPeekAhead},
+		{"Noisy", testPeekNoisy},
+		{"BlockedGroups", testPeekBlockedGroups},
 	}
 }
 
@@ -90,7 +90,7 @@ func testPeekChangesNothing(t testing.TB, e *env) {
 	}
 }
 
-func testPeekOrder(_ testing.TB, e *env) {
+func testPeekOrderAndPages(_ testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	a := e.send(q, "a")[0].Sequence
@@ -114,7 +114,7 @@ func testPeekOrder(_ testing.TB, e *env) {
 	wantPeek(e, q, engine.PeekParams{Sequences: chosen, Newest: true, Limit: 1}, "c a")
 }
 
-func testPeekStates(_ testing.TB, e *env) {
+func testPeekStatesFollowTheClock(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c")
 	e.sendLater(q, time.Minute, "d")
@@ -177,7 +177,7 @@ func testPeekDeadLetter(t testing.TB, e *env) {
 	wantEdits(e, dead, true, []engine.Edit{{Sequence: d.Sequence, Op: engine.EditMove, Target: q.ID}}, editGone)
 }
 
-func testPeekHides(t testing.TB, e *env) {
+func testPeekHidesExpiredAndPurged(t testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Minute))
 	a := e.send(q, "a")[0]
 	e.clock.Advance(time.Minute - time.Millisecond)
@@ -218,7 +218,7 @@ func testPeekBytes(t testing.TB, e *env) {
 	}
 }
 
-func testStatusAhead(_ testing.TB, e *env) {
+func testPeekAhead(_ testing.TB, e *env) {
 	q := e.create("q")
 	late := e.send(q, "late")[0]
 	for i := range 3 {
@@ -233,7 +233,7 @@ func testStatusAhead(_ testing.TB, e *env) {
 	wantDeliveryStatus(e, q, sent[engine.MaxCounted+1], engine.DeliveryStatus{Ahead: engine.MaxCounted, More: true})
 }
 
-func testStatusNoisy(_ testing.TB, e *env) {
+func testPeekNoisy(_ testing.TB, e *env) {
 	q := e.create("q")
 	sent := e.sendGrouped(q, strings.Repeat("a1 ", noisyInFlight+1)+"b1")[noisyInFlight:]
 	e.receive(q, noisyInFlight-1)
@@ -243,7 +243,7 @@ func testStatusNoisy(_ testing.TB, e *env) {
 	wantDeliveryStatus(e, q, sent[1], engine.DeliveryStatus{Ahead: 1})
 }
 
-func testBlockedGroups(t testing.TB, e *env) {
+func testPeekBlockedGroups(t testing.TB, e *env) {
 	q := e.fifo("q")
 	want := func(limit int, want ...engine.BlockedGroup) {
 		t.Helper()

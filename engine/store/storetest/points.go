@@ -13,9 +13,9 @@ import (
 
 func pointsTests() []test {
 	return []test{
-		{"Minutes", testPointsOfMinutes},
+		{"Minutes", testPointsMinutes},
 		{"Marks", testPointsMarks},
-		{"SixteenMonths", testPointsOfSixteenMonths},
+		{"SixteenMonths", testPointsSixteenMonths},
 	}
 }
 
@@ -34,7 +34,7 @@ func atMidnight(e *env) time.Time {
 	return e.clock.Now().UTC()
 }
 
-func testPointsOfMinutes(t testing.TB, e *env) {
+func testPointsMinutes(t testing.TB, e *env) {
 	q := e.create("q", withTimeout(12*time.Hour), withRetention(14*day))
 	start := atMidnight(e)
 	size := storedSize(message("a").Message)
@@ -172,7 +172,7 @@ func (tr *traffic) consumeAll() {
 	tr.drain()
 }
 
-func testPointsOfSixteenMonths(t testing.TB, e *env) {
+func testPointsSixteenMonths(t testing.TB, e *env) {
 	tr := traffic{env: e, q: e.create("q"), want: map[engine.Resolution]map[time.Time]figures{}}
 	for _, r := range engine.Resolutions {
 		tr.want[r] = map[time.Time]figures{}

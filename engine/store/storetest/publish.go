@@ -12,9 +12,9 @@ import (
 
 func publishTests() []test {
 	return []test{
-		{"EachQueueGetsItsCopies", testPublishCopies},
+		{"EachQueueGetsItsCopies", testPublishEachQueueGetsItsCopies},
 		{"AllOrNothing", testPublishAllOrNothing},
-		{"AccountCountsAllCopies", testPublishAccountBytes},
+		{"AccountCountsAllCopies", testPublishAccountCountsAllCopies},
 		{"Version", testPublishVersion},
 		{"VersionBehindACache", testPublishVersionBehindACache},
 		{"Duplicates", testPublishDuplicates},
@@ -64,7 +64,7 @@ func setVersion(ctx context.Context, s engine.Store, topic *engine.Queue, versio
 	return err
 }
 
-func testPublishCopies(t testing.TB, e *env) {
+func testPublishEachQueueGetsItsCopies(t testing.TB, e *env) {
 	topic := e.create("topic")
 	q := e.create("q")
 	fifo := e.fifo("fifo")
@@ -109,7 +109,7 @@ func testPublishAllOrNothing(t testing.TB, e *env) {
 	e.wantReceive(q, "a")
 }
 
-func testPublishAccountBytes(t testing.TB, e *env) {
+func testPublishAccountCountsAllCopies(t testing.TB, e *env) {
 	topic := e.create("topic")
 	q := e.create("q")
 	far := e.create("far", inRegion)

@@ -10,17 +10,17 @@ import (
 // pulledTests are about the parts of Send that serve upstreams.
 func pulledTests() []test {
 	return []test{
-		{"Record", testSendRecord},
-		{"RecordBesideADuplicate", testRecordBesideDuplicate},
-		{"Probe", testProbe},
-		{"ProbeOfGroups", testProbeOfGroups},
-		{"DedupFor", testDedupFor},
-		{"History", testHistory},
-		{"HistoryOfADeadLetter", testHistoryOfDeadLetter},
+		{"Record", testPulledRecord},
+		{"RecordBesideADuplicate", testPulledRecordBesideADuplicate},
+		{"Probe", testPulledProbe},
+		{"ProbeOfGroups", testPulledProbeOfGroups},
+		{"DedupFor", testPulledDedupFor},
+		{"History", testPulledHistory},
+		{"HistoryOfADeadLetter", testPulledHistoryOfADeadLetter},
 	}
 }
 
-func testSendRecord(t testing.TB, e *env) {
+func testPulledRecord(t testing.TB, e *env) {
 	q := e.fifo("q")
 	send := func(body string, version int64) error {
 		record := &engine.Record{Kind: "pulled", Key: "q", Version: version, Value: []byte(body)}
@@ -43,7 +43,7 @@ func testSendRecord(t testing.TB, e *env) {
 }
 
 // A driver may first assume that no message is a duplicate. Its record must not outlive that attempt.
-func testRecordBesideDuplicate(t testing.TB, e *env) {
+func testPulledRecordBesideADuplicate(t testing.TB, e *env) {
 	q := e.fifo("q")
 	for _, body := range []string{"a1", "a2", "a3", "a4"} { // it does so only for a busy queue
 		sendDup(e, q, body, body, engine.Sent{})
@@ -56,7 +56,7 @@ func testRecordBesideDuplicate(t testing.TB, e *env) {
 	e.wantReceive(q, "a1 a2 a3 a4 a5")
 }
 
-func testProbe(t testing.TB, e *env) {
+func testPulledProbe(t testing.TB, e *env) {
 	q := e.fifo("q")
 	first := sendDup(e, q, "a1", "x", engine.Sent{})
 	first.Duplicate = true
@@ -74,7 +74,7 @@ func testProbe(t testing.TB, e *env) {
 	sendDup(e, q, "a2", "y", engine.Sent{})
 }
 
-func testProbeOfGroups(t testing.TB, e *env) {
+func testPulledProbeOfGroups(t testing.TB, e *env) {
 	q := e.fifo("q")
 	wantMessagesInA := func(when string, want bool) {
 		t.Helper()
@@ -106,7 +106,7 @@ func testProbeOfGroups(t testing.TB, e *env) {
 	wantMessagesInA("purged", false)
 }
 
-func testDedupFor(t testing.TB, e *env) {
+func testPulledDedupFor(t testing.TB, e *env) {
 	q := e.fifo("q")
 	send := func(body, id string, window time.Duration) engine.Sent {
 		n := withDedup(body, id)
@@ -129,7 +129,7 @@ func testDedupFor(t testing.TB, e *env) {
 	e.wantReceive(q, "a1 a2 a5 a6 a7")
 }
 
-func testHistory(t testing.TB, e *env) {
+func testPulledHistory(t testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	longAgo := e.clock.Now().Add(-2 * q.Retention)
 	h := engine.UpstreamOrigin{Sent: longAgo, Receives: 5, FirstReceived: longAgo.Add(time.Second)}
@@ -155,7 +155,7 @@ func testHistory(t testing.TB, e *env) {
 	}
 }
 
-func testHistoryOfDeadLetter(t testing.TB, e *env) {
+func testPulledHistoryOfADeadLetter(t testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	pulled := func(body string, source engine.QueueName) engine.NewMessage {
 		return engine.NewMessage{Message: engine.Message{Body: body}, UpstreamOrigin: &engine.UpstreamOrigin{Sent: e.clock.Now().Add(-time.Hour), Source: source}}

@@ -10,14 +10,14 @@ import (
 
 func purgeTests() []test {
 	return []test{
-		{"RemovesEveryState", testPurge},
-		{"KeepsWhatIsSentAfterIt", testPurgeKeeps},
-		{"OldRefs", testPurgeRefs},
+		{"RemovesEveryState", testPurgeRemovesEveryState},
+		{"KeepsWhatIsSentAfterIt", testPurgeKeepsWhatIsSentAfterIt},
+		{"OldRefs", testPurgeOldRefs},
 		{"Cooldown", testPurgeCooldown},
-		{"CooldownIsOfTheQueue", testPurgeCooldownQueue},
-		{"Repeatedly", testPurgeRepeated},
-		{"LargeQueue", testPurgeLarge},
-		{"OtherQueuesStay", testPurgeOthers},
+		{"CooldownIsOfTheQueue", testPurgeCooldownIsOfTheQueue},
+		{"Repeatedly", testPurgeRepeatedly},
+		{"LargeQueue", testPurgeLargeQueue},
+		{"OtherQueuesStay", testPurgeOtherQueuesStay},
 	}
 }
 
@@ -32,7 +32,7 @@ func fillStates(e *env, q *engine.Queue) []engine.Delivery {
 	return e.receive(q, 3)
 }
 
-func testPurge(t testing.TB, e *env) {
+func testPurgeRemovesEveryState(t testing.TB, e *env) {
 	q := e.create("q")
 	fillStates(e, q)
 	e.wantCounts(q, counts{Visible: 3, InFlight: 3, Delayed: 3})
@@ -53,7 +53,7 @@ func testPurge(t testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testPurgeKeeps(_ testing.TB, e *env) {
+func testPurgeKeepsWhatIsSentAfterIt(_ testing.TB, e *env) {
 	q := e.create("q")
 	fillStates(e, q)
 
@@ -70,7 +70,7 @@ func testPurgeKeeps(_ testing.TB, e *env) {
 	e.wantReceive(q, "x y z")
 }
 
-func testPurgeRefs(_ testing.TB, e *env) {
+func testPurgeOldRefs(_ testing.TB, e *env) {
 	q := e.create("q")
 	old := fillStates(e, q)
 	e.purge(q)
@@ -123,7 +123,7 @@ func testPurgeCooldown(t testing.TB, e *env) {
 	wantCode(t, "PurgeQueue after one without a rule", purgeWith(e, q), engine.PurgeInProgress)
 }
 
-func testPurgeCooldownQueue(t testing.TB, e *env) {
+func testPurgeCooldownIsOfTheQueue(t testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	e.purge(q)
@@ -136,7 +136,7 @@ func testPurgeCooldownQueue(t testing.TB, e *env) {
 	}
 }
 
-func testPurgeRepeated(_ testing.TB, e *env) {
+func testPurgeRepeatedly(_ testing.TB, e *env) {
 	q := e.create("q")
 	var old []engine.Ref
 	for round := range 10 {
@@ -166,7 +166,7 @@ func testPurgeRepeated(_ testing.TB, e *env) {
 	e.wantReceive(q, "z")
 }
 
-func testPurgeLarge(_ testing.TB, e *env) {
+func testPurgeLargeQueue(_ testing.TB, e *env) {
 	const n = 2500
 	q := e.create("q")
 	later := func(i int) time.Duration { return time.Duration(i%2) * time.Minute }
@@ -186,7 +186,7 @@ func testPurgeLarge(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{InFlight: n})
 }
 
-func testPurgeOthers(_ testing.TB, e *env) {
+func testPurgeOtherQueuesStay(_ testing.TB, e *env) {
 	queues := []*engine.Queue{e.create("a"), e.create("b"), e.create("c")}
 	for _, q := range queues {
 		fillStates(e, q)

@@ -15,26 +15,26 @@ import (
 
 func queueTests() []test {
 	return []test{
-		{"CreateAndFind", testCreateAndFind},
-		{"CreateExisting", testCreateExisting},
-		{"CreateCopiesItsInput", testCreateCopies},
-		{"NamesAreExact", testNamesAreExact},
-		{"Namespaces", testNamespaces},
-		{"NamespacesOfAName", testNamespacesOfAName},
-		{"UnknownName", testUnknownName},
-		{"Identity", testIdentity},
-		{"Delete", testDelete},
-		{"DeleteIfUnused", testDeleteUnused},
-		{"DeleteUntil", testDeleteUntil},
-		{"CallsOnADeletedQueue", testCallsOnDeleted},
-		{"DeleteCooldown", testDeleteCooldown},
-		{"CooldownIgnoredForExistingQueue", testCooldownExisting},
-		{"RecreatedQueueIsDistinct", testRecreated},
-		{"ManyQueues", testManyQueues},
-		{"TooManyQueues", testTooManyQueues},
-		{"MemoryLimit", testQueueMemoryLimit},
-		{"SecretAndHealth", testSecretAndHealth},
-		{"Close", testClose},
+		{"CreateAndFind", testQueuesCreateAndFind},
+		{"CreateExisting", testQueuesCreateExisting},
+		{"CreateCopiesItsInput", testQueuesCreateCopiesItsInput},
+		{"NamesAreExact", testQueuesNamesAreExact},
+		{"Namespaces", testQueuesNamespaces},
+		{"NamespacesOfAName", testQueuesNamespacesOfAName},
+		{"UnknownName", testQueuesUnknownName},
+		{"Identity", testQueuesIdentity},
+		{"Delete", testQueuesDelete},
+		{"DeleteIfUnused", testQueuesDeleteIfUnused},
+		{"DeleteUntil", testQueuesDeleteUntil},
+		{"CallsOnADeletedQueue", testQueuesCallsOnADeletedQueue},
+		{"DeleteCooldown", testQueuesDeleteCooldown},
+		{"CooldownIgnoredForExistingQueue", testQueuesCooldownIgnoredForExistingQueue},
+		{"RecreatedQueueIsDistinct", testQueuesRecreatedQueueIsDistinct},
+		{"ManyQueues", testQueuesManyQueues},
+		{"TooManyQueues", testQueuesTooManyQueues},
+		{"MemoryLimit", testQueuesMemoryLimit},
+		{"SecretAndHealth", testQueuesSecretAndHealth},
+		{"Close", testQueuesClose},
 	}
 }
 
@@ -75,7 +75,7 @@ func fullSettings() engine.Settings {
 	}
 }
 
-func testCreateAndFind(t testing.TB, e *env) {
+func testQueuesCreateAndFind(t testing.TB, e *env) {
 	start := e.clock.Now()
 	p := engine.CreateQueueParams{
 		Name:     named("q"),
@@ -111,7 +111,7 @@ func testCreateAndFind(t testing.TB, e *env) {
 	}
 }
 
-func testCreateExisting(t testing.TB, e *env) {
+func testQueuesCreateExisting(t testing.TB, e *env) {
 	first := e.create("q", withDelay(time.Second))
 	e.clock.Advance(time.Minute)
 
@@ -136,7 +136,7 @@ func testCreateExisting(t testing.TB, e *env) {
 	}
 }
 
-func testCreateCopies(t testing.TB, e *env) {
+func testQueuesCreateCopiesItsInput(t testing.TB, e *env) {
 	settings := fullSettings()
 	tags := map[string]string{"k": "v"}
 	q := e.create("q", func(p *engine.CreateQueueParams) {
@@ -157,7 +157,7 @@ func testCreateCopies(t testing.TB, e *env) {
 	}
 }
 
-func testNamesAreExact(t testing.TB, e *env) {
+func testQueuesNamesAreExact(t testing.TB, e *env) {
 	names := []string{"orders", "Orders", "ORDERS", "orders-", "orders_", "orders.fifo", "ördérs", "o%", "o'; --"}
 	ids := make(map[engine.QueueID]string)
 	for _, name := range names {
@@ -173,7 +173,7 @@ func testNamesAreExact(t testing.TB, e *env) {
 	}
 }
 
-func testNamespaces(t testing.TB, e *env) {
+func testQueuesNamespaces(t testing.TB, e *env) {
 	spaces := []engine.Namespace{
 		home,
 		{Account: "000000000000", Region: "eu-west-1"},
@@ -198,8 +198,8 @@ func testNamespaces(t testing.TB, e *env) {
 	wantCode(t, "FindQueue of the deleted queue", err, engine.QueueNotFound)
 }
 
-// testNamespacesOfAName asks where a name exists while its queues come and go.
-func testNamespacesOfAName(t testing.TB, e *env) {
+// testQueuesNamespacesOfAName asks where a name exists while its queues come and go.
+func testQueuesNamespacesOfAName(t testing.TB, e *env) {
 	spaces := []engine.Namespace{
 		home,
 		{Account: "000000000000", Region: "eu-west-1"},
@@ -263,7 +263,7 @@ func testNamespacesOfAName(t testing.TB, e *env) {
 	check("after a queue was made again")
 }
 
-func testUnknownName(t testing.TB, e *env) {
+func testQueuesUnknownName(t testing.TB, e *env) {
 	e.create("q")
 	for _, name := range []engine.QueueName{
 		{},
@@ -276,7 +276,7 @@ func testUnknownName(t testing.TB, e *env) {
 	}
 }
 
-func testIdentity(t testing.TB, e *env) {
+func testQueuesIdentity(t testing.TB, e *env) {
 	form := regexp.MustCompile(`^que_[a-z0-9]{12}$`)
 	ids := map[engine.QueueID]bool{{}: true}
 	slugs := map[string]bool{}
@@ -294,7 +294,7 @@ func testIdentity(t testing.TB, e *env) {
 	}
 }
 
-func testManyQueues(t testing.TB, e *env) {
+func testQueuesManyQueues(t testing.TB, e *env) {
 	const n = 300
 	name := func(i int) string { return "q" + string(rune('a'+i%26)) + string(rune('a'+i/26)) }
 	queues := make([]*engine.Queue, n)
@@ -319,7 +319,7 @@ func testManyQueues(t testing.TB, e *env) {
 	}
 }
 
-func testTooManyQueues(t testing.TB, e *env) {
+func testQueuesTooManyQueues(t testing.TB, e *env) {
 	create := func(name string, most int) (engine.CreateQueueResult, error) {
 		return e.store.CreateQueue(t.Context(), engine.CreateQueueParams{Name: named(name), Settings: defaults(), MaxQueues: most})
 	}
@@ -351,7 +351,7 @@ func testTooManyQueues(t testing.TB, e *env) {
 	}
 }
 
-func testQueueMemoryLimit(t testing.TB, e *env) {
+func testQueuesMemoryLimit(t testing.TB, e *env) {
 	const limit = 800_000
 	tags := func(bytes int) map[string]string { return map[string]string{"k": strings.Repeat("v", bytes)} }
 	create := func(name string, bytes int) (*engine.Queue, error) {
@@ -395,7 +395,7 @@ func testQueueMemoryLimit(t testing.TB, e *env) {
 	}
 }
 
-func testSecretAndHealth(t testing.TB, e *env) {
+func testQueuesSecretAndHealth(t testing.TB, e *env) {
 	if e.store.Secret() == [32]byte{} {
 		t.Error("the secret is zero")
 	}

@@ -12,16 +12,16 @@ func receiveTests() []test {
 		{"Empty", testReceiveEmpty},
 		{"Fields", testReceiveFields},
 		{"Refs", testReceiveRefs},
-		{"TimeoutZero", testReceiveZero},
-		{"MaxAndMore", testReceiveMore},
-		{"MoreWithTimeoutZero", testReceiveMoreZero},
-		{"NextDue", testNextDue},
-		{"NextDueOfAQuietQueue", testNextDueQuiet},
+		{"TimeoutZero", testReceiveTimeoutZero},
+		{"MaxAndMore", testReceiveMaxAndMore},
+		{"MoreWithTimeoutZero", testReceiveMoreWithTimeoutZero},
+		{"NextDue", testReceiveNextDue},
+		{"NextDueOfAQuietQueue", testReceiveNextDueOfAQuietQueue},
 		{"Memory", testReceiveMemory},
-		{"InFlightLimit", testLimit},
-		{"InFlightLimitCapacity", testLimitRoom},
-		{"InFlightLimitTimeoutZero", testLimitZero},
-		{"InFlightLimitCountsHiddenAgain", testLimitHiddenAgain},
+		{"InFlightLimit", testReceiveInFlightLimit},
+		{"InFlightLimitCapacity", testReceiveInFlightLimitCapacity},
+		{"InFlightLimitTimeoutZero", testReceiveInFlightLimitTimeoutZero},
+		{"InFlightLimitCountsHiddenAgain", testReceiveInFlightLimitCountsHiddenAgain},
 	}
 }
 
@@ -89,7 +89,7 @@ func testReceiveRefs(t testing.TB, e *env) {
 	}
 }
 
-func testReceiveZero(t testing.TB, e *env) {
+func testReceiveTimeoutZero(t testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	first := e.wantReceiveFor(q, 0, "a b")
@@ -106,7 +106,7 @@ func testReceiveZero(t testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testReceiveMore(t testing.TB, e *env) {
+func testReceiveMaxAndMore(t testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c d e")
 	e.sendLater(q, time.Minute, "later")
@@ -130,7 +130,7 @@ func testReceiveMore(t testing.TB, e *env) {
 	e.wantReceive(q, "e")
 }
 
-func testReceiveMoreZero(t testing.TB, e *env) {
+func testReceiveMoreWithTimeoutZero(t testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c")
 	zero := time.Duration(0)
@@ -155,7 +155,7 @@ func wantNextDue(e *env, q *engine.Queue, in time.Duration) {
 	}
 }
 
-func testNextDue(t testing.TB, e *env) {
+func testReceiveNextDue(t testing.TB, e *env) {
 	q := e.create("q")
 	e.sendLater(q, 50*time.Second, "later")
 	wantNextDue(e, q, 50*time.Second)
@@ -184,7 +184,7 @@ func testNextDue(t testing.TB, e *env) {
 	wantNextDue(e, q, time.Hour-20*time.Second)
 }
 
-func testNextDueQuiet(t testing.TB, e *env) {
+func testReceiveNextDueOfAQuietQueue(t testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	e.sendLater(q, time.Second, "b")

@@ -15,14 +15,14 @@ import (
 
 func recordTests() []test {
 	return []test{
-		{"Change", testRecordChange},
-		{"Get", testRecordGet},
-		{"StaleVersion", testRecordStale},
-		{"VersionsAreNeverReused", testRecordVersions},
-		{"Pages", testRecordPages},
-		{"Value", testRecordValue},
-		{"OneOfManyWins", testRecordRace},
-		{"Restart", testRecordRestart},
+		{"Change", testRecordsChange},
+		{"Get", testRecordsGet},
+		{"StaleVersion", testRecordsStaleVersion},
+		{"VersionsAreNeverReused", testRecordsVersionsAreNeverReused},
+		{"Pages", testRecordsPages},
+		{"Value", testRecordsValue},
+		{"OneOfManyWins", testRecordsOneOfManyWins},
+		{"Restart", testRecordsRestart},
 	}
 }
 
@@ -52,7 +52,7 @@ func record(kind, key, value string) engine.Record {
 	return engine.Record{Kind: kind, Key: key, Value: []byte(value)}
 }
 
-func testRecordChange(t testing.TB, e *env) {
+func testRecordsChange(t testing.TB, e *env) {
 	wantRecords(e, "a")
 	r := putRecord(e, record("a", "k", "one"))
 	if r.Version == 0 || string(r.Value) != "one" {
@@ -76,8 +76,8 @@ func testRecordChange(t testing.TB, e *env) {
 	wantRecords(e, "a")
 }
 
-// testRecordGet finds a record by its exact kind and key, among keys of any length.
-func testRecordGet(t testing.TB, e *env) {
+// testRecordsGet finds a record by its exact kind and key, among keys of any length.
+func testRecordsGet(t testing.TB, e *env) {
 	gone := putRecord(e, record("a", "gone", "v"))
 	gone.Value = nil
 	all := []engine.Record{
@@ -101,7 +101,7 @@ func testRecordGet(t testing.TB, e *env) {
 	}
 }
 
-func testRecordStale(_ testing.TB, e *env) {
+func testRecordsStaleVersion(_ testing.TB, e *env) {
 	r := putRecord(e, record("a", "k", "one"))
 	again := r
 	again.Value = []byte("two")
@@ -115,7 +115,7 @@ func testRecordStale(_ testing.TB, e *env) {
 	wantRecords(e, "a", again)
 }
 
-func testRecordVersions(t testing.TB, e *env) {
+func testRecordsVersionsAreNeverReused(t testing.TB, e *env) {
 	seen := make(map[int64]bool)
 	for range 20 {
 		r := putRecord(e, record("a", "k", "v"))
@@ -128,7 +128,7 @@ func testRecordVersions(t testing.TB, e *env) {
 	}
 }
 
-func testRecordPages(t testing.TB, e *env) {
+func testRecordsPages(t testing.TB, e *env) {
 	var want []string
 	for i := range 25 {
 		key := fmt.Sprintf("%02d", i)
@@ -159,9 +159,9 @@ func testRecordPages(t testing.TB, e *env) {
 	}
 }
 
-// testRecordValue stores values that a careless store would corrupt, and checks
+// testRecordsValue stores values that a careless store would corrupt, and checks
 // that the caller's later changes do not affect them.
-func testRecordValue(_ testing.TB, e *env) {
+func testRecordsValue(_ testing.TB, e *env) {
 	for kind, value := range map[string]string{"empty": "", "odd": "\x00\xff", "long": strings.Repeat("x", engine.MaxRecordBytes)} {
 		r := record(kind, "k", value)
 		putRecord(e, r)
@@ -173,8 +173,8 @@ func testRecordValue(_ testing.TB, e *env) {
 	}
 }
 
-// testRecordRace counts up in a record from many goroutines: no count is lost.
-func testRecordRace(t testing.TB, e *env) {
+// testRecordsOneOfManyWins counts up in a record from many goroutines: no count is lost.
+func testRecordsOneOfManyWins(t testing.TB, e *env) {
 	const (
 		workers = 6
 		each    = 20
@@ -206,7 +206,7 @@ func testRecordRace(t testing.TB, e *env) {
 	}
 }
 
-func testRecordRestart(_ testing.TB, e *env) {
+func testRecordsRestart(_ testing.TB, e *env) {
 	if !e.h.Features.Persistent {
 		return
 	}
@@ -222,9 +222,9 @@ func testRecordRestart(_ testing.TB, e *env) {
 
 func leaseTests() []test {
 	return []test{
-		{"OneHolder", testLeaseHolder},
-		{"Expires", testLeaseEnds},
-		{"Race", testLeaseRace},
+		{"OneHolder", testLeasesOneHolder},
+		{"Expires", testLeasesExpires},
+		{"Race", testLeasesRace},
 	}
 }
 
@@ -238,7 +238,7 @@ func tryLease(e *env, name, holder string, span time.Duration) bool {
 	return got
 }
 
-func testLeaseHolder(t testing.TB, e *env) {
+func testLeasesOneHolder(t testing.TB, e *env) {
 	steps := []struct {
 		name   string
 		holder string
@@ -263,7 +263,7 @@ func testLeaseHolder(t testing.TB, e *env) {
 	}
 }
 
-func testLeaseEnds(t testing.TB, e *env) {
+func testLeasesExpires(t testing.TB, e *env) {
 	tryLease(e, "n", "a", time.Minute)
 	e.clock.Advance(30 * time.Second)
 	tryLease(e, "n", "a", time.Minute) // from now on
@@ -277,7 +277,7 @@ func testLeaseEnds(t testing.TB, e *env) {
 	}
 }
 
-func testLeaseRace(t testing.TB, e *env) {
+func testLeasesRace(t testing.TB, e *env) {
 	var holders atomic.Int64
 	parallel(t, 8, func(w int) error {
 		got, err := e.store.Lease(t.Context(), engine.LeaseParams{Name: "n", Holder: fmt.Sprint(w), For: time.Minute})
@@ -297,13 +297,13 @@ func testLeaseRace(t testing.TB, e *env) {
 
 func nodeTests() []test {
 	return []test{
-		{"ReportsOfOthers", testNodeReports},
-		{"DeadNode", testNodeDies},
+		{"ReportsOfOthers", testNodesReportsOfOthers},
+		{"DeadNode", testNodesDeadNode},
 	}
 }
 
-// testNodeReports checks that every node gets the reports of one node's commits.
-func testNodeReports(t testing.TB, e *env) {
+// testNodesReportsOfOthers checks that every node gets the reports of one node's commits.
+func testNodesReportsOfOthers(t testing.TB, e *env) {
 	q := e.create("q")
 	heard := make(chan engine.Report, 1000)
 	node := e.h.Open(t, e.dir, e.clock, func(all []engine.Report) {
@@ -341,8 +341,8 @@ func testNodeReports(t testing.TB, e *env) {
 	awaitReport("a deletion", func(r engine.Report) bool { return r.Deleted })
 }
 
-// testNodeDies closes one node: the others go on with what it had.
-func testNodeDies(t testing.TB, e *env) {
+// testNodesDeadNode closes one node: the others go on with what it had.
+func testNodesDeadNode(t testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	node := e.h.Open(t, e.dir, e.clock, func([]engine.Report) {})

@@ -10,31 +10,31 @@ import (
 
 func redriveTests() []test {
 	return []test{
-		{"ExactCount", testRedriveCount},
-		{"RecordedPolls", testRedrivePolls},
-		{"SameReceiveContinues", testRedriveGoesOn},
-		{"DeadLetterFields", testRedriveKept},
-		{"RetentionContinues", testRedriveRetention},
-		{"OlderThanTargetRetention", testRedriveTooOld},
+		{"ExactCount", testRedriveExactCount},
+		{"RecordedPolls", testRedriveRecordedPolls},
+		{"SameReceiveContinues", testRedriveSameReceiveContinues},
+		{"DeadLetterFields", testRedriveDeadLetterFields},
+		{"RetentionContinues", testRedriveRetentionContinues},
+		{"OlderThanTargetRetention", testRedriveOlderThanTargetRetention},
 		{"Chain", testRedriveChain},
-		{"ChainOfMany", testRedriveChainMany},
-		{"BehindManyExpired", testRedriveManyOver},
-		{"QueueIsItsOwnTarget", testRedriveSelf},
-		{"OwnTargetWithOtherMessages", testRedriveSelfOthers},
-		{"TenPoisonMessages", testRedrivePoison},
-		{"MaxReceivesLoweredOnBacklog", testRedriveLowered},
-		{"ReceivableBehindManyDeadLetters", testRedriveGoodBehind},
-		{"ReceivesGetThrough", testRedriveGetThrough},
-		{"RanksByArrival", testRedriveRank},
-		{"TenReleasedAtOnce", testRedriveTen},
-		{"TenUnderLoad", testRedriveTenRace},
-		{"HandleOfAMovedMessage", testRedriveHandle},
+		{"ChainOfMany", testRedriveChainOfMany},
+		{"BehindManyExpired", testRedriveBehindManyExpired},
+		{"QueueIsItsOwnTarget", testRedriveQueueIsItsOwnTarget},
+		{"OwnTargetWithOtherMessages", testRedriveOwnTargetWithOtherMessages},
+		{"TenPoisonMessages", testRedriveTenPoisonMessages},
+		{"MaxReceivesLoweredOnBacklog", testRedriveMaxReceivesLoweredOnBacklog},
+		{"ReceivableBehindManyDeadLetters", testRedriveReceivableBehindManyDeadLetters},
+		{"ReceivesGetThrough", testRedriveReceivesGetThrough},
+		{"RanksByArrival", testRedriveRanksByArrival},
+		{"TenReleasedAtOnce", testRedriveTenReleasedAtOnce},
+		{"TenUnderLoad", testRedriveTenUnderLoad},
+		{"HandleOfAMovedMessage", testRedriveHandleOfAMovedMessage},
 		{"Reports", testRedriveReports},
 		{"NeverInBoth", testRedriveNeverInBoth},
 	}
 }
 
-func testRedriveCount(_ testing.TB, e *env) {
+func testRedriveExactCount(_ testing.TB, e *env) {
 	for _, n := range []int{1, 2, 3, 5} {
 		name := fmt.Sprint("dead", n)
 		dead := e.create(name)
@@ -57,7 +57,7 @@ func testRedriveCount(_ testing.TB, e *env) {
 	}
 }
 
-func testRedrivePolls(_ testing.TB, e *env) {
+func testRedriveRecordedPolls(_ testing.TB, e *env) {
 	for _, n := range []int{2, 4, 10} {
 		q, dead := e.createWithDLQ(fmt.Sprint("q", n), fmt.Sprint("dead", n))
 		e.sendMany(q, n, func(int) time.Duration { return 0 })
@@ -79,7 +79,7 @@ func testRedrivePolls(_ testing.TB, e *env) {
 	}
 }
 
-func testRedriveGoesOn(_ testing.TB, e *env) {
+func testRedriveSameReceiveContinues(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	e.send(q, "a b")
 	e.wantReceiveFor(q, 0, "a b")
@@ -91,7 +91,7 @@ func testRedriveGoesOn(_ testing.TB, e *env) {
 	e.wantReceive(dead, "a b")
 }
 
-func testRedriveKept(t testing.TB, e *env) {
+func testRedriveDeadLetterFields(t testing.TB, e *env) {
 	dead := e.create("dead", withDelay(time.Hour))
 	q := e.create("q", withRedrive("dead", 2))
 	n := message("body")
@@ -127,7 +127,7 @@ func testRedriveKept(t testing.TB, e *env) {
 	}
 }
 
-func testRedriveRetention(_ testing.TB, e *env) {
+func testRedriveRetentionContinues(_ testing.TB, e *env) {
 	dead := e.create("dead", withRetention(time.Hour))
 	q := e.create("q", withRedrive("dead", 1))
 	e.send(q, "a")
@@ -156,7 +156,7 @@ func testRedriveRetention(_ testing.TB, e *env) {
 	e.wantCounts(dead, counts{Visible: 1})
 }
 
-func testRedriveTooOld(_ testing.TB, e *env) {
+func testRedriveOlderThanTargetRetention(_ testing.TB, e *env) {
 	dead := e.create("dead", withRetention(time.Hour))
 	q := e.create("q", withRedrive("dead", 1))
 	e.send(q, "a")
@@ -200,7 +200,7 @@ func testRedriveChain(_ testing.TB, e *env) {
 	}
 }
 
-func testRedriveSelf(_ testing.TB, e *env) {
+func testRedriveQueueIsItsOwnTarget(_ testing.TB, e *env) {
 	q := e.create("q", withRedrive("q", 2))
 	e.send(q, "a")
 	id := e.wantReceiveFor(q, 0, "a")[0].ID
@@ -233,7 +233,7 @@ func testRedriveSelf(_ testing.TB, e *env) {
 	}
 }
 
-func testRedriveSelfOthers(_ testing.TB, e *env) {
+func testRedriveOwnTargetWithOtherMessages(_ testing.TB, e *env) {
 	q := e.create("q", withRedrive("q", 1))
 	e.send(q, "a b")
 	e.wantReceiveFor(q, 0, "a b")
@@ -250,9 +250,9 @@ func testRedriveSelfOthers(_ testing.TB, e *env) {
 	}
 }
 
-// testRedrivePoison returns ten messages over their receive limit at once. They
+// testRedriveTenPoisonMessages returns ten messages over their receive limit at once. They
 // must not block the messages behind them.
-func testRedrivePoison(_ testing.TB, e *env) {
+func testRedriveTenPoisonMessages(_ testing.TB, e *env) {
 	for _, limit := range []int{1, 2, 3, 4} {
 		name := fmt.Sprint("dead", limit)
 		dead := e.create(name)
@@ -276,7 +276,7 @@ func testRedrivePoison(_ testing.TB, e *env) {
 	}
 }
 
-func testRedriveLowered(t testing.TB, e *env) {
+func testRedriveMaxReceivesLoweredOnBacklog(t testing.TB, e *env) {
 	const n = 2000
 	dead := e.create("dead")
 	for _, returns := range []int{1, 3} {
@@ -310,7 +310,7 @@ func testRedriveLowered(t testing.TB, e *env) {
 	}
 }
 
-func testRedriveHandle(_ testing.TB, e *env) {
+func testRedriveHandleOfAMovedMessage(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	e.send(q, "a b")
 	held := e.wantReceiveFor(q, 0, "a b")

@@ -29,9 +29,9 @@ func exhaustedGroups(e *env, q *engine.Queue, n int) []engine.Delivery {
 	return last
 }
 
-// testRedriveNewHead removes the message that holds back a group among many
+// testRedriveFIFONewHeadBehindMany removes the message that holds back a group among many
 // others that a receive has skipped: the next one of the group is received.
-func testRedriveNewHead(_ testing.TB, e *env) {
+func testRedriveFIFONewHeadBehindMany(_ testing.TB, e *env) {
 	const n = 250
 	dead := e.fifo("dead")
 	q := e.fifo("q")
@@ -48,9 +48,9 @@ func testRedriveNewHead(_ testing.TB, e *env) {
 	e.wantReceiveRetrying(q, 10, time.Hour, "good")
 }
 
-// testRedriveRaised raises the receive limit while many dead letters are
+// testRedriveFIFORaisedLimitBehindMany raises the receive limit while many dead letters are
 // pending. Messages below the new limit are received again.
-func testRedriveRaised(_ testing.TB, e *env) {
+func testRedriveFIFORaisedLimitBehindMany(_ testing.TB, e *env) {
 	dead := e.fifo("dead")
 	q := e.fifo("q")
 	e.sendGrouped(q, "once")

@@ -62,10 +62,10 @@ func holdAll(e *env, q *engine.Queue, n int, timeout time.Duration) {
 // kinds are the queue disciplines.
 var kinds = []string{"plain", "groups", "fifo"}
 
-// testRedriveGoodBehind has more dead letters than one receive moves. The
+// testRedriveReceivableBehindManyDeadLetters has more dead letters than one receive moves. The
 // messages behind them are still received at once and in order, and the rest
 // moves in the background.
-func testRedriveGoodBehind(t testing.TB, e *env) {
+func testRedriveReceivableBehindManyDeadLetters(t testing.TB, e *env) {
 	const n = 700
 	for _, kind := range kinds {
 		q, dead := mixedQueue(e, kind, n)
@@ -91,9 +91,9 @@ func testRedriveGoodBehind(t testing.TB, e *env) {
 	}
 }
 
-// testRedriveGetThrough never sweeps: receives alone move all dead letters and
+// testRedriveReceivesGetThrough never sweeps: receives alone move all dead letters and
 // return none of them.
-func testRedriveGetThrough(t testing.TB, e *env) {
+func testRedriveReceivesGetThrough(t testing.TB, e *env) {
 	const n = 700
 	for _, kind := range kinds {
 		q, dead := mixedQueue(e, kind, n)
@@ -140,9 +140,9 @@ func tenExhausted(e *env, kind string) (q, dead *engine.Queue) {
 	return q, dead
 }
 
-// testRedriveTen releases ten messages at once that may not be received any
+// testRedriveTenReleasedAtOnce releases ten messages at once that may not be received any
 // more: the next receive returns the good ones, and the ten have moved.
-func testRedriveTen(t testing.TB, e *env) {
+func testRedriveTenReleasedAtOnce(t testing.TB, e *env) {
 	for _, kind := range kinds {
 		q, dead := tenExhausted(e, kind)
 
@@ -165,8 +165,8 @@ func testRedriveTen(t testing.TB, e *env) {
 	}
 }
 
-// testRedriveTenRace is the same with many consumers at once.
-func testRedriveTenRace(t testing.TB, e *env) {
+// testRedriveTenUnderLoad is the same with many consumers at once.
+func testRedriveTenUnderLoad(t testing.TB, e *env) {
 	for _, kind := range kinds {
 		q, dead := tenExhausted(e, kind)
 
@@ -196,9 +196,9 @@ func testRedriveTenRace(t testing.TB, e *env) {
 	}
 }
 
-// testRedriveRank checks that a dead letter ranks behind the target's messages
+// testRedriveRanksByArrival checks that a dead letter ranks behind the target's messages
 // even if it is older.
-func testRedriveRank(_ testing.TB, e *env) {
+func testRedriveRanksByArrival(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	e.send(q, "old")
 	e.clock.Advance(time.Minute)
@@ -210,9 +210,9 @@ func testRedriveRank(_ testing.TB, e *env) {
 	e.wantReceiveFor(dead, 0, "new old newest")
 }
 
-// testRedriveChainMany dead-letters more messages a second time than one receive moves. Receivable
+// testRedriveChainOfMany dead-letters more messages a second time than one receive moves. Receivable
 // messages from the same source follow them.
-func testRedriveChainMany(t testing.TB, e *env) {
+func testRedriveChainOfMany(t testing.TB, e *env) {
 	const (
 		n    = 250
 		good = 10
@@ -260,9 +260,9 @@ func testRedriveChainMany(t testing.TB, e *env) {
 	}
 }
 
-// testRedriveManyOver has many dead letters expire at once by the time of their
+// testRedriveBehindManyExpired has many dead letters expire at once by the time of their
 // first send: the messages behind them are received at once.
-func testRedriveManyOver(_ testing.TB, e *env) {
+func testRedriveBehindManyExpired(_ testing.TB, e *env) {
 	const n = 1500
 	q, dead := e.createWithDLQ("q", "dead", withRetention(time.Hour))
 	e.sendMany(q, n, func(int) time.Duration { return 0 })

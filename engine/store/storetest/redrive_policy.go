@@ -9,20 +9,20 @@ import (
 
 func redriveRuleTests() []test {
 	return []test{
-		{"TargetMissing", testRedriveMissing},
-		{"TargetRecreated", testRedriveRecreated},
-		{"TargetOfAnotherKind", testRedriveKind},
-		{"TargetElsewhere", testRedriveElsewhere},
-		{"SourceIsAName", testRedriveSource},
-		{"RuleChanged", testRedriveChanged},
-		{"DeadlinesCount", testRedriveDeadlines},
-		{"ChangesDoNotCount", testRedriveNotCounted},
-		{"ReleasesDoNotCount", testRedriveReleased},
-		{"InFlightMessageStays", testRedriveHeld},
+		{"TargetMissing", testRedriveRuleTargetMissing},
+		{"TargetRecreated", testRedriveRuleTargetRecreated},
+		{"TargetOfAnotherKind", testRedriveRuleTargetOfAnotherKind},
+		{"TargetElsewhere", testRedriveRuleTargetElsewhere},
+		{"SourceIsAName", testRedriveRuleSourceIsAName},
+		{"RuleChanged", testRedriveRuleRuleChanged},
+		{"DeadlinesCount", testRedriveRuleDeadlinesCount},
+		{"ChangesDoNotCount", testRedriveRuleChangesDoNotCount},
+		{"ReleasesDoNotCount", testRedriveRuleReleasesDoNotCount},
+		{"InFlightMessageStays", testRedriveRuleInFlightMessageStays},
 	}
 }
 
-func testRedriveMissing(_ testing.TB, e *env) {
+func testRedriveRuleTargetMissing(_ testing.TB, e *env) {
 	q := e.create("q", withRedrive("dead", 1))
 	e.send(q, "a b")
 	for i := range 4 {
@@ -39,7 +39,7 @@ func testRedriveMissing(_ testing.TB, e *env) {
 	e.wantCounts(dead, counts{Visible: 2})
 }
 
-func testRedriveRecreated(_ testing.TB, e *env) {
+func testRedriveRuleTargetRecreated(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	e.deadLetter(q, "a")
 
@@ -59,7 +59,7 @@ func testRedriveRecreated(_ testing.TB, e *env) {
 	}
 }
 
-func testRedriveKind(_ testing.TB, e *env) {
+func testRedriveRuleTargetOfAnotherKind(_ testing.TB, e *env) {
 	fifo := e.fifo("fifo")
 	standard := e.create("standard")
 	a := e.create("a", withRedrive("fifo", 1))
@@ -80,7 +80,7 @@ func testRedriveKind(_ testing.TB, e *env) {
 	e.wantReceiveRetrying(dead, 10, 0, "a1")
 }
 
-func testRedriveElsewhere(_ testing.TB, e *env) {
+func testRedriveRuleTargetElsewhere(_ testing.TB, e *env) {
 	sameRegion := e.create("dead")
 	otherRegion := e.create("dead", func(p *engine.CreateQueueParams) { p.Name.Region = "eu-west-1" })
 	q := e.create("q", func(p *engine.CreateQueueParams) {
@@ -93,7 +93,7 @@ func testRedriveElsewhere(_ testing.TB, e *env) {
 	}
 }
 
-func testRedriveSource(_ testing.TB, e *env) {
+func testRedriveRuleSourceIsAName(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	e.deadLetter(q, "a")
 	e.delete(q)
@@ -107,7 +107,7 @@ func testRedriveSource(_ testing.TB, e *env) {
 	}
 }
 
-func testRedriveChanged(_ testing.TB, e *env) {
+func testRedriveRuleRuleChanged(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	other := e.create("other")
 	q := e.create("q", withTimeout(0))
@@ -131,7 +131,7 @@ func testRedriveChanged(_ testing.TB, e *env) {
 	}
 }
 
-func testRedriveDeadlines(_ testing.TB, e *env) {
+func testRedriveRuleDeadlinesCount(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	q := e.create("q", withRedrive("dead", 2), withTimeout(10*time.Second))
 	e.send(q, "a")
@@ -144,7 +144,7 @@ func testRedriveDeadlines(_ testing.TB, e *env) {
 	e.wantCounts(dead, counts{Visible: 1})
 }
 
-func testRedriveNotCounted(_ testing.TB, e *env) {
+func testRedriveRuleChangesDoNotCount(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	q := e.create("q", withRedrive("dead", 2))
 	e.send(q, "a")
@@ -162,7 +162,7 @@ func testRedriveNotCounted(_ testing.TB, e *env) {
 	e.wantCounts(dead, counts{Visible: 1})
 }
 
-func testRedriveReleased(_ testing.TB, e *env) {
+func testRedriveRuleReleasesDoNotCount(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	e.send(q, "a b")
 
@@ -180,7 +180,7 @@ func testRedriveReleased(_ testing.TB, e *env) {
 	e.wantCounts(dead, counts{Visible: 2})
 }
 
-func testRedriveHeld(_ testing.TB, e *env) {
+func testRedriveRuleInFlightMessageStays(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	e.send(q, "a")
 	d := e.wantReceiveOnly(q, "a")

@@ -10,10 +10,10 @@ import (
 	"queues/engine"
 )
 
-// testRedriveSkip makes random calls to queues with more dead letters than one
+// testRedriveFIFOSkippedNothingElse makes random calls to queues with more dead letters than one
 // receive moves. Whatever a store remembers of what it has skipped, a receive
 // that says that there is no more has returned all that can be received.
-func testRedriveSkip(_ testing.TB, e *env) {
+func testRedriveFIFOSkippedNothingElse(_ testing.TB, e *env) {
 	seeds := uint64(12)
 	if testing.Short() {
 		seeds = 3
@@ -43,7 +43,7 @@ func testRedriveSkip(_ testing.TB, e *env) {
 // skipGroups is more groups than a receive moves messages.
 const skipGroups = 250
 
-// skipTest makes the random calls of testRedriveSkip, and tracks the messages that it has sent.
+// skipTest makes the random calls of testRedriveFIFOSkippedNothingElse, and tracks the messages that it has sent.
 type skipTest struct {
 	e        *env
 	rng      *rand.Rand

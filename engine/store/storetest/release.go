@@ -9,22 +9,22 @@ import (
 
 func releaseTests() []test {
 	return []test{
-		{"Undoes", testRelease},
-		{"RestoresTheFirstReceive", testReleaseFirst},
-		{"KeepsPosition", testReleasePlace},
-		{"ManyReleasesDoNotCount", testReleaseMany},
-		{"OldRefDoesNothing", testReleaseOld},
-		{"NotInFlightDoesNothing", testReleaseVisible},
-		{"InvalidRefs", testReleaseOthers},
-		{"ReleasedRefIsOldAfterwards", testReleaseStale},
-		{"SomeOfABatch", testReleaseSome},
-		{"AfterAChange", testReleaseChanged},
-		{"WithADelay", testReleaseDelayed},
-		{"DelayBlocksTheGroup", testReleaseDelayedFIFO},
+		{"Undoes", testReleaseUndoes},
+		{"RestoresTheFirstReceive", testReleaseRestoresTheFirstReceive},
+		{"KeepsPosition", testReleaseKeepsPosition},
+		{"ManyReleasesDoNotCount", testReleaseManyReleasesDoNotCount},
+		{"OldRefDoesNothing", testReleaseOldRefDoesNothing},
+		{"NotInFlightDoesNothing", testReleaseNotInFlightDoesNothing},
+		{"InvalidRefs", testReleaseInvalidRefs},
+		{"ReleasedRefIsOldAfterwards", testReleaseReleasedRefIsOldAfterwards},
+		{"SomeOfABatch", testReleaseSomeOfABatch},
+		{"AfterAChange", testReleaseAfterAChange},
+		{"WithADelay", testReleaseWithADelay},
+		{"DelayBlocksTheGroup", testReleaseDelayBlocksTheGroup},
 	}
 }
 
-func testRelease(_ testing.TB, e *env) {
+func testReleaseUndoes(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	d := e.wantReceiveOnly(q, "a")
@@ -40,7 +40,7 @@ func testRelease(_ testing.TB, e *env) {
 	}
 }
 
-func testReleaseFirst(_ testing.TB, e *env) {
+func testReleaseRestoresTheFirstReceive(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	first := e.wantReceiveFor(q, time.Second, "a")[0]
@@ -54,7 +54,7 @@ func testReleaseFirst(_ testing.TB, e *env) {
 	}
 }
 
-func testReleasePlace(_ testing.TB, e *env) {
+func testReleaseKeepsPosition(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c d")
 	got := e.receive(q, 3)
@@ -63,7 +63,7 @@ func testReleasePlace(_ testing.TB, e *env) {
 	e.wantReceive(q, "a c d e")
 }
 
-func testReleaseMany(_ testing.TB, e *env) {
+func testReleaseManyReleasesDoNotCount(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	for range 100 {
@@ -76,7 +76,7 @@ func testReleaseMany(_ testing.TB, e *env) {
 	e.wantReceive(q, "a b")
 }
 
-func testReleaseOld(_ testing.TB, e *env) {
+func testReleaseOldRefDoesNothing(_ testing.TB, e *env) {
 	q, old, latest := heldTwice(e, "q")
 	e.release(q, old)
 	e.wantReceive(q, "")
@@ -89,7 +89,7 @@ func testReleaseOld(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{InFlight: 1})
 }
 
-func testReleaseVisible(_ testing.TB, e *env) {
+func testReleaseNotInFlightDoesNothing(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	got := e.wantReceive(q, "a b")
@@ -115,7 +115,7 @@ func testReleaseVisible(_ testing.TB, e *env) {
 	}
 }
 
-func testReleaseOthers(_ testing.TB, e *env) {
+func testReleaseInvalidRefs(_ testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	e.send(q, "acked purged")
@@ -135,7 +135,7 @@ func testReleaseOthers(_ testing.TB, e *env) {
 	e.wantReceive(q, "b")
 }
 
-func testReleaseStale(_ testing.TB, e *env) {
+func testReleaseReleasedRefIsOldAfterwards(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	released := e.wantReceiveOnly(q, "a").Ref
@@ -147,7 +147,7 @@ func testReleaseStale(_ testing.TB, e *env) {
 	e.wantAck(q, engine.RejectStale, []engine.Ref{latest}, ok)
 }
 
-func testReleaseSome(_ testing.TB, e *env) {
+func testReleaseSomeOfABatch(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c d e")
 	got := e.wantReceive(q, "a b c d e")
@@ -158,7 +158,7 @@ func testReleaseSome(_ testing.TB, e *env) {
 	e.wantReceive(q, "b d")
 }
 
-func testReleaseChanged(_ testing.TB, e *env) {
+func testReleaseAfterAChange(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	d := e.wantReceiveOnly(q, "a")
@@ -179,7 +179,7 @@ func (e *env) releaseAfter(q *engine.Queue, delay time.Duration, refs ...engine.
 	}
 }
 
-func testReleaseDelayed(t testing.TB, e *env) {
+func testReleaseWithADelay(t testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	e.send(q, "a")
 	ref := e.wantReceiveOnly(q, "a").Ref
@@ -196,7 +196,7 @@ func testReleaseDelayed(t testing.TB, e *env) {
 	e.wantCounts(dead, counts{})
 }
 
-func testReleaseDelayedFIFO(_ testing.TB, e *env) {
+func testReleaseDelayBlocksTheGroup(_ testing.TB, e *env) {
 	q := e.create("q", asFIFO)
 	e.sendGrouped(q, "a1 a2")
 	e.releaseAfter(q, time.Hour, e.wantReceiveOne(q, "a1").Ref)

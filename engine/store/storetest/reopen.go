@@ -13,18 +13,18 @@ func reopenTests() []test {
 	return []test{
 		{"Queues", testReopenQueues},
 		{"Messages", testReopenMessages},
-		{"DeadlinesAndRefs", testReopenHeld},
-		{"DeadlinesPassWhileClosed", testReopenPassed},
-		{"OrderAndReceives", testReopenOrder},
-		{"RemovedStaysRemoved", testReopenRemoved},
+		{"DeadlinesAndRefs", testReopenDeadlinesAndRefs},
+		{"DeadlinesPassWhileClosed", testReopenDeadlinesPassWhileClosed},
+		{"OrderAndReceives", testReopenOrderAndReceives},
+		{"RemovedStaysRemoved", testReopenRemovedStaysRemoved},
 		{"Cooldowns", testReopenCooldowns},
 		{"Secret", testReopenSecret},
-		{"ClockSetBack", testReopenClock},
-		{"SequenceContinues", testReopenSequence},
-		{"UnfinishedGarbage", testReopenGarbage},
+		{"ClockSetBack", testReopenClockSetBack},
+		{"SequenceContinues", testReopenSequenceContinues},
+		{"UnfinishedGarbage", testReopenUnfinishedGarbage},
 		{"Expiry", testReopenExpiry},
-		{"ReleaseAfterwards", testReopenRelease},
-		{"EmptyAgainAndAgain", testReopenEmpty},
+		{"ReleaseAfterwards", testReopenReleaseAfterwards},
+		{"EmptyAgainAndAgain", testReopenEmptyAgainAndAgain},
 	}
 }
 
@@ -89,7 +89,7 @@ func testReopenMessages(t testing.TB, e *env) {
 	e.wantReceive(q, "b")
 }
 
-func testReopenHeld(_ testing.TB, e *env) {
+func testReopenDeadlinesAndRefs(_ testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	e.send(q, "a b c d")
@@ -119,7 +119,7 @@ func testReopenHeld(_ testing.TB, e *env) {
 		ok, int(engine.StaleReceipt), int(engine.MessageGone))
 }
 
-func testReopenPassed(_ testing.TB, e *env) {
+func testReopenDeadlinesPassWhileClosed(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	e.sendLater(q, time.Minute, "c")
@@ -135,7 +135,7 @@ func testReopenPassed(_ testing.TB, e *env) {
 	e.wantReceive(q, "b c")
 }
 
-func testReopenOrder(_ testing.TB, e *env) {
+func testReopenOrderAndReceives(_ testing.TB, e *env) {
 	q := e.create("q", withTimeout(0))
 	e.send(q, "a b c")
 	for range 3 {
@@ -150,7 +150,7 @@ func testReopenOrder(_ testing.TB, e *env) {
 	e.wantReceive(q, "b c d a")
 }
 
-func testReopenRemoved(_ testing.TB, e *env) {
+func testReopenRemovedStaysRemoved(_ testing.TB, e *env) {
 	q := e.create("q")
 	purged := e.create("purged")
 	e.send(q, "a b c")
@@ -202,7 +202,7 @@ func testReopenSecret(t testing.TB, e *env) {
 	}
 }
 
-func testReopenClock(t testing.TB, e *env) {
+func testReopenClockSetBack(t testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Hour))
 	e.clock.Advance(10 * time.Minute)
 	e.send(q, "a b")
@@ -229,7 +229,7 @@ func testReopenClock(t testing.TB, e *env) {
 	e.wantReceive(q, "a b c")
 }
 
-func testReopenSequence(t testing.TB, e *env) {
+func testReopenSequenceContinues(t testing.TB, e *env) {
 	q := e.create("q")
 	var last uint64
 	for round := range 6 {
@@ -250,7 +250,7 @@ func testReopenSequence(t testing.TB, e *env) {
 	}
 }
 
-func testReopenGarbage(t testing.TB, e *env) {
+func testReopenUnfinishedGarbage(t testing.TB, e *env) {
 	q := e.create("q")
 	doomed := e.create("doomed")
 	none := func(int) time.Duration { return 0 }
@@ -295,7 +295,7 @@ func testReopenExpiry(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{Visible: 1})
 }
 
-func testReopenRelease(_ testing.TB, e *env) {
+func testReopenReleaseAfterwards(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	first := e.wantReceiveFor(q, time.Second, "a b")
@@ -311,7 +311,7 @@ func testReopenRelease(_ testing.TB, e *env) {
 	}
 }
 
-func testReopenEmpty(_ testing.TB, e *env) {
+func testReopenEmptyAgainAndAgain(_ testing.TB, e *env) {
 	for range 3 {
 		e.reopen()
 		e.drain()

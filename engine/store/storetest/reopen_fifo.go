@@ -9,26 +9,26 @@ import (
 
 func reopenFIFOTests() []test {
 	return []test{
-		{"OrderAndLocks", testReopenFIFO},
-		{"GroupOrder", testReopenGroupOrder},
-		{"GroupOrderByDeadline", testReopenGroupOrderByDeadline},
+		{"OrderAndLocks", testReopenFIFOOrderAndLocks},
+		{"GroupOrder", testReopenFIFOGroupOrder},
+		{"GroupOrderByDeadline", testReopenFIFOGroupOrderByDeadline},
 		{"Delay", testReopenFIFODelay},
-		{"Dedup", testReopenDedup},
-		{"DedupPurged", testReopenDedupPurged},
-		{"Attempts", testReopenAttempts},
-		{"AttemptsEnded", testReopenAttemptsEnded},
-		{"Redrive", testReopenRedrive},
-		{"RedriveFIFO", testReopenRedriveFIFO},
-		{"Sources", testReopenSources},
-		{"MoveResumes", testReopenMove},
-		{"MoveAtARate", testReopenMoveRate},
-		{"MoveCancelled", testReopenMoveCancelled},
-		{"MovesListed", testReopenMoves},
-		{"Fair", testReopenFair},
+		{"Dedup", testReopenFIFODedup},
+		{"DedupPurged", testReopenFIFODedupPurged},
+		{"Attempts", testReopenFIFOAttempts},
+		{"AttemptsEnded", testReopenFIFOAttemptsEnded},
+		{"Redrive", testReopenFIFORedrive},
+		{"RedriveFIFO", testReopenFIFORedriveFIFO},
+		{"Sources", testReopenFIFOSources},
+		{"MoveResumes", testReopenFIFOMoveResumes},
+		{"MoveAtARate", testReopenFIFOMoveAtARate},
+		{"MoveCancelled", testReopenFIFOMoveCancelled},
+		{"MovesListed", testReopenFIFOMovesListed},
+		{"Fair", testReopenFIFOFair},
 	}
 }
 
-func testReopenFIFO(_ testing.TB, e *env) {
+func testReopenFIFOOrderAndLocks(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 a3 b1 b2")
 	got := e.wantReceiveUpTo(q, 2, time.Minute, "a1 a2")
@@ -56,7 +56,7 @@ func testReopenFIFO(_ testing.TB, e *env) {
 	e.wantReceive(q, "")
 }
 
-func testReopenGroupOrder(_ testing.TB, e *env) {
+func testReopenFIFOGroupOrder(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "c1 a1 b1 d1 e1")
 	e.wantReceiveUpTo(q, 1, 0, "c1")
@@ -72,7 +72,7 @@ func testReopenGroupOrder(_ testing.TB, e *env) {
 	e.wantReceiveUpTo(q, 10, 0, "d1 e1 c1 b1 a1 f1")
 }
 
-func testReopenGroupOrderByDeadline(_ testing.TB, e *env) {
+func testReopenFIFOGroupOrderByDeadline(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 b1 c1")
 	e.wantReceiveUpTo(q, 1, 20*time.Second, "a1")
@@ -117,7 +117,7 @@ func testReopenFIFODelay(_ testing.TB, e *env) {
 	}
 }
 
-func testReopenDedup(_ testing.TB, e *env) {
+func testReopenFIFODedup(_ testing.TB, e *env) {
 	perGroup := func(p *engine.CreateQueueParams) { p.DedupPerGroup = true }
 	q := e.fifo("q")
 	narrow := e.fifo("narrow", perGroup)
@@ -146,7 +146,7 @@ func testReopenDedup(_ testing.TB, e *env) {
 	sendDup(e, q, "a6", "y", second)
 }
 
-func testReopenDedupPurged(_ testing.TB, e *env) {
+func testReopenFIFODedupPurged(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	sendDup(e, q, "a1", "x", asNew)
 
@@ -165,7 +165,7 @@ func testReopenDedupPurged(_ testing.TB, e *env) {
 	e.wantReceive(q, "a4")
 }
 
-func testReopenAttempts(_ testing.TB, e *env) {
+func testReopenFIFOAttempts(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 a2 b1")
 	first := wantAttempt(e, q, "x", "a1 a2 b1")
@@ -181,7 +181,7 @@ func testReopenAttempts(_ testing.TB, e *env) {
 	e.wantAck(q, engine.RejectStale, refsOf(first), ok, ok, ok)
 }
 
-func testReopenAttemptsEnded(_ testing.TB, e *env) {
+func testReopenFIFOAttemptsEnded(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	e.sendGrouped(q, "a1 b1 c1")
 
@@ -201,7 +201,7 @@ func testReopenAttemptsEnded(_ testing.TB, e *env) {
 	}
 }
 
-func testReopenRedrive(_ testing.TB, e *env) {
+func testReopenFIFORedrive(_ testing.TB, e *env) {
 	dead := e.create("dead", withRetention(time.Hour))
 	q := e.create("q", withRedrive("dead", 2))
 	e.send(q, "a b")
@@ -229,7 +229,7 @@ func testReopenRedrive(_ testing.TB, e *env) {
 	e.wantCounts(dead, counts{})
 }
 
-func testReopenRedriveFIFO(_ testing.TB, e *env) {
+func testReopenFIFORedriveFIFO(_ testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead", asFIFO)
 	e.sendGrouped(q, "a1 a2 b1")
 	e.wantReceiveUpTo(q, 2, 0, "a1 a2")
@@ -245,7 +245,7 @@ func testReopenRedriveFIFO(_ testing.TB, e *env) {
 	}
 }
 
-func testReopenSources(_ testing.TB, e *env) {
+func testReopenFIFOSources(_ testing.TB, e *env) {
 	a := e.create("a", withRedrive("dead", 1))
 	b := e.create("b")
 	e.create("c", withRedrive("dead", 1))
@@ -256,7 +256,7 @@ func testReopenSources(_ testing.TB, e *env) {
 	wantSources(e, "other", 10, "a")
 }
 
-func testReopenMove(_ testing.TB, e *env) {
+func testReopenFIFOMoveResumes(_ testing.TB, e *env) {
 	const n = 700
 	q, dead := e.createWithDLQ("q", "dead")
 	e.sendMany(q, n, func(int) time.Duration { return 0 })
@@ -287,7 +287,7 @@ func testReopenMove(_ testing.TB, e *env) {
 	e.wantReceive(dead, "later")
 }
 
-func testReopenMoveRate(_ testing.TB, e *env) {
+func testReopenFIFOMoveAtARate(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c d")
@@ -308,7 +308,7 @@ func testReopenMoveRate(_ testing.TB, e *env) {
 	e.wantReceive(target, "a b c d")
 }
 
-func testReopenMoveCancelled(t testing.TB, e *env) {
+func testReopenFIFOMoveCancelled(t testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a b c d")
@@ -329,7 +329,7 @@ func testReopenMoveCancelled(t testing.TB, e *env) {
 	}
 }
 
-func testReopenMoves(_ testing.TB, e *env) {
+func testReopenFIFOMovesListed(_ testing.TB, e *env) {
 	dead := e.create("dead")
 	target := e.create("target")
 	e.send(dead, "a")
@@ -355,7 +355,7 @@ func testReopenMoves(_ testing.TB, e *env) {
 	}
 }
 
-func testReopenFair(_ testing.TB, e *env) {
+func testReopenFIFOFair(_ testing.TB, e *env) {
 	q := e.create("q")
 	held := holdGroup(e, q, "a", 30)
 	sendTo(e, q, "a", "a1")

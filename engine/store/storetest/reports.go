@@ -9,15 +9,15 @@ import (
 
 func reportsTests() []test {
 	return []test{
-		{"Send", testReportSend},
-		{"Receive", testReportReceive},
-		{"MessageReturned", testReportGiveBack},
-		{"InFlightCapacityFreed", testReportRoom},
-		{"Sweep", testReportSweep},
-		{"SweepOfManyQueues", testReportSweepMany},
-		{"LateChange", testReportLateChange},
-		{"Delete", testReportDelete},
-		{"NothingHappened", testReportNothing},
+		{"Send", testReportsSend},
+		{"Receive", testReportsReceive},
+		{"MessageReturned", testReportsMessageReturned},
+		{"InFlightCapacityFreed", testReportsInFlightCapacityFreed},
+		{"Sweep", testReportsSweep},
+		{"SweepOfManyQueues", testReportsSweepOfManyQueues},
+		{"LateChange", testReportsLateChange},
+		{"Delete", testReportsDelete},
+		{"NothingHappened", testReportsNothingHappened},
 	}
 }
 
@@ -38,7 +38,7 @@ func wantReport(e *env, q *engine.Queue, ready int, in time.Duration) {
 	}
 }
 
-func testReportSend(t testing.TB, e *env) {
+func testReportsSend(t testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	e.log.take()
@@ -65,7 +65,7 @@ func testReportSend(t testing.TB, e *env) {
 	}
 }
 
-func testReportReceive(_ testing.TB, e *env) {
+func testReportsReceive(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	e.log.take()
@@ -75,7 +75,7 @@ func testReportReceive(_ testing.TB, e *env) {
 	wantReport(e, q, 0, time.Second)
 }
 
-func testReportGiveBack(_ testing.TB, e *env) {
+func testReportsMessageReturned(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b c d")
 	got := e.wantReceive(q, "a b c d")
@@ -101,7 +101,7 @@ func testReportGiveBack(_ testing.TB, e *env) {
 	wantReport(e, q, 1, time.Minute)
 }
 
-func testReportRoom(_ testing.TB, e *env) {
+func testReportsInFlightCapacityFreed(_ testing.TB, e *env) {
 	full := func(name string) (*engine.Queue, []engine.Ref) {
 		q := e.create(name, withRetention(time.Minute))
 		e.send(q, "a b")
@@ -133,7 +133,7 @@ func testReportRoom(_ testing.TB, e *env) {
 	wantReceiveLimited(e, q, 2, 2, "c", false)
 }
 
-func testReportSweep(t testing.TB, e *env) {
+func testReportsSweep(t testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	e.sendLater(q, 10*time.Second, "c d e")
@@ -156,7 +156,7 @@ func testReportSweep(t testing.TB, e *env) {
 	}
 }
 
-func testReportSweepMany(t testing.TB, e *env) {
+func testReportsSweepOfManyQueues(t testing.TB, e *env) {
 	queues := make(map[engine.QueueID]string)
 	for _, name := range []string{"a", "b", "c", "d", "e"} {
 		q := e.create(name)
@@ -177,7 +177,7 @@ func testReportSweepMany(t testing.TB, e *env) {
 	}
 }
 
-func testReportLateChange(_ testing.TB, e *env) {
+func testReportsLateChange(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	d := e.wantReceiveOnly(q, "a")
@@ -194,7 +194,7 @@ func testReportLateChange(_ testing.TB, e *env) {
 	e.wantReceiveOnly(q, "a")
 }
 
-func testReportDelete(t testing.TB, e *env) {
+func testReportsDelete(t testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	e.send(q, "a")
@@ -217,7 +217,7 @@ func testReportDelete(t testing.TB, e *env) {
 	}
 }
 
-func testReportNothing(t testing.TB, e *env) {
+func testReportsNothingHappened(t testing.TB, e *env) {
 	q := e.create("q")
 	e.log.take()
 	e.wantReceive(q, "")

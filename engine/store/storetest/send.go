@@ -15,15 +15,15 @@ import (
 
 func sendTests() []test {
 	return []test{
-		{"ComesBackUnchanged", testSendFidelity},
-		{"KeepsEveryField", testSendEveryField},
-		{"LargeBody", testSendLarge},
-		{"ManyAttributes", testSendAttributes},
+		{"ComesBackUnchanged", testSendComesBackUnchanged},
+		{"KeepsEveryField", testSendKeepsEveryField},
+		{"LargeBody", testSendLargeBody},
+		{"ManyAttributes", testSendManyAttributes},
 		{"Results", testSendResults},
-		{"SequenceGrows", testSequence},
-		{"CopiesItsInput", testSendCopies},
-		{"DeliveriesAreCopies", testDeliveryCopies},
-		{"LargeBatch", testSendBatch},
+		{"SequenceGrows", testSendSequenceGrows},
+		{"CopiesItsInput", testSendCopiesItsInput},
+		{"DeliveriesAreCopies", testSendDeliveriesAreCopies},
+		{"LargeBatch", testSendLargeBatch},
 	}
 }
 
@@ -33,7 +33,7 @@ var oddTexts = []string{
 	"'; DROP TABLE messages; --", "%s %d", "1", "1.0", "NULL", "\r\n\t", "\ufeffbom", "e\u0301",
 }
 
-func testSendFidelity(t testing.TB, e *env) {
+func testSendComesBackUnchanged(t testing.TB, e *env) {
 	q := e.create("q")
 	odd := e.texts(oddTexts...)
 	for i, text := range odd {
@@ -74,7 +74,7 @@ func testSendFidelity(t testing.TB, e *env) {
 	}
 }
 
-func testSendEveryField(t testing.TB, e *env) {
+func testSendKeepsEveryField(t testing.TB, e *env) {
 	q, dead := e.createWithDLQ("q", "dead")
 	want := FullMessage()
 	check := func(when string, got engine.Delivery) {
@@ -90,7 +90,7 @@ func testSendEveryField(t testing.TB, e *env) {
 	check("as a dead letter", e.wantReceiveOnly(dead, want.Body))
 }
 
-func testSendLarge(t testing.TB, e *env) {
+func testSendLargeBody(t testing.TB, e *env) {
 	q := e.create("q")
 	sizes := []int{1, 1023, 1024, 4095, 4096, 4097, 65535, 65536, 1<<20 - 1, 1 << 20}
 	for _, n := range sizes {
@@ -107,7 +107,7 @@ func testSendLarge(t testing.TB, e *env) {
 	}
 }
 
-func testSendAttributes(t testing.TB, e *env) {
+func testSendManyAttributes(t testing.TB, e *env) {
 	q := e.create("q")
 	n := message("a")
 	for i := range 100 {
@@ -146,7 +146,7 @@ func testSendResults(t testing.TB, e *env) {
 	}
 }
 
-func testSequence(t testing.TB, e *env) {
+func testSendSequenceGrows(t testing.TB, e *env) {
 	q := e.create("q")
 	var last uint64
 	grow := func(sent []engine.Sent) {
@@ -177,7 +177,7 @@ func testSequence(t testing.TB, e *env) {
 	}
 }
 
-func testSendCopies(t testing.TB, e *env) {
+func testSendCopiesItsInput(t testing.TB, e *env) {
 	q := e.create("q")
 	delay := time.Duration(0)
 	n := message("a")
@@ -197,7 +197,7 @@ func testSendCopies(t testing.TB, e *env) {
 	}
 }
 
-func testDeliveryCopies(t testing.TB, e *env) {
+func testSendDeliveriesAreCopies(t testing.TB, e *env) {
 	q := e.create("q")
 	n := message("a")
 	n.Attributes = []engine.Attribute{{Name: "n", Type: "String", Value: []byte("value")}}
@@ -210,7 +210,7 @@ func testDeliveryCopies(t testing.TB, e *env) {
 	}
 }
 
-func testSendBatch(t testing.TB, e *env) {
+func testSendLargeBatch(t testing.TB, e *env) {
 	const n = 1500
 	q := e.create("q")
 	messages := make([]engine.NewMessage, n)

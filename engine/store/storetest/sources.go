@@ -10,11 +10,11 @@ import (
 
 func sourceTests() []test {
 	return []test{
-		{"Found", testSources},
+		{"Found", testSourcesFound},
 		{"Pages", testSourcesPages},
-		{"FollowChanges", testSourcesChanges},
-		{"QueueIsItsOwnSource", testSourcesSelf},
-		{"OwnNamespaceOnly", testSourcesNamespace},
+		{"FollowChanges", testSourcesFollowChanges},
+		{"QueueIsItsOwnSource", testSourcesQueueIsItsOwnSource},
+		{"OwnNamespaceOnly", testSourcesOwnNamespaceOnly},
 	}
 }
 
@@ -50,7 +50,7 @@ func wantSources(e *env, target string, limit int, want string) {
 	}
 }
 
-func testSources(t testing.TB, e *env) {
+func testSourcesFound(t testing.TB, e *env) {
 	wantSources(e, "dead", 10, "")
 
 	e.create("dead")
@@ -86,7 +86,7 @@ func testSourcesPages(_ testing.TB, e *env) {
 	}
 }
 
-func testSourcesChanges(_ testing.TB, e *env) {
+func testSourcesFollowChanges(_ testing.TB, e *env) {
 	a := e.create("a", withRedrive("dead", 1))
 	b := e.create("b")
 	wantSources(e, "dead", 10, "a")
@@ -110,12 +110,12 @@ func testSourcesChanges(_ testing.TB, e *env) {
 	wantSources(e, "dead", 10, "")
 }
 
-func testSourcesSelf(_ testing.TB, e *env) {
+func testSourcesQueueIsItsOwnSource(_ testing.TB, e *env) {
 	e.create("q", withRedrive("q", 1))
 	wantSources(e, "q", 10, "q")
 }
 
-func testSourcesNamespace(t testing.TB, e *env) {
+func testSourcesOwnNamespaceOnly(t testing.TB, e *env) {
 	away := engine.Namespace{Account: home.Account, Region: "eu-west-1"}
 	e.create("a", withRedrive("dead", 1))
 	e.create("b", withRedrive("dead", 1), func(p *engine.CreateQueueParams) {

@@ -9,14 +9,14 @@ import (
 
 func staleTests() []test {
 	return []test{
-		{"Rejected", testStaleFails},
-		{"ActsOnAcknowledge", testStaleActsAck},
-		{"ActsOnChange", testStaleActsChange},
-		{"EveryOlderReceive", testStaleEvery},
-		{"WhenVisible", testStaleVisible},
-		{"MessageIsGone", testStaleGone},
-		{"ActsAndRejectExpired", testStaleExpired},
-		{"LatestIsNeverStale", testStaleLatest},
+		{"Rejected", testStaleRejected},
+		{"ActsOnAcknowledge", testStaleActsOnAcknowledge},
+		{"ActsOnChange", testStaleActsOnChange},
+		{"EveryOlderReceive", testStaleEveryOlderReceive},
+		{"WhenVisible", testStaleWhenVisible},
+		{"MessageIsGone", testStaleMessageIsGone},
+		{"ActsAndRejectExpired", testStaleActsAndRejectExpired},
+		{"LatestIsNeverStale", testStaleLatestIsNeverStale},
 	}
 }
 
@@ -31,7 +31,7 @@ func heldTwice(e *env, name string) (q *engine.Queue, old, latest engine.Ref) {
 	return q, old, latest
 }
 
-func testStaleFails(_ testing.TB, e *env) {
+func testStaleRejected(_ testing.TB, e *env) {
 	q, old, latest := heldTwice(e, "q")
 	stale := int(engine.StaleReceipt)
 	e.wantAck(q, engine.RejectStale, []engine.Ref{old}, stale)
@@ -47,7 +47,7 @@ func testStaleFails(_ testing.TB, e *env) {
 	e.wantAck(q, engine.RejectStale, []engine.Ref{old}, int(engine.MessageGone))
 }
 
-func testStaleActsAck(_ testing.TB, e *env) {
+func testStaleActsOnAcknowledge(_ testing.TB, e *env) {
 	q, old, latest := heldTwice(e, "q")
 	e.wantAck(q, engine.AcceptStale, []engine.Ref{old, latest}, ok, int(engine.MessageGone))
 	e.wantCounts(q, counts{})
@@ -55,7 +55,7 @@ func testStaleActsAck(_ testing.TB, e *env) {
 	e.wantReceive(q, "")
 }
 
-func testStaleActsChange(_ testing.TB, e *env) {
+func testStaleActsOnChange(_ testing.TB, e *env) {
 	q, old, latest := heldTwice(e, "q")
 	e.wantChange(q, engine.AcceptStale, 0, []engine.Ref{old}, ok)
 	e.wantCounts(q, counts{Visible: 1})
@@ -69,7 +69,7 @@ func testStaleActsChange(_ testing.TB, e *env) {
 	}
 }
 
-func testStaleEvery(_ testing.TB, e *env) {
+func testStaleEveryOlderReceive(_ testing.TB, e *env) {
 	q := e.create("q", withTimeout(0))
 	e.send(q, "a")
 	var refs []engine.Ref
@@ -86,7 +86,7 @@ func testStaleEvery(_ testing.TB, e *env) {
 	e.wantAck(q, engine.RejectStale, refs[5:], ok)
 }
 
-func testStaleVisible(_ testing.TB, e *env) {
+func testStaleWhenVisible(_ testing.TB, e *env) {
 	q := e.create("q", withTimeout(0))
 	e.send(q, "a")
 	old := e.wantReceiveOnly(q, "a").Ref
@@ -103,7 +103,7 @@ func testStaleVisible(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{})
 }
 
-func testStaleGone(_ testing.TB, e *env) {
+func testStaleMessageIsGone(_ testing.TB, e *env) {
 	gone := int(engine.MessageGone)
 	for name, remove := range map[string]func(q *engine.Queue, latest engine.Ref){
 		"Acknowledged": func(q *engine.Queue, latest engine.Ref) {
@@ -125,7 +125,7 @@ func testStaleGone(_ testing.TB, e *env) {
 	}
 }
 
-func testStaleExpired(_ testing.TB, e *env) {
+func testStaleActsAndRejectExpired(_ testing.TB, e *env) {
 	q, old, latest := heldTwice(e, "q")
 	act := func(want int) {
 		e.t.Helper()
@@ -148,7 +148,7 @@ func testStaleExpired(_ testing.TB, e *env) {
 	e.wantCounts(q, counts{Visible: 1})
 }
 
-func testStaleLatest(_ testing.TB, e *env) {
+func testStaleLatestIsNeverStale(_ testing.TB, e *env) {
 	q, old, latest := heldTwice(e, "q")
 	e.wantChange(q, engine.RejectStale, time.Hour, []engine.Ref{latest}, ok)
 	e.wantChange(q, engine.AcceptStale, time.Minute, []engine.Ref{old}, ok)

@@ -15,9 +15,9 @@ import (
 
 func statsTests() []test {
 	return []test{
-		{"SelectsQueues", testStatsChoice},
+		{"SelectsQueues", testStatsSelectsQueues},
 		{"Minutes", testStatsMinutes},
-		{"AnHourOfMinutes", testStatsHour},
+		{"AnHourOfMinutes", testStatsAnHourOfMinutes},
 		{"Since", testStatsSince},
 		{"Changed", testStatsChanged},
 	}
@@ -36,7 +36,7 @@ func namesIn(r engine.StatsResult) string {
 func inRegion(p *engine.CreateQueueParams)  { p.Name.Region = "eu-west-1" }
 func inAccount(p *engine.CreateQueueParams) { p.Name.Account = "111111111111" }
 
-func testStatsChoice(t testing.TB, e *env) {
+func testStatsSelectsQueues(t testing.TB, e *env) {
 	a := e.create("a")
 	far := e.create("far", inRegion)
 	e.create("b")
@@ -122,7 +122,7 @@ func testStatsMinutes(t testing.TB, e *env) {
 	}
 }
 
-func testStatsHour(t testing.TB, e *env) {
+func testStatsAnHourOfMinutes(t testing.TB, e *env) {
 	q := e.create("q")
 	for range 100 {
 		e.clock.Advance(time.Minute)

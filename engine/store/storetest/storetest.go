@@ -174,7 +174,7 @@ func RunRandomized(t *testing.T, h Harness, seed uint64) {
 // RunLongHistory runs only the test of a 16-month statistics history. The test opens the data five times,
 // so a harness can restore a backup in between.
 func RunLongHistory(t *testing.T, h Harness) {
-	runTest(t, h, test{run: testPointsOfSixteenMonths})
+	runTest(t, h, test{run: testPointsSixteenMonths})
 }
 
 // runTest opens a store, runs one test, and then closes and checks the store.

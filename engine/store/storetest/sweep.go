@@ -9,15 +9,15 @@ import (
 
 func sweepTests() []test {
 	return []test{
-		{"NothingToDo", testSweepNothing},
+		{"NothingToDo", testSweepNothingToDo},
 		{"Next", testSweepNext},
-		{"FollowingNext", testSweepFollow},
-		{"GarbageOfDeletedQueues", testSweepGarbage},
-		{"HasNoVisibleEffect", testSweepInvisible},
+		{"FollowingNext", testSweepFollowingNext},
+		{"GarbageOfDeletedQueues", testSweepGarbageOfDeletedQueues},
+		{"HasNoVisibleEffect", testSweepHasNoVisibleEffect},
 	}
 }
 
-func testSweepNothing(t testing.TB, e *env) {
+func testSweepNothingToDo(t testing.TB, e *env) {
 	if r := e.drain(); !r.Next.IsZero() {
 		t.Errorf("an empty store wants to sweep at %v", r.Next)
 	}
@@ -61,9 +61,9 @@ func testSweepNext(_ testing.TB, e *env) {
 	wantNextSweep(e, time.Hour-time.Second)
 }
 
-// testSweepFollow goes from one announced time to the next: everything must
+// testSweepFollowingNext goes from one announced time to the next: everything must
 // happen on time without any other call.
-func testSweepFollow(t testing.TB, e *env) {
+func testSweepFollowingNext(t testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Hour))
 	start := e.clock.Now()
 	e.send(q, "a b")
@@ -103,7 +103,7 @@ func testSweepFollow(t testing.TB, e *env) {
 	}
 }
 
-func testSweepGarbage(t testing.TB, e *env) {
+func testSweepGarbageOfDeletedQueues(t testing.TB, e *env) {
 	for range 5 {
 		q := e.create("q")
 		e.sendMany(q, 700, func(i int) time.Duration { return time.Duration(i%2) * time.Hour })
@@ -127,7 +127,7 @@ func testSweepGarbage(t testing.TB, e *env) {
 	}
 }
 
-func testSweepInvisible(_ testing.TB, e *env) {
+func testSweepHasNoVisibleEffect(_ testing.TB, e *env) {
 	q := e.create("q")
 	held := fillStates(e, q)
 	for range 3 {

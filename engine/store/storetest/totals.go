@@ -12,9 +12,9 @@ func totalsTests() []test {
 		{"Cycle", testTotalsCycle},
 		{"Returned", testTotalsReturned},
 		{"Expired", testTotalsExpired},
-		{"DeadLettersAndMoves", testTotalsDeadLetters},
+		{"DeadLettersAndMoves", testTotalsDeadLettersAndMoves},
 		{"Edits", testTotalsEdits},
-	}), test{"DuplicatesAndAttempts", testTotalsRepeats}, test{"OldDeadLetters", testTotalsOldDeadLetters})
+	}), test{"DuplicatesAndAttempts", testTotalsDuplicatesAndAttempts}, test{"OldDeadLetters", testTotalsOldDeadLetters})
 }
 
 // kindTest is a test that runs once for each kind of queue.
@@ -183,7 +183,7 @@ func testTotalsExpired(_ testing.TB, e kindEnv) {
 	wantTotals(e.env, q, engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 1, Expired: 2}, size)
 }
 
-func testTotalsDeadLetters(_ testing.TB, e kindEnv) {
+func testTotalsDeadLettersAndMoves(_ testing.TB, e kindEnv) {
 	q, dead := e.createWithDLQ("q", "dead", e.kind)
 	size := e.put(q, "ab")
 	e.wantReceiveFor(q, 0, "a b")
@@ -228,7 +228,7 @@ func testTotalsEdits(t testing.TB, e kindEnv) {
 	wantTotals(e.env, other, engine.Totals{Sent: 1, SentBytes: edited, Received: 1, DeadArrived: 1}, edited+size)
 }
 
-func testTotalsRepeats(_ testing.TB, e *env) {
+func testTotalsDuplicatesAndAttempts(_ testing.TB, e *env) {
 	q := e.fifo("q")
 	m := grouped("a1")
 	e.sendAll(q, m, m)

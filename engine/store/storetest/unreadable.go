@@ -12,15 +12,15 @@ import (
 
 func unreadableTests() []test {
 	return append(forKinds([]kindTest{
-		{"BlockingKey", testUnreadable},
-		{"KeysRecoverIndependently", testUnreadableKeys},
+		{"BlockingKey", testUnreadableBlockingKey},
+		{"KeysRecoverIndependently", testUnreadableKeysRecoverIndependently},
 		{"Hidden", testUnreadableHidden},
-		{"CanBeRemoved", testUnreadableEnds},
+		{"CanBeRemoved", testUnreadableCanBeRemoved},
 		{"Moves", testUnreadableMoves},
 		{"DeadLetters", testUnreadableDeadLetters},
-		{"InFlightLimit", testUnreadableLimit},
+		{"InFlightLimit", testUnreadableInFlightLimit},
 		{"Backlog", testUnreadableBacklog},
-	}), test{"KeepsPosition", testUnreadablePlace}, test{"NoisyGroup", testUnreadableNoisy})
+	}), test{"KeepsPosition", testUnreadableKeepsPosition}, test{"NoisyGroup", testUnreadableNoisyGroup})
 }
 
 // sendKeyed sends messages in one call. A name such as a:7 is the body a under the key 7.
@@ -77,7 +77,7 @@ func wantBlockingKey(e *env, q *engine.Queue, want engine.KeyID, keys ...engine.
 	}
 }
 
-func testUnreadable(t testing.TB, e kindEnv) {
+func testUnreadableBlockingKey(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind)
 	other := e.create("other", e.kind)
 	wantBlockingKey(e.env, q, 0, 7)
@@ -117,7 +117,7 @@ func testUnreadable(t testing.TB, e kindEnv) {
 	}
 }
 
-func testUnreadableKeys(t testing.TB, e kindEnv) {
+func testUnreadableKeysRecoverIndependently(t testing.TB, e kindEnv) {
 	const far = 1 << 62
 	q := e.create("q", e.kind)
 	e.sendKeyed(q, fmt.Sprintf("a:1 b:%d c:1 d:%[1]d e:2", far))
@@ -166,7 +166,7 @@ func testUnreadableHidden(t testing.TB, e kindEnv) {
 	e.wantCounts(q, counts{})
 }
 
-func testUnreadableEnds(t testing.TB, e kindEnv) {
+func testUnreadableCanBeRemoved(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind, withRetention(time.Hour))
 	for _, end := range []func([]engine.Sent){
 		func(sent []engine.Sent) { wantEdits(e.env, q, false, edits(engine.EditRemove, nil, sent...), ok, ok) },
@@ -237,7 +237,7 @@ func testUnreadableDeadLetters(_ testing.TB, e kindEnv) {
 	wantReceiveWithout(e.env, dead, "a")
 }
 
-func testUnreadableLimit(t testing.TB, e kindEnv) {
+func testUnreadableInFlightLimit(t testing.TB, e kindEnv) {
 	q := e.create("q", e.kind)
 	e.sendKeyed(q, "a:7 b:7 c d e")
 
@@ -296,7 +296,7 @@ func testUnreadableBacklog(t testing.TB, e kindEnv) {
 	}
 }
 
-func testUnreadablePlace(_ testing.TB, e *env) {
+func testUnreadableKeepsPosition(_ testing.TB, e *env) {
 	q := e.create("q")
 	k := kindEnv{env: e, message: message}
 	k.sendKeyed(q, "a:7 b c:8 d:7 e f:8")
@@ -306,7 +306,7 @@ func testUnreadablePlace(_ testing.TB, e *env) {
 	wantReceiveWithout(e, q, "b c d e f g h")
 }
 
-func testUnreadableNoisy(_ testing.TB, e *env) {
+func testUnreadableNoisyGroup(_ testing.TB, e *env) {
 	q := e.create("q")
 	k := kindEnv{env: e, message: grouped}
 	holdGroup(e, q, "a", noisyInFlight)

@@ -9,19 +9,19 @@ import (
 
 func unreadableFIFOTests() (all []test) {
 	for _, tc := range []kindTest{
-		{"GroupWaits", testUnreadableGroup},
-		{"TwoKeysInAGroup", testUnreadableGroupKeys},
-		{"GroupContinuesAfterHeadLeaves", testUnreadableHeadEnds},
-		{"BehindOneInFlight", testUnreadableBehind},
-		{"LongerDelay", testUnreadableDelay},
-		{"Attempt", testUnreadableAttempt},
+		{"GroupWaits", testUnreadableFIFOGroupWaits},
+		{"TwoKeysInAGroup", testUnreadableFIFOTwoKeysInAGroup},
+		{"GroupContinuesAfterHeadLeaves", testUnreadableFIFOGroupContinuesAfterHeadLeaves},
+		{"BehindOneInFlight", testUnreadableFIFOBehindOneInFlight},
+		{"LongerDelay", testUnreadableFIFOLongerDelay},
+		{"Attempt", testUnreadableFIFOAttempt},
 	} {
 		all = append(all, test{tc.name, func(t testing.TB, e *env) { tc.run(t, kindEnv{env: e, kind: asFIFO, message: grouped}) }})
 	}
 	return all
 }
 
-func testUnreadableGroup(_ testing.TB, e kindEnv) {
+func testUnreadableFIFOGroupWaits(_ testing.TB, e kindEnv) {
 	q := e.fifo("q")
 	e.sendKeyed(q, "a1:7 a2 b1 b2:7 b3 c1")
 	got := wantReceiveWithout(e.env, q, "b1 c1", 7)
@@ -36,7 +36,7 @@ func testUnreadableGroup(_ testing.TB, e kindEnv) {
 	wantReceiveWithout(e.env, q, "a1 a2 a3 b2 b3")
 }
 
-func testUnreadableGroupKeys(_ testing.TB, e kindEnv) {
+func testUnreadableFIFOTwoKeysInAGroup(_ testing.TB, e kindEnv) {
 	q := e.fifo("q")
 	e.sendKeyed(q, "a1:8 a2 a3:7 a4")
 	wantBlockingKey(e.env, q, 8, 7, 8)
@@ -48,7 +48,7 @@ func testUnreadableGroupKeys(_ testing.TB, e kindEnv) {
 	wantReceiveWithout(e.env, q, "a3 a4", 8)
 }
 
-func testUnreadableHeadEnds(_ testing.TB, e kindEnv) {
+func testUnreadableFIFOGroupContinuesAfterHeadLeaves(_ testing.TB, e kindEnv) {
 	q := e.fifo("q", withRetention(time.Hour))
 	other := e.fifo("other")
 	for _, end := range []func(head engine.Delivery, sent engine.Sent){
@@ -79,8 +79,8 @@ func testUnreadableHeadEnds(_ testing.TB, e kindEnv) {
 	}
 }
 
-// testUnreadableBehind: a key that comes back does not unlock a group.
-func testUnreadableBehind(_ testing.TB, e kindEnv) {
+// testUnreadableFIFOBehindOneInFlight: a key that comes back does not unlock a group.
+func testUnreadableFIFOBehindOneInFlight(_ testing.TB, e kindEnv) {
 	q := e.fifo("q")
 	e.sendKeyed(q, "a1 a2:7 a3")
 	wantReceiveWithout(e.env, q, "a1", 7)
@@ -91,7 +91,7 @@ func testUnreadableBehind(_ testing.TB, e kindEnv) {
 	wantReceiveWithout(e.env, q, "a1 a2 a3")
 }
 
-func testUnreadableDelay(_ testing.TB, e kindEnv) {
+func testUnreadableFIFOLongerDelay(_ testing.TB, e kindEnv) {
 	q := e.fifo("q")
 	e.sendKeyed(q, "a1:7 a2")
 	wantBlockingKey(e.env, q, 7, 7)
@@ -103,7 +103,7 @@ func testUnreadableDelay(_ testing.TB, e kindEnv) {
 	wantReceiveWithout(e.env, q, "a1 a2")
 }
 
-func testUnreadableAttempt(t testing.TB, e kindEnv) {
+func testUnreadableFIFOAttempt(t testing.TB, e kindEnv) {
 	q := e.fifo("q")
 	e.sendKeyed(q, "a1 a2:7")
 	wantAttempt(e.env, q, "x", "a1 a2")

@@ -12,20 +12,20 @@ import (
 
 func updateTests() []test {
 	return []test{
-		{"SettingsAndTags", testUpdate},
-		{"Touch", testTouch},
-		{"FailureChangesNothing", testUpdateFails},
-		{"PanicChangesNothing", testUpdatePanics},
-		{"OnlySettingsAndTagsCount", testUpdateIdentity},
-		{"ChangeEditsACopy", testUpdateCopies},
-		{"OldSnapshotsStay", testUpdateSnapshots},
-		{"EveryChangeCounts", testUpdateConcurrent},
-		{"DelayIsForNewMessages", testUpdateDelay},
-		{"TimeoutIsForNewReceives", testUpdateTimeout},
+		{"SettingsAndTags", testUpdateSettingsAndTags},
+		{"Touch", testUpdateTouch},
+		{"FailureChangesNothing", testUpdateFailureChangesNothing},
+		{"PanicChangesNothing", testUpdatePanicChangesNothing},
+		{"OnlySettingsAndTagsCount", testUpdateOnlySettingsAndTagsCount},
+		{"ChangeEditsACopy", testUpdateChangeEditsACopy},
+		{"OldSnapshotsStay", testUpdateOldSnapshotsStay},
+		{"EveryChangeCounts", testUpdateEveryChangeCounts},
+		{"DelayIsForNewMessages", testUpdateDelayIsForNewMessages},
+		{"TimeoutIsForNewReceives", testUpdateTimeoutIsForNewReceives},
 	}
 }
 
-func testUpdate(t testing.TB, e *env) {
+func testUpdateSettingsAndTags(t testing.TB, e *env) {
 	before := e.create("q")
 	e.create("other")
 	e.send(before, "a")
@@ -65,7 +65,7 @@ func testUpdate(t testing.TB, e *env) {
 	e.wantReceive(before, "a")
 }
 
-func testTouch(t testing.TB, e *env) {
+func testUpdateTouch(t testing.TB, e *env) {
 	q := e.create("q")
 	e.clock.Advance(time.Hour)
 	e.update(q, func(q *engine.Queue) { q.Tags = map[string]string{"k": "v"} })
@@ -90,7 +90,7 @@ func testTouch(t testing.TB, e *env) {
 	}
 }
 
-func testUpdateFails(t testing.TB, e *env) {
+func testUpdateFailureChangesNothing(t testing.TB, e *env) {
 	before := e.create("q", func(p *engine.CreateQueueParams) {
 		p.Settings.Redrive = fullSettings().Redrive
 		p.Settings.Extra = map[string]string{"a": "1"}
@@ -136,7 +136,7 @@ func wantUnmutated(t testing.TB, e *env) {
 	e.wantReceiveOnly(q, "a")
 }
 
-func testUpdatePanics(t testing.TB, e *env) {
+func testUpdatePanicChangesNothing(t testing.TB, e *env) {
 	q := e.create("q", func(p *engine.CreateQueueParams) {
 		p.Settings.Redrive = fullSettings().Redrive
 		p.Settings.Extra = map[string]string{"a": "1"}
@@ -166,7 +166,7 @@ func testUpdatePanics(t testing.TB, e *env) {
 	wantUnmutated(t, e)
 }
 
-func testUpdateIdentity(t testing.TB, e *env) {
+func testUpdateOnlySettingsAndTagsCount(t testing.TB, e *env) {
 	before := e.create("q")
 	e.update(before, func(q *engine.Queue) {
 		q.ID = engine.QueueID(uuid.New())
@@ -187,7 +187,7 @@ func testUpdateIdentity(t testing.TB, e *env) {
 	wantCode(t, "FindQueue of a name set in Change", err, engine.QueueNotFound)
 }
 
-func testUpdateCopies(t testing.TB, e *env) {
+func testUpdateChangeEditsACopy(t testing.TB, e *env) {
 	q := e.create("q")
 	settings := fullSettings()
 	tags := map[string]string{"k": "v"}
@@ -211,7 +211,7 @@ func testUpdateCopies(t testing.TB, e *env) {
 	}
 }
 
-func testUpdateSnapshots(t testing.TB, e *env) {
+func testUpdateOldSnapshotsStay(t testing.TB, e *env) {
 	e.create("q", func(p *engine.CreateQueueParams) {
 		p.Settings = fullSettings()
 		p.Tags = map[string]string{"k": "v"}
@@ -229,7 +229,7 @@ func testUpdateSnapshots(t testing.TB, e *env) {
 	}
 }
 
-func testUpdateConcurrent(t testing.TB, e *env) {
+func testUpdateEveryChangeCounts(t testing.TB, e *env) {
 	const (
 		workers = 8
 		rounds  = 25
@@ -257,7 +257,7 @@ func testUpdateConcurrent(t testing.TB, e *env) {
 	}
 }
 
-func testUpdateDelay(_ testing.TB, e *env) {
+func testUpdateDelayIsForNewMessages(_ testing.TB, e *env) {
 	q := e.create("q", withDelay(time.Minute))
 	e.send(q, "a")
 	e.update(q, func(q *engine.Queue) { q.Delay = 0 })
@@ -267,7 +267,7 @@ func testUpdateDelay(_ testing.TB, e *env) {
 	e.wantReceive(q, "a b")
 }
 
-func testUpdateTimeout(_ testing.TB, e *env) {
+func testUpdateTimeoutIsForNewReceives(_ testing.TB, e *env) {
 	q := e.create("q", withTimeout(time.Minute))
 	e.send(q, "a b")
 	e.wantReceiveOne(q, "a")

@@ -17,7 +17,7 @@ func wantPutWithin(e *env, limits engine.ByteLimits, q *engine.Queue, body *engi
 	wantOutcome(e.t, "PutChunk", e.store.PutChunk(e.t.Context(), p), want)
 }
 
-func testUploadQueueLimit(_ testing.TB, e *env) {
+func testUploadsQueueLimit(_ testing.TB, e *env) {
 	const full = int(engine.QueueFull)
 	q := e.create("q")
 	limits := engine.ByteLimits{Queue: twoChunks}
@@ -48,7 +48,7 @@ func testUploadQueueLimit(_ testing.TB, e *env) {
 	wantSendWithin(e, limits, q, ok, withBody(message("d"), d))
 }
 
-func testUploadAccountLimit(_ testing.TB, e *env) {
+func testUploadsAccountLimit(_ testing.TB, e *env) {
 	q := e.create("q")
 	far := e.create("far", inRegion)
 	other := e.create("other", inAccount)

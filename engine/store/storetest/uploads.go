@@ -11,22 +11,22 @@ import (
 
 func uploadTests() []test {
 	return []test{
-		{"InOrder", testUploadOrder},
-		{"FullChunks", testUploadFullChunks},
-		{"SendNeedsAllChunks", testUploadNeeded},
-		{"TakenOnce", testUploadTakenOnce},
-		{"BatchIsAllOrNothing", testUploadBatch},
-		{"Dropped", testUploadDropped},
-		{"Timeout", testUploadTimeout},
-		{"Duplicate", testUploadDuplicate},
-		{"DeletedQueue", testUploadDeletedQueue},
-		{"QueueLimit", testUploadQueueLimit},
-		{"AccountLimit", testUploadAccountLimit},
-		{"SendRacesWithDrop", testUploadRace},
+		{"InOrder", testUploadsInOrder},
+		{"FullChunks", testUploadsFullChunks},
+		{"SendNeedsAllChunks", testUploadsSendNeedsAllChunks},
+		{"TakenOnce", testUploadsTakenOnce},
+		{"BatchIsAllOrNothing", testUploadsBatchIsAllOrNothing},
+		{"Dropped", testUploadsDropped},
+		{"Timeout", testUploadsTimeout},
+		{"Duplicate", testUploadsDuplicate},
+		{"DeletedQueue", testUploadsDeletedQueue},
+		{"QueueLimit", testUploadsQueueLimit},
+		{"AccountLimit", testUploadsAccountLimit},
+		{"SendRacesWithDrop", testUploadsSendRacesWithDrop},
 	}
 }
 
-func testUploadOrder(_ testing.TB, e *env) {
+func testUploadsInOrder(_ testing.TB, e *env) {
 	q := e.create("q")
 	a := newBody(3)
 	b := newBody(1)
@@ -51,7 +51,7 @@ func testUploadOrder(_ testing.TB, e *env) {
 	e.large.wantSwept(newBody(1))
 }
 
-func testUploadFullChunks(t testing.TB, e *env) {
+func testUploadsFullChunks(t testing.TB, e *env) {
 	q := e.create("q")
 	body := newBody(2)
 	body.Bytes = engine.ChunkBytes + 1
@@ -68,7 +68,7 @@ func testUploadFullChunks(t testing.TB, e *env) {
 	}
 }
 
-func testUploadNeeded(_ testing.TB, e *env) {
+func testUploadsSendNeedsAllChunks(_ testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	body := e.large.upload(q, 2)
@@ -86,7 +86,7 @@ func testUploadNeeded(_ testing.TB, e *env) {
 	e.large.wantReceive(q, "a", body)
 }
 
-func testUploadTakenOnce(_ testing.TB, e *env) {
+func testUploadsTakenOnce(_ testing.TB, e *env) {
 	q := e.create("q")
 	body := e.large.upload(q, 2)
 	wantSendWithin(e, engine.ByteLimits{}, q, bodyGone, withBody(message("x"), body), withBody(message("y"), body))
@@ -101,7 +101,7 @@ func testUploadTakenOnce(_ testing.TB, e *env) {
 	e.large.wantReceive(q, "a", body)
 }
 
-func testUploadBatch(_ testing.TB, e *env) {
+func testUploadsBatchIsAllOrNothing(_ testing.TB, e *env) {
 	for _, q := range []*engine.Queue{e.create("q"), e.fifo("f")} {
 		a := withBody(grouped("a1"), e.large.upload(q, 1))
 		b := grouped("a2")
@@ -119,7 +119,7 @@ func testUploadBatch(_ testing.TB, e *env) {
 	}
 }
 
-func testUploadDropped(t testing.TB, e *env) {
+func testUploadsDropped(t testing.TB, e *env) {
 	q := e.create("q")
 	body := e.large.upload(q, 2)
 	kept := e.large.upload(q, 1)
@@ -139,7 +139,7 @@ func testUploadDropped(t testing.TB, e *env) {
 	}
 }
 
-func testUploadTimeout(t testing.TB, e *env) {
+func testUploadsTimeout(t testing.TB, e *env) {
 	q := e.create("q")
 	body := newBody(3)
 	for i := range body.Chunks() {
@@ -167,7 +167,7 @@ func testUploadTimeout(t testing.TB, e *env) {
 	}
 }
 
-func testUploadDuplicate(t testing.TB, e *env) {
+func testUploadsDuplicate(t testing.TB, e *env) {
 	q := e.fifo("q")
 	first := e.large.upload(q, 2)
 	second := e.large.upload(q, 1)
@@ -188,7 +188,7 @@ func testUploadDuplicate(t testing.TB, e *env) {
 	e.large.wantReceive(q, "a1", first)
 }
 
-func testUploadDeletedQueue(_ testing.TB, e *env) {
+func testUploadsDeletedQueue(_ testing.TB, e *env) {
 	q := e.create("q")
 	body := e.large.upload(q, 1)
 	e.delete(q)
@@ -199,8 +199,8 @@ func testUploadDeletedQueue(_ testing.TB, e *env) {
 	e.large.wantSwept(body)
 }
 
-// testUploadRace has a send meet a drop: there is a message with its body, or neither.
-func testUploadRace(t testing.TB, e *env) {
+// testUploadsSendRacesWithDrop has a send meet a drop: there is a message with its body, or neither.
+func testUploadsSendRacesWithDrop(t testing.TB, e *env) {
 	q := e.create("q")
 	for range 10 {
 		body := e.large.upload(q, 2)

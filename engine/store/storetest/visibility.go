@@ -9,23 +9,23 @@ import (
 
 func visibilityTests() []test {
 	return []test{
-		{"Deadline", testDeadline},
-		{"ChangeCountsFromTheCommit", testChangeCounts},
-		{"ChangeIsForThisReceiveOnly", testChangeOnce},
-		{"ZeroFrees", testChangeZero},
-		{"HidesAgain", testHidesAgain},
-		{"NeverCountsAsReceive", testChangeNoReceive},
-		{"Batch", testChangeBatch},
-		{"SameRefTwice", testChangeTwice},
-		{"AfterRemoval", testChangeGone},
-		{"MaxTotal", testMaxTotal},
-		{"MaxTotalIsOfTheLastReceive", testMaxTotalLast},
-		{"RejectExpired", testChangeRefuseExpired},
-		{"ManyDeadlinesAtOnce", testDeadlineMany},
+		{"Deadline", testVisibilityDeadline},
+		{"ChangeCountsFromTheCommit", testVisibilityChangeCountsFromTheCommit},
+		{"ChangeIsForThisReceiveOnly", testVisibilityChangeIsForThisReceiveOnly},
+		{"ZeroFrees", testVisibilityZeroFrees},
+		{"HidesAgain", testVisibilityHidesAgain},
+		{"NeverCountsAsReceive", testVisibilityNeverCountsAsReceive},
+		{"Batch", testVisibilityBatch},
+		{"SameRefTwice", testVisibilitySameRefTwice},
+		{"AfterRemoval", testVisibilityAfterRemoval},
+		{"MaxTotal", testVisibilityMaxTotal},
+		{"MaxTotalIsOfTheLastReceive", testVisibilityMaxTotalIsOfTheLastReceive},
+		{"RejectExpired", testVisibilityRejectExpired},
+		{"ManyDeadlinesAtOnce", testVisibilityManyDeadlinesAtOnce},
 	}
 }
 
-func testDeadline(_ testing.TB, e *env) {
+func testVisibilityDeadline(_ testing.TB, e *env) {
 	q := e.create("q", withTimeout(10*time.Second))
 	e.send(q, "a")
 	e.wantReceiveOnly(q, "a")
@@ -37,7 +37,7 @@ func testDeadline(_ testing.TB, e *env) {
 	e.wantReceiveOnly(q, "a")
 }
 
-func testChangeCounts(_ testing.TB, e *env) {
+func testVisibilityChangeCountsFromTheCommit(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	got := e.wantReceive(q, "a b")
@@ -56,7 +56,7 @@ func testChangeCounts(_ testing.TB, e *env) {
 	e.wantReceive(q, "a")
 }
 
-func testChangeOnce(_ testing.TB, e *env) {
+func testVisibilityChangeIsForThisReceiveOnly(_ testing.TB, e *env) {
 	q := e.create("q", withTimeout(10*time.Second))
 	e.send(q, "a")
 	d := e.wantReceiveOnly(q, "a")
@@ -69,7 +69,7 @@ func testChangeOnce(_ testing.TB, e *env) {
 	e.wantReceiveOnly(q, "a")
 }
 
-func testChangeZero(_ testing.TB, e *env) {
+func testVisibilityZeroFrees(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	got := e.wantReceive(q, "a b")
@@ -81,7 +81,7 @@ func testChangeZero(_ testing.TB, e *env) {
 	e.wantReceive(q, "a")
 }
 
-func testHidesAgain(_ testing.TB, e *env) {
+func testVisibilityHidesAgain(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	got := e.wantReceive(q, "a b")
@@ -99,7 +99,7 @@ func testHidesAgain(_ testing.TB, e *env) {
 	e.wantReceive(q, "a")
 }
 
-func testChangeNoReceive(_ testing.TB, e *env) {
+func testVisibilityNeverCountsAsReceive(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	first := e.wantReceiveOne(q, "a")
@@ -113,7 +113,7 @@ func testChangeNoReceive(_ testing.TB, e *env) {
 	}
 }
 
-func testChangeBatch(_ testing.TB, e *env) {
+func testVisibilityBatch(_ testing.TB, e *env) {
 	q := e.create("q")
 	other := e.create("other")
 	e.send(q, "a b c d")
@@ -145,7 +145,7 @@ func testChangeBatch(_ testing.TB, e *env) {
 	e.wantReceive(q, "c d")
 }
 
-func testChangeTwice(_ testing.TB, e *env) {
+func testVisibilitySameRefTwice(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a b")
 	got := e.wantReceive(q, "a b")
@@ -164,7 +164,7 @@ func testChangeTwice(_ testing.TB, e *env) {
 	e.wantReceive(q, "a b")
 }
 
-func testChangeGone(_ testing.TB, e *env) {
+func testVisibilityAfterRemoval(_ testing.TB, e *env) {
 	q := e.create("q", withRetention(time.Hour))
 	e.send(q, "acked purged")
 	got := e.wantReceive(q, "acked purged")
@@ -194,7 +194,7 @@ func wantChangeLimited(e *env, q *engine.Queue, d engine.Delivery, timeout time.
 	}, want)
 }
 
-func testMaxTotal(_ testing.TB, e *env) {
+func testVisibilityMaxTotal(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	d := e.wantReceiveOnly(q, "a")
@@ -215,7 +215,7 @@ func testMaxTotal(_ testing.TB, e *env) {
 	e.wantReceive(q, "")
 }
 
-func testMaxTotalLast(_ testing.TB, e *env) {
+func testVisibilityMaxTotalIsOfTheLastReceive(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	first := e.wantReceiveOnly(q, "a")
@@ -234,7 +234,7 @@ func testMaxTotalLast(_ testing.TB, e *env) {
 	wantChangeLimited(e, q, second, 11*time.Hour+time.Millisecond, int(engine.VisibilityLimit))
 }
 
-func testChangeRefuseExpired(_ testing.TB, e *env) {
+func testVisibilityRejectExpired(_ testing.TB, e *env) {
 	q := e.create("q")
 	e.send(q, "a")
 	d := e.wantReceiveOnly(q, "a")
@@ -262,7 +262,7 @@ func testChangeRefuseExpired(_ testing.TB, e *env) {
 	e.wantReceiveOnly(q, "a")
 }
 
-func testDeadlineMany(_ testing.TB, e *env) {
+func testVisibilityManyDeadlinesAtOnce(_ testing.TB, e *env) {
 	const n = 2500
 	q := e.create("q")
 	e.sendMany(q, n, func(int) time.Duration { return 0 })
