@@ -69,8 +69,15 @@ func (c *Checker) Message(m *MessageRow) {
 
 // violation describes the first rule that the message violates, or returns "" if the message is valid.
 func (m *MessageRow) violation(q *queue) string {
+	const unreadable = "a message that cannot be read"
 	content, err := codec.DecodeMessage(m.Meta)
-	_, bodyErr := codec.DecompressBody(m.Body, m.SavedBytes)
+	if err != nil {
+		return unreadable
+	}
+	if _, err := codec.DecompressBody(m.Body, m.SavedBytes); err != nil || m.OriginErr != nil {
+		return unreadable
+	}
+
 	otherGroup := m.FIFOGroup
 	if q.fifo() {
 		otherGroup = m.FairGroup
@@ -80,8 +87,6 @@ func (m *MessageRow) violation(q *queue) string {
 	idFits := m.ID >= 1 && m.ID <= q.stored.LastID && rules.PartitionOf(uint64(m.ID)) == q.index
 
 	switch {
-	case err != nil || bodyErr != nil || m.OriginErr != nil:
-		return "a message that cannot be read"
 	case !idFits || max(m.Arrived, m.LastReceived) > q.stored.Committed:
 		return "message ID or timestamp is out of range"
 	case m.Arrived < q.arrived:

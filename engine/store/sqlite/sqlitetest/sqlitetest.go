@@ -89,5 +89,9 @@ var emptyStore = sync.OnceValues(func() (template, error) {
 	}
 
 	data, err := os.ReadFile(filepath.Join(dir, datafile.DataName))
-	return template{data: data, secret: file.Secret[:]}, err
+	if err != nil {
+		return template{}, err
+	}
+
+	return template{data: data, secret: file.Secret[:]}, nil
 })
