@@ -128,6 +128,9 @@ func (c *contents) add(name string, data []byte) {
 
 func (c *contents) copy(name string, mode os.FileMode, from string) {
 	data, err := os.ReadFile(from)
-	c.err = errors.Join(c.err, err)
+	if err != nil {
+		c.err = errors.Join(c.err, err)
+		return
+	}
 	c.files = append(c.files, file{name: name, mode: mode, data: data})
 }

@@ -43,10 +43,12 @@ func (s *Service) topicBlockers(ctx context.Context, t topic.Grant, state upstre
 
 		// This reads the store, because another node may have switched the queue a moment ago.
 		u, err := s.options.Upstreams.StatusOf(ctx, q)
+		if err != nil && !engine.HasCode(err, engine.UpstreamNotFound) {
+			return nil, err
+		}
+
 		_, keyErr := s.engine.Encrypts(q)
 		switch {
-		case err != nil && !engine.HasCode(err, engine.UpstreamNotFound):
-			return nil, err
 		case u.Stage != upstream.Local:
 			blockers = append(blockers, fmt.Sprintf("The queue %s is not local.", name.Name))
 		case keyErr != nil:
@@ -80,18 +82,27 @@ func (s *Service) policyBlocker(ctx context.Context, t topic.Grant, queue engine
 // would miss one of its subscribers. It records the reason in the topic's migration state.
 func (s *Service) revertIfBlocked(ctx context.Context, name topic.Name) error {
 	state, err := s.attachment.Resource(ctx, topicResource(name.Name))
-	if err != nil || !state.IsLocal {
+	if err != nil {
 		return err
+	}
+	if !state.IsLocal {
+		return nil
 	}
 
 	t, err := s.findTopic(ctx, name)
-	if err != nil || t.Topic == nil {
+	if err != nil {
 		return err
+	}
+	if t.Topic == nil {
+		return nil
 	}
 
 	blockers, err := s.topicBlockers(ctx, t, state)
-	if err != nil || len(blockers) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(blockers) == 0 {
+		return nil
 	}
 
 	_, err = s.setTopicStage(ctx, name, func(state *upstream.Resource) {
@@ -118,8 +129,11 @@ func (s *Service) keptQueues(ctx context.Context, name topic.Name, state upstrea
 	}
 
 	t, err := s.findTopic(ctx, name)
-	if err != nil || t.Topic == nil {
+	if err != nil {
 		return nil, nil, err
+	}
+	if t.Topic == nil {
+		return nil, nil, nil
 	}
 
 	kept := map[engine.QueueName]bool{}

@@ -99,18 +99,25 @@ func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, e
 		access.checkResource(&ofTopics[i], access.onTopic(t))
 		return c.checkTopic(ctx, &ofTopics[i], t.Name)
 	})
+	if err != nil {
+		return nil, err
+	}
+
 	for i, t := range topics {
 		all = append(all, ofTopics[i].of(topicResource(t.Name.Name))...)
 	}
-	return all, err
+	return all, nil
 }
 
 // CheckQueue returns the result of [upstream.Service.CheckQueue]. For a queue outside the attached account, which
 // [Service.Check] does not cover, it adds a stop for each Deny of the local policies that has no effect.
 func (s *Service) CheckQueue(ctx context.Context, who engine.Principal, name engine.QueueName) ([]upstream.Finding, error) {
 	found, err := s.options.Upstreams.CheckQueue(ctx, who, name)
-	if err != nil || s.engine.IsAttached(name.Namespace) {
-		return found, err
+	if err != nil {
+		return nil, err
+	}
+	if s.engine.IsAttached(name.Namespace) {
+		return found, nil
 	}
 
 	q, err := s.engine.LookupName(ctx, name)
@@ -164,9 +171,13 @@ func (c *connection) probePublish(ctx context.Context, name topic.Name) error {
 // checkTopic checks that the server can forward a topic's publishes, and could deliver them itself.
 func (c *connection) checkTopic(ctx context.Context, f *findings, name topic.Name) error {
 	t, err := c.findTopic(ctx, name)
-	if err != nil || t.Topic == nil {
+	if err != nil {
 		return err
 	}
+	if t.Topic == nil {
+		return nil
+	}
+
 	state, err := c.attachment.Resource(ctx, topicResource(name.Name))
 	if err != nil {
 		return err
@@ -205,9 +216,11 @@ func (c *connection) checkTopic(ctx context.Context, f *findings, name topic.Nam
 
 	for _, queue := range queuesOf(t) {
 		q, err := c.findQueue(ctx, queue)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
+		}
+
+		switch {
 		case q == nil:
 			f.add(upstream.Note, "It stays in proxy, because its queue %s does not exist or has not been imported.", queue.Name)
 		case !c.options.Topics.QueueAllows(ctx, name, q):

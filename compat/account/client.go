@@ -182,9 +182,13 @@ func eachPage(readPage func(token *string) (next *string, err error)) error {
 	var token *string
 	for range maxPages {
 		next, err := readPage(token)
-		if err != nil || deref(next) == "" {
+		if err != nil {
 			return err
 		}
+		if deref(next) == "" {
+			return nil
+		}
+
 		token = next
 	}
 	return unavailable("AWS returned a list of more than %d pages", maxPages)

@@ -56,10 +56,16 @@ func (s *Service) succeedsWithoutResource(ctx context.Context, op protocol.Opera
 	switch op {
 	case sns.DeleteTopic, sns.Unsubscribe:
 		t, err := s.findTopic(ctx, topic.Name(name))
-		return t.Topic == nil, err
+		if err != nil {
+			return false, err
+		}
+		return t.Topic == nil, nil
 	case sqs.ListQueues, sns.ListTopics, sns.ListSubscriptions:
 		queues, topics, err := s.localResources(ctx, name.Namespace)
-		return len(queues)+len(topics) == 0, err
+		if err != nil {
+			return false, err
+		}
+		return len(queues)+len(topics) == 0, nil
 	}
 	return false, nil
 }

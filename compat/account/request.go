@@ -117,10 +117,13 @@ func (c *connection) verifyCredentials(ctx context.Context) error {
 
 func (c *connection) checkAccountID(ctx context.Context) error {
 	actual, err := c.aws.AccountID(ctx)
-	if err == nil && actual != "" && actual != c.account.ID {
+	if err != nil {
+		return err
+	}
+	if actual != "" && actual != c.account.ID {
 		return c.errOtherAccount(actual)
 	}
-	return err
+	return nil
 }
 
 // syncNow imports the named queue or topic from AWS without waiting for the periodic sync. It is not an
@@ -180,10 +183,11 @@ func (r *request) syncIfFailed(ctx context.Context, mirrorErr error) error {
 	}
 
 	_, err := r.attachment.UpdateResource(ctx, r.resource, func(state *upstream.Resource) { state.Changed = time.Time{} })
-	if err == nil {
-		err = r.syncNow(ctx, r.resource, ordinary)
-	}
 	if err != nil {
+		return appliedOnlyOnAWS(mirrorErr)
+	}
+
+	if err := r.syncNow(ctx, r.resource, ordinary); err != nil {
 		return appliedOnlyOnAWS(mirrorErr)
 	}
 	return nil

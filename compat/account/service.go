@@ -182,8 +182,12 @@ func (s *Service) localResources(ctx context.Context, space engine.Namespace) ([
 	if err != nil {
 		return nil, nil, err
 	}
+
 	all, _, err := s.options.Topics.List(ctx, server, space, "", math.MaxInt32)
-	return page.Queues, all, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return page.Queues, all, nil
 }
 
 func unavailable(format string, args ...any) error {

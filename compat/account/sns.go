@@ -148,13 +148,20 @@ func (r *topicRequest) configure(ctx context.Context) (compat.Result, error) {
 	ctx, cancel := engine.Detach(ctx) // a caller that disconnects must not leave the two sides different
 	defer cancel()
 	remote, err := r.forward(ctx)
-	if err != nil || localErr == nil {
+	if err != nil {
 		return remote, err
+	}
+	if localErr == nil {
+		return remote, nil
 	}
 
 	result, err = r.mirrorOrSync(ctx)
+	if err != nil {
+		return result, err
+	}
+
 	result.Output = remote.Output
-	return result, err
+	return result, nil
 }
 
 func (r *topicRequest) delete(ctx context.Context) (compat.Result, error) {
@@ -183,8 +190,12 @@ func onlyOnAWS(action engine.Action) topicHandler {
 		}
 
 		result, err := r.forward(ctx)
+		if err != nil {
+			return compat.Result{}, err
+		}
+
 		r.redactEndpoints(ctx, result.Output)
-		return result, err
+		return result, nil
 	}
 }
 

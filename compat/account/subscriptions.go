@@ -137,9 +137,13 @@ func (r *topicRequest) syncUnlessSubscribed(ctx context.Context, wanted remoteSu
 	if queue, _ := compat.ParseQueueARN(wanted.Endpoint); queue.Namespace != r.name.Namespace {
 		return nil
 	}
+
 	t, err := r.options.Topics.Open(ctx, server, engine.ActionInspect, r.name)
-	if err != nil || t.SubscriptionOf(wanted.Owner, wanted.Protocol, wanted.Endpoint) != nil {
+	if err != nil {
 		return err
+	}
+	if t.SubscriptionOf(wanted.Owner, wanted.Protocol, wanted.Endpoint) != nil {
+		return nil
 	}
 	return r.syncNow(ctx, r.resource, ordinary)
 }
@@ -169,11 +173,14 @@ func (r *topicRequest) mirrorSubscription(ctx context.Context, made remoteSubscr
 			state.Missing = slices.DeleteFunc(state.Missing, func(m string) bool { return m == missingSubscription(queue) })
 		}
 	})
-	if err == nil && sub != nil {
-		err = r.importTopic(ctx, r.name, t.Topic, func(d *topic.Definition) { putSubscription(d, sub) })
-	}
 	if err != nil {
 		return err
+	}
+
+	if sub != nil {
+		if err := r.importTopic(ctx, r.name, t.Topic, func(d *topic.Definition) { putSubscription(d, sub) }); err != nil {
+			return err
+		}
 	}
 
 	return r.revertIfBlocked(ctx, r.name)

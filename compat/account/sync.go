@@ -98,10 +98,14 @@ func (s resourceSync) finish(ctx context.Context, missing []string, awsOnly []up
 		}
 		addAWSOnly(state, awsOnly)
 	})
-	if err == nil && !s.changedRecently(&after) {
+	if err != nil {
+		return err
+	}
+
+	if !s.changedRecently(&after) {
 		s.synced.Store(s.resource, true)
 	}
-	return err
+	return nil
 }
 
 // callError returns the value of [upstream.Resource].CallError for the local queue or topic.
@@ -111,22 +115,32 @@ func (s resourceSync) callError(ctx context.Context) (string, error) {
 
 	if s.resource.Type == upstream.TopicResource {
 		t, err := s.findTopic(ctx, topic.Name(name))
-		if err != nil || t.Topic == nil {
+		if err != nil {
 			return "", err
+		}
+		if t.Topic == nil {
+			return "", nil
 		}
 		return cmp.Or(access.topicDenials(t.Topic)...), nil
 	}
 
 	q, err := s.findQueue(ctx, name)
-	if err != nil || q == nil {
+	if err != nil {
 		return "", err
 	}
+	if q == nil {
+		return "", nil
+	}
+
 	problems := access.queueDenials(q)
 	isProxy, err := s.options.Upstreams.IsProxy(ctx, q)
+	if err != nil {
+		return "", err
+	}
 	if !isProxy {
 		problems = append(problems, s.options.Upstreams.CannotPull(q))
 	}
-	return cmp.Or(problems...), err
+	return cmp.Or(problems...), nil
 }
 
 // dropSystemTags removes the tags that only AWS may set, such as CloudFormation's.
@@ -148,7 +162,7 @@ func (s *Service) syncInBackground(ctx context.Context) {
 // syncAll syncs every resource that either side has. The failure of a single resource is recorded,
 // and is not returned.
 func (c *connection) syncAll(ctx context.Context) error {
-	topicsError, syncErr := c.listAndSync(ctx)
+	topicsError, syncErr := c.listAndSync(ctx) // a failure is recorded before it is returned
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -275,11 +289,17 @@ func (c *connection) hasLocalCopy(ctx context.Context, resource upstream.Resourc
 	name := engine.QueueName{Namespace: c.account.Namespace(), Name: resource.Name}
 	if resource.Type == upstream.TopicResource {
 		t, err := c.findTopic(ctx, topic.Name(name))
-		return t.Topic != nil, err
+		if err != nil {
+			return false, err
+		}
+		return t.Topic != nil, nil
 	}
 
 	q, err := c.findQueue(ctx, name)
-	return q != nil, err
+	if err != nil {
+		return false, err
+	}
+	return q != nil, nil
 }
 
 // listQueues lists the queues on AWS. It fails if their URLs name another account, because credentials can

@@ -123,18 +123,27 @@ func (c *connection) importQueue(ctx context.Context, local, remote *engine.Queu
 	var q *engine.Queue
 	err := c.whileAttached(func() (err error) {
 		q, err = c.engine.ImportQueue(ctx, local, remote)
-		if err != nil || local != nil {
+		if err != nil {
 			return err
+		}
+		if local != nil {
+			return nil
 		}
 		return c.attachment.Link(ctx, q)
 	})
-	if err != nil || q.Redrive == nil {
+	if err != nil {
 		return err
+	}
+	if q.Redrive == nil {
+		return nil
 	}
 
 	target, err := c.findQueue(ctx, q.Redrive.Target)
-	if err != nil || target != nil || q.Redrive.Target.Namespace != q.Name.Namespace {
+	if err != nil {
 		return err
+	}
+	if target != nil || q.Redrive.Target.Namespace != q.Name.Namespace {
+		return nil
 	}
 	return c.syncAndReport(ctx, queueResource(q.Redrive.Target.Name))
 }

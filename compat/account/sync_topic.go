@@ -39,7 +39,8 @@ func (s resourceSync) syncTopic(ctx context.Context, name topic.Name) error {
 		// Until that is corrected, no sync imports new subscribers, so the local copy must not get publishes.
 		reason := upstream.AWSOnly{Text: "Its configuration cannot be imported: " + textOf(err) + ".", IsTemporary: true}
 		_, updateErr := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) { addAWSOnly(state, []upstream.AWSOnly{reason}) })
-		return cmp.Or(updateErr, s.revertIfBlocked(ctx, name), err)
+		revertErr := s.revertIfBlocked(ctx, name) // even if the update has failed
+		return cmp.Or(updateErr, revertErr, err)
 	}
 	if err != nil && !isNotFound(err) {
 		return err
@@ -174,8 +175,11 @@ func (s resourceSync) removeTopic(ctx context.Context, local *topic.Topic, state
 			forget(state)
 		}
 	})
-	if err != nil || local == nil {
+	if err != nil {
 		return err
+	}
+	if local == nil {
+		return nil
 	}
 
 	return s.whileAttached(func() error { return s.deleteLocalTopic(ctx, local.Name) })
@@ -183,9 +187,14 @@ func (s resourceSync) removeTopic(ctx context.Context, local *topic.Topic, state
 
 func (s *Service) deleteLocalTopic(ctx context.Context, name topic.Name) error {
 	g, err := s.options.Topics.Open(ctx, server, engine.ActionDelete, name)
-	if err == nil {
-		err = g.Delete(engine.Mirroring(ctx))
+	if engine.HasCode(err, engine.TopicNotFound) {
+		return nil
 	}
+	if err != nil {
+		return err
+	}
+
+	err = g.Delete(engine.Mirroring(ctx))
 	if engine.HasCode(err, engine.TopicNotFound) {
 		return nil
 	}

@@ -39,9 +39,14 @@ func (t *Threshold) UnmarshalJSON(data []byte) error {
 	if json.Unmarshal(data, &text) != nil {
 		return json.Unmarshal(data, &t.Value)
 	}
+
 	d, err := engine.ParseDuration(text)
+	if err != nil {
+		return err
+	}
+
 	*t = Threshold{Value: int64(d.Seconds()), IsDuration: true}
-	return err
+	return nil
 }
 
 // Rule converts the alarm to an [alarm.Rule].

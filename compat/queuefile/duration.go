@@ -16,8 +16,12 @@ func (s *shape) asSeconds(text string) (seconds float64, ok bool) {
 	if !s.seconds || !durationPattern.MatchString(text) {
 		return 0, false
 	}
+
 	d, err := engine.ParseDuration(text)
-	return d.Seconds(), err == nil
+	if err != nil {
+		return 0, false
+	}
+	return d.Seconds(), true
 }
 
 // withoutUnit returns the key in the file for a field of the JSON APIs, such as "retryDelay"

@@ -30,10 +30,13 @@ func ReadFile(path string, maxBytes int) ([]byte, error) {
 	// Files in /proc report a size of 0, so this limit keeps a project from reading this process's
 	// environment.
 	data, err := io.ReadAll(io.LimitReader(f, min(info.Size(), int64(maxBytes)+1)))
+	if err != nil {
+		return nil, err
+	}
 	if len(data) > maxBytes {
 		return nil, fmt.Errorf("%s is larger than %d MiB", path, maxBytes>>20)
 	}
-	return bytes.TrimPrefix(data, []byte("\uFEFF")), err
+	return bytes.TrimPrefix(data, []byte("\uFEFF")), nil
 }
 
 // WarnIfEmpty returns a warning about the file at path if f declares nothing.

@@ -9,8 +9,12 @@ func Schema() ([]byte, error) {
 	root := grammar().schema()
 	root["$schema"] = "http://json-schema.org/draft-07/schema#"
 	root["title"] = "Queues configuration file"
+
 	data, err := json.MarshalIndent(root, "", "  ")
-	return append(data, '\n'), err
+	if err != nil {
+		return nil, err
+	}
+	return append(data, '\n'), nil
 }
 
 func (s *shape) schema() map[string]any {

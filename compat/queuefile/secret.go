@@ -75,11 +75,13 @@ func (s *Secret) resolve(read func(Secret) (string, error)) error {
 	if !s.isReference() {
 		return nil
 	}
+
 	value, err := read(*s)
-	if err == nil {
-		*s = Secret{Value: value}
+	if err != nil {
+		return err
 	}
-	return err
+	*s = Secret{Value: value}
+	return nil
 }
 
 // Resolve replaces each reference to a secret by what read returns, and checks the values.

@@ -22,11 +22,15 @@ func ParseUntrusted(name string, data []byte) (*File, error) {
 	if countTokens(data) > maxUntrustedTokens {
 		return nil, tooLarge
 	}
+
 	f, err := parse(name, data, maxExpanded-maxUntrustedExpanded)
-	if err == nil && countDeclared(f) > maxUntrustedQueues {
+	if err != nil {
+		return nil, err
+	}
+	if countDeclared(f) > maxUntrustedQueues {
 		return nil, tooLarge
 	}
-	return f, err
+	return f, nil
 }
 
 // countDeclared returns the total number of queues, messages, topics, subscribers, alarms and channels.

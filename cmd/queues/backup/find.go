@@ -38,6 +38,10 @@ func Series(secret [32]byte, location string) string {
 // List returns the backups in a directory, newest first within each series. It ignores other files.
 func List(dir string) ([]File, error) {
 	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+
 	var files []File
 	for _, entry := range entries {
 		parts := backupName.FindStringSubmatch(entry.Name())
@@ -45,17 +49,21 @@ func List(dir string) ([]File, error) {
 			continue
 		}
 
-		info, statErr := entry.Info()
-		taken, timeErr := time.Parse(timeLayout, parts[3])
-		if statErr != nil || timeErr != nil {
+		info, err := entry.Info()
+		if err != nil {
 			continue
 		}
+		taken, err := time.Parse(timeLayout, parts[3])
+		if err != nil {
+			continue
+		}
+
 		number, _ := strconv.ParseInt(parts[2], 10, 64) // the pattern allows only valid numbers
 		files = append(files, File{Path: filepath.Join(dir, entry.Name()), taken: taken, series: parts[1], number: number, size: info.Size()})
 	}
 
 	slices.SortFunc(files, func(a, b File) int { return cmp.Or(cmp.Compare(b.number, a.number), b.taken.Compare(a.taken)) })
-	return files, err
+	return files, nil
 }
 
 // Newest returns the path of the newest backup in a directory. It fails if the backups come from several data

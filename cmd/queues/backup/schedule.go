@@ -75,7 +75,7 @@ func (s *Schedule) Run(ctx context.Context) {
 	s.update(func() { s.since = time.Now() })
 	for {
 		start := time.Now()
-		wait, err := s.attempt(ctx)
+		wait, err := s.attempt(ctx) // wait is valid even after an error
 		if wait == 0 {
 			wait = min(firstRetry<<min(s.status.Failures, 10), lastRetry, s.Interval)
 		}
@@ -114,7 +114,17 @@ func (s *Schedule) attempt(ctx context.Context) (wait time.Duration, err error) 
 	defer func() { err = errors.Join(err, os.RemoveAll(work), unlock()) }()
 
 	files, err := List(s.Dir)
-	if err := errors.Join(err, os.RemoveAll(work), os.Mkdir(work, 0o700), system.Restrict(work)); err != nil {
+	if err != nil {
+		return 0, err
+	}
+
+	if err := os.RemoveAll(work); err != nil {
+		return 0, err
+	}
+	if err := os.Mkdir(work, 0o700); err != nil {
+		return 0, err
+	}
+	if err := system.Restrict(work); err != nil {
 		return 0, err
 	}
 
@@ -140,7 +150,7 @@ func (s *Schedule) attempt(ctx context.Context) (wait time.Duration, err error) 
 		own = nil
 	}
 
-	// This frees space on a full disk after Keep was lowered.
+	// This frees space on a full disk after Keep was lowered. A failure must not prevent the backup.
 	own, pruneErr := prune(own, s.Keep)
 	path, err := s.add(ctx, files, work, start)
 	if err != nil {
@@ -227,6 +237,10 @@ func (s *Schedule) protectDataDisk(size int64) error {
 	}
 
 	files, err := List(s.Dir)
+	if err != nil {
+		return err
+	}
+
 	used := size
 	for _, f := range files {
 		used += f.size
@@ -236,7 +250,7 @@ func (s *Schedule) protectDataDisk(size int64) error {
 		return fmt.Errorf("%s is on the data's disk, and another backup would leave too little space for messages; "+
 			"use another disk, delete old backups, or lower --backup-keep", s.Dir)
 	}
-	return err
+	return nil
 }
 
 // prune removes all but the first keep files, and returns those.

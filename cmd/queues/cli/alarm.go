@@ -190,17 +190,19 @@ func (*alarmSilenceCommand) Help() string {
 	return examples("queues alarm silence late --for 2h", "queues alarm silence late --end")
 }
 
-func (c *alarmSilenceCommand) Run(ctx context.Context, s *session) (err error) {
+func (c *alarmSilenceCommand) Run(ctx context.Context, s *session) error {
 	var got verbatim[apitypes.Alarm]
+	var err error
 	path := alarmPath(c.Alarm) + "/silence"
 	if c.End {
 		err = s.Call(ctx, http.MethodDelete, path, nil, nil, &got)
 	} else {
 		err = s.Send(ctx, http.MethodPut, path, apitypes.NewSilence{ForSeconds: int64(c.For)}, &got)
 	}
-
-	if err == nil {
-		s.done(got, "%s", describeSilence(&got.value, s.clock))
+	if err != nil {
+		return err
 	}
-	return err
+
+	s.done(got, "%s", describeSilence(&got.value, s.clock))
+	return nil
 }

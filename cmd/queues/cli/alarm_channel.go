@@ -115,8 +115,10 @@ func (c *channelUpdateCommand) Run(ctx context.Context, s *session) error {
 
 func (c *channelFlags) exists(ctx context.Context, s *session) (bool, error) {
 	var list apitypes.AlarmList
-	err := s.Get(ctx, "/alarms", nil, &list)
-	return slices.ContainsFunc(list.Channels, func(channel apitypes.Channel) bool { return channel.Name == c.Channel }), err
+	if err := s.Get(ctx, "/alarms", nil, &list); err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(list.Channels, func(channel apitypes.Channel) bool { return channel.Name == c.Channel }), nil
 }
 
 // put creates or replaces the channel, and prints the result.

@@ -77,11 +77,17 @@ func parseThreshold(metric alarm.Metric, text string) (*int64, error) {
 	}
 	if metric == alarm.Oldest {
 		var age Seconds
-		err := age.UnmarshalText([]byte(text))
-		return new(int64(age)), err
+		if err := age.UnmarshalText([]byte(text)); err != nil {
+			return nil, err
+		}
+		return new(int64(age)), nil
 	}
+
 	n, err := strconv.ParseInt(text, 10, 64)
-	return &n, require(err == nil, "expected a whole number, but got %q", text)
+	if err != nil {
+		return nil, fmt.Errorf("expected a whole number, but got %q", text)
+	}
+	return &n, nil
 }
 
 type alarmCreateCommand struct {

@@ -139,13 +139,15 @@ func (c backupCreateCommand) download(ctx context.Context, w, stderr io.Writer) 
 		return len(b), nil
 	})))
 
-	var last []byte
-	_, err = io.Copy(w, io.LimitReader(body, size-1))
-	if err == nil {
-		last, err = io.ReadAll(io.LimitReader(body, 2)) // reads on to the trailer
+	interrupted := func(err error) error {
+		return fmt.Errorf("the backup was interrupted after %s of %s: %w", megabytes(progress.done), megabytes(size), cmp.Or(context.Cause(ctx), err))
 	}
+	if _, err := io.Copy(w, io.LimitReader(body, size-1)); err != nil {
+		return 0, "", interrupted(err)
+	}
+	last, err := io.ReadAll(io.LimitReader(body, 2)) // reads on to the trailer
 	if err != nil {
-		return 0, "", fmt.Errorf("the backup was interrupted after %s of %s: %w", megabytes(progress.done), megabytes(size), cmp.Or(context.Cause(ctx), err))
+		return 0, "", interrupted(err)
 	}
 
 	sum = hex.EncodeToString(hash.Sum(nil))
@@ -153,6 +155,8 @@ func (c backupCreateCommand) download(ctx context.Context, w, stderr io.Writer) 
 		return 0, "", fmt.Errorf("the backup failed its size or checksum check (received %d of %d bytes); try again", progress.done, size)
 	}
 
-	_, err = w.Write(last)
-	return size, sum, err
+	if _, err := w.Write(last); err != nil {
+		return 0, "", err
+	}
+	return size, sum, nil
 }

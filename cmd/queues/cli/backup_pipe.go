@@ -16,11 +16,14 @@ func (c backupCreateCommand) pipe(ctx context.Context, stdout, stderr io.Writer)
 	if isTerminal(stdout) {
 		return errors.New("cannot write a backup to a terminal or device; redirect standard output, or specify a file")
 	}
+
 	size, sum, err := c.download(ctx, stdout, stderr)
-	if err == nil {
-		_, _ = fmt.Fprintf(stderr, "wrote %s with SHA-256 %s\n", megabytes(size), sum)
+	if err != nil {
+		return err
 	}
-	return err
+
+	_, _ = fmt.Fprintf(stderr, "wrote %s with SHA-256 %s\n", megabytes(size), sum)
+	return nil
 }
 
 // interruptibleWriter fails when ctx is done, even while a full pipe blocks the write.

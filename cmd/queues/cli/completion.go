@@ -21,9 +21,11 @@ func (completionCommand) Help() string {
 
 func (c completionCommand) Run(env Env) error {
 	script, err := manual.Script(c.Shell)
-	if err == nil {
-		_, err = env.Out.Write(script)
+	if err != nil {
+		return err
 	}
+
+	_, err = env.Out.Write(script)
 	return err
 }
 

@@ -55,10 +55,14 @@ func (*configPlanCommand) Help() string {
 
 func (c *configPlanCommand) Run(ctx context.Context, s *session) error {
 	changes, err := c.submit(ctx, s, submission{dryRun: true, scope: scopeUnlessTrusted(project.Preview, c.Trust)})
+	if err != nil {
+		return err
+	}
+
 	if c.Check && changes > 0 {
 		return errors.New("the server differs from the file")
 	}
-	return err
+	return nil
 }
 
 func (*configApplyCommand) Help() string {

@@ -37,11 +37,12 @@ func (c configConvertCommand) Run(env Env) error {
 	if r.Server != nil {
 		r.Notes = append(r.Server.Notes, r.Notes...)
 	}
-	writeNotes(env.Err, r.Notes)
+	writeNotes(env.Err, r.Notes) // they are valid after an error too, and may explain it
+	if err != nil {
+		return err
+	}
 
 	switch {
-	case err != nil:
-		return err
 	case len(r.File.Queues)+len(r.File.Topics)+len(r.File.Namespaces) == 0:
 		return fmt.Errorf("%s: no queue found", c.Path)
 	case c.FailOnWarnings && len(r.Notes) > 0:
@@ -75,7 +76,7 @@ func readSource(stderr *terminal.Screen, path string, o project.Options) (projec
 
 	o.Directory = found.Directory
 	r, err := project.Read(found.Chosen.Path, o)
-	if r.Server != nil {
+	if r.Server != nil { // the caller prints the notes even after an error
 		r.Notes = append(r.Notes, r.Server.Storage...)
 	}
 	if err != nil {

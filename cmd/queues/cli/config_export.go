@@ -42,7 +42,7 @@ func (c configExportCommand) Run(ctx context.Context, env Env) error {
 	}
 
 	file, notes, err := aws.Export(ctx, aws.Options{Profile: c.Profile, Region: c.Server.Region, Prefix: c.Prefix})
-	writeNotes(env.Err, notes)
+	writeNotes(env.Err, notes) // they are valid after an error too
 	if err != nil {
 		return err
 	}
@@ -62,9 +62,11 @@ func (configSchemaCommand) Help() string {
 
 func (configSchemaCommand) Run(env Env) error {
 	schema, err := queuefile.Schema()
-	if err == nil {
-		_, err = env.Out.Write(schema)
+	if err != nil {
+		return err
 	}
+
+	_, err = env.Out.Write(schema)
 	return err
 }
 

@@ -223,6 +223,10 @@ func (d *devFunctions) program(declared queuefile.Program) (handler.Program, err
 	if !filepath.IsAbs(directory) {
 		directory = filepath.Join(d.directory, directory)
 	}
+
 	directory, err := filepath.Abs(directory)
-	return handler.Program{Handler: declared.Handler, Runtime: declared.Runtime, Command: declared.Command, Dir: directory}, err
+	if err != nil {
+		return handler.Program{}, err
+	}
+	return handler.Program{Handler: declared.Handler, Runtime: declared.Runtime, Command: declared.Command, Dir: directory}, nil
 }

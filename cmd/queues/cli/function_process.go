@@ -139,12 +139,15 @@ func (f *functionProcess) runOnce(ctx context.Context) error {
 func (f *functionProcess) Reserve(ctx context.Context) (consumer.Slot, error) {
 	hint := time.AfterFunc(slowStart, f.explainSlowStart)
 	defer hint.Stop()
+
 	slot, err := f.pool.Reserve(ctx)
-	if err == nil {
-		f.hasRequested.Store(true)
-		f.worker.problem.Store("")
+	if err != nil {
+		return nil, err
 	}
-	return functionSlot{slot, f}, err
+
+	f.hasRequested.Store(true)
+	f.worker.problem.Store("")
+	return functionSlot{slot, f}, nil
 }
 
 func (f *functionProcess) explainSlowStart() {

@@ -74,10 +74,11 @@ func (f *function) supervise(ctx context.Context, processes []*functionProcess) 
 	}
 	defer func() { _ = watcher.Close() }() // closing only releases file watches
 
-	for err == nil {
-		err = f.runUntilChange(ctx, processes, watcher)
+	for {
+		if err := f.runUntilChange(ctx, processes, watcher); err != nil {
+			return unlessStopped(ctx, fmt.Errorf("--watch: %w", err))
+		}
 	}
-	return unlessStopped(ctx, fmt.Errorf("--watch: %w", err))
 }
 
 func (f *function) runUntilChange(ctx context.Context, processes []*functionProcess, watcher *handler.Watcher) error {
@@ -95,10 +96,12 @@ func (f *function) runUntilChange(ctx context.Context, processes []*functionProc
 	})
 
 	file, err := watcher.Next(ctx)
-	if err == nil {
-		log.say(terminal.Plain, "Reloading, because %s has changed.", file)
+	if err != nil {
+		return err
 	}
-	return err
+
+	log.say(terminal.Plain, "Reloading, because %s has changed.", file)
+	return nil
 }
 
 // summarize returns the first line of a load error. It prints the remaining lines verbatim, because they

@@ -58,8 +58,11 @@ func (c keyExplainCommand) Run(ctx context.Context, env Env) error {
 		verdict = "allowed"
 	}
 	err = c.report(env.Out, decision, "%s: %s on %s: %s\n", verdict, decision.Action, r.Resource.ARN(), decision.Reason)
-	if err != nil || c.JSON || len(decision.Statements) == 0 {
+	if err != nil {
 		return err
+	}
+	if c.JSON || len(decision.Statements) == 0 {
+		return nil
 	}
 
 	table := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)

@@ -104,8 +104,11 @@ func (c *migrateAttachCommand) Run(ctx context.Context, s *session) error {
 // confirmPolicy asks before a queue gets a new upstream, because callers can reach the upstream's messages from then on.
 func (c *migrateAttachCommand) confirmPolicy(ctx context.Context, s *session) error {
 	at, err := s.Server(ctx)
-	if err != nil || !at.Keys {
+	if err != nil {
 		return err
+	}
+	if !at.Keys {
+		return nil
 	}
 
 	err = s.Get(ctx, upstreamPath(c.Name), nil, &apitypes.Upstream{})

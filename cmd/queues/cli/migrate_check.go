@@ -47,16 +47,20 @@ func (c *migrateCheckCommand) Run(ctx context.Context, s *session) error {
 	}
 
 	var all []checked
-	var names []string
 	if m.Account != nil {
 		all, err = c.checkAccount(ctx, s)
+		if err != nil {
+			return err
+		}
 	}
+
+	var names []string
 	isOnlyAccount := m.Account != nil && len(m.Queues) == 0 && c.Name == ""
-	if err == nil && !isOnlyAccount {
+	if !isOnlyAccount {
 		names, err = s.migratingQueues(ctx, c.Name, "*")
-	}
-	if err != nil {
-		return err
+		if err != nil {
+			return err
+		}
 	}
 
 	defer s.errOut.EndProgress()

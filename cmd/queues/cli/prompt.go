@@ -21,7 +21,10 @@ func (s *streams) ask(format string, args ...any) (string, error) {
 // choose prompts the user and returns the reply's first letter in lower case.
 func (s *streams) choose(format string, args ...any) (byte, error) {
 	answer, err := s.ask(format, args...)
-	return strings.ToLower(answer + " ")[0], err
+	if err != nil {
+		return 0, err
+	}
+	return strings.ToLower(answer + " ")[0], nil
 }
 
 // confirmation is --yes, for commands that ask before they act.

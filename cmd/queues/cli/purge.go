@@ -172,6 +172,7 @@ func (c *purgeCommand) deleteSaved(ctx context.Context, s *session, result *dele
 }
 
 // deleteMessages confirms and sends a request, and waits for the deletion to finish.
+// The counts are valid even after an error, because a failed task may have deleted some messages.
 func (c *purgeCommand) deleteMessages(ctx context.Context, s *session, request apitypes.DeleteRequest) (deleted int64, leftOut []apitypes.LeftOut, err error) {
 	request.Confirm = c.Name
 	var done executedPlan
@@ -283,7 +284,7 @@ func (d *deletion) prepare(ctx context.Context, s *session, q *apitypes.QueueDet
 
 // confirmByName offers to save the messages and makes the user type the queue's name, unless --yes is set.
 // It returns nil if the deletion is confirmed.
-func (d *deletion) confirmByName(s *session, q *apitypes.QueueDetail, v verb) (err error) {
+func (d *deletion) confirmByName(s *session, q *apitypes.QueueDetail, v verb) error {
 	switch {
 	case d.Yes:
 		return nil
@@ -302,8 +303,11 @@ func (d *deletion) confirmByName(s *session, q *apitypes.QueueDetail, v verb) (e
 	}
 
 	name, err := s.ask("Type the queue's name to %s, or press Enter to cancel:", v.present)
+	if err != nil {
+		return err
+	}
 	if name != d.Name {
-		return cmp.Or(err, errors.New("nothing was "+v.past))
+		return errors.New("nothing was " + v.past)
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func (c *receiveCommand) Run(ctx context.Context, s *session) error {
 }
 
 // next receives a message. It returns the zero value if none comes in time.
-func (c *receiveCommand) next(ctx context.Context, s *session) (m apitypes.ReceivedMessage, err error) {
+func (c *receiveCommand) next(ctx context.Context, s *session) (apitypes.ReceivedMessage, error) {
 	query := url.Values{}
 	if c.VisibilityTimeout != nil {
 		query.Set("visibilityTimeoutSeconds", strconv.Itoa(int(*c.VisibilityTimeout)))
@@ -73,9 +73,14 @@ func (c *receiveCommand) next(ctx context.Context, s *session) (m apitypes.Recei
 	for {
 		left := max(0, math.Ceil(time.Until(end).Seconds()))
 		query.Set("waitSeconds", strconv.Itoa(min(int(left), int(longestWait))))
+
+		var m apitypes.ReceivedMessage
 		err := s.Call(ctx, http.MethodPost, queuePath(c.Name)+"/receive", query, nil, &m)
-		if err != nil || m.Sequence != "" || time.Until(end) < engine.BriefWait {
-			return m, err
+		if err != nil {
+			return apitypes.ReceivedMessage{}, err
+		}
+		if m.Sequence != "" || time.Until(end) < engine.BriefWait {
+			return m, nil
 		}
 	}
 }
@@ -129,10 +134,13 @@ func (c *receiveCommand) printLarge(ctx context.Context, s *session, id string) 
 		return len(part), s.out.Err()
 	})
 	written, err := s.export(ctx, c.Name, url.Values{"sequences": {id}}, out, func(int64) {})
-	if err == nil && written.lines == 0 {
+	if err != nil {
+		return err
+	}
+	if written.lines == 0 {
 		return errors.New("its body could not be fetched")
 	}
-	return err
+	return nil
 }
 
 // whyNone returns the reason why no message was received, or a generic text if the queue cannot be

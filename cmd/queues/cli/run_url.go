@@ -143,7 +143,10 @@ func (e *endpoint) Reserve(ctx context.Context) (consumer.Slot, error) {
 	}
 
 	slot, err := e.target.Reserve(ctx)
-	return endpointSlot{slot, e}, err
+	if err != nil {
+		return nil, err
+	}
+	return endpointSlot{slot, e}, nil
 }
 
 type endpointSlot struct {

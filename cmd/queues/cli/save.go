@@ -79,14 +79,15 @@ func (s *session) export(ctx context.Context, queue string, filter url.Values, t
 		progress(lines)
 		return to.Write(part)
 	}), body)
+	endsMidLine := err == nil && !whole // a proxy can hide that the server cut the connection
+	if endsMidLine || errors.Is(err, io.ErrUnexpectedEOF) {
+		return exported{}, errors.New("the export was interrupted; see the server's log for the cause")
+	}
+	if err != nil {
+		return exported{}, err
+	}
 
-	if err == nil && !whole { // a proxy can hide that the server cut the connection
-		err = io.ErrUnexpectedEOF
-	}
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		err = errors.New("the export was interrupted; see the server's log for the cause")
-	}
-	return exported{lines: lines, until: header.Get("Queues-Until")}, err
+	return exported{lines: lines, until: header.Get("Queues-Until")}, nil
 }
 
 type writerFunc func([]byte) (int, error)

@@ -118,11 +118,15 @@ func withSession(ctx context.Context, f *Flags, env Env, run func(*session) erro
 	if f.Region == "" && region != "" {
 		region = adminclient.IfAllowed(region)
 	}
-	err = s.UseNamespace(ctx, region, f.Account)
-	if err == nil {
-		err = run(s)
-	}
 
+	if err := s.UseNamespace(ctx, region, f.Account); err != nil {
+		return s.conclude(ctx, f, err)
+	}
+	return s.conclude(ctx, f, run(s))
+}
+
+// conclude ends the session's output, and turns the outcome of a command into the error to print.
+func (s *session) conclude(ctx context.Context, f *Flags, err error) error {
 	s.errOut.EndProgress()
 	switch exitCode(err) {
 	case exitOK:

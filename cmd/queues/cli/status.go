@@ -196,19 +196,24 @@ func (s *session) problems(list *queueList, at apitypes.Server) []problem {
 
 // pauses names the paused queues that have no notice about their pause yet. A short pause is deliberate, so it does
 // not fail --check.
-func (c *statusCommand) pauses(ctx context.Context, s *session, summary apitypes.Summary) (found []problem, err error) {
+func (c *statusCommand) pauses(ctx context.Context, s *session, summary apitypes.Summary) ([]problem, error) {
 	if summary.Paused == 0 {
 		return nil, nil
 	}
 
 	list, err := (&listCommand{Only: "paused", Order: "worst"}).fetch(ctx, s, math.MaxInt)
+	if err != nil {
+		return nil, err
+	}
+
+	var found []problem
 	for _, q := range list.Queues {
 		if !slices.ContainsFunc(q.value.Problems, func(n *apitypes.Notice) bool { return n.Code == diagnose.PausedByOperator }) {
 			text := fmt.Sprintf(`The queue is paused. Run "queues resume %s%s" to deliver its messages.`, q.value.Name, c.Client.namespaceFlags())
 			found = append(found, problem{Kind: "queue", Name: q.value.Name, Code: diagnose.PausedByOperator, Text: text, Informational: true})
 		}
 	}
-	return found, err
+	return found, nil
 }
 
 // problemsElsewhere points to the other accounts and regions that have problems.

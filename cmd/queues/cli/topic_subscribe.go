@@ -106,9 +106,12 @@ func (c *topicSubscribeCommand) Run(ctx context.Context, s *session) error {
 
 // request converts the flags, and checks that the queues exist.
 func (c *topicSubscribeCommand) request(ctx context.Context, s *session, t *apitypes.TopicDetail) (*apitypes.NewTopicSubscription, error) {
-	queue, queueErr := c.queueARN(t)
-	deadLetterQueue, deadLetterErr := queueARNNear(t, c.DeadLetterQueue)
-	if err := cmp.Or(queueErr, deadLetterErr); err != nil {
+	queue, err := c.queueARN(t)
+	if err != nil {
+		return nil, err
+	}
+	deadLetterQueue, err := queueARNNear(t, c.DeadLetterQueue)
+	if err != nil {
 		return nil, err
 	}
 
@@ -208,13 +211,16 @@ func (c *topicUnsubscribeCommand) Run(ctx context.Context, s *session) error {
 	}
 
 	var t apitypes.TopicDetail
-	var sub *apitypes.TopicSubscription
 	err := s.Get(ctx, topicPath(c.Topic), nil, &t)
-	mayBeRemoved := c.ID != "" && (err == nil || adminclient.CodeOf(err) == "topic_not_found")
-	if err == nil {
-		sub, err = c.findOne(&t)
+	if c.ID != "" && adminclient.CodeOf(err) == "topic_not_found" {
+		return c.stopDeliveries(ctx, s, err)
 	}
-	if err != nil && mayBeRemoved {
+	if err != nil {
+		return err
+	}
+
+	sub, err := c.findOne(&t)
+	if err != nil && c.ID != "" { // the subscription may have been removed already
 		return c.stopDeliveries(ctx, s, err)
 	}
 	if err != nil {

@@ -64,8 +64,13 @@ func queueARNNear(t *apitypes.TopicDetail, queue string) (string, error) {
 
 // find returns the subscriptions that match the flags. Several can match a URL, because the server
 // does not reveal the credentials and query of an endpoint.
-func (f *subscriberFlags) find(t *apitypes.TopicDetail) (found []apitypes.TopicSubscription, err error) {
+func (f *subscriberFlags) find(t *apitypes.TopicDetail) ([]apitypes.TopicSubscription, error) {
 	queue, err := f.queueARN(t)
+	if err != nil {
+		return nil, err
+	}
+
+	var found []apitypes.TopicSubscription
 	for _, sub := range t.Subscriptions {
 		var matches bool
 		switch {
@@ -81,7 +86,7 @@ func (f *subscriberFlags) find(t *apitypes.TopicDetail) (found []apitypes.TopicS
 			found = append(found, sub)
 		}
 	}
-	return found, err
+	return found, nil
 }
 
 // findOne returns the only subscription that matches the flags.

@@ -63,11 +63,15 @@ type worker struct {
 func (s *session) startWorker(ctx context.Context, f *deliveryLog, flags *workerFlags, request relay.Join) (*worker, error) {
 	w := &worker{api: s, log: f, path: "/workers/" + rand.Text(), request: request, grace: flags.Grace, create: flags.Create}
 	joined, err := w.joinWithRetry(ctx)
-	w.joined = joined
 	if adminclient.CodeOf(err) == "invalid_request" {
-		err = usage("%s", terminal.Escape(err.Error()))
+		return nil, usage("%s", terminal.Escape(err.Error()))
 	}
-	return w, err
+	if err != nil {
+		return nil, err
+	}
+
+	w.joined = joined
+	return w, nil
 }
 
 func (w *worker) joinWithRetry(ctx context.Context) (j relay.Joined, err error) {
@@ -141,11 +145,12 @@ func (w *worker) withRetry(ctx context.Context, call func() error) error {
 		}
 
 		sleep(ctx, wait)
-		_, err = w.join(ctx)
-		if err == nil {
-			w.log.noteConnection(nil)
-			err = call()
+		if _, err = w.join(ctx); err != nil {
+			continue
 		}
+
+		w.log.noteConnection(nil)
+		err = call()
 	}
 	return err
 }
@@ -239,12 +244,15 @@ func (w *worker) step(taking, working context.Context, t consumer.Target) error 
 		}
 		return err
 	})
-	if err != nil || len(packed.Messages) == 0 {
+	if err != nil {
 		slot.Cancel()
-		if err == nil { // a full server ends polls early, and other workers need their turn
-			sleep(taking, time.Second/2+mathrand.N(time.Second)-time.Since(began))
-		}
 		return err
+	}
+	if len(packed.Messages) == 0 {
+		slot.Cancel()
+		// A full server ends polls early, and other workers need their turn.
+		sleep(taking, time.Second/2+mathrand.N(time.Second)-time.Since(began))
+		return nil
 	}
 
 	batch := packed.Unpack(time.Now())

@@ -44,7 +44,7 @@ func (s *source) load(watch func(path string)) (*queuefile.File, []configfile.Pr
 	// The files are known only after they have been read. The second round catches a change that
 	// came before they were watched.
 	for range 2 {
-		r, err = s.current()
+		r, err = s.current() // r.Access is set even after an error, so that a repair is noticed
 		if r.Access == nil {
 			break
 		}
@@ -63,11 +63,14 @@ func (s *source) current() (project.Result, error) {
 	if file := s.ofHooks.Load(); file != nil {
 		return project.Result{File: file}, nil
 	}
+
 	r, err := s.config.readSource()
-	if err == nil {
-		r.Notes = append(r.Notes, s.warnings(r)...)
+	if err != nil {
+		return r, err
 	}
-	return r, err
+
+	r.Notes = append(r.Notes, s.warnings(r)...)
+	return r, nil
 }
 
 // warnings returns the differences between what a source asks for and what this server does.

@@ -32,10 +32,14 @@ func Pages() (pages []Page) {
 			continue
 		}
 
-		name := strings.TrimSuffix(path.Base(node.Href), ".md")
 		source, err := files.ReadFile(node.Href)
-		if err != nil || slices.ContainsFunc(pages, func(p Page) bool { return p.Name == name }) {
-			continue // a link to something else, or a second link to a page
+		if err != nil {
+			continue // a link to something else
+		}
+
+		name := strings.TrimSuffix(path.Base(node.Href), ".md")
+		if slices.ContainsFunc(pages, func(p Page) bool { return p.Name == name }) {
+			continue // a second link to a page
 		}
 		pages = append(pages, Page{
 			Name:     name,

@@ -38,8 +38,12 @@ func (f *auditFile) Write(lines []byte) (int, error) {
 // different file. It returns the number of bytes removed, which is zero for a pipe.
 func removePartialLine(file *os.File, written []byte) int {
 	partial := len(written) - bytes.LastIndexByte(written, '\n') - 1
+	if partial == 0 {
+		return 0
+	}
+
 	info, err := file.Stat()
-	if partial == 0 || err != nil {
+	if err != nil {
 		return 0
 	}
 	if err := file.Truncate(info.Size() - int64(partial)); err != nil {
@@ -78,17 +82,27 @@ func (f *auditFile) replace(file *os.File) error {
 
 // hasPath reports whether path still refers to the open file.
 func hasPath(file *os.File, path string) bool {
-	opened, openedErr := file.Stat()
-	named, namedErr := os.Stat(path)
-	return openedErr == nil && namedErr == nil && os.SameFile(opened, named)
+	opened, err := file.Stat()
+	if err != nil {
+		return false
+	}
+	named, err := os.Stat(path)
+	if err != nil {
+		return false
+	}
+	return os.SameFile(opened, named)
 }
 
 // makePrivate restricts a regular file's permissions to its owner. Pipes and devices are not changed.
 func makePrivate(file *os.File) error {
 	info, err := file.Stat()
-	if err != nil || !info.Mode().IsRegular() {
+	if err != nil {
 		return err
 	}
+	if !info.Mode().IsRegular() {
+		return nil
+	}
+
 	if system.Mode(info).Perm()&0o077 != 0 {
 		return file.Chmod(0o600)
 	}

@@ -51,7 +51,10 @@ func (s *Server) newBackups(store *sqlite.Store) *backup.Schedule {
 		Series:   backup.Series(store.Secret(), store.Location()),
 		Snapshot: func(ctx context.Context) (io.ReadCloser, int64, error) {
 			made, err := s.backup(ctx)
-			return made, made.Size, err
+			if err != nil {
+				return nil, 0, err
+			}
+			return made, made.Size, nil
 		},
 	}
 }

@@ -57,13 +57,15 @@ func (c Config) addDeclared(f *queuefile.File) (*queuefile.File, error) {
 	}
 
 	extra, err := queuefile.Parse("QUEUES_DECLARE", []byte(c.DeclaredText()))
-	if err == nil {
-		f, err = f.Merge(extra, c.home())
-	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot add --declare to %s: %w", c.ConfigFile, err)
 	}
-	return f, nil
+
+	merged, err := f.Merge(extra, c.home())
+	if err != nil {
+		return nil, fmt.Errorf("cannot add --declare to %s: %w", c.ConfigFile, err)
+	}
+	return merged, nil
 }
 
 // read parses the file of --config, or --declare if --config is not set.

@@ -59,15 +59,17 @@ func (c *credentials) openKeys() (err error) {
 	}
 	c.keys, err = keyring.Open(options)
 
+	// DryRun needs the authorizer for its warnings even if the keys cannot be read.
 	c.authorizer = auth.New(c.log)
 	c.authorizer.Accounts = c.accounts
 	c.authorizer.HasFact = c.keys.HasFact
 	c.authorizer.SetCacheBytes(c.config.memoryShare(16))
-
-	if err == nil {
-		c.warnIfAccountHasNoPrincipal()
+	if err != nil {
+		return err
 	}
-	return err
+
+	c.warnIfAccountHasNoPrincipal()
+	return nil
 }
 
 // warnIfAccountHasNoPrincipal warns of keys that were created without the server's --account. Their

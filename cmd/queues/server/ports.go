@@ -98,10 +98,14 @@ func (s *Server) warnIfExposed() {
 			continue
 		}
 		host, _, err := net.SplitHostPort(listener.Addr().String())
+		if err != nil {
+			continue
+		}
+
 		local := IsLoopback(host)
 		proxied := listener == s.listener && len(s.config.TrustedProxies) > 0
 		exposed := !local || proxied
-		if err != nil || !exposed {
+		if !exposed {
 			continue
 		}
 

@@ -36,22 +36,32 @@ func (c Config) validatePush() error {
 	return err
 }
 
-func (c Config) pushOptions() (o push.Options, err error) {
-	o.Dial = c.PushDial
-	o.MaxConnections = thisMachine().pushConnections()
-	o.Allowed, err = parseNetworks("--push-to", c.PushTo)
-	if err != nil || c.PushCA == "" {
-		return o, err
+func (c Config) pushOptions() (push.Options, error) {
+	allowed, err := parseNetworks("--push-to", c.PushTo)
+	if err != nil {
+		return push.Options{}, err
+	}
+
+	o := push.Options{
+		Dial:           c.PushDial,
+		MaxConnections: thisMachine().pushConnections(),
+		Allowed:        allowed,
+	}
+	if c.PushCA == "" {
+		return o, nil
 	}
 
 	pem, err := os.ReadFile(c.PushCA)
 	if err != nil {
-		return o, fmt.Errorf("--push-ca: %w", err)
+		return push.Options{}, fmt.Errorf("--push-ca: %w", err)
 	}
 	if o.Roots, err = x509.SystemCertPool(); err != nil {
-		return o, fmt.Errorf("--push-ca: cannot read the system's authorities: %w", err)
+		return push.Options{}, fmt.Errorf("--push-ca: cannot read the system's authorities: %w", err)
 	}
-	return o, require(o.Roots.AppendCertsFromPEM(pem), "--push-ca: %s has no certificate in PEM format", c.PushCA)
+	if !o.Roots.AppendCertsFromPEM(pem) {
+		return push.Options{}, fmt.Errorf("--push-ca: %s has no certificate in PEM format", c.PushCA)
+	}
+	return o, nil
 }
 
 // pushConnections returns the limit on concurrent pushes.

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -37,20 +36,30 @@ func PrepareRestored(ctx context.Context, records engine.RecordStore, now time.T
 
 // pauseRestored pauses the push subscriptions and upstreams of queues, the endpoints and functions of
 // topics, and the channels of alarms.
-func pauseRestored(ctx context.Context, records engine.RecordStore, now time.Time) (paused PausedCounts, err error) {
-	ofQueues, queuesErr := subscription.RestoredConsumers(ctx, records)
-	ofTopics, topicsErr := topic.RestoredConsumers(ctx, records)
-	ofAlarms, alarmsErr := alarm.RestoredConsumers(ctx, records)
-	if err := cmp.Or(queuesErr, topicsErr, alarmsErr); err != nil {
-		return paused, err
+func pauseRestored(ctx context.Context, records engine.RecordStore, now time.Time) (PausedCounts, error) {
+	ofQueues, err := subscription.RestoredConsumers(ctx, records)
+	if err != nil {
+		return PausedCounts{}, err
+	}
+	ofTopics, err := topic.RestoredConsumers(ctx, records)
+	if err != nil {
+		return PausedCounts{}, err
+	}
+	ofAlarms, err := alarm.RestoredConsumers(ctx, records)
+	if err != nil {
+		return PausedCounts{}, err
 	}
 
+	var paused PausedCounts
 	paused.Upstreams, err = upstream.PauseRestored(ctx, records)
 	if err != nil {
-		return paused, err
+		return PausedCounts{}, err
 	}
 	paused.Subscriptions, err = consumer.PauseRestored(ctx, records, slices.Concat(ofQueues, ofTopics, ofAlarms), now)
-	return paused, err
+	if err != nil {
+		return PausedCounts{}, err
+	}
+	return paused, nil
 }
 
 // storeIdentity says in which file or database the data was last served.
@@ -78,7 +87,10 @@ func (id storeIdentity) isCopyOf(recorded storeIdentity) bool {
 
 func (s *Server) currentIdentity(ctx context.Context) (storeIdentity, error) {
 	id, err := s.store.Identity(ctx)
-	return storeIdentity{IsDatabase: s.config.Database.Given(), ID: id}, err
+	if err != nil {
+		return storeIdentity{}, err
+	}
+	return storeIdentity{IsDatabase: s.config.Database.Given(), ID: id}, nil
 }
 
 // recordIdentity stores an identity, unless it is unknown or already stored.
@@ -97,11 +109,20 @@ func (s *Server) pauseIfCopied(ctx context.Context) error {
 	ctx, cancel := engine.Detach(ctx) // a shutdown during startup must not be reported as a failure
 	defer cancel()
 
-	current, identityErr := s.currentIdentity(ctx)
-	recorded, recordErr := identities.Get(ctx, s.store, identityKey)
-	isMigrating, upstreamErr := upstream.AnyStored(ctx, s.store)
-	if err := cmp.Or(identityErr, recordErr, upstreamErr); err != nil {
+	cannotCheck := func(err error) error {
 		return fmt.Errorf("cannot check whether the data in %s is a copy: %w", s.dataLocation(), err)
+	}
+	current, err := s.currentIdentity(ctx)
+	if err != nil {
+		return cannotCheck(err)
+	}
+	recorded, err := identities.Get(ctx, s.store, identityKey)
+	if err != nil {
+		return cannotCheck(err)
+	}
+	isMigrating, err := upstream.AnyStored(ctx, s.store)
+	if err != nil {
+		return cannotCheck(err)
 	}
 
 	if !isMigrating || !current.isCopyOf(recorded) {
@@ -111,13 +132,15 @@ func (s *Server) pauseIfCopied(ctx context.Context) error {
 		return nil
 	}
 
-	// The identity is recorded last, so that the next start repeats an interrupted pause.
-	_, err := pauseRestored(ctx, s.store, s.config.Clock.Now())
-	if err == nil {
-		err = s.recordIdentity(ctx, current)
-	}
-	if err != nil {
+	cannotPause := func(err error) error {
 		return fmt.Errorf("the data in %s is a copy, and its migration from AWS cannot be paused: %w", s.dataLocation(), err)
+	}
+	if _, err := pauseRestored(ctx, s.store, s.config.Clock.Now()); err != nil {
+		return cannotPause(err)
+	}
+	// The identity is recorded last, so that the next start repeats an interrupted pause.
+	if err := s.recordIdentity(ctx, current); err != nil {
+		return cannotPause(err)
 	}
 
 	s.log.LogAttrs(ctx, slog.LevelWarn, `the data is a copy, so the migration, push subscriptions and alarm channels are paused; `+

@@ -77,6 +77,7 @@ func DryRun(ctx context.Context, config Config, stdout io.Writer) error {
 	log := newLog(config, config.Output)
 	files := &credentials{config: &config, log: log}
 
+	// Every check runs even if an earlier one fails, so that all problems are reported together.
 	functions, notes, fileErr := config.checkSource()
 	logEmulatorWarnings(log, config.Emulation.Warnings)
 	settingsErr := errors.Join(config.missingForStrict(functions), config.checkAuditLog(), config.checkBackups())

@@ -23,8 +23,12 @@ func (c *Config) knowsOwnURL(listenAddress string) bool {
 	if c.PublicURL != "" {
 		return true
 	}
+
 	address, err := netip.ParseAddrPort(listenAddress)
-	if err != nil || address.Addr().IsUnspecified() || len(c.TrustedProxies) > 0 {
+	if err != nil {
+		return false
+	}
+	if address.Addr().IsUnspecified() || len(c.TrustedProxies) > 0 {
 		return false
 	}
 	return address.Addr().IsLoopback() || !c.Database.Given()

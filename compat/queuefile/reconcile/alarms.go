@@ -181,11 +181,15 @@ func (p *planner) checkTopicOf(ctx context.Context, channel *resource, name topi
 	if name.Name == "" || p.declared[topicKey(name)] != nil {
 		return nil
 	}
+
 	t, err := p.lookupTopic(ctx, name)
-	if err == nil && t.Topic == nil {
+	if err != nil {
+		return err
+	}
+	if t.Topic == nil {
 		p.reject(channel, "there is no topic %.256q: add it to the file's topics", name.Name)
 	}
-	return err
+	return nil
 }
 
 func (p *planner) planAlarm(r *resource, have alarm.Alarm, want alarm.Rule, storedChannels map[alarm.Name]alarm.Channel) {

@@ -55,10 +55,12 @@ func (p *planner) callerOf(s *queueStep) compat.Caller {
 	}
 }
 
-func (p *planner) updateQueue(ctx context.Context, s *queueStep, u compat.Update) (err error) {
-	if len(u.Attributes)+len(u.Tags)+len(u.Untag) > 0 {
-		_, _, err = compat.New(p.Engine).Update(ctx, p.callerOf(s), s.Name, u)
+func (p *planner) updateQueue(ctx context.Context, s *queueStep, u compat.Update) error {
+	if len(u.Attributes)+len(u.Tags)+len(u.Untag) == 0 {
+		return nil
 	}
+
+	_, _, err := compat.New(p.Engine).Update(ctx, p.callerOf(s), s.Name, u)
 	return err
 }
 
@@ -109,12 +111,15 @@ func (p *planner) putRedrive(ctx context.Context, s *queueStep) error {
 	return p.updateQueue(ctx, s, compat.Update{Attributes: map[string]string{keyRedrive: compat.AttributesOf(s.after)[keyRedrive]}})
 }
 
-func (p *planner) putSubscription(ctx context.Context, s *queueStep) (err error) {
-	if s.setsSubscription && s.Subscription == nil {
-		err = ignoreCode(p.Subscriptions.Delete(ctx, p.caller.Who, s.Name), engine.SubscriptionNotFound)
-	} else if s.setsSubscription {
-		_, err = p.Subscriptions.Declare(ctx, s.after, s.Subscription.AsChange())
+func (p *planner) putSubscription(ctx context.Context, s *queueStep) error {
+	if !s.setsSubscription {
+		return nil
 	}
+	if s.Subscription == nil {
+		return ignoreCode(p.Subscriptions.Delete(ctx, p.caller.Who, s.Name), engine.SubscriptionNotFound)
+	}
+
+	_, err := p.Subscriptions.Declare(ctx, s.after, s.Subscription.AsChange())
 	return err
 }
 

@@ -13,11 +13,18 @@ import (
 // every change to its settings.
 func (watcher *Watcher) Covers(ctx context.Context, q *engine.Queue) (declared, completely bool, err error) {
 	r, declared, err := watcher.recordOf(ctx, q.ID.String())
-	if !declared {
+	if err != nil {
 		return false, false, err
+	}
+	if !declared {
+		return false, false, nil
 	}
 
 	sub, err := watcher.Service.readableSubscription(ctx, q)
+	if err != nil {
+		return false, false, err
+	}
+
 	plain := *q
 	plain.Settings = compat.DefaultSettings()
 	plain.Tags = nil
@@ -25,22 +32,29 @@ func (watcher *Watcher) Covers(ctx context.Context, q *engine.Queue) (declared, 
 
 	for key, value := range settingsOf(q, sub) {
 		if _, named := r.Settings[key]; !named && value != defaults[key] {
-			return true, false, err
+			return true, false, nil
 		}
 	}
-	return true, !q.Paused, err
+	return true, !q.Paused, nil
 }
 
 // CoversTopic reports whether the file declares a topic, and whether the topic has only the file's
 // settings and subscribers, all of them confirmed.
 func (watcher *Watcher) CoversTopic(ctx context.Context, name topic.Name) (declared, completely bool, err error) {
 	t, err := watcher.Service.lookupTopic(ctx, name)
-	if t.Topic == nil {
+	if err != nil {
 		return false, false, err
 	}
+	if t.Topic == nil {
+		return false, false, nil
+	}
+
 	r, declared, err := watcher.recordOf(ctx, t.ID.String())
-	if !declared {
+	if err != nil {
 		return false, false, err
+	}
+	if !declared {
+		return false, false, nil
 	}
 
 	maps.DeleteFunc(r.Settings, func(_, value string) bool { return value == "" })
@@ -49,8 +63,12 @@ func (watcher *Watcher) CoversTopic(ctx context.Context, name topic.Name) (decla
 	}
 
 	for _, sub := range t.Subscriptions() {
-		if _, named, err := watcher.recordOf(ctx, sub.ID); !named || sub.State != topic.Confirmed {
+		_, named, err := watcher.recordOf(ctx, sub.ID)
+		if err != nil {
 			return true, false, err
+		}
+		if !named || sub.State != topic.Confirmed {
+			return true, false, nil
 		}
 	}
 	return true, true, nil
@@ -60,6 +78,10 @@ func (watcher *Watcher) CoversTopic(ctx context.Context, name topic.Name) (decla
 // file owns that resource.
 func (watcher *Watcher) recordOf(ctx context.Context, id string) (r record, declared bool, err error) {
 	r, err = declarations.Get(ctx, watcher.Service.Engine, id)
+	if err != nil {
+		return record{}, false, err
+	}
+
 	owner := watcher.owner.Load()
-	return r, err == nil && !r.Dropped && owner != nil && r.Owner == *owner, err
+	return r, !r.Dropped && owner != nil && r.Owner == *owner, nil
 }

@@ -13,8 +13,11 @@ import (
 // returns nil if the queue has been deleted or recreated since the record was written.
 func (p *planner) findQueue(ctx context.Context, r record) (*droppedResource, error) {
 	q, err := p.Engine.LookupName(ctx, r.Queue)
-	if err != nil || q.ID.String() != r.key {
+	if err != nil {
 		return nil, ignoreCode(err, engine.QueueNotFound)
+	}
+	if q.ID.String() != r.key {
+		return nil, nil
 	}
 
 	res := p.queueResource(ctx, q.Name, q)
@@ -28,10 +31,10 @@ func (p *planner) findQueue(ctx context.Context, r record) (*droppedResource, er
 		},
 		remove: func(ctx context.Context) error {
 			g, err := p.open(ctx, engine.ActionDelete, q)
-			if err == nil {
-				err = g.Delete(ctx)
+			if err != nil {
+				return ignoreCode(err, engine.QueueNotFound)
 			}
-			return ignoreCode(err, engine.QueueNotFound)
+			return ignoreCode(g.Delete(ctx), engine.QueueNotFound)
 		},
 	}, nil
 }
@@ -62,9 +65,13 @@ func (p *planner) planQueueRemoval(ctx context.Context, r *resource, q *engine.Q
 // unreadable.
 func (p *planner) findTopicOrSubscriber(ctx context.Context, r record) (*droppedResource, error) {
 	t, err := p.lookupTopic(ctx, topic.Name(r.Queue))
+	if err != nil {
+		return nil, err
+	}
+
 	switch {
 	case t.Topic == nil:
-		return nil, err
+		return nil, nil
 	case t.Corrupt(): // its subscriptions are unknown
 		return &droppedResource{unreadable: true}, nil
 	case t.ID.String() == r.key:
@@ -86,10 +93,13 @@ func (p *planner) droppedTopic(ctx context.Context, t topic.Grant) *droppedResou
 		planRemoval: func(ctx context.Context) error { return p.planTopicRemoval(ctx, t) },
 		remove: func(ctx context.Context) error {
 			g, err := p.Topics.Open(ctx, p.principalIn(t.Name.Account), engine.ActionDelete, t.Name)
-			if err == nil && g.ID == t.ID { // a topic that was created again since the plan stays
-				err = g.Delete(ctx)
+			if err != nil {
+				return ignoreTopicNotFound(err)
 			}
-			return ignoreTopicNotFound(err)
+			if g.ID != t.ID { // a topic that was created again since the plan stays
+				return nil
+			}
+			return ignoreTopicNotFound(g.Delete(ctx))
 		},
 	}
 }
@@ -134,12 +144,17 @@ func (p *planner) droppedSubscriber(ctx context.Context, t *topic.Topic, sub *to
 		},
 		remove: func(ctx context.Context) error {
 			g, err := p.openSubscription(ctx, engine.ActionUnsubscribe, sub)
-			if err == nil {
-				err = g.Unsubscribe(ctx)
+			if err != nil {
+				return ignoreTopicNotFound(err)
 			}
-			if err == nil && p.request.DeleteMessages {
-				err = p.Topics.StopDeliveries(ctx, p.principalIn(t.Name.Account), t.Name, sub.ID)
+			if err := g.Unsubscribe(ctx); err != nil {
+				return ignoreTopicNotFound(err)
 			}
+
+			if !p.request.DeleteMessages {
+				return nil
+			}
+			err = p.Topics.StopDeliveries(ctx, p.principalIn(t.Name.Account), t.Name, sub.ID)
 			return ignoreTopicNotFound(err)
 		},
 	}, nil
@@ -161,12 +176,16 @@ func (p *planner) backlogSize(ctx context.Context, t *topic.Topic, sub *topic.Su
 	}
 
 	statuses, err := p.Topics.Statuses(ctx, t)
+	if err != nil {
+		return 0, err
+	}
+
 	for _, status := range statuses {
 		for _, s := range status.Subscriptions {
 			if s.ID == sub.ID {
-				return s.Waiting, err
+				return s.Waiting, nil
 			}
 		}
 	}
-	return 0, err
+	return 0, nil
 }

@@ -94,8 +94,12 @@ func (p *planner) shouldPrune(ctx context.Context, d *droppedResource) (bool, er
 	if !p.request.unsubscribes || !isJustRemoved || p.Engine.IsAttached(d.name.Namespace) {
 		return false, nil
 	}
+
 	waiting, err := d.messages(ctx)
-	return waiting == 0, err
+	if err != nil {
+		return false, err
+	}
+	return waiting == 0, nil
 }
 
 // planPrune adds the deletion of a resource to the plan. It makes the plan fail if an attached AWS account
@@ -153,8 +157,11 @@ func (p *planner) prune(ctx context.Context, d *droppedResource) error {
 		}
 	}
 
-	if err := d.remove(ctx); err != nil || !d.kind.hasRecord() {
+	if err := d.remove(ctx); err != nil {
 		return err
+	}
+	if !d.kind.hasRecord() {
+		return nil
 	}
 	return p.write(ctx, d.id, nil)
 }

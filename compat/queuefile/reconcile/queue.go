@@ -118,8 +118,12 @@ func (p *planner) loadQueue(ctx context.Context, s *queueStep) (err error) {
 		s.resource = p.queueResource(ctx, s.Name, nil)
 		return nil
 	}
+	if err != nil {
+		return err
+	}
+
 	s.resource = p.queueResource(ctx, s.Name, s.before)
-	return err
+	return nil
 }
 
 // keys returns the keys of the queue settings that the file declares.
@@ -256,8 +260,11 @@ func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared set
 
 	p.note(s.resource, "the shorter retention deletes messages that are older than %s.", s.after.Retention)
 	n, err := p.counts(ctx, s.before)
-	if err != nil || p.request.DeleteMessages {
+	if err != nil {
 		return err
+	}
+	if p.request.DeleteMessages {
+		return nil
 	}
 
 	const advice = `write MessageRetentionPeriod: %.0f, or run "queues config apply --force"`
@@ -331,10 +338,14 @@ func (p *planner) planSubscription(ctx context.Context, s *queueStep, isNew bool
 		p.reject(s.resource, "consumer: %v", err)
 		return sub, nil
 	}
+	if err != nil {
+		return nil, err
+	}
+
 	if isNew && s.Subscription.SigningSecret.Value == "" {
 		p.note(s.resource, "the subscription gets a random secret. Set signingSecret if the endpoint checks signatures.")
 	}
-	return sub, err
+	return sub, nil
 }
 
 // setUpdate records in s which writes make the queue match its declaration. Differences in attributes and
@@ -372,5 +383,8 @@ func (p *planner) counts(ctx context.Context, q *engine.Queue) (engine.Counts, e
 
 func (p *planner) messages(ctx context.Context, q *engine.Queue) (int64, error) {
 	n, err := p.counts(ctx, q)
-	return n.Visible + n.InFlight + n.Delayed, err
+	if err != nil {
+		return 0, err
+	}
+	return n.Visible + n.InFlight + n.Delayed, nil
 }

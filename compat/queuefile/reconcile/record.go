@@ -125,8 +125,11 @@ func (s *Service) write(ctx context.Context, key string, r *record) error {
 // differences. It returns nil if no file declares the queue.
 func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.Queue) (*Declared, error) {
 	r, err := declarations.Get(ctx, s.Engine, q.ID.String())
-	if r.Owner == "" || r.Dropped {
+	if err != nil {
 		return nil, err
+	}
+	if r.Owner == "" || r.Dropped {
+		return nil, nil
 	}
 
 	var sub *subscription.Subscription

@@ -83,6 +83,10 @@ func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 	}
 
 	all, err := p.Topics.All(ctx)
+	if err != nil {
+		return err
+	}
+
 	for _, t := range all {
 		g, err := p.lookupTopic(ctx, t.Name)
 		if err != nil {
@@ -97,8 +101,8 @@ func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 			}
 		}
 	}
-	if err != nil || p.request.DeleteMessages {
-		return err
+	if p.request.DeleteMessages {
+		return nil
 	}
 
 	queues, err := p.Topics.DeadLetterQueuesOfRemoved(ctx)

@@ -33,12 +33,14 @@ type Service struct {
 // environment variables, and skips new or changed functions with a note.
 func (s *Service) Apply(ctx context.Context, c Caller, in Request) (Plan, error) {
 	f, err := queuefile.ParseUntrusted(in.Name, []byte(in.Text))
-	if err == nil {
-		// A caller must not have the server's own secrets sent to an endpoint.
-		err = f.Resolve(func(queuefile.Secret) (string, error) {
-			return "", errors.New(`the server does not read environment variables or files for API callers: send the value, as "queues config apply" does`)
-		})
+	if err != nil {
+		return Plan{}, invalid("%v", err)
 	}
+
+	// A caller must not have the server's own secrets sent to an endpoint.
+	err = f.Resolve(func(queuefile.Secret) (string, error) {
+		return "", errors.New(`the server does not read environment variables or files for API callers: send the value, as "queues config apply" does`)
+	})
 	if err != nil {
 		return Plan{}, invalid("%v", err)
 	}
@@ -49,6 +51,9 @@ func (s *Service) Apply(ctx context.Context, c Caller, in Request) (Plan, error)
 
 	f.Imported = in.Imported
 	out, err := s.run(ctx, c, in, f)
+	if err != nil {
+		return out, err // the caller writes the plan to the audit log even after an error
+	}
 
 	running := map[string]eventsource.Function{}
 	for _, fn := range s.Functions() {
@@ -62,7 +67,7 @@ func (s *Service) Apply(ctx context.Context, c Caller, in Request) (Plan, error)
 		}
 	}
 
-	return out, err
+	return out, nil
 }
 
 // run plans a parsed file, and applies the plan unless the request is a dry run.
@@ -79,10 +84,14 @@ func (s *Service) run(ctx context.Context, c Caller, in Request, f *queuefile.Fi
 		declared:   map[resourceKey]*resource{},
 		references: map[resourceKey][]reference{},
 	}
-	err := p.plan(ctx, f)
-	if err == nil && !in.DryRun {
-		err = p.apply(ctx)
+	if err := p.plan(ctx, f); err != nil {
+		return p.result, err
 	}
+	if in.DryRun {
+		return p.result, nil
+	}
+
+	err := p.apply(ctx)
 	return p.result, err
 }
 

@@ -258,10 +258,13 @@ func (p *planner) resubscribeReason(ctx context.Context, sub *topic.Subscription
 	}
 
 	lacks, err := p.Topics.LacksEndpoint(ctx, sub)
-	if lacks {
-		return "without its endpoint", err
+	if err != nil {
+		return "", err
 	}
-	return "", err
+	if lacks {
+		return "without its endpoint", nil
+	}
+	return "", nil
 }
 
 func (p *planner) notePending(s *subscriberStep) {
@@ -300,6 +303,10 @@ func (p *planner) queueAfter(ctx context.Context, name engine.QueueName) (*engin
 	if s := p.named[name]; s != nil {
 		return s.after, nil
 	}
+
 	g, err := p.Engine.Open(ctx, p.caller.Who, engine.ActionInspect, name)
-	return g.Queue, err
+	if err != nil {
+		return nil, err
+	}
+	return g.Queue, nil
 }

@@ -79,9 +79,13 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 // planDroppedUpstream rejects the pruning of a queue whose upstream the file may not detach.
 func (p *planner) planDroppedUpstream(ctx context.Context, r *resource, q *engine.Queue) error {
 	have, err := p.upstreamOf(ctx, q)
-	if have == nil {
+	if err != nil {
 		return err
 	}
+	if have == nil {
+		return nil
+	}
+
 	p.addWrite(r, func(ctx context.Context) error { return p.removeUpstream(ctx, q.Name) })
 	return p.checkDetach(ctx, r, have)
 }
@@ -131,15 +135,15 @@ func (p *planner) deadLetterQueuesFirst() (ordered []*queueStep) {
 	return ordered
 }
 
-func (p *planner) putUpstream(ctx context.Context, s *queueStep) (err error) {
+func (p *planner) putUpstream(ctx context.Context, s *queueStep) error {
 	switch {
 	case !s.setsUpstream:
 		return nil
 	case s.Upstream == nil:
-		err = p.removeUpstream(ctx, s.Name)
-	default:
-		_, err = p.Upstreams.Add(ctx, p.caller.Who, s.Name, s.Upstream.Address, cmp.Or(s.Upstream.Stage, upstream.Proxy))
+		return p.removeUpstream(ctx, s.Name)
 	}
+
+	_, err := p.Upstreams.Add(ctx, p.caller.Who, s.Name, s.Upstream.Address, cmp.Or(s.Upstream.Stage, upstream.Proxy))
 	return err
 }
 

@@ -142,12 +142,12 @@ func (watcher *Watcher) apply(ctx context.Context, w *configfile.Watcher) error 
 	}
 
 	done, err := watcher.Service.run(ctx, ServerCaller(watcher.Source.Home), request, l.file)
-	if err == nil {
-		err = watcher.SetFunctions(l.functions)
+	if err != nil { // the store may be unreachable
+		watcher.retryLater()
+		return err
 	}
-	if err != nil { // the store may be unreachable, or a port in use
-		watcher.retryDelay = min(max(2*watcher.retryDelay, minRetryDelay), maxRetryDelay)
-		watcher.retry.Reset(watcher.retryDelay)
+	if err := watcher.SetFunctions(l.functions); err != nil { // a port may be in use
+		watcher.retryLater()
 		return err
 	}
 
@@ -177,6 +177,12 @@ func (watcher *Watcher) apply(ctx context.Context, w *configfile.Watcher) error 
 		watcher.Applied(l.file)
 	}
 	return nil
+}
+
+// retryLater schedules another apply, with exponential backoff.
+func (watcher *Watcher) retryLater() {
+	watcher.retryDelay = min(max(2*watcher.retryDelay, minRetryDelay), maxRetryDelay)
+	watcher.retry.Reset(watcher.retryDelay)
 }
 
 func functionTexts(functions []eventsource.Function) map[string]audit.Settings {

@@ -57,23 +57,24 @@ type Response struct {
 }
 
 // Call calls an SQS action. queue is a queue name, or empty if the action takes no queue.
-func (c Caller) Call(ctx context.Context, action, queue string, in Args) (out Response, err error) {
+func (c Caller) Call(ctx context.Context, action, queue string, in Args) (Response, error) {
 	if queue != "" {
 		in["QueueUrl"] = queue // a bare name refers to the server's default account
 	}
 	body, err := json.Marshal(in)
 	if err != nil {
-		return out, err
+		return Response{}, err
 	}
 
 	header := c.header("sqs", "application/x-amz-json-1.0")
 	header.Set("X-Amz-Target", "AmazonSQS."+action)
-	err = do(ctx, http.MethodPost, c.Endpoint, header, body, &out)
-	if err == nil && len(out.Failed) > 0 {
-		err = fmt.Errorf("%w: %v", ErrRejected, out.Failed)
+
+	var out Response
+	if err := do(ctx, http.MethodPost, c.Endpoint, header, body, &out); err != nil {
+		return Response{}, fmt.Errorf("%s %s: %w", action, queue, err)
 	}
-	if err != nil {
-		return out, fmt.Errorf("%s %s: %w", action, queue, err)
+	if len(out.Failed) > 0 {
+		return out, fmt.Errorf("%s %s: %w: %v", action, queue, ErrRejected, out.Failed)
 	}
 	return out, nil
 }
@@ -117,7 +118,10 @@ func (c Caller) Receive(ctx context.Context, queue string, n, seconds int) ([]Me
 		"VisibilityTimeout":           seconds,
 		"MessageSystemAttributeNames": []string{"ApproximateReceiveCount"},
 	})
-	return out.Messages, err
+	if err != nil {
+		return nil, err
+	}
+	return out.Messages, nil
 }
 
 // Delete deletes received messages.
@@ -152,10 +156,11 @@ func do(ctx context.Context, method, target string, header http.Header, body []b
 	}
 
 	text, err := io.ReadAll(resp.Body)
-	err = errors.Join(err, resp.Body.Close())
-	switch {
-	case err != nil:
+	if err := errors.Join(err, resp.Body.Close()); err != nil {
 		return err
+	}
+
+	switch {
 	case resp.StatusCode >= 300:
 		return fmt.Errorf("%w: %s: %s", ErrRejected, resp.Status, text)
 	case out == nil || len(text) == 0:

@@ -77,10 +77,10 @@ func StartWorker(ctx context.Context, console, queue, function string) error {
 	go func() {
 		for {
 			id, err := call(http.MethodGet, "next", "")
-			if err == nil {
-				_, err = call(http.MethodPost, id+"/response", "null")
-			}
 			if err != nil {
+				return
+			}
+			if _, err := call(http.MethodPost, id+"/response", "null"); err != nil {
 				return
 			}
 		}

@@ -97,9 +97,11 @@ func (f *flow) consume(ctx context.Context, s *Shop, limit int) error {
 	}
 
 	for {
-		err := receiver.Delete(ctx, f.queue, done)
-		if err != nil || limit == 0 || f.receiver == "" {
+		if err := receiver.Delete(ctx, f.queue, done); err != nil {
 			return err
+		}
+		if limit == 0 || f.receiver == "" {
+			return nil
 		}
 
 		got, err := receiver.Receive(ctx, f.queue, min(batch, limit), f.timeout())

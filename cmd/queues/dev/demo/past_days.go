@@ -80,8 +80,11 @@ func (f *flow) hourlyBatch(ctx context.Context, s *Shop) error {
 		if err != nil {
 			return err
 		}
-		if err := s.As(f.receiver).Delete(ctx, f.queue, got); err != nil || len(got) < batchSize {
+		if err := s.As(f.receiver).Delete(ctx, f.queue, got); err != nil {
 			return err
+		}
+		if len(got) < batchSize {
+			return nil
 		}
 	}
 }

@@ -104,11 +104,11 @@ func (d hookDirectory) list(path string) []*hook {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err == nil && len(entries) == 0 && isScript(path) {
-		err = errEmptyMount
-	}
 	if err != nil {
 		return []*hook{{path: path, err: err}}
+	}
+	if len(entries) == 0 && isScript(path) {
+		return []*hook{{path: path, err: errEmptyMount}}
 	}
 
 	var hooks, nested []*hook

@@ -84,9 +84,13 @@ func (a *Access) checkPath(name string) error {
 	}
 
 	allowed, err := a.allowsPath(a.directory, name)
-	if err != nil || allowed {
-		a.recordInput(name)
+	if err != nil {
+		a.recordInput(name) // to notice when the file appears
 		return err
+	}
+	if allowed {
+		a.recordInput(name)
+		return nil
 	}
 
 	a.withhold(input)
@@ -149,9 +153,13 @@ func (a *Access) checkSourceLink() error {
 	if a.scope == Trusted || !isLink(path) {
 		return nil
 	}
+
 	allowed, err := a.allowsPath(filepath.Dir(path), path)
-	if err != nil || allowed {
+	if err != nil {
 		return err
+	}
+	if allowed {
+		return nil
 	}
 	return fmt.Errorf("%q is a link to a hidden file, or to a path outside its directory: pass --trust to follow it", path)
 }
@@ -166,9 +174,13 @@ func isLink(path string) bool {
 // the user's home directory.
 func (a *Access) allowsPath(dir, name string) (bool, error) {
 	parts, err := relativeParts(dir, name)
-	if err != nil || slices.Contains(parts, "..") {
+	if err != nil {
 		return false, err
 	}
+	if slices.Contains(parts, "..") {
+		return false, nil
+	}
+
 	if !slices.ContainsFunc(parts, isHidden) {
 		return true, nil
 	}
@@ -200,8 +212,12 @@ func relativeParts(dir, name string) ([]string, error) {
 	if !strings.EqualFold(filepath.VolumeName(dir), filepath.VolumeName(name)) {
 		return []string{".."}, nil // Windows has no relative path to another drive
 	}
+
 	relative, err := filepath.Rel(dir, name)
-	return strings.Split(filepath.ToSlash(relative), "/"), err
+	if err != nil {
+		return nil, err
+	}
+	return strings.Split(filepath.ToSlash(relative), "/"), nil
 }
 
 // isHidden reports whether a path element starts with a single dot. Two leading dots do not count, because
@@ -230,5 +246,8 @@ func realPath(path string) (string, error) {
 		return "", err
 	}
 	workDir, err = filepath.EvalSymlinks(workDir)
-	return filepath.Join(workDir, path), err
+	if err != nil {
+		return "", err
+	}
+	return filepath.Join(workDir, path), nil
 }

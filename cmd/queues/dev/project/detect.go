@@ -80,7 +80,10 @@ func (d Detection) Explain(err error) error {
 func Detect(path string, o Options) (Detection, error) {
 	if filepath.Base(path) == cdkSettings {
 		chosen, err := cdkApp(path, newAccess(path, o))
-		return Detection{Directory: filepath.Dir(path), Chosen: chosen}, err
+		if err != nil {
+			return Detection{}, err
+		}
+		return Detection{Directory: filepath.Dir(path), Chosen: chosen}, nil
 	}
 	if !draft.IsDir(path) {
 		return Detection{Chosen: Candidate{Path: path}}, nil
@@ -102,8 +105,11 @@ func Detect(path string, o Options) (Detection, error) {
 	d := Detection{Directory: path, Chosen: found[0], Others: found[1:]}
 	if filepath.Base(d.Chosen.Path) == cdkSettings {
 		d.Chosen, err = cdkApp(d.Chosen.Path, dir.access)
+		if err != nil {
+			return d, d.Explain(err)
+		}
 	}
-	return d, d.Explain(err)
+	return d, nil
 }
 
 // CandidatesIn returns the projects in a directory that need no Docker, or nil if it cannot read the directory.
@@ -191,5 +197,8 @@ type directory struct {
 
 func openDirectory(path string, o Options) (directory, error) {
 	entries, err := os.ReadDir(path)
-	return directory{path: path, entries: entries, options: o, access: newAccess(path, o)}, err
+	if err != nil {
+		return directory{}, err
+	}
+	return directory{path: path, entries: entries, options: o, access: newAccess(path, o)}, nil
 }

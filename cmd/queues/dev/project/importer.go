@@ -96,7 +96,7 @@ func Read(path string, o Options) (r Result, err error) {
 		return s.parseProject(access)
 	}
 	r, err = s.parse(access)
-	r.Notes = slices.Concat(access.Notes(), r.Notes)
+	r.Notes = slices.Concat(access.Notes(), r.Notes) // the notes may explain an error
 	return r, err
 }
 
@@ -104,14 +104,17 @@ func Read(path string, o Options) (r Result, err error) {
 // error if the file cannot be read, or has a format that [Read] rejects.
 func IsOwnFormat(path string) (bool, error) {
 	s, err := openSource(path, Options{}, newAccess(path, Options{}))
-	return s.kind == ownFile && err == nil, err
+	if err != nil {
+		return false, err
+	}
+	return s.kind == ownFile, nil
 }
 
-func openSource(path string, o Options, access *Access) (s source, err error) {
-	s = source{path: path, data: []byte(o.Text), options: o}
+func openSource(path string, o Options, access *Access) (source, error) {
+	s := source{path: path, data: []byte(o.Text), options: o}
 	// A project can refer to any path, for example in cdk.json.
 	if o.Directory != "" && errors.Is(access.checkPath(path), draft.ErrWithheld) {
-		return s, configfile.Problems(access.Notes())
+		return source{}, configfile.Problems(access.Notes())
 	}
 
 	switch {
@@ -123,11 +126,12 @@ func openSource(path string, o Options, access *Access) (s source, err error) {
 		s.kind = script
 	default:
 		access.recordInput(path)
-		s.data, err = queuefile.ReadFile(path, queuefile.MaxBytes)
+		data, err := queuefile.ReadFile(path, queuefile.MaxBytes)
+		if err != nil {
+			return source{}, err
+		}
+		s.data = data
 		s.kind = kindOf(path, s.data)
-	}
-	if err != nil {
-		return s, err
 	}
 
 	return s, checkFormat(path, s.data, s.kind, o)
@@ -174,13 +178,15 @@ func (s source) parse(access *Access) (r Result, err error) {
 
 // siblingTemplates returns all templates of a project that is a directory of templates, or else nil.
 func (s source) siblingTemplates(access *Access) []string {
-	if s.options.Directory == "" {
+	if s.options.Directory == "" || slices.Contains(templateNames, filepath.Base(s.path)) {
 		return nil
 	}
+
 	dir, err := openDirectory(s.options.Directory, s.options)
-	if err != nil || slices.Contains(templateNames, filepath.Base(s.path)) {
+	if err != nil {
 		return nil
 	}
+
 	access.recordInput(dir.path) // to notice a new template
 	// The source stays first even if it has become invalid, so that its error is reported.
 	return append([]string{s.path}, slices.DeleteFunc(dir.otherTemplates(), func(path string) bool { return path == s.path })...)

@@ -30,9 +30,13 @@ func (a *Access) Paths() []string {
 
 func (a *Access) hasRead(path string) bool {
 	info, err := os.Stat(path)
+	if err != nil {
+		return false
+	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return err == nil && slices.ContainsFunc(slices.Collect(maps.Values(a.inputs)), func(input os.FileInfo) bool { return os.SameFile(input, info) })
+	return slices.ContainsFunc(slices.Collect(maps.Values(a.inputs)), func(input os.FileInfo) bool { return os.SameFile(input, info) })
 }
 
 // Changed reports whether any of [Access.Paths] has changed since it was first read.

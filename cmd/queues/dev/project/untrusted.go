@@ -20,6 +20,7 @@ import (
 // error message.
 func (s source) parseProject(access *Access) (Result, error) {
 	r, err := s.parse(access)
+	// A withheld input is reported first, because it may be the cause of err.
 	if access.Err() != nil && !reflect.DeepEqual(s.outcome(Project), s.outcome(Trusted)) {
 		return r, access.Err()
 	}
@@ -96,7 +97,7 @@ func removeURLs(f *queuefile.File) (removed []string) {
 // outcome parses the source in a scope, and returns only the parts that configure the server.
 func (s source) outcome(scope Scope) []any {
 	s.options.Scope = scope
-	r, err := s.parse(newAccess(s.path, s.options))
+	r, err := s.parse(newAccess(s.path, s.options)) // an error is part of the outcome
 	if r.File != nil {
 		r.File.DropPrograms() // only the functions of a trusted source are run
 	}

@@ -64,25 +64,31 @@ func (s *State) Reset(ctx context.Context, name engine.QueueName, keepQueues boo
 	}
 
 	// Clear topics first, so that they cannot deliver to a queue that was just emptied.
-	err := r.clearTopics(ctx, s.Topics)
-	if err == nil {
-		err = r.clearAlarms(ctx, s.Alarms)
+	if err := r.clearTopics(ctx, s.Topics); err != nil {
+		return err
 	}
-	if err == nil {
-		err = s.Recent.Rewrite(func(store engine.Store) ([]engine.QueueID, error) {
-			cleared, err := r.run(ctx, store)
-			s.Sampler.Forget(cleared) // these queues were cleared even if a later queue failed
-			return cleared, err
-		})
+	if err := r.clearAlarms(ctx, s.Alarms); err != nil {
+		return err
 	}
-	if err == nil && s.Embedded != nil {
-		err = s.Embedded.EndCooldowns(ctx, r.matches)
-	}
-	if err == nil && r.applyFile {
-		err = s.applyFile()
-	}
+
+	err := s.Recent.Rewrite(func(store engine.Store) ([]engine.QueueID, error) {
+		cleared, err := r.run(ctx, store)
+		s.Sampler.Forget(cleared) // these queues were cleared even if a later queue failed
+		return cleared, err
+	})
 	if err != nil {
 		return err
+	}
+
+	if s.Embedded != nil {
+		if err := s.Embedded.EndCooldowns(ctx, r.matches); err != nil {
+			return err
+		}
+	}
+	if r.applyFile {
+		if err := s.applyFile(); err != nil {
+			return err
+		}
 	}
 
 	return s.resumeConsumers(ctx, r)
@@ -120,7 +126,7 @@ func (r *reset) clearTopics(ctx context.Context, topics *topic.Service) error {
 		return topics.Reset(ctx, matches, r.keep)
 	}
 
-	var failure error
+	var failure error // the first error in mustGo, which cannot return it
 	mustGo := func(n topic.Name) bool {
 		if !matches(n) {
 			return false
@@ -144,16 +150,25 @@ func (r *reset) clearAlarms(ctx context.Context, alarms *alarm.Service) error {
 	if r.keep || r.Name != "" {
 		return nil
 	}
+
 	removed, err := alarms.Reset(ctx, func(n engine.Namespace) bool { return r.matches(engine.QueueName{Namespace: n}) })
+	if err != nil {
+		return err
+	}
 	if r.file != nil && removed > 0 {
 		r.applyFile = true
 	}
-	return err
+	return nil
 }
 
 // run clears every queue in scope and returns the IDs of those queues.
-func (r *reset) run(ctx context.Context, store engine.Store) (done []engine.QueueID, err error) {
+func (r *reset) run(ctx context.Context, store engine.Store) ([]engine.QueueID, error) {
 	all, err := store.Stats(ctx, engine.StatsParams{})
+	if err != nil {
+		return nil, err
+	}
+
+	var done []engine.QueueID
 	for _, q := range all.Queues {
 		if !r.matches(q.Queue.Name) {
 			continue
@@ -163,7 +178,7 @@ func (r *reset) run(ctx context.Context, store engine.Store) (done []engine.Queu
 		}
 		done = append(done, q.Queue.ID)
 	}
-	return done, err
+	return done, nil
 }
 
 // clear deletes a queue. If the reset keeps queues, or the queue still matches the configuration file, it
@@ -182,14 +197,7 @@ func (r *reset) clear(ctx context.Context, store engine.Store, q *engine.Queue) 
 		return store.DeleteQueue(ctx, engine.DeleteQueueParams{Queue: q.ID})
 	}
 
-	tasks, err := store.ListMoves(ctx, engine.ListMovesParams{Source: q.ID, Limit: 1})
-	if len(tasks) > 0 && tasks[0].Status == engine.MoveRunning {
-		_, err = store.CancelMove(ctx, engine.CancelMoveParams{Source: q.ID, Task: tasks[0].ID})
-		if err == nil {
-			_, err = store.Move(ctx) // finish the canceled task, so that the next test can start another
-		}
-	}
-	if err != nil && engine.ErrorCode(err) != engine.MoveEnded {
+	if err := cancelMove(ctx, store, q.ID); err != nil && engine.ErrorCode(err) != engine.MoveEnded {
 		return err
 	}
 
@@ -197,6 +205,24 @@ func (r *reset) clear(ctx context.Context, store engine.Store, q *engine.Queue) 
 		return err
 	}
 	return resetNotices(ctx, store, q)
+}
+
+// cancelMove ends a queue's running move task, if it has one.
+func cancelMove(ctx context.Context, store engine.Store, source engine.QueueID) error {
+	tasks, err := store.ListMoves(ctx, engine.ListMovesParams{Source: source, Limit: 1})
+	if err != nil {
+		return err
+	}
+	if len(tasks) == 0 || tasks[0].Status != engine.MoveRunning {
+		return nil
+	}
+
+	if _, err := store.CancelMove(ctx, engine.CancelMoveParams{Source: source, Task: tasks[0].ID}); err != nil {
+		return err
+	}
+
+	_, err = store.Move(ctx) // finish the canceled task, so that the next test can start another
+	return err
 }
 
 // resetNotices dismisses the queue's notice about expired messages and clears all other dismissals.

@@ -63,7 +63,7 @@ func Receive() (Ports, error) {
 	}
 
 	p, err := assign(numbers, names)
-	p.Inherited = len(numbers) > 0
+	p.Inherited = len(numbers) > 0 // even after an error, because the caller also checks the ports against its flags
 	return p, err
 }
 

@@ -129,8 +129,11 @@ func (p Program) commandLine(runtimesDir string) ([]string, error) {
 
 	if filepath.Ext(entry.file) == ".py" {
 		python, err := findPython(p.Dir)
+		if err != nil {
+			return nil, err
+		}
 		// -B keeps Python from creating __pycache__ in the user's directory.
-		return []string{python, "-B", "-u", filepath.Join(runtimesDir, "python", "main.py"), entry.file, entry.export}, err
+		return []string{python, "-B", "-u", filepath.Join(runtimesDir, "python", "main.py"), entry.file, entry.export}, nil
 	}
 
 	node, err := exec.LookPath("node")

@@ -40,9 +40,11 @@ func startGuard() (group int, dismiss func(), err error) {
 	guard := exec.Command("/bin/sh", "-c", "trap '' HUP INT TERM; read line; kill -s KILL 0") //nolint:noctx // its input ends it
 	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	pipe, err := guard.StdinPipe()
-	if err == nil {
-		err = guard.Start()
+	if err != nil {
+		return 0, nil, err
 	}
+
+	err = guard.Start()
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, func() {}, nil
 	}

@@ -17,8 +17,12 @@ func Region(ctx context.Context, flag string) (string, error) {
 	if region := cmp.Or(flag, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")); region != "" {
 		return region, nil
 	}
+
 	profile, err := loadProfile(ctx)
-	return profile.Region, err
+	if err != nil {
+		return "", err
+	}
+	return profile.Region, nil
 }
 
 // HasCredentials reports whether the environment or the profile configures AWS credentials. It makes no
@@ -54,8 +58,8 @@ func loadProfile(ctx context.Context) (config.SharedConfig, error) {
 	})
 	_, missing := errors.AsType[config.SharedConfigProfileNotExistError](err)
 	lacksDefault := missing && name == config.DefaultSharedConfigProfile
-	if err == nil || lacksDefault {
-		return profile, nil
+	if err != nil && !lacksDefault {
+		return config.SharedConfig{}, fmt.Errorf("read the AWS profile %q: %w", name, err)
 	}
-	return profile, fmt.Errorf("read the AWS profile %q: %w", name, err)
+	return profile, nil
 }

@@ -99,29 +99,34 @@ func (d *deployment) readManifest(path string) ([]*template, error) {
 	assets := map[string]string{}
 	for _, id := range slices.Sorted(maps.Keys(manifest.Artifacts)) {
 		a := manifest.Artifacts[id]
-		var err error
 		switch a.Type {
 		case "aws:cloudformation:stack":
+			file := at.Beside(a.Properties.TemplateFile)
+			root, err := d.parseFile(file)
+			if err != nil {
+				return nil, err
+			}
+
 			name := cmp.Or(a.Properties.StackName, id)
-			t := &template{
-				path:       at.Beside(a.Properties.TemplateFile),
+			stacks = append(stacks, &template{
+				path:       file,
+				root:       root,
 				name:       name,
 				prefix:     name + "-",
 				home:       a.namespace(),
 				configured: a.Properties.Parameters,
 				assets:     assets,
-			}
-			t.root, err = d.parseFile(t.path)
-			stacks = append(stacks, t)
+			})
 		case "cdk:cloud-assembly":
-			var stage []*template
-			stage, err = d.readManifest(filepath.Join(at.Beside(a.Properties.DirectoryName), "manifest.json"))
+			stage, err := d.readManifest(filepath.Join(at.Beside(a.Properties.DirectoryName), "manifest.json"))
+			if err != nil {
+				return nil, err
+			}
 			stacks = append(stacks, stage...)
 		case "cdk:asset-manifest":
-			err = d.readAssets(at.Beside(a.Properties.File), assets)
-		}
-		if err != nil {
-			return nil, err
+			if err := d.readAssets(at.Beside(a.Properties.File), assets); err != nil {
+				return nil, err
+			}
 		}
 	}
 
@@ -149,11 +154,14 @@ func (d *deployment) readAssets(path string, assets map[string]string) error {
 	if errors.Is(err, fs.ErrNotExist) { // the templates' metadata usually has the same paths
 		return nil
 	}
+	if err != nil {
+		return err
+	}
 
 	for hash, file := range manifest.Files {
 		assets[hash] = file.Source.Path
 	}
-	return err
+	return nil
 }
 
 func (d *deployment) readJSON(path string, into any) error {

@@ -29,9 +29,13 @@ func (t *template) program(function *yaml.Node) (queuefile.Program, error) {
 	}
 
 	var handler, runtime string
-	if err := t.decode(propertyOf(function, "Handler"), &handler); err != nil || handler == "" {
+	if err := t.decode(propertyOf(function, "Handler"), &handler); err != nil {
 		return queuefile.Program{}, err
 	}
+	if handler == "" {
+		return queuefile.Program{}, nil
+	}
+
 	if err := t.decode(propertyOf(function, "Runtime"), &runtime); err != nil {
 		return queuefile.Program{}, err
 	}
@@ -48,6 +52,9 @@ func (t *template) program(function *yaml.Node) (queuefile.Program, error) {
 	case buildMethod == "esbuild":
 		p.Runtime = "esbuild"
 		p.Handler, err = t.bundledHandler(handler, configfile.Field(function, "Metadata", "BuildProperties"))
+		if err != nil {
+			return queuefile.Program{}, err
+		}
 	case strings.HasPrefix(runtime, "nodejs"):
 		p.Runtime = "node"
 		p.Handler = handler
@@ -55,17 +62,14 @@ func (t *template) program(function *yaml.Node) (queuefile.Program, error) {
 		p.Runtime = "python"
 		p.Handler = handler
 	case t.assetPath(function, code) != "":
-		err = fmt.Errorf("its asset is built for Lambda's runtime %q", runtime)
+		return queuefile.Program{}, fmt.Errorf("its asset is built for Lambda's runtime %q", runtime)
 	case runtime == "go1.x" || buildMethod == "go1.x":
 		p.Command = []string{"go", "run", "."}
 		if buildMethod == "" {
 			t.Note(t.at(function), `the handler %q is replaced by "go run ." in %q, which must contain its source code`, handler, cmp.Or(directory, "."))
 		}
 	default:
-		err = fmt.Errorf("its runtime %q needs a command", runtime)
-	}
-	if err != nil {
-		return queuefile.Program{}, err
+		return queuefile.Program{}, fmt.Errorf("its runtime %q needs a command", runtime)
 	}
 
 	p.Environment = map[string]string{}

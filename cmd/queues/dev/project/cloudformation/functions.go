@@ -227,11 +227,10 @@ func (t *template) concurrency(function *yaml.Node, limit int) (int, error) {
 	}
 
 	n, err := reserved.Int64()
-	isReserved := err == nil && n >= 0
-	switch {
-	case !isReserved:
+	if isReserved := err == nil && n >= 0; !isReserved {
 		return limit, nil
-	case n == 0:
+	}
+	if n == 0 {
 		return 0, errors.New("its function has a reserved concurrency of 0, which stops it")
 	}
 	return min(int(n), cmp.Or(limit, eventsource.MaxConcurrency)), nil

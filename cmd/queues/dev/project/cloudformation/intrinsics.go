@@ -68,8 +68,11 @@ func (t *template) evalChildren(n *yaml.Node, eval func(*yaml.Node) (any, error)
 // unchanged.
 func (t *template) decode(n *yaml.Node, into any) error {
 	value, err := t.eval(n)
-	if err != nil || value == nil {
+	if err != nil {
 		return asPartial(err)
+	}
+	if value == nil {
+		return nil
 	}
 
 	data, err := json.Marshal(value)
@@ -155,17 +158,24 @@ func (t *template) call(name string, n *yaml.Node) (any, error) {
 		return t.findInMap(configfile.Items(n))
 	case "Condition", "Equals", "And", "Or", "Not":
 		holds, err := t.logic(name, n)
-		return strconv.FormatBool(holds), err
+		if err != nil {
+			return nil, err
+		}
+		return strconv.FormatBool(holds), nil
 	case "Join":
 		var items []string
-		err := t.arguments(n, &text, &items)
+		if err := t.arguments(n, &text, &items); err != nil {
+			return nil, err
+		}
 		if !t.Spend(t.at(n), len(text)*len(items)) {
 			return nil, errLimit
 		}
-		return strings.Join(items, text), err
+		return strings.Join(items, text), nil
 	case "Split":
-		err := t.arguments(n, &text, &second)
-		return strings.Split(second, text), err
+		if err := t.arguments(n, &text, &second); err != nil {
+			return nil, err
+		}
+		return strings.Split(second, text), nil
 	case "Select":
 		var items []any
 		if err := t.arguments(n, &text, &items); err != nil {
@@ -176,8 +186,10 @@ func (t *template) call(name string, n *yaml.Node) (any, error) {
 		}
 		return nil, fmt.Errorf("the list of Fn::Select has no item %q", text)
 	case "Base64":
-		err := t.decode(n, &text)
-		return base64.StdEncoding.EncodeToString([]byte(text)), err
+		if err := t.decode(n, &text); err != nil {
+			return nil, err
+		}
+		return base64.StdEncoding.EncodeToString([]byte(text)), nil
 	case "ToJsonString":
 		return t.toJSONString(n)
 	}
@@ -192,27 +204,36 @@ func (t *template) logic(name string, n *yaml.Node) (bool, error) {
 		return t.condition(n.Value)
 	case "Equals":
 		var a, b any
-		err := t.arguments(n, &a, &b)
-		return reflect.DeepEqual(a, b), err
+		if err := t.arguments(n, &a, &b); err != nil {
+			return false, err
+		}
+		return reflect.DeepEqual(a, b), nil
 	}
 
 	var values []string
-	err := t.decode(n, &values)
-	if name == "And" {
-		return !slices.Contains(values, "false"), err
+	if err := t.decode(n, &values); err != nil {
+		return false, err
 	}
-	return slices.Contains(values, "true") == (name == "Or"), err
+	if name == "And" {
+		return !slices.Contains(values, "false"), nil
+	}
+	return slices.Contains(values, "true") == (name == "Or"), nil
 }
 
 func (t *template) condition(name string) (bool, error) {
 	value, err := t.eval(configfile.Field(t.root, "Conditions", name))
-	if err == nil && value != "true" && value != "false" {
-		err = fmt.Errorf("%q is not a condition of this template", name)
-		if !t.hasMacros {
-			err = invalid("%v", err)
-		}
+	if err != nil {
+		return false, asPartial(err)
 	}
-	return value == "true", asPartial(err)
+
+	if value != "true" && value != "false" {
+		err := fmt.Errorf("%q is not a condition of this template", name)
+		if t.hasMacros {
+			return false, err
+		}
+		return false, invalid("%v", err)
+	}
+	return value == "true", nil
 }
 
 // branch returns the selected branch of Fn::If without evaluating either branch, because the other branch
@@ -221,11 +242,15 @@ func (t *template) branch(items []*yaml.Node) (*yaml.Node, error) {
 	if len(items) != 3 {
 		return nil, errShape
 	}
+
 	holds, err := t.condition(items[0].Value)
-	if holds {
-		return items[1], err
+	if err != nil {
+		return nil, err
 	}
-	return items[2], err
+	if holds {
+		return items[1], nil
+	}
+	return items[2], nil
 }
 
 func (t *template) findInMap(items []*yaml.Node) (any, error) {

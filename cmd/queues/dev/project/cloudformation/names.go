@@ -27,16 +27,22 @@ func (t *template) physicalName(id string) (string, error) {
 	resource := t.resources[id]
 	var name, fifo string
 	err := t.decode(propertyOf(resource, namings[t.typeOf(id)].property), &name)
-	if err != nil || name != "" {
-		return name, err
+	if err != nil {
+		return "", err
+	}
+	if name != "" {
+		return name, nil
 	}
 
 	name = t.generatedName(id)
 	err = t.decode(cmp.Or(propertyOf(resource, "FifoQueue"), propertyOf(resource, "FifoTopic")), &fifo)
+	if err != nil {
+		return "", err
+	}
 	if strings.EqualFold(fifo, "true") {
 		name += ".fifo"
 	}
-	return name, err
+	return name, nil
 }
 
 // generatedName returns a name for an unnamed resource, where AWS would choose a random name. It must be

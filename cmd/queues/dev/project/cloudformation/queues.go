@@ -42,11 +42,12 @@ func (t *template) queueNamed(name string) *draft.Queue {
 // queue adds an AWS::SQS::Queue to the draft.
 func (t *template) queue(id, properties *yaml.Node) {
 	name, err := t.physicalName(id.Value)
-	if other := t.queueNamed(name); other != nil && err == nil {
-		err = t.duplicate("queue", name, other.Place().File)
-	}
 	if err != nil {
 		t.failName(id, err)
+		return
+	}
+	if other := t.queueNamed(name); other != nil {
+		t.failName(id, t.duplicate("queue", name, other.Place().File))
 		return
 	}
 
@@ -99,8 +100,11 @@ func (t *template) addTags(to map[string]string, n *yaml.Node) error {
 // property evaluates n and sets the attribute named by key, unless n has no value.
 func (t *template) property(of settable, key, n *yaml.Node) error {
 	value, err := t.eval(n)
-	if err != nil || value == nil {
+	if err != nil {
 		return err
+	}
+	if value == nil {
+		return nil
 	}
 	return t.set(of, key, key.Value, value)
 }
@@ -108,10 +112,12 @@ func (t *template) property(of settable, key, n *yaml.Node) error {
 // set sets an attribute of a queue or topic. A value other than a string is encoded as JSON.
 func (t *template) set(of settable, key *yaml.Node, name string, value any) error {
 	text, err := t.text(key, value)
-	if err == nil {
-		of.Set(t.at(key), name, text)
+	if err != nil {
+		return err
 	}
-	return err
+
+	of.Set(t.at(key), name, text)
+	return nil
 }
 
 // text returns a string unchanged, and encodes any other value as JSON.

@@ -154,8 +154,10 @@ func (t *template) qualifiedFunction(resource *yaml.Node, attribute string) (any
 	}
 
 	unqualified, _ := t.parseFunction(name)
-	err := t.decode(propertyOf(resource, "Name"), &qualifier)
-	return unqualified.String() + ":" + qualifier, err
+	if err := t.decode(propertyOf(resource, "Name"), &qualifier); err != nil {
+		return nil, err
+	}
+	return unqualified.String() + ":" + qualifier, nil
 }
 
 // attribute evaluates a reference to a resource, in the form ID or ID.ATTRIBUTE.
@@ -187,7 +189,7 @@ func (t *template) attribute(reference string) (any, error) {
 	}
 
 	if naming, ok := namings[kind]; ok {
-		name, err := t.physicalName(id)
+		name, err := t.physicalName(id) // an error matters only for the attributes that contain the name
 		switch {
 		case attribute == "Arn", kind == topicType && (attribute == "" || attribute == "TopicArn"):
 			return fmt.Sprintf(naming.arn, arn.Partition(t.home.Region), t.home.Region, t.home.Account, name), err

@@ -174,8 +174,8 @@ func (g generator) addInvokeConfig() error {
 			continue
 		}
 
-		target, err := g.eval(configfile.Field(destination, "Destination"))
 		kind := configfile.Text(destination, "Type")
+		target, err := g.eval(configfile.Field(destination, "Destination"))
 		switch {
 		case target != nil || err != nil: // an error is reported where the destination is needed
 			destinations[outcome] = destination
@@ -207,9 +207,13 @@ func (g generator) addConnector(id string, source, connector *yaml.Node) error {
 	}
 
 	from, err := g.connectorEnd(source)
-	service := map[string]string{topicType: "sns.amazonaws.com", ruleType: "events.amazonaws.com"}[from.kind]
-	if err != nil || service == "" {
+	if err != nil {
 		return err
+	}
+
+	service := map[string]string{topicType: "sns.amazonaws.com", ruleType: "events.amazonaws.com"}[from.kind]
+	if service == "" {
+		return nil
 	}
 
 	destinations := configfile.Items(propertyOf(connector, "Destination"))

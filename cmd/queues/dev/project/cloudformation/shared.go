@@ -128,8 +128,11 @@ func (t *template) resolveDynamic(at *yaml.Node, text string) (any, error) {
 	}
 
 	text, err := t.replaceAll(at, ssmReference, text, func(name string) (any, error) { return t.sharedValue(ssmKind, name) })
-	if err == nil && strings.Contains(text, "{{resolve:") {
-		err = errors.New("only AWS can resolve a dynamic reference")
+	if err != nil {
+		return nil, err
 	}
-	return text, err
+	if strings.Contains(text, "{{resolve:") {
+		return nil, errors.New("only AWS can resolve a dynamic reference")
+	}
+	return text, nil
 }

@@ -25,11 +25,12 @@ type subscription struct {
 // topic adds an AWS::SNS::Topic to the draft, without its subscriptions.
 func (t *template) topic(id, properties *yaml.Node) {
 	name, err := t.physicalName(id.Value)
-	if other := t.topicNamed(name); other != nil && err == nil {
-		err = t.duplicate("topic", name, other.Place().File)
-	}
 	if err != nil {
 		t.failName(id, err)
+		return
+	}
+	if other := t.topicNamed(name); other != nil {
+		t.failName(id, t.duplicate("topic", name, other.Place().File))
 		return
 	}
 
@@ -62,8 +63,12 @@ func (t *template) subscriptions(id, resource *yaml.Node) error {
 // separately, so that an invalid item is reported at its line and does not affect the others.
 func (t *template) inlineSubscriptions(id, list *yaml.Node) {
 	name, err := t.physicalName(id.Value)
+	if err != nil {
+		return // it has been reported with the topic
+	}
+
 	to := t.topicNamed(name)
-	if list == nil || err != nil || to == nil { // an error in the name has been reported
+	if list == nil || to == nil {
 		return
 	}
 

@@ -24,8 +24,11 @@ func isFalse(text string) bool {
 // no value.
 func (t *template) typedText(n *yaml.Node) (string, error) {
 	value, err := t.evalTyped(n)
-	if err != nil || value == nil || n.Tag == "!!null" {
+	if err != nil {
 		return "", err
+	}
+	if value == nil || n.Tag == "!!null" {
+		return "", nil
 	}
 	return t.text(n, value)
 }

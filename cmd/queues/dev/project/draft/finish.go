@@ -119,11 +119,17 @@ func (d *Draft) redrive(at Place, q *Queue, text string) *queuefile.Redrive {
 		DeadLetterTargetArn string
 		MaxReceiveCount     json.Number
 	}{MaxReceiveCount: "10"} // AWS's default
-	err := json.Unmarshal([]byte(text), &policy)
-	count, countErr := strconv.Atoi(policy.MaxReceiveCount.String())
+
+	const invalidPolicy = "queue %q: RedrivePolicy must be JSON with a deadLetterTargetArn and a whole maxReceiveCount"
+	if err := json.Unmarshal([]byte(text), &policy); err != nil {
+		d.Fail(at, invalidPolicy, q.Name)
+		return nil
+	}
+
 	arn := policy.DeadLetterTargetArn
-	if err != nil || countErr != nil || !strings.HasPrefix(arn, "arn:") {
-		d.Fail(at, "queue %q: RedrivePolicy must be JSON with a deadLetterTargetArn and a whole maxReceiveCount", q.Name)
+	count, err := strconv.Atoi(policy.MaxReceiveCount.String())
+	if err != nil || !strings.HasPrefix(arn, "arn:") {
+		d.Fail(at, invalidPolicy, q.Name)
 		return nil
 	}
 
@@ -164,10 +170,11 @@ func (q *Queue) placeOf(mistake string) Place {
 // validate returns the errors that [queuefile.Parse] finds in a file, without their positions.
 func validate(file *queuefile.File) configfile.Problems {
 	data, err := queuefile.Marshal(file)
-	if err == nil {
-		_, err = queuefile.Parse("", data)
+	if err != nil {
+		return configfile.Problems{{Text: err.Error()}}
 	}
 
+	_, err = queuefile.Parse("", data)
 	problems, ok := errors.AsType[configfile.Problems](err)
 	if err != nil && !ok {
 		return configfile.Problems{{Text: err.Error()}}

@@ -49,8 +49,12 @@ func quantity(text string, units []unit) (value int64, ok bool) {
 	}
 
 	i := slices.IndexFunc(units, func(u unit) bool { return slices.Contains(strings.Split(u.names, ","), match[2]) })
+	if i < 0 {
+		return 0, false
+	}
+
 	number, err := strconv.ParseFloat(match[1], 64)
-	if i < 0 || err != nil {
+	if err != nil {
 		return 0, false
 	}
 

@@ -71,11 +71,17 @@ func (s *service) addConstructQueues(stack string, key, construct *yaml.Node) {
 }
 
 func constructVisibility(key, construct *yaml.Node) *yaml.Node {
-	timeout, badTimeout := strconv.Atoi(cmp.Or(configfile.Text(construct, "worker", "timeout"), defaultTimeout))
-	window, badWindow := strconv.Atoi(cmp.Or(configfile.Text(construct, "maxBatchingWindow"), "0"))
-	if badTimeout != nil || badWindow != nil {
-		return unknown(key, "it is computed from the worker's timeout and maxBatchingWindow, which must be numbers")
+	const reason = "it is computed from the worker's timeout and maxBatchingWindow, which must be numbers"
+
+	timeout, err := strconv.Atoi(cmp.Or(configfile.Text(construct, "worker", "timeout"), defaultTimeout))
+	if err != nil {
+		return unknown(key, reason)
 	}
+	window, err := strconv.Atoi(cmp.Or(configfile.Text(construct, "maxBatchingWindow"), "0"))
+	if err != nil {
+		return unknown(key, reason)
+	}
+
 	return scalar(key, strconv.Itoa(liftTimeoutsInvisible*timeout+window))
 }
 
