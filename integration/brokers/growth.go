@@ -34,9 +34,13 @@ func growthSteps(s settings) []step {
 		for _, size := range sizes {
 			name := fmt.Sprintf(dimension.format, size)
 			steps = append(steps, func(t *trial, ctx context.Context) error {
-				if err := dimension.measure(t, ctx, name, size); err != nil || name == smallest {
+				if err := dimension.measure(t, ctx, name, size); err != nil {
 					return err
 				}
+				if name == smallest {
+					return nil
+				}
+
 				t.record(name+growthSuffix, t.results.last(name+cpuSuffix, t.system)/t.results.last(smallest+cpuSuffix, t.system))
 				return nil
 			})

@@ -158,7 +158,7 @@ func run(ctx context.Context, s settings) error {
 		}
 
 		if s.regression {
-			table, err := results.verdicts()
+			table, err := results.verdicts() // the error lists the regressions that the table shows
 			fmt.Println(table)
 			regressions = append(regressions, err)
 		} else {
@@ -186,9 +186,11 @@ func runScenario(ctx context.Context, s settings, scenario string, systemNames [
 			t := &trial{settings: s, system: system, results: results, withClientCPU: true}
 			warmed[system] = t
 			defer func() { err = t.finish(err) }()
-			if err = t.start(ctx); err == nil {
-				warmUps[system], err = t.warm(ctx, steps[0], deadline)
+
+			if err := t.start(ctx); err != nil {
+				return nil, fmt.Errorf("warm-up of %s: %w", system, err)
 			}
+			warmUps[system], err = t.warm(ctx, steps[0], deadline)
 			if err != nil {
 				return nil, fmt.Errorf("warm-up of %s: %w", system, err)
 			}

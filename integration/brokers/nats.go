@@ -79,8 +79,12 @@ func (c *natsClient) send(ctx context.Context, firstID, count int) (err error) {
 func (c *natsClient) receive(_ context.Context, limit int) ([]int, error) {
 	// Fetch waits for a full batch, which would delay the last messages of a backlog.
 	if limit > 1 {
-		if ids, err := c.collect(c.consumer.FetchNoWait(limit)); err != nil || len(ids) > 0 {
+		ids, err := c.collect(c.consumer.FetchNoWait(limit))
+		if err != nil {
 			return ids, err
+		}
+		if len(ids) > 0 {
+			return ids, nil
 		}
 	}
 	return c.collect(c.consumer.Fetch(1, jetstream.FetchMaxWait(pollWait)))

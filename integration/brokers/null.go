@@ -22,10 +22,14 @@ const nullVariable = "QUEUES_BENCH_NULL"
 
 func configureNull(_ context.Context, s *server, _ settings) error {
 	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+
 	s.nodes = [][]string{{self}}
 	s.env = append(s.env, nullVariable+"="+s.address())
 	s.dial = new(nullQueue).dial
-	return err
+	return nil
 }
 
 // nullServer has a response for each action and number of messages. The responses describe the messages of
@@ -147,9 +151,13 @@ func (c nullClient) receive(ctx context.Context, limit int) ([]int, error) {
 		time.Sleep(pollWait)
 		return nil, nil
 	}
+
 	prepared, err := c.client.receive(ctx, len(ids))
-	if err == nil && len(prepared) != len(ids) {
-		err = fmt.Errorf("the null server returned %d messages instead of %d", len(prepared), len(ids))
+	if err != nil {
+		return nil, err
 	}
-	return ids, err
+	if len(prepared) != len(ids) {
+		return nil, fmt.Errorf("the null server returned %d messages instead of %d", len(prepared), len(ids))
+	}
+	return ids, nil
 }

@@ -75,7 +75,10 @@ func (t *trial) measureRequests(ctx context.Context) error {
 	for _, request := range newRequests(t.messages) {
 		err := t.measureCPU(request.action, func() (int, error) {
 			latencies, err := request.run(ctx, t.clients)
-			return len(latencies), err
+			if err != nil {
+				return 0, err
+			}
+			return len(latencies), nil
 		})
 		if err != nil {
 			return err
@@ -176,9 +179,13 @@ func (t *trial) settledMemory() (int, error) {
 	for last := 0; ; {
 		time.Sleep(500 * time.Millisecond)
 		resident, err := t.server.residentBytes()
-		if err != nil || resident <= last+last/200 {
-			return resident, err
+		if err != nil {
+			return 0, err
 		}
+		if resident <= last+last/200 {
+			return resident, nil
+		}
+
 		last = resident
 	}
 }

@@ -72,8 +72,12 @@ func (t *trial) measureBodySize(ctx context.Context, kib int) error {
 		err := t.measureRate(ctx, q.name+" "+phase.name, func() (int, time.Time, error) {
 			plan := sendPlan{firstID: total, limit: maxPhaseBytes / (kib << 10), batch: phase.batch, deadline: time.Now().Add(t.phase)}
 			sent, err := plan.run(ctx, t.clients[:phase.connections])
+			if err != nil {
+				return 0, time.Time{}, err
+			}
+
 			total += sent
-			return sent, time.Now(), err
+			return sent, time.Now(), nil
 		})
 		if err != nil {
 			return err
@@ -82,8 +86,10 @@ func (t *trial) measureBodySize(ctx context.Context, kib int) error {
 
 	return t.measureRate(ctx, q.name+" drain in batches", func() (int, time.Time, error) {
 		messages := newTracker(total)
-		err := messages.drain(ctx, t.clients, batchSize)
-		return total, messages.lastAck, err // the final empty polls do not count
+		if err := messages.drain(ctx, t.clients, batchSize); err != nil {
+			return 0, time.Time{}, err
+		}
+		return total, messages.lastAck, nil // the final empty polls do not count
 	})
 }
 
@@ -100,8 +106,12 @@ func (t *trial) measureRate(ctx context.Context, name string, phase func() (mess
 	err := t.measureCPU(name, func() (int, error) {
 		start := time.Now()
 		messages, end, err := phase()
+		if err != nil {
+			return 0, err
+		}
+
 		t.record(name+rateSuffix, float64(messages)/end.Sub(start).Seconds())
-		return messages, err
+		return messages, nil
 	})
 	return errors.Join(err, profiler.Wait())
 }

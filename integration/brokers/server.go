@@ -64,9 +64,13 @@ func newServer(parentDir string) (*server, error) {
 		return nil, err
 	}
 	s.dir, err = os.MkdirTemp(parentDir, "queues-brokers-")
+	if err != nil {
+		return nil, err
+	}
+
 	s.addresses = []string{s.address()}
 	s.env = []string{"HOME=" + s.dir, "LANG=C.UTF-8"}
-	return s, err
+	return s, nil
 }
 
 func (s *server) address() string { return net.JoinHostPort(loopback, s.ports[0]) }

@@ -17,9 +17,14 @@ func (t *trial) measureSteady(ctx context.Context) error {
 	if err := t.measureUnbatched(ctx); err != nil {
 		return err
 	}
+
 	resident, err := t.server.residentBytes()
+	if err != nil {
+		return err
+	}
+
 	t.record("Memory after the round, MiB", float64(resident)/(1<<20))
-	return err
+	return nil
 }
 
 // maxCycles ends the phase of measureUnbatched early, because its tracker needs a size in advance.
@@ -41,7 +46,10 @@ func (t *trial) measureUnbatched(ctx context.Context) error {
 
 	return t.measureRate(ctx, q.name+" send, receive and delete", func() (int, time.Time, error) {
 		cycles, err := sendPlan{limit: maxCycles, batch: 1, deadline: time.Now().Add(t.phase)}.run(ctx, clients)
-		return cycles, time.Now(), err
+		if err != nil {
+			return 0, time.Time{}, err
+		}
+		return cycles, time.Now(), nil
 	})
 }
 

@@ -23,11 +23,10 @@ type trial struct {
 
 // run measures a new server.
 func (t *trial) run(ctx context.Context, measure step) error {
-	err := t.start(ctx)
-	if err == nil {
-		err = measure(t, ctx)
+	if err := t.start(ctx); err != nil {
+		return t.finish(err)
 	}
-	return t.finish(err)
+	return t.finish(measure(t, ctx))
 }
 
 // start starts a new server. Call finish afterwards, even if start fails.

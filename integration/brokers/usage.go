@@ -62,6 +62,10 @@ func familyCPU(parent int) (time.Duration, error) {
 	}
 
 	entries, err := os.ReadDir("/proc")
+	if err != nil {
+		return 0, err
+	}
+
 	for _, entry := range entries {
 		pid, err := strconv.Atoi(entry.Name())
 		if err != nil {
@@ -82,7 +86,7 @@ func familyCPU(parent int) (time.Duration, error) {
 		}
 	}
 
-	return total, err
+	return total, nil
 }
 
 // residentBytes returns the resident memory of all nodes.

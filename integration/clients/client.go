@@ -186,13 +186,18 @@ func (run *runner) roundTrip(ctx context.Context, c client, home string, r *resu
 // returns in r.
 func (run *runner) runAgainstServer(ctx context.Context, c client, home string, keys bool, r *result, verify func(report scriptReport, exit error, log string) []string) {
 	work, err := os.MkdirTemp(run.work, c.name+"-")
-	var keysFile string
-	if err == nil && keys {
-		keysFile, err = c.permissions.writeKeys(work)
-	}
 	if err != nil {
 		r.fail(err.Error())
 		return
+	}
+
+	var keysFile string
+	if keys {
+		keysFile, err = c.permissions.writeKeys(work)
+		if err != nil {
+			r.fail(err.Error())
+			return
+		}
 	}
 
 	s, err := run.startNodes(work, keysFile, c)

@@ -178,6 +178,10 @@ func (run *runner) runExample(ctx context.Context, c client, home string) (print
 // holds reports whether a queue exists and has exactly want messages.
 func (run *runner) holds(ctx context.Context, n *nodes, queue string, want int) bool {
 	out, err := newCommand(ctx, run.server, "show", queue, "-n0", "--json", "--region=us-east-1", "--server", n.servers[0].Addresses().Admin).Output()
+	if err != nil {
+		return false
+	}
+
 	var shown struct {
 		Queue struct {
 			Visible  int
@@ -185,5 +189,8 @@ func (run *runner) holds(ctx context.Context, n *nodes, queue string, want int) 
 			Delayed  int
 		}
 	}
-	return err == nil && json.Unmarshal(out, &shown) == nil && shown.Queue.Visible+shown.Queue.InFlight+shown.Queue.Delayed == want
+	if err := json.Unmarshal(out, &shown); err != nil {
+		return false
+	}
+	return shown.Queue.Visible+shown.Queue.InFlight+shown.Queue.Delayed == want
 }

@@ -164,12 +164,16 @@ func (run *runner) prepare(chosen []client) error {
 	}
 
 	work, err := os.MkdirTemp("", "queues-clients-")
+	if err != nil {
+		return err
+	}
+
 	run.work = work
 	run.debian = &debian{cache: run.cache, lists: map[string]bool{}}
 	for _, c := range chosen {
 		run.debian.first = append(run.debian.first, c.apt...)
 	}
-	return err
+	return nil
 }
 
 // testAll tries the clients, some at once, and reports each as it ends. The results

@@ -81,7 +81,7 @@ func largestMessages(ctx context.Context, o *overload) error {
 		sent, senders, spent.Round(100*time.Millisecond), float64(sent)*1.048576/spent.Seconds(), again)
 
 	begun = time.Now()
-	got, err := o.drainLarge(ctx, "large", messages)
+	got, err := o.drainLarge(ctx, "large", messages) // the count is reported even after an error
 	o.reportf("overload: the largest messages: %d received and deleted in %v", got, time.Since(begun).Round(100*time.Millisecond))
 	o.expect(messages, got, "messages of 1 MiB came back")
 	return err

@@ -126,10 +126,13 @@ func (t *backupTrial) start() (err error) {
 // checkNoTempFiles reports a violation if temporary backup files have survived a restart.
 func (t *backupTrial) checkNoTempFiles() error {
 	found, err := filepath.Glob(filepath.Join(t.data, "backup.tmp*"))
+	if err != nil {
+		return err
+	}
 	if len(found) > 0 {
 		t.violated("backup: files remain after a restart: %v", found)
 	}
-	return err
+	return nil
 }
 
 // once runs backup number n, may kill the server or the client during it, and checks the result.
@@ -278,20 +281,26 @@ func (t *backupTrial) checkBallast(where string, found contents.Found) {
 
 // checkOriginal stops the server and checks its data against the full history.
 func (t *backupTrial) checkOriginal(ctx context.Context) {
+	fail := func(err error) { t.violated("backup: the original: %v", err) }
+
 	state, err := idleState(ctx, t.load)
-	if err == nil {
-		err = t.server.Stop()
+	if err != nil {
+		fail(err)
+		return
 	}
-	if err == nil {
-		err = contents.Copy(t.data, filepath.Join(t.dir, "copy"))
+	if err := t.server.Stop(); err != nil {
+		fail(err)
+		return
 	}
 
-	var found contents.Found
-	if err == nil {
-		found, err = t.contentsOf(ctx, filepath.Join(t.dir, "copy"))
+	dir := filepath.Join(t.dir, "copy")
+	if err := contents.Copy(t.data, dir); err != nil {
+		fail(err)
+		return
 	}
+	found, err := t.contentsOf(ctx, dir)
 	if err != nil {
-		t.violated("backup: the original: %v", err)
+		fail(err)
 		return
 	}
 

@@ -87,8 +87,11 @@ func cutBackups(ctx context.Context, t *torture) error {
 		if err != nil {
 			return err
 		}
-		if err := c.cutClient(ctx, random, &c.recorded[i], records); err != nil || t.hasViolations() {
+		if err := c.cutClient(ctx, random, &c.recorded[i], records); err != nil {
 			return err
+		}
+		if t.hasViolations() {
+			return nil
 		}
 	}
 

@@ -25,11 +25,17 @@ func fillBallast(ctx context.Context, client *wire.Client, count int) error {
 		return nil
 	}
 
-	err := call("CreateQueue", wire.Args{"QueueName": ballast})
-	for n := 0; n < count && err == nil; n++ {
-		err = call("SendMessage", wire.Args{"QueueUrl": wire.QueueURL(ballast), "MessageBody": load.Body(fmt.Sprint(ballast, "-", n))})
+	if err := call("CreateQueue", wire.Args{"QueueName": ballast}); err != nil {
+		return err
 	}
-	return err
+
+	for n := range count {
+		err := call("SendMessage", wire.Args{"QueueUrl": wire.QueueURL(ballast), "MessageBody": load.Body(fmt.Sprint(ballast, "-", n))})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // takeBallast removes the ballast queue from found. It returns "" if the queue had exactly count intact

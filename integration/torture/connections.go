@@ -43,14 +43,18 @@ func (s *server) URL() string {
 // dial opens a connection with a small receive buffer.
 func (s *server) dial(ctx context.Context) (net.Conn, error) {
 	c, err := (&net.Dialer{Timeout: harness.StartTimeout}).DialContext(ctx, "tcp", s.Addresses().API)
-	if err == nil {
-		err = c.(*net.TCPConn).SetReadBuffer(4 << 10)
+	if err != nil {
+		return nil, err
 	}
-	if err == nil && s.hasTLS() {
+	if err := c.(*net.TCPConn).SetReadBuffer(4 << 10); err != nil {
+		return nil, err
+	}
+
+	if s.hasTLS() {
 		// The cheapest key exchange lets thousands of connections open within the server's timeouts.
 		c = tls.Client(c, &tls.Config{ServerName: "localhost", CurvePreferences: []tls.CurveID{tls.CurveP256}})
 	}
-	return c, err
+	return c, nil
 }
 
 // openConnections opens n connections and writes a text to each.

@@ -57,11 +57,10 @@ func newDisk(ctx context.Context, dir string, sizeBytes int64, options ...string
 		return nil, err
 	}
 
-	err = runTool(ctx, "mkfs.ext4", "-q", "-F", "-m", "0", d.image)
-	if err == nil {
-		err = d.mount(ctx)
+	if err := runTool(ctx, "mkfs.ext4", "-q", "-F", "-m", "0", d.image); err != nil {
+		return nil, errors.Join(err, os.Remove(d.image))
 	}
-	if err != nil {
+	if err := d.mount(ctx); err != nil {
 		return nil, errors.Join(err, os.Remove(d.image))
 	}
 	return d, nil

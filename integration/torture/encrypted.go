@@ -70,12 +70,13 @@ func third(n int) int { return (n + 2) / 3 }
 // encrypt gives the part a directory of its own, with a key file.
 func (t *torture) encrypt() error {
 	dir, err := os.MkdirTemp(t.dir, "encrypted-")
-	keys := filepath.Join(dir, "keys")
-	t.dir = dir
-	t.encryptionState = encryptionState{keys: contents.Keys(keys), scanner: &logScanner{}}
 	if err != nil {
 		return err
 	}
+
+	keys := filepath.Join(dir, "keys")
+	t.dir = dir
+	t.encryptionState = encryptionState{keys: contents.Keys(keys), scanner: &logScanner{}}
 	return encryption.AddKey(keys, encryption.NewKey{Name: load.CustomerKey})
 }
 
@@ -135,7 +136,7 @@ func (t *torture) startServer(data string, env []string, args ...string) (*serve
 // contentsOf reads a data directory that no process has open, and counts what it found.
 func (t *torture) contentsOf(ctx context.Context, dir string) (contents.Found, error) {
 	found, err := t.keys.Of(ctx, dir)
-	t.tally(found)
+	t.tally(found) // what was read before an error counts too
 	return found, err
 }
 

@@ -189,5 +189,5 @@ func httpGet(ctx context.Context, client *http.Client, url, host string) (status
 	defer func() { _ = res.Body.Close() }()
 
 	text, err := io.ReadAll(res.Body)
-	return res.StatusCode, string(text), err
+	return res.StatusCode, string(text), err // callers report a partial response with the error
 }

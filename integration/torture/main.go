@@ -92,9 +92,12 @@ func execute(ctx context.Context, args []string, out, errs io.Writer) int {
 	parser, err := kong.New(&s, kong.Name("torture"), kong.Writers(out, errs), kong.Exit(func(int) { helped = true }),
 		kong.Description("Tests the server's durability under kills, power loss, disk faults and overload."),
 		kong.Vars{"parts": strings.Join(names, ", ")})
-	if err == nil {
-		_, err = parser.Parse(withDoubleDashes(args))
+	if err != nil {
+		_, _ = fmt.Fprintln(errs, "torture:", err)
+		return exitUsage
 	}
+
+	_, err = parser.Parse(withDoubleDashes(args))
 	switch {
 	case helped:
 		return exitOK

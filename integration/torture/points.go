@@ -97,9 +97,13 @@ func (p *killPointTrial) killAll(ctx context.Context, s *script) error {
 
 	// Once without a kill, to see how many points there are.
 	calls, reached, err := p.killOnce(ctx, s, b, beyond)
-	if err != nil || p.hasViolations() {
+	if err != nil {
 		return err
 	}
+	if p.hasViolations() {
+		return nil
+	}
+
 	if reached || calls == 0 {
 		return fmt.Errorf("the script has %d calls", calls)
 	}
@@ -120,9 +124,13 @@ func (p *killPointTrial) killAll(ctx context.Context, s *script) error {
 		}
 
 		_, reached, err := p.killOnce(ctx, s, b, n)
-		if err != nil || p.hasViolations() {
+		if err != nil {
 			return err
 		}
+		if p.hasViolations() {
+			return nil
+		}
+
 		if !reached {
 			break // how many calls there are differs a little from run to run
 		}
@@ -211,7 +219,7 @@ func (p *killPointTrial) killOnce(ctx context.Context, s *script, b *base, after
 	}
 
 	server, client, err := p.serve(p.data, env)
-	if server == nil {
+	if server == nil { // otherwise err may come from the intended kill, and is judged below
 		return 0, false, err
 	}
 	defer server.Kill()

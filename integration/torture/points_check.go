@@ -31,10 +31,10 @@ func (p *killPointTrial) checkRecovery(ctx context.Context, s *script, states []
 	}
 
 	counts, err := s.counts(ctx, client, states)
-	if err == nil {
-		err = server.Stop()
-	}
 	if err != nil {
+		return err.Error()
+	}
+	if err := server.Stop(); err != nil {
 		return err.Error()
 	}
 

@@ -174,9 +174,13 @@ func (t *clusterTrial) runFaults(ctx context.Context, stopCompetitors func()) er
 
 		t.faults++
 		if t.faults%faultsPerCheck == 0 || t.faults == len(plan) {
-			if err := t.check(ctx); err != nil || t.hasViolations() {
+			if err := t.check(ctx); err != nil {
 				return err
 			}
+			if t.hasViolations() {
+				return nil
+			}
+
 			t.progress("postgres: %d of %d faults, %d calls, %d succeeded, %d events",
 				t.faults, len(plan), t.load.Client.Calls(), t.succeeded.Load(), t.load.History.Len())
 		}
@@ -184,8 +188,11 @@ func (t *clusterTrial) runFaults(ctx context.Context, stopCompetitors func()) er
 
 	t.summary()
 	stopCompetitors()
-	if err := t.checkCompetitors(ctx); err != nil || t.hasViolations() || t.keys != "" {
+	if err := t.checkCompetitors(ctx); err != nil {
 		return err
+	}
+	if t.hasViolations() || t.keys != "" {
+		return nil
 	}
 
 	return t.loseOnPurpose(ctx)
@@ -305,7 +312,7 @@ func (t *clusterTrial) check(ctx context.Context) error {
 		t.violated("postgres: the nodes do not agree on the settings within %v", recoveryLimit)
 	}
 
-	violations, err := t.findViolations(ctx)
+	violations, err := t.findViolations(ctx) // the failed calls are reported even after an error
 	for _, found := range violations {
 		t.violated("postgres: %v", found)
 	}

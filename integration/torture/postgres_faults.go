@@ -148,10 +148,12 @@ func (t *clusterTrial) holdLock(ctx context.Context) error {
 		return err
 	}
 
-	if _, err = stranger.Exec(ctx, lockSQL); err == nil {
-		t.sleepDuringFault()
-		err = t.awaitProgress(ctx, nil)
+	if _, err := stranger.Exec(ctx, lockSQL); err != nil {
+		return errors.Join(err, stranger.Close(ctx))
 	}
+
+	t.sleepDuringFault()
+	err = t.awaitProgress(ctx, nil)
 	return errors.Join(err, stranger.Close(ctx))
 }
 
@@ -238,9 +240,14 @@ func (t *clusterTrial) vanishPrimary(ctx context.Context) error {
 // not have.
 func (t *clusterTrial) leaveStandbyBehind(ctx context.Context) error {
 	t.replication.Cut()
-	err := t.primary.Set(ctx, "synchronous_standby_names", "")
-	for i := 0; i < 3 && err == nil; i++ {
-		err = t.awaitProgress(ctx, nil)
+	if err := t.primary.Set(ctx, "synchronous_standby_names", ""); err != nil {
+		return err
 	}
-	return err
+
+	for range 3 {
+		if err := t.awaitProgress(ctx, nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }

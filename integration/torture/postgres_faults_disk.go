@@ -18,16 +18,18 @@ import (
 const databaseDiskBytes = 6 << 30
 
 // newDatabaseDisk makes a disk in a temporary directory that PostgreSQL's user may enter.
-func newDatabaseDisk(ctx context.Context) (d *disk, err error) {
+func newDatabaseDisk(ctx context.Context) (*disk, error) {
 	dir, err := os.MkdirTemp("", "queues-torture-disk-")
 	if err != nil {
 		return nil, err
 	}
 
-	if err = os.Chmod(dir, 0o711); err == nil {
-		// The image outlasts every cut, so a sync need not reach this machine's own disk.
-		d, err = newDisk(ctx, dir, databaseDiskBytes, "nobarrier", "noinit_itable")
+	if err := os.Chmod(dir, 0o711); err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
+
+	// The image outlasts every cut, so a sync need not reach this machine's own disk.
+	d, err := newDisk(ctx, dir, databaseDiskBytes, "nobarrier", "noinit_itable")
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}

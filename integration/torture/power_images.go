@@ -45,8 +45,8 @@ func (r *recording) cutAll(ctx context.Context, random *rand.Rand, records []pow
 				return err
 			}
 
-			found, err := r.checkImage(ctx, records[i].End, dir)
 			where := fmt.Sprintf("%s: cut %d after record %d of %d, %v", r.name, next, i, len(records), s)
+			found, err := r.checkImage(ctx, records[i].End, dir)
 			switch {
 			case err != nil:
 				broken++

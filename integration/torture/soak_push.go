@@ -98,7 +98,7 @@ func callAdmin(ctx context.Context, method, url, body string) error {
 	defer func() { _ = res.Body.Close() }()
 
 	text, err := io.ReadAll(res.Body)
-	if res.StatusCode != http.StatusOK {
+	if res.StatusCode != http.StatusOK { // the status says more than a failure to read the body
 		return fmt.Errorf("%s %s: status %d %s", method, req.URL.Path, res.StatusCode, text)
 	}
 	return err

@@ -37,9 +37,13 @@ const usageTimeout = 10 * time.Second
 // usage samples the process, its data files and, if it has an admin port, its metrics.
 func (s *server) usage(ctx context.Context, data string) (usage, error) {
 	u, err := s.processUsage(data)
-	if err != nil || s.Addresses().Admin == "" {
+	if err != nil {
 		return u, err
 	}
+	if s.Addresses().Admin == "" {
+		return u, nil
+	}
+
 	err = u.readMetrics(ctx, s.AdminURL())
 	return u, err
 }

@@ -152,9 +152,16 @@ func resolveURLs(ctx context.Context, settings aws.Config) (sqsURL, snsURL strin
 		return "", "", errors.New("the SDK ignores the custom endpoint, and would call AWS; set AWS_IGNORE_CONFIGURED_ENDPOINT_URLS=false")
 	}
 
-	forSQS, sqsErr := sqs.NewDefaultEndpointResolverV2().ResolveEndpoint(ctx, sqs.EndpointParameters{Region: &settings.Region, Endpoint: sqsBase})
-	forSNS, snsErr := sns.NewDefaultEndpointResolverV2().ResolveEndpoint(ctx, sns.EndpointParameters{Region: &settings.Region, Endpoint: snsBase})
-	return strings.TrimSuffix(forSQS.URI.String(), "/"), strings.TrimSuffix(forSNS.URI.String(), "/"), errors.Join(sqsErr, snsErr)
+	forSQS, err := sqs.NewDefaultEndpointResolverV2().ResolveEndpoint(ctx, sqs.EndpointParameters{Region: &settings.Region, Endpoint: sqsBase})
+	if err != nil {
+		return "", "", err
+	}
+	forSNS, err := sns.NewDefaultEndpointResolverV2().ResolveEndpoint(ctx, sns.EndpointParameters{Region: &settings.Region, Endpoint: snsBase})
+	if err != nil {
+		return "", "", err
+	}
+
+	return strings.TrimSuffix(forSQS.URI.String(), "/"), strings.TrimSuffix(forSNS.URI.String(), "/"), nil
 }
 
 // probeQueueARN learns the account from a temporary queue, because not every endpoint has STS.

@@ -23,8 +23,12 @@ func Encode(action string, in Args, query bool) ([]byte, http.Header, error) {
 	if query {
 		return []byte(Form(action, in).Encode()), http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, nil
 	}
+
 	body, err := json.Marshal(in)
-	return body, http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return body, http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + action}}, nil
 }
 
 // Form returns the parameters of a request in the Query protocol.

@@ -55,8 +55,11 @@ func run(m *testing.M, sqliteOnly []string) (status int, err error) {
 	for _, cleanup := range slices.Backward(cleanups) {
 		err = errors.Join(err, cleanup())
 	}
-	if status != 0 || err != nil {
+	if err != nil {
 		return status, err
+	}
+	if status != 0 {
+		return status, nil
 	}
 	return 0, goleak.Find()
 }

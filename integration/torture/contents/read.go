@@ -56,21 +56,30 @@ func (k Keys) readAll(ctx context.Context, clock engine.Clock, chunks chunkCount
 	}
 
 	found, err = k.decrypt(ctx, clock, s)
-	for more := before > 0; more && err == nil; {
-		var swept engine.SweepResult
-		swept, err = s.Sweep(ctx)
+	if err != nil {
+		return found, errors.Join(err, s.Close())
+	}
+
+	for more := before > 0; more; {
+		swept, err := s.Sweep(ctx)
+		if err != nil {
+			return found, errors.Join(err, s.Close())
+		}
 		more = swept.More
 	}
-	if err := errors.Join(err, s.Close()); err != nil {
+	if err := s.Close(); err != nil {
 		return found, err
 	}
 
 	found.Orphaned += before
 	left, err := chunks(ctx)
-	if left > 0 {
-		err = fmt.Errorf("%d orphaned chunks remain after sweeping", left)
+	if err != nil {
+		return found, err
 	}
-	return found, err
+	if left > 0 {
+		return found, fmt.Errorf("%d orphaned chunks remain after sweeping", left)
+	}
+	return found, nil
 }
 
 // decrypt drains a store, through the encryption layer if k is set.

@@ -130,9 +130,13 @@ func (c *Competitors) invoke(w *worker, connection *http.Transport, queue string
 		return err
 	}
 
-	var event struct{ Records []wire.Message }
 	deadline, err := strconv.ParseInt(header.Get("Lambda-Runtime-Deadline-Ms"), 10, 64)
-	if err := errors.Join(err, json.Unmarshal(body, &event)); err != nil {
+	if err != nil {
+		return err
+	}
+
+	var event struct{ Records []wire.Message }
+	if err := json.Unmarshal(body, &event); err != nil {
 		return err
 	}
 

@@ -65,8 +65,11 @@ func hugeQueues() map[string]history.Queue {
 
 // Create creates all queues and topics that this load uses.
 func (l *Load) Create(ctx context.Context) error {
-	if err := Create(ctx, l.Client); err != nil || l.encrypted == nil {
+	if err := Create(ctx, l.Client); err != nil {
 		return err
+	}
+	if l.encrypted == nil {
+		return nil
 	}
 
 	for _, queue := range []string{dead(huge), huge, hugeOrders, hugePurged} {
