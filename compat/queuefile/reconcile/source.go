@@ -39,7 +39,7 @@ type loaded struct {
 }
 
 // Check loads and validates the file without applying it. It returns all of the server's functions, and
-// the warnings about the file, as far as they are known after an error.
+// the warnings about the file. After an error, it returns those that it has found so far.
 func (s Source) Check() ([]eventsource.Function, []configfile.Problem, error) {
 	l, err := s.load(func(string) {})
 	return l.functions, l.notes, err
