@@ -187,6 +187,7 @@ func (e *Engine) Open(ctx context.Context, who Principal, action Action, name Qu
 // OpenWith is like [Engine.Open] but takes a full [Access], so that policies can test the tags in the
 // request. The engine sets a.Queue.
 func (e *Engine) OpenWith(ctx context.Context, access Access) (Grant, error) {
+	// The observer also learns of failed attempts, for which g.Queue is nil.
 	g, err := e.grant(ctx, access)
 	g.observer = access.Who.observer()
 	if g.observer != nil {
@@ -194,10 +195,12 @@ func (e *Engine) OpenWith(ctx context.Context, access Access) (Grant, error) {
 	}
 
 	willCreate := access.Action == ActionCreate && HasCode(err, QueueNotFound)
-	if err == nil || willCreate {
-		if err := e.admit(ctx, access); err != nil {
-			return Grant{}, err
-		}
+	if err != nil && !willCreate {
+		return g, err
+	}
+
+	if err := e.admit(ctx, access); err != nil {
+		return Grant{}, err
 	}
 	return g, err
 }

@@ -79,16 +79,20 @@ func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 			return err
 		}
 
-		start := int64(index) * ChunkBytes
-		end := min(start+ChunkBytes, b.Bytes)
 		chunk, err = cipher.open(index, chunk)
+		if err != nil {
+			return errCorruptChunk(index)
+		}
 		if whole {
 			sum.Write(chunk)
 		}
+
+		start := int64(index) * ChunkBytes
+		end := min(start+ChunkBytes, b.Bytes)
 		wrongLength := int64(len(chunk)) != end-start
 		wrongDigest := whole && end == to && string(sum.Sum(nil)) != b.Digest
-		if err != nil || wrongLength || wrongDigest {
-			return &Error{Code: Internal, Text: fmt.Sprintf("the integrity check failed at or before chunk %d", index), Err: errCorrupt}
+		if wrongLength || wrongDigest {
+			return errCorruptChunk(index)
 		}
 
 		if _, err := w.Write(chunk[from-start : min(to, end)-start]); err != nil {
@@ -97,6 +101,10 @@ func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 		from = end
 	}
 	return nil
+}
+
+func errCorruptChunk(index int) error {
+	return &Error{Code: Internal, Text: fmt.Sprintf("the integrity check failed at or before chunk %d", index), Err: errCorrupt}
 }
 
 // ReadPrefix returns up to n bytes from the start of the body.

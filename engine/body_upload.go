@@ -162,9 +162,11 @@ func (g Grant) newLargeBody() (*LargeBody, error) {
 	if g.engine.options.Encrypts == nil {
 		return b, nil
 	}
-	_, err := g.engine.Encrypts(g.Queue)
-	if err != nil || g.engine.options.NoKeyFile {
-		return b, err
+	if _, err := g.engine.Encrypts(g.Queue); err != nil {
+		return nil, err
+	}
+	if g.engine.options.NoKeyFile {
+		return b, nil
 	}
 
 	// Encrypt the chunks even for an unencrypted queue, because encryption may be enabled during the
@@ -241,7 +243,7 @@ func (c *chunker) next() (chunk []byte, last bool, err error) {
 	for n < len(c.buffer) && err == nil {
 		var more int
 		more, err = c.Read(c.buffer[n:])
-		n += more
+		n += more // a reader may return data together with io.EOF
 		c.read += int64(more)
 	}
 

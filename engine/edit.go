@@ -82,11 +82,15 @@ func (p *EditParams) CheckGrowth(account int64, growth func(Edit) (int64, error)
 		}
 
 		n, err := growth(e)
-		if err == nil && n > 0 {
-			account += n
-			err = ByteLimits{Account: p.AccountLimit}.Check(0, account)
-		}
 		if err != nil {
+			return err
+		}
+		if n <= 0 {
+			continue
+		}
+
+		account += n
+		if err := (ByteLimits{Account: p.AccountLimit}).Check(0, account); err != nil {
 			return err
 		}
 	}
@@ -130,24 +134,29 @@ func (g Grant) Edit(ctx context.Context, params EditParams, targets ...Grant) (E
 	params.AccountLimit = g.engine.options.MaxBytes.Account
 	var checked QueueID
 	for _, edit := range params.Edits {
-		err := edit.check(edit.target(targets))
-		if err == nil && edit.Op == EditMove && edit.Target != checked {
-			checked = edit.Target
-			err = g.engine.checkMove(ctx, g.Queue, edit.target(targets))
-		}
-		if err != nil {
+		if err := edit.check(edit.target(targets)); err != nil {
 			return EditResult{}, err
+		}
+		if edit.Op == EditMove && edit.Target != checked {
+			if err := g.engine.checkMove(ctx, g.Queue, edit.target(targets)); err != nil {
+				return EditResult{}, err
+			}
+			checked = edit.Target
 		}
 	}
 
 	res, err := g.engine.store.Edit(ctx, params)
+	if err != nil {
+		return EditResult{}, err
+	}
+
 	for i, done := range res.Edits {
 		edit := params.Edits[i]
 		if edit.Content != nil && done.Err == nil {
 			g.engine.tails.notify(edit.target(targets), []NewMessage{*edit.Content}, []Sent{done.Sent})
 		}
 	}
-	return res, err
+	return res, nil
 }
 
 // target returns the edit's target queue, or nil if targets has no ActionSend grant for it.

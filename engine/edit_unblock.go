@@ -69,7 +69,7 @@ func (g Grant) EditAndUnblock(ctx context.Context, params EditParams, targets ..
 	g.recordRemovals(ctx, leaving)
 	res, err := g.Edit(ctx, params, targets...)
 	if err != nil {
-		return res, err
+		return EditResult{}, err
 	}
 
 	unblocked := map[string]bool{}
@@ -95,7 +95,10 @@ func (g Grant) messagesLeavingGroups(ctx context.Context, edits []Edit) ([]Peeke
 	}
 
 	found, err := g.peekPages(ctx, PeekParams{Sequences: sequences})
-	return slices.DeleteFunc(found, func(m Peeked) bool { return m.ReceivesHere == 0 }), err
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(found, func(m Peeked) bool { return m.ReceivesHere == 0 }), nil
 }
 
 // peekPages reads up to unblockPages pages of matching messages, oldest first and without their content.

@@ -67,8 +67,12 @@ func (s *handleSigner) verify(handle string) (Ref, handlePermissions, error) {
 
 	var buf [maxHandleBytes]byte
 	b, err := handleEncoding.AppendDecode(buf[:0], []byte(handle))
+	if err != nil {
+		return "", 0, errNotIssued()
+	}
+
 	n := len(b) - handleMACBytes
-	if err != nil || n <= handleHead {
+	if n <= handleHead {
 		return "", 0, errNotIssued()
 	}
 

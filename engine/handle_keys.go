@@ -79,10 +79,13 @@ func (h *handleKeyring) expired(k timedSigner) bool {
 // UnknownReceipt.
 func (h *handleKeyring) verifyLocal(handle string) (Ref, handlePermissions, error) {
 	ref, permissions, err := h.verify(handle)
+	if err != nil {
+		return "", 0, err
+	}
 	if permissions&wrapsUpstream != 0 {
 		return "", 0, errNotIssued()
 	}
-	return ref, permissions, err
+	return ref, permissions, nil
 }
 
 // verify checks a receipt handle against every unexpired key and returns its contents, or UnknownReceipt.

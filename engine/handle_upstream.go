@@ -29,15 +29,20 @@ func (h *handleKeyring) wrap(w wrappedHandle) string {
 }
 
 // unwrap verifies and decodes a handle that wrap produced. It returns false for any other handle.
-func (h *handleKeyring) unwrap(handle string) (w wrappedHandle, isWrapped bool) {
+func (h *handleKeyring) unwrap(handle string) (wrappedHandle, bool) {
 	ours, theirs, hasDot := strings.Cut(handle, ".")
 	if !hasDot {
-		return w, false
+		return wrappedHandle{}, false
 	}
+
 	ref, permissions, err := h.verify(ours)
-	w = wrappedHandle{permissions: permissions, upstream: theirs}
+	if err != nil {
+		return wrappedHandle{}, false
+	}
+
+	w := wrappedHandle{permissions: permissions, upstream: theirs}
 	copy(w.queue[:], ref)
-	return w, err == nil && permissions&wrapsUpstream != 0 && ref == w.ref()
+	return w, permissions&wrapsUpstream != 0 && ref == w.ref()
 }
 
 // upstreamHandle removes the local prefix from a wrapped receipt handle. It returns other handles

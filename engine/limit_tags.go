@@ -69,11 +69,15 @@ func (t *limitTag) valueIn(tags map[string]string) int64 {
 
 	unit := strings.TrimLeft(text, "0123456789")
 	number, err := strconv.ParseUint(text[:len(text)-len(unit)], 10, 32)
-	n := int64(number) * t.units[unit]
-	if err == nil && t.min <= n && n <= t.max {
-		return n
+	if err != nil {
+		return 0
 	}
-	return 0
+
+	n := int64(number) * t.units[unit]
+	if n < t.min || n > t.max {
+		return 0
+	}
+	return n
 }
 
 // misspelledAs reports whether key differs from the tag's key only in case and punctuation.

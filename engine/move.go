@@ -43,9 +43,8 @@ func (g Grant) StartMove(ctx context.Context, who Principal, target *Grant, rate
 		return MoveTask{}, err
 	}
 
-	task, err := g.engine.store.StartMove(ctx, p)
-	g.engine.mover.kick()
-	return task, err
+	defer g.engine.mover.kick() // also after an error, because the outcome may be unknown
+	return g.engine.store.StartMove(ctx, p)
 }
 
 // authorizeMove returns the queues that a move task would add to, and checks that who may send to them.
@@ -65,9 +64,9 @@ func (g Grant) CancelMove(ctx context.Context, task MoveID) (MoveTask, error) {
 	if err := g.requireAction(ActionCancelMove); err != nil {
 		return MoveTask{}, err
 	}
-	moved, err := g.engine.store.CancelMove(ctx, CancelMoveParams{Source: g.ID, Task: task})
-	g.engine.mover.kick()
-	return moved, err
+
+	defer g.engine.mover.kick() // also after an error, because the outcome may be unknown
+	return g.engine.store.CancelMove(ctx, CancelMoveParams{Source: g.ID, Task: task})
 }
 
 // Moves returns the queue's newest move tasks, newest first.

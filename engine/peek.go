@@ -148,8 +148,12 @@ func (g Grant) Peek(ctx context.Context, p PeekParams) (PeekResult, error) {
 	p.BodyBytes = max(p.BodyBytes, 0)
 
 	res, err := g.engine.store.Peek(ctx, p)
+	if err != nil {
+		return PeekResult{}, err
+	}
+
 	g.redact(res.Messages)
-	return res, err
+	return res, nil
 }
 
 // DeliveryStatus reports what delays a message's next receive, or returns
@@ -164,8 +168,11 @@ func (g Grant) DeliveryStatus(ctx context.Context, sequence uint64) (DeliverySta
 // BlockedGroups returns up to limit FIFO groups that are stuck behind a failing message, oldest first. It
 // requires ActionPeek or ActionInspect.
 func (g Grant) BlockedGroups(ctx context.Context, limit int) ([]BlockedGroup, error) {
-	if err := g.requirePeekAction(); err != nil || g.Kind != FIFO {
+	if err := g.requirePeekAction(); err != nil {
 		return nil, err
+	}
+	if g.Kind != FIFO {
+		return nil, nil
 	}
 	return g.engine.store.BlockedGroups(ctx, g.ID, min(max(limit, 1), maxBlockedGroups))
 }
@@ -228,10 +235,14 @@ func fieldNames(body string) []string {
 	var names []string
 	for len(names) < maxFields {
 		token, err := d.Token()
-		name, ok := token.(string)
-		if err != nil || !ok {
+		if err != nil {
 			break
 		}
+		name, ok := token.(string)
+		if !ok {
+			break
+		}
+
 		names = append(names, name)
 		if d.Decode(new(json.RawMessage)) != nil {
 			break

@@ -97,10 +97,14 @@ func (h HiddenQueues) Publish(ctx context.Context, p PublishParams) ([]Published
 
 	p.Limits = h.engine.options.MaxBytes
 	published, err := h.engine.store.Publish(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+
 	if h.engine.tails.used.Load() {
 		for c, sent := range p.Stored(published) {
 			h.engine.tails.notify(c.Queue, []NewMessage{c.NewMessage}, []Sent{sent})
 		}
 	}
-	return published, err
+	return published, nil
 }

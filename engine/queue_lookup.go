@@ -14,10 +14,13 @@ type QueueKey struct {
 // check permissions, so call [Engine.OpenQueue] before revealing anything about the queue.
 func (e *Engine) Lookup(ctx context.Context, key QueueKey) (*Queue, error) {
 	q, err := e.store.LookupQueue(ctx, key)
-	if err == nil && q.Name.Hidden() {
+	if err != nil {
+		return nil, err
+	}
+	if q.Name.Hidden() {
 		return nil, errHidden()
 	}
-	return q, err
+	return q, nil
 }
 
 // LookupName returns the queue with the given name, without checking permissions. Unlike [Engine.Lookup],
@@ -31,10 +34,13 @@ func (e *Engine) LookupName(ctx context.Context, name QueueName) (*Queue, error)
 func (e *Engine) OpenQueue(ctx context.Context, a Access, q *Queue) (Grant, error) {
 	a.Name = q.Name
 	g, err := e.OpenWith(ctx, a)
-	if err == nil && g.ID != q.ID {
+	if err != nil {
+		return Grant{}, err
+	}
+	if g.ID != q.ID {
 		return Grant{}, &Error{Code: QueueNotFound, Text: "the queue was deleted"}
 	}
-	return g, err
+	return g, nil
 }
 
 // EmbedPermissions reissues the deliveries' receipt handles with the principal's current permissions to
@@ -66,8 +72,12 @@ func (h *handleKeyring) queueOf(handle string) (QueueKey, handlePermissions, err
 	if isWrapped {
 		return QueueKey{ID: w.queue}, w.permissions, nil
 	}
+
 	ref, permissions, err := h.verifyLocal(handle)
-	return QueueKey{Ref: ref}, permissions, err
+	if err != nil {
+		return QueueKey{}, 0, err
+	}
+	return QueueKey{Ref: ref}, permissions, nil
 }
 
 // OpenHandle opens the queue that issued a receipt handle, for ActionAcknowledge, ActionChangeVisibility

@@ -15,7 +15,7 @@ import (
 func (e *Engine) CreateQueue(ctx context.Context, who Principal, params CreateQueueParams) (CreateQueueResult, error) {
 	found, err := e.OpenWith(ctx, Access{Who: who, Action: ActionCreate, Name: params.Name, Tags: params.Tags})
 	if err == nil {
-		err = e.ConfirmCreated(ctx, found.Name)
+		err = e.ConfirmCreated(ctx, found.Name) // QueueNotFound from either call means that the queue must be created
 	}
 	switch {
 	case err == nil:
@@ -55,10 +55,14 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, params CreateQu
 
 	made, err := e.store.CreateQueue(ctx, params)
 	e.wakeups.notifyAfter(err, QueueChanges)
-	if err == nil && made.Created && e.options.Audit != nil {
+	if err != nil {
+		return CreateQueueResult{}, err
+	}
+
+	if made.Created && e.options.Audit != nil {
 		e.LogChanges(ctx, "queue", params.Name, nil, settingTexts(made.Queue))
 	}
-	return made, err
+	return made, nil
 }
 
 // ConfirmCreated returns nil once the creation of a queue is durable, or QueueNotFound if the queue is gone. Call it
@@ -128,13 +132,18 @@ func (e *Engine) ListQueues(ctx context.Context, who Principal, p ListQueuesPara
 const queuePageSize = 1000
 
 // allQueues calls list for each page, passing the last name of the previous page, and returns all queues.
-func allQueues(list func(after string) (ListQueuesResult, error)) (all []*Queue, err error) {
+func allQueues(list func(after string) (ListQueuesResult, error)) ([]*Queue, error) {
+	var all []*Queue
 	after := ""
 	for {
 		page, err := list(after)
+		if err != nil {
+			return nil, err
+		}
+
 		all = append(all, page.Queues...)
-		if err != nil || !page.More {
-			return all, err
+		if !page.More {
+			return all, nil
 		}
 		after = all[len(all)-1].Name.Name
 	}
@@ -200,6 +209,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 		if err == nil {
 			g.engine.sweeper.kick() // a shorter retention may have expired many messages
 			g.engine.LogChanges(ctx, "queue", g.Name, oldTexts, settingTexts(updated))
+			return nil
 		}
 		if !errors.Is(err, errTargetUnchecked) {
 			return err
@@ -238,12 +248,17 @@ func (g Grant) delete(ctx context.Context, p DeleteQueueParams) error {
 	if err := g.engine.CheckChange(ctx, g.Name.Namespace); err != nil {
 		return err
 	}
+
 	err := g.engine.store.DeleteQueue(ctx, p)
-	g.engine.sweeper.kick()
-	if err == nil && g.engine.options.Audit != nil {
+	g.engine.sweeper.kick() // also after an error, because the outcome may be unknown
+	if err != nil {
+		return err
+	}
+
+	if g.engine.options.Audit != nil {
 		g.engine.LogChanges(ctx, "queue", g.Name, settingTexts(g.Queue), nil)
 	}
-	return err
+	return nil
 }
 
 // DeleteUnused deletes the queue unless other queues use it as their dead-letter queue. In that case it
@@ -255,9 +270,13 @@ func (g Grant) DeleteUnused(ctx context.Context) (sources []*Queue, err error) {
 
 	for {
 		page, err := g.engine.store.ListSources(ctx, ListSourcesParams{Target: g.Name, Limit: 100})
+		if err != nil {
+			return nil, err
+		}
+
 		sources = slices.DeleteFunc(page.Queues, func(q *Queue) bool { return q.ID == g.ID })
-		if err != nil || len(sources) > 0 {
-			return sources, err
+		if len(sources) > 0 {
+			return sources, nil
 		}
 
 		// The store rejects the deletion if a redrive policy was added after the listing.

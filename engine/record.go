@@ -64,9 +64,13 @@ func AllRecords(ctx context.Context, store RecordStore, kind string) ([]Record, 
 	p := ListRecordsParams{Kind: kind, Limit: 500}
 	for {
 		page, err := store.Records(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+
 		all = append(all, page...)
-		if err != nil || len(page) < p.Limit {
-			return all, err
+		if len(page) < p.Limit {
+			return all, nil
 		}
 		p.After = page[len(page)-1].Key
 	}

@@ -61,12 +61,13 @@ func (r Records[T]) Update(ctx context.Context, store RecordStore, key string, c
 
 		record.Value = value
 		record, err = store.PutRecord(ctx, record)
-		if err == nil {
-			return r.Decode(record), nil
+		if HasCode(err, RecordChanged) {
+			continue
 		}
-		if !HasCode(err, RecordChanged) {
+		if err != nil {
 			return none, err
 		}
+		return r.Decode(record), nil
 	}
 }
 
@@ -88,8 +89,12 @@ func (r Records[T]) apply(record Record, change func(T) (*T, error)) (value []by
 	if changed == nil {
 		return nil, exists, nil
 	}
+
 	value, err = r.encode(*changed)
-	return value, !exists || !bytes.Equal(value, before), err
+	if err != nil {
+		return nil, false, err
+	}
+	return value, !exists || !bytes.Equal(value, before), nil
 }
 
 func (r Records[T]) encode(value T) ([]byte, error) {

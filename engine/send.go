@@ -91,13 +91,16 @@ func (g Grant) send(ctx context.Context, messages []NewMessage) (sent []Sent, er
 	} else {
 		sent, err = g.engine.store.Send(ctx, params)
 	}
+	if err != nil {
+		return nil, err
+	}
 
 	messages = messages[:len(sent)]
-	if err == nil && g.observer != nil {
+	if g.observer != nil {
 		g.observer.Sent(messages)
 	}
 	g.engine.tails.notify(g.Queue, messages, sent)
-	return sent, err
+	return sent, nil
 }
 
 // ByteLimits are storage quotas, measured like [QueueStats].Bytes. Zero means no limit. They apply to

@@ -161,8 +161,12 @@ func (g Grant) Stats(ctx context.Context) (QueueStats, error) {
 // must show the result only to operators, or filter it with [Engine.AuthorizeList] and [Engine.May].
 func (e *Engine) OperatorStats(ctx context.Context, p StatsParams) (StatsResult, error) {
 	res, err := e.store.Stats(ctx, p)
+	if err != nil {
+		return StatsResult{}, err
+	}
+
 	res.Queues = slices.DeleteFunc(res.Queues, func(q QueueStats) bool { return q.Queue.Name.Hidden() })
-	return res, err
+	return res, nil
 }
 
 // AuthorizeList returns nil if the principal may list the queues of the namespace, else

@@ -138,10 +138,14 @@ func (e *Engine) ImportQueue(ctx context.Context, before, wanted *Queue) (*Queue
 		}
 		p.Settings.HasUpstream = true
 		made, err := e.Hidden().Create(ctx, p)
-		if err == nil && made.Created {
+		if err != nil {
+			return nil, err
+		}
+
+		if made.Created {
 			e.LogChanges(ctx, "queue", p.Name, nil, settingTexts(made.Queue))
 		}
-		return made.Queue, err
+		return made.Queue, nil
 	}
 
 	if maps.Equal(configurationOf(before), configurationOf(wanted)) {

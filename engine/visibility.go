@@ -37,8 +37,11 @@ func (g Grant) ChangeVisibility(ctx context.Context, params ChangeHandlesParams)
 		}
 		return g.engine.upstreams.ChangeVisibility(ctx, g.Queue, changes)
 	})
+	if err != nil {
+		return nil, err
+	}
 	if len(refs) == 0 {
-		return results, err
+		return results, nil
 	}
 
 	changes := make([]Change, len(refs))
@@ -52,8 +55,12 @@ func (g Grant) ChangeVisibility(ctx context.Context, params ChangeHandlesParams)
 		RejectExpired: params.RejectExpired,
 		MaxTotal:      params.MaxTotal,
 	})
-	if err == nil && g.observer != nil {
+	if err != nil {
+		return nil, err
+	}
+
+	if g.observer != nil {
 		g.observer.Changed(changes, outcomes)
 	}
-	return mergeOutcomes(results, indexes, outcomes, err)
+	return mergeOutcomes(results, indexes, outcomes), nil
 }

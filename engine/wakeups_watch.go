@@ -82,11 +82,13 @@ func (g Grant) Claim(ctx context.Context, p ReceiveParams) (ReceiveResult, error
 	p.Queue = g.ID
 	p.InFlightLimit = g.engine.options.InFlightLimit
 	var res ReceiveResult
-	err := g.engine.claim(ctx, &p, &res)
+	if err := g.engine.claim(ctx, &p, &res); err != nil {
+		return ReceiveResult{}, err
+	}
 
 	if g.engine.HasAuthorizer() {
 		// The endpoint can already acknowledge or retry a message through its response.
 		g.engine.handles.signAll(res.Messages, mayAcknowledge|mayChangeVisibility)
 	}
-	return res, err
+	return res, nil
 }

@@ -55,7 +55,10 @@ func PauseRestored(ctx context.Context, store engine.RecordStore, ids []string, 
 // been called and [Registry.ResumeRestored] has not.
 func IsRestored(ctx context.Context, store engine.RecordStore) (bool, error) {
 	pause, err := store.Record(ctx, RecordKind, restorePauseKey)
-	return pause.Version != 0, err
+	if err != nil {
+		return false, err
+	}
+	return pause.Version != 0, nil
 }
 
 // ResumeRestored resumes the consumers that are paused with ReasonRestored. It returns how

@@ -42,9 +42,13 @@ func (mon *Monitor) decryptionFailure(ctx context.Context, q *engine.Queue) (str
 	if err != nil {
 		return "", err
 	}
+
 	res, err := grant.Peek(ctx, engine.PeekParams{State: engine.StateVisible, Limit: 1})
-	if len(res.Messages) == 0 || !engine.IsKeyError(res.Messages[0].ReadError) {
+	if err != nil {
 		return "", err
+	}
+	if len(res.Messages) == 0 || !engine.IsKeyError(res.Messages[0].ReadError) {
+		return "", nil
 	}
 	return res.Messages[0].ReadError.Error(), nil
 }

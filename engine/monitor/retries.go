@@ -39,14 +39,18 @@ func (q *Queue) mayHavePoisonMessage(now time.Time) bool {
 	return retriesEndlessly && hasOldMessage && q.Totals.Returned >= diagnose.MinCount && q.Sum(Returned, engine.KeptMinutes, now) > 0
 }
 
-func (mon *Monitor) oldestMessage(ctx context.Context, q *engine.Queue) (none diagnose.OldestMessage, _ error) {
+func (mon *Monitor) oldestMessage(ctx context.Context, q *engine.Queue) (diagnose.OldestMessage, error) {
 	grant, err := mon.open(ctx, q.Name)
 	if err != nil {
-		return none, err
+		return diagnose.OldestMessage{}, err
 	}
+
 	res, err := grant.Peek(ctx, engine.PeekParams{Limit: 1})
+	if err != nil {
+		return diagnose.OldestMessage{}, err
+	}
 	if len(res.Messages) == 0 {
-		return none, err
+		return diagnose.OldestMessage{}, nil
 	}
 	return diagnose.OldestMessage{Sequence: res.Messages[0].Sequence, Receives: res.Messages[0].ReceivesHere}, nil
 }

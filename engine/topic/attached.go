@@ -62,11 +62,14 @@ func (s *Service) CopyForwarded(ctx context.Context, t *Topic, m Forwarded, queu
 		}
 
 		c, outcome, err := r.copyFor(ctx, out, sub)
-		if err == nil && c.Queue != nil {
-			err = s.sendCopy(ctx, c.Queue, c.Final(m.Sequence), existsOnAWS)
-		}
 		if err != nil {
 			return err
+		}
+
+		if c.Queue != nil {
+			if err := s.sendCopy(ctx, c.Queue, c.Final(m.Sequence), existsOnAWS); err != nil {
+				return err
+			}
 		}
 		s.recordOutcome(t, outcome)
 	}
@@ -78,10 +81,13 @@ func (s *Service) sendCopy(ctx context.Context, q *engine.Queue, m engine.NewMes
 		_, err := s.engine.Local(q).Store(ctx, []engine.NewMessage{m}, nil)
 		return engine.RejectedBy(q, err)
 	}
+
 	g, err := s.engine.Reopen(ctx, engine.ActionSend, q.Name, q.ID)
-	if err == nil {
-		_, err = g.WithoutSizeLimit().Send(ctx, []engine.NewMessage{m})
+	if err != nil {
+		return engine.RejectedBy(q, err)
 	}
+
+	_, err = g.WithoutSizeLimit().Send(ctx, []engine.NewMessage{m})
 	return engine.RejectedBy(q, err)
 }
 

@@ -146,13 +146,17 @@ func (s *Service) eachBacklog(ctx context.Context, t *Topic, do func(*engine.Que
 // withBacklog looks up a backlog queue and calls do with it. It returns nil if the queue does not exist.
 func (s *Service) withBacklog(ctx context.Context, name engine.QueueName, do func(*engine.Queue) error) error {
 	q, err := s.engine.LookupName(ctx, name)
-	if err == nil {
-		err = do(q)
-	}
 	if engine.HasCode(err, engine.QueueNotFound) {
 		return nil
 	}
-	return err
+	if err != nil {
+		return err
+	}
+
+	if err := do(q); err != nil && !engine.HasCode(err, engine.QueueNotFound) {
+		return err
+	}
+	return nil
 }
 
 // removeBacklogIfEmpty removes a subscription's hidden queue and then its record, unless the queue has
@@ -162,10 +166,14 @@ func (s *Service) removeBacklogIfEmpty(ctx context.Context, topic Name, id strin
 	if errors.Is(err, engine.ErrNewMessages) {
 		return false, nil
 	}
-	if err == nil {
-		err = engine.DeleteRecord(ctx, s.engine, endpoints.Kind, id)
+	if err != nil {
+		return false, err
 	}
-	return err == nil, err
+
+	if err := engine.DeleteRecord(ctx, s.engine, endpoints.Kind, id); err != nil {
+		return false, err
+	}
+	return true, nil
 }
 
 // EndpointOf returns a subscription's full endpoint, with any URL password replaced by "****". If this
@@ -174,9 +182,13 @@ func (s *Service) EndpointOf(ctx context.Context, sub *Subscription) (string, er
 	if !sub.Protocol.IsHTTP() {
 		return sub.Endpoint, nil
 	}
+
 	e, err := endpoints.Get(ctx, s.engine, sub.ID)
-	if err != nil || e.URL == "" {
-		return sub.Endpoint, err
+	if err != nil {
+		return sub.Endpoint, err // callers may fall back to the host
+	}
+	if e.URL == "" {
+		return sub.Endpoint, nil
 	}
 	return withoutPassword(e.URL), nil
 }

@@ -48,14 +48,20 @@ func SendAccess(name Name, q *engine.Queue, now time.Time) engine.Access {
 // QueueRejection returns a clause that says why a topic cannot send to a queue, or "" if it can.
 func (s *Service) QueueRejection(ctx context.Context, t *Topic, queue engine.QueueName) (string, error) {
 	to, err := s.openQueue(ctx, t, &Subscription{}, queue)
-	return to.rejection, err
+	if err != nil {
+		return "", err
+	}
+	return to.rejection, nil
 }
 
 // QueueNeedsPolicy reports whether a queue rejects a topic because no statement of its policy allows the topic. For
 // a queue of another account, it is true for every denial, and also if the queue does not exist.
 func (s *Service) QueueNeedsPolicy(ctx context.Context, t *Topic, queue engine.QueueName) (bool, error) {
 	to, err := s.openQueue(ctx, t, &Subscription{}, queue)
-	return to.needsAllow, err
+	if err != nil {
+		return false, err
+	}
+	return to.needsAllow, nil
 }
 
 // SubscriptionOf returns the existing subscription, in any state, that Subscribe would reuse for this
@@ -88,6 +94,10 @@ func (s *Service) LacksEndpoint(ctx context.Context, sub *Subscription) (bool, e
 	if !sub.Protocol.hasBacklog() {
 		return false, nil
 	}
+
 	e, err := endpoints.Get(ctx, s.engine, sub.ID)
-	return e.URL == "", err
+	if err != nil {
+		return false, err
+	}
+	return e.URL == "", nil
 }

@@ -69,7 +69,10 @@ type workerTarget struct {
 // the subscription's message format and retry policy.
 func (t target) Reserve(ctx context.Context) (consumer.Slot, error) {
 	reserved, err := t.Target.Reserve(ctx)
-	return slot{Slot: reserved, service: t.service, endpoint: t.endpoint}, err
+	if err != nil {
+		return nil, err
+	}
+	return slot{Slot: reserved, service: t.service, endpoint: t.endpoint}, nil
 }
 
 // slot is the [consumer.Slot] that a target reserves for one delivery.
@@ -290,9 +293,13 @@ func (d *delivery) earlierFailures(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	page, err := g.Peek(ctx, engine.PeekParams{Sequences: []uint64{d.Sequence}})
-	if err != nil || len(page.Messages) == 0 {
+	if err != nil {
 		return 0, err
+	}
+	if len(page.Messages) == 0 {
+		return 0, nil
 	}
 
 	failures, _ := strconv.Atoi(strings.TrimPrefix(page.Messages[0].LastError, failuresPrefix)) // no text means no failures

@@ -70,7 +70,10 @@ func (s *Service) destinationOf(ctx context.Context, t *Topic, sub *Subscription
 	if engine.HasCode(err, engine.QueueNotFound) {
 		return destination{rejection: "the subscription's backlog queue is missing: subscribe again"}, nil
 	}
-	return destination{Grant: g}, err
+	if err != nil {
+		return destination{}, err
+	}
+	return destination{Grant: g}, nil
 }
 
 // openQueue looks up a subscription's queue or dead-letter queue, and authorizes the topic to send to it. A
@@ -82,7 +85,11 @@ func (s *Service) openQueue(ctx context.Context, t *Topic, sub *Subscription, na
 		who.Identity = snsIdentity
 		who.Request = sourceConditions{topic: t, now: s.engine.WallTime(s.now())}
 	}
+
 	g, err := s.engine.Open(ctx, who, engine.ActionSend, name)
+	if err == nil {
+		return destination{Grant: g}, nil
+	}
 
 	// A denial hides whether the queue exists. Only its own account may learn that, or the topic's account
 	// once the subscription is confirmed, which shows that the queue's account wants the messages.
@@ -105,7 +112,7 @@ func (s *Service) openQueue(ctx context.Context, t *Topic, sub *Subscription, na
 	case engine.HasCode(err, engine.AccessDenied):
 		return denied(queueDisplayName(t, name), err), nil
 	}
-	return destination{Grant: g}, err
+	return destination{}, err
 }
 
 // regionHint returns a hint to append to "does not exist" if the topic's account has a queue with the

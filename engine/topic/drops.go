@@ -275,6 +275,7 @@ func (d *dropTracker) subtract(id string, stored Drops) {
 const dropsLockTimeout = 250 * time.Millisecond
 
 // all returns the counts of undeliverable messages, both stored and buffered, keyed by subscription ID.
+// If the stored counts cannot be read, it returns the buffered counts with the error.
 func (d *dropTracker) all(ctx context.Context) (map[string]Drops, error) {
 	select {
 	case d.lock <- struct{}{}:
@@ -287,6 +288,10 @@ func (d *dropTracker) all(ctx context.Context) (map[string]Drops, error) {
 
 	buffered := d.snapshot()
 	stored, err := dropRecords.List(ctx, d.engine)
+	if err != nil {
+		return buffered, err
+	}
+
 	all := make(map[string]Drops, len(stored))
 	for _, record := range stored {
 		all[record.key] = record
@@ -294,7 +299,7 @@ func (d *dropTracker) all(ctx context.Context) (map[string]Drops, error) {
 	for id, own := range buffered {
 		all[id] = all[id].plus(own)
 	}
-	return all, err
+	return all, nil
 }
 
 // forget deletes the stored and buffered counts of undeliverable messages for the subscriptions with the
@@ -313,12 +318,19 @@ func (d *dropTracker) forget(ctx context.Context, ids []string) error {
 		d.mu.Unlock()
 
 		stored, err := dropRecords.List(ctx, d.engine)
+		if err != nil {
+			return err
+		}
+
 		for _, record := range stored {
-			if err == nil && slices.Contains(ids, record.key) {
-				err = engine.DeleteRecord(ctx, d.engine, dropRecords.Kind, record.key)
+			if !slices.Contains(ids, record.key) {
+				continue
+			}
+			if err := engine.DeleteRecord(ctx, d.engine, dropRecords.Kind, record.key); err != nil {
+				return err
 			}
 		}
-		return err
+		return nil
 	})
 }
 
@@ -359,8 +371,11 @@ const deletedTopicNoticePeriod = 24 * time.Hour
 // is deleted before another node stores its count. It leaves those drops while any topic is corrupt.
 func (s *Service) reviewDrops(ctx context.Context) (ofDeletedTopics Drops, _ error) {
 	drops, err := s.drops.all(ctx) // read before the topics, so that no new subscription is missed
-	if err != nil || len(drops) == 0 {
+	if err != nil {
 		return Drops{}, err
+	}
+	if len(drops) == 0 {
+		return Drops{}, nil
 	}
 
 	topics, err := s.All(ctx)

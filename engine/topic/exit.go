@@ -82,8 +82,11 @@ type giveUpParams struct {
 // some of the messages may still be in the backlog.
 func (s *Service) giveUp(ctx context.Context, t *Topic, sub *Subscription, p giveUpParams) error {
 	from, err := s.engine.Reopen(ctx, engine.ActionEdit, backlogOf(t.Name, sub.ID), engine.QueueID{})
-	if err != nil || len(p.messages) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(p.messages) == 0 {
+		return nil
 	}
 
 	edits := make([]engine.Edit, len(p.messages))
@@ -109,8 +112,11 @@ func (s *Service) giveUp(ctx context.Context, t *Topic, sub *Subscription, p giv
 	res, err := from.Edit(ctx, engine.EditParams{Edits: edits, InFlight: p.inFlight}, targets...)
 	if engine.HasCode(err, engine.OutcomeUnknown) { // a spurious report is better than a silent loss
 		res.Edits = make([]engine.Edited, len(edits))
+	} else if err != nil {
+		return err
 	}
 
+	// Record every outcome before returning the first error.
 	for i, done := range res.Edits {
 		switch {
 		case done.Err == nil && isConfirmation(&p.messages[i].Message):

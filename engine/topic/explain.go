@@ -40,7 +40,10 @@ func (g Grant) Explain(ctx context.Context, m Message) ([]Outcome, error) {
 	}
 
 	explained, err := s.explain(ctx, publication{topic: g.Topic, message: m, at: trial.at, matched: matched})
-	return explained.Outcomes, err
+	if err != nil {
+		return nil, err
+	}
+	return explained.Outcomes, nil
 }
 
 // Recent is a message that was published through this node.

@@ -85,7 +85,7 @@ func (s *Service) recipients(ctx context.Context, t *Topic, m *Message) ([]*Subs
 
 // compileFilter sets the subscription's filter. It reuses the filter of earlier, which is the same
 // subscription in an earlier snapshot or nil, so that a change compiles only what it has changed.
-func (s *Subscription) compileFilter(earlier *Subscription) (err error) {
+func (s *Subscription) compileFilter(earlier *Subscription) error {
 	text := s.Attributes[FilterPolicy]
 	scope := s.Attributes[FilterPolicyScope]
 	if text == "" {
@@ -99,10 +99,15 @@ func (s *Subscription) compileFilter(earlier *Subscription) (err error) {
 		return nil
 	}
 
-	s.filter, err = filterpolicy.Parse(text, filterpolicy.Scope(scope))
+	filter, err := filterpolicy.Parse(text, filterpolicy.Scope(scope))
+	if err != nil {
+		return err
+	}
+
 	stored, _ := json.Marshal(text) // escaping can make it six times as long
+	s.filter = filter
 	s.filterBytes = int64(len(stored) + s.filter.Size())
-	return err
+	return nil
 }
 
 // checkFilterMemory returns TooManyFilters if the filters of all topics would take too much memory

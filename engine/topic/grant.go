@@ -128,9 +128,13 @@ func (g Grant) Update(ctx context.Context, change func(*Definition) error) error
 	if err := g.requireAction(engine.ActionConfigure, engine.ActionTag, engine.ActionUntag, engine.ActionAllow, engine.ActionDisallow); err != nil {
 		return err
 	}
+
 	t, err := g.service.update(ctx, g.ID, change)
-	if err != nil || g.access.Action != engine.ActionConfigure {
+	if err != nil {
 		return err
+	}
+	if g.access.Action != engine.ActionConfigure {
+		return nil
 	}
 	return g.service.setBacklogKeys(ctx, t)
 }

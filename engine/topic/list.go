@@ -15,13 +15,17 @@ func (s *Service) List(ctx context.Context, who engine.Principal, space engine.N
 	if err := s.authorizeList(ctx, who, engine.ActionList, space); err != nil {
 		return nil, false, err
 	}
+
 	res, err := s.hidden.List(ctx, engine.ListQueuesParams{
 		Namespace: topicsNamespace,
 		Prefix:    Name{Namespace: space}.queue().Name,
 		After:     Name{Namespace: space, Name: after}.queue().Name,
 		Limit:     limit,
 	})
-	return s.topicsOf(ctx, res.Queues), res.More, err
+	if err != nil {
+		return nil, false, err
+	}
+	return s.topicsOf(ctx, res.Queues), res.More, nil
 }
 
 // All returns the topics of all namespaces, sorted by account, region and name. It checks no permissions,
@@ -106,7 +110,10 @@ func (s *Service) authorizeList(ctx context.Context, who engine.Principal, actio
 // queuesOfTopics returns the hidden queues in which all topics are stored.
 func (s *Service) queuesOfTopics(ctx context.Context) ([]*engine.Queue, error) {
 	res, err := s.hidden.List(ctx, engine.ListQueuesParams{Namespace: topicsNamespace, Limit: math.MaxInt32})
-	return res.Queues, err
+	if err != nil {
+		return nil, err
+	}
+	return res.Queues, nil
 }
 
 // topicsOf returns the topic that is stored in each hidden queue.

@@ -113,7 +113,10 @@ func (g Grant) PublishOne(ctx context.Context, m Message, memory engine.Receiver
 	_, err := g.publish(ctx, []*outgoing{one}, budget)
 	if engine.HasCode(err, engine.NotLocal) && g.service.engine.IsAttached(g.Name.Namespace) {
 		sent, err := g.service.upstream.Publish(ctx, g.access.Who, g.Name, m)
-		return Recent{Sent: sent, Message: m, At: one.at, Forwarded: true}, err
+		if err != nil {
+			return Recent{}, err
+		}
+		return Recent{Sent: sent, Message: m, At: one.at, Forwarded: true}, nil
 	}
 	if err != nil {
 		return Recent{}, err

@@ -127,6 +127,7 @@ func (s *Service) cleanUp(ctx context.Context, removed ...*Subscription) {
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
 
+	// Each step runs even if an earlier step fails.
 	drops, err := s.drops.all(ctx)
 	failures := []error{err}
 	for _, sub := range removed {
@@ -184,9 +185,13 @@ func (s *Service) deadLetterUnsubscribed(ctx context.Context, known *Subscriptio
 		if engine.HasCode(err, engine.TopicSubscriptionNotFound) {
 			return nil
 		}
-		if err != nil || sub.State != Deleted || sub.Attributes[RedrivePolicy] == "" {
+		if err != nil {
 			return err
 		}
+		if sub.State != Deleted || sub.Attributes[RedrivePolicy] == "" {
+			return nil
+		}
+
 		if more, err = s.evict(ctx, t, sub.asRemoved(), anyAge, reasonUnsubscribed); err != nil {
 			return err
 		}
@@ -319,18 +324,25 @@ func (s *Service) resetRemoved(ctx context.Context, matches func(Name) bool) err
 		if e.Removal == nil || !matches(e.Topic) {
 			continue
 		}
+
 		_, sub, err := s.subscriptionOf(ctx, e)
-		if err == nil && sub.removed {
-			err = s.withBacklog(ctx, backlogOf(e.Topic, e.id), func(q *engine.Queue) error { return s.hidden.Delete(ctx, q.ID) })
-			if err == nil {
-				err = engine.DeleteRecord(ctx, s.engine, endpoints.Kind, e.id)
-			}
-		}
 		if err != nil {
+			return err
+		}
+		if !sub.removed {
+			continue
+		}
+
+		err = s.withBacklog(ctx, backlogOf(e.Topic, e.id), func(q *engine.Queue) error { return s.hidden.Delete(ctx, q.ID) })
+		if err != nil {
+			return err
+		}
+		if err := engine.DeleteRecord(ctx, s.engine, endpoints.Kind, e.id); err != nil {
 			return err
 		}
 	}
 
+	// The buffered drops are discarded even if the stored drops cannot be read.
 	drops, err := s.drops.all(ctx)
 	var keys []string
 	for key, d := range drops {

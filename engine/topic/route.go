@@ -128,14 +128,17 @@ func (r *router) route(ctx context.Context, m *outgoing) (copies []engine.Copy, 
 		}
 
 		c, outcome, err := r.copyFor(ctx, m, sub)
-		if err == nil && c.Queue != nil {
+		if err != nil {
+			return nil, nil, err
+		}
+
+		if c.Queue != nil {
+			if err := r.budget.add(c.Size()); err != nil {
+				return nil, nil, err
+			}
 			if !r.dryRun {
 				copies = append(copies, c)
 			}
-			err = r.budget.add(c.Size())
-		}
-		if err != nil {
-			return nil, nil, err
 		}
 		matched = append(matched, outcome)
 	}
@@ -144,21 +147,22 @@ func (r *router) route(ctx context.Context, m *outgoing) (copies []engine.Copy, 
 
 // copyFor builds a subscription's copy and addresses it to the destination queue, or to the dead-letter
 // queue if the destination rejects it. The copy's Queue is nil if it is dropped.
-func (r *router) copyFor(ctx context.Context, m *outgoing, sub *Subscription) (none engine.Copy, _ Outcome, _ error) {
+func (r *router) copyFor(ctx context.Context, m *outgoing, sub *Subscription) (engine.Copy, Outcome, error) {
 	s := r.service
 	outcome := Outcome{Subscription: sub, Result: Dropped}
 	c, err := r.content(ctx, m, sub)
 	if err != nil {
-		return none, outcome, err
+		return engine.Copy{}, Outcome{}, err
 	}
 	if err := checkCopy(&c.Message, sub); err != nil {
-		return none, outcome, err
+		return engine.Copy{}, Outcome{}, err
 	}
 
 	to, err := s.destinationOf(ctx, r.topic, sub)
 	if err != nil {
-		return none, outcome, err
+		return engine.Copy{}, Outcome{}, err
 	}
+
 	r.mustForward = r.mustForward || (r.mayForward && !s.isUsable(to))
 	outcome.Reason = to.rejectionReason(&c.Message)
 	if len(c.Attributes) > maxRawAttributes { // unlike on AWS, the dead-letter queue still accepts the copy
@@ -171,8 +175,11 @@ func (r *router) copyFor(ctx context.Context, m *outgoing, sub *Subscription) (n
 	}
 
 	to, outcome, err = s.exitFor(ctx, r.topic, sub, &c.Message, outcome.Reason)
-	if err != nil || to.Queue == nil {
-		return none, outcome, err
+	if err != nil {
+		return engine.Copy{}, Outcome{}, err
+	}
+	if to.Queue == nil {
+		return engine.Copy{}, outcome, nil
 	}
 	return r.addressed(c, m, sub, to.Queue), outcome, nil
 }
@@ -240,11 +247,15 @@ func (r *router) sign(ctx context.Context, text *cachedBody, n envelope.Notifica
 	}
 
 	signed, err := key.signer.Sign(n, key.version)
+	if err != nil {
+		return nil, err
+	}
+
 	if text.envelopes == nil {
 		text.envelopes = map[signature]*envelope.Envelope{}
 	}
 	text.envelopes[key] = signed
-	return signed, err
+	return signed, nil
 }
 
 // addressed returns the copy with its queue and message ID set. It clears the FIFO fields that do not

@@ -126,11 +126,17 @@ func (s *Service) Create(ctx context.Context, who engine.Principal, name Name, d
 	if err := s.refresh(ctx); err != nil {
 		return nil, false, err
 	}
-	if t, err = s.find(ctx, name); err == nil {
+
+	// TopicNotFound from either call means that the topic must be created.
+	t, err = s.find(ctx, name)
+	if err == nil {
 		err = asTopicError(s.engine.ConfirmCreated(ctx, name.queue()))
 	}
+	if err == nil {
+		return t, false, nil
+	}
 	if !engine.HasCode(err, engine.TopicNotFound) {
-		return t, false, err
+		return nil, false, err
 	}
 
 	q := &engine.Queue{Name: name.queue()}

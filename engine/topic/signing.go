@@ -64,11 +64,15 @@ func (s *signing) signer(ctx context.Context) (*envelope.Signer, error) {
 	}
 
 	var signer *envelope.Signer
-	err := s.lock.With(ctx, func() (err error) {
-		for signer == nil {
-			var r engine.Record
-			if signer, r, err = s.storedSigner(ctx); err != nil || signer != nil {
+	err := s.lock.With(ctx, func() error {
+		for {
+			stored, r, err := s.storedSigner(ctx)
+			if err != nil {
 				return err
+			}
+			if stored != nil {
+				signer = stored
+				return nil
 			}
 
 			// This also replaces a signing key whose encryption key was lost. A node that was merely
@@ -83,7 +87,6 @@ func (s *signing) signer(ctx context.Context) (*envelope.Signer, error) {
 				return err
 			}
 		}
-		return nil
 	})
 	return signer, err
 }
@@ -113,9 +116,13 @@ func (s *signing) storedSigner(ctx context.Context) (*envelope.Signer, engine.Re
 // SigningCertURL. Otherwise it returns "".
 func (s *Service) Certificate(ctx context.Context, path string) (string, error) {
 	signer, _, err := s.signing.storedSigner(ctx)
-	if err != nil || signer == nil {
+	if err != nil {
 		return "", err
 	}
+	if signer == nil {
+		return "", nil
+	}
+
 	text, own := signer.Certificate()
 	if path != own {
 		return "", nil

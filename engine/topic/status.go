@@ -104,28 +104,36 @@ type statusReader struct {
 // readStats loads the statistics of one queue into the cache, or of all queues if the ID is zero.
 func (r *statusReader) readStats(ctx context.Context, queue engine.QueueID) error {
 	res, err := r.service.hidden.Stats(ctx, engine.StatsParams{Queue: queue, Minutes: true})
+	if err != nil {
+		return err
+	}
+
 	if r.stats == nil {
 		r.stats = map[engine.QueueID]engine.QueueStats{}
 	}
 	for _, q := range res.Queues {
 		r.stats[q.Queue.ID] = q
 	}
-	return err
+	return nil
 }
 
-func (r *statusReader) statsOf(ctx context.Context, queue engine.QueueID) (_ engine.QueueStats, err error) {
+func (r *statusReader) statsOf(ctx context.Context, queue engine.QueueID) (engine.QueueStats, error) {
 	if _, known := r.stats[queue]; !known {
-		err = r.readStats(ctx, queue)
+		if err := r.readStats(ctx, queue); err != nil {
+			return engine.QueueStats{}, err
+		}
 	}
-	return r.stats[queue], err
+	return r.stats[queue], nil
 }
 
-func (r *statusReader) topic(ctx context.Context, t *Topic) (status Status, err error) {
-	status.Topic = t
-	status.Counts = t.counts.load()
-	if status.Stats, err = r.statsOf(ctx, t.ID); err != nil {
-		return status, err
+func (r *statusReader) topic(ctx context.Context, t *Topic) (Status, error) {
+	status := Status{Topic: t, Counts: t.counts.load()}
+	stats, err := r.statsOf(ctx, t.ID)
+	if err != nil {
+		return Status{}, err
 	}
+
+	status.Stats = stats
 	if t.Corrupt() || status.Stats.Corrupt {
 		status.Notice = "The topic rejects messages because it is corrupt or was written by a newer version. Upgrade the server, or delete the topic and create it again."
 	}
@@ -133,25 +141,32 @@ func (r *statusReader) topic(ctx context.Context, t *Topic) (status Status, err 
 	for _, sub := range sortedByARN(t.subscriptionsAt(r.service.now())) {
 		one, err := r.subscription(ctx, t, sub)
 		if err != nil {
-			return status, err
+			return Status{}, err
 		}
 		status.Subscriptions = append(status.Subscriptions, one)
 	}
 
 	status.Removed, err = r.removed(ctx, t)
-	return status, err
+	if err != nil {
+		return Status{}, err
+	}
+	return status, nil
 }
 
-func (r *statusReader) removed(ctx context.Context, t *Topic) (status RemovedStatus, _ error) {
+func (r *statusReader) removed(ctx context.Context, t *Topic) (RemovedStatus, error) {
+	var status RemovedStatus
 	removed := r.service.supervisor.leftovers.Load().byTopic[t.Name]
 	for _, sub := range removed {
 		err := r.service.withBacklog(ctx, backlogOf(t.Name, sub.ID), func(q *engine.Queue) error {
 			backlog, err := r.statsOf(ctx, q.ID)
+			if err != nil {
+				return err
+			}
 			status.Waiting += backlog.Messages()
-			return err
+			return nil
 		})
 		if err != nil {
-			return status, err
+			return RemovedStatus{}, err
 		}
 	}
 
@@ -179,23 +194,30 @@ func (r *statusReader) subscription(ctx context.Context, t *Topic, sub *Subscrip
 		}
 		err := s.withBacklog(ctx, backlogOf(t.Name, sub.ID), func(q *engine.Queue) (err error) {
 			backlog, err = r.statsOf(ctx, q.ID)
+			if err != nil {
+				return err
+			}
 			status.Waiting = backlog.Messages()
 			expired = backlog.Totals.Expired - q.Dismissed.Expired
-			return err
+			return nil
 		})
 		if err != nil {
-			return status, err
+			return SubscriptionStatus{}, err
 		}
 	}
 
 	notice, err := s.noticeOf(ctx, t, &status, &backlog)
+	if err != nil {
+		return SubscriptionStatus{}, err
+	}
+
 	status.Notice = notice
 	status.Failing = notice != ""
 	if expired > 0 { // before the upgrade from a version whose backlogs expired in the store
 		status.addLoss(fmt.Sprintf("%s not delivered within 14 days.", copiesWere(expired)))
 	}
 	status.addDrops(status.Drops)
-	return status, err
+	return status, nil
 }
 
 // addDrops adds dropped copies to the notice. It mentions dead letters only if there is nothing worse to
@@ -241,12 +263,19 @@ func (s *Service) noticeOf(ctx context.Context, t *Topic, sub *SubscriptionStatu
 	var err error
 	if sub.State == Confirmed {
 		publishProblem, err = s.publishNotice(ctx, t, sub)
+		if err != nil {
+			return "", err
+		}
 	}
-	if err == nil && sub.Protocol.hasBacklog() {
+
+	if sub.Protocol.hasBacklog() {
 		publishProblem = cmp.Or(publishProblem, backlogFullNotice(backlog, s.engine.MaxBytes().Queue))
 		deliveryProblem, err = s.backlogNotice(ctx, sub, backlog)
+		if err != nil {
+			return "", err
+		}
 	}
-	return strings.TrimSpace(publishProblem + " " + deliveryProblem), err
+	return strings.TrimSpace(publishProblem + " " + deliveryProblem), nil
 }
 
 // backlogFullNotice returns a notice if a backlog is nearly full, and "" otherwise. It uses the same threshold as
@@ -287,9 +316,13 @@ func (s *Service) publishNotice(ctx context.Context, t *Topic, sub *Subscription
 
 		var exit Outcome
 		to, exit, err = s.exitFor(ctx, t, sub.Subscription, &sample, to.rejection)
-		if to.Queue == nil {
-			return fmt.Sprintf("Messages are dropped because %s.%s", exit.Reason, advice), err
+		if err != nil {
+			return "", err
 		}
+		if to.Queue == nil {
+			return fmt.Sprintf("Messages are dropped because %s.%s", exit.Reason, advice), nil
+		}
+
 		receiver = "the dead-letter queue " + to.Name.Name
 		notice = fmt.Sprintf("Messages go to %s, because %s.%s", receiver, exit.Reason, advice)
 	}
@@ -305,9 +338,13 @@ func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, ba
 	c := sub.Consumer
 	if c == nil {
 		e, err := endpoints.Get(ctx, s.engine, sub.ID)
-		switch {
-		case err != nil || e.URL != "": // its consumer is about to start
+		if err != nil {
 			return "", err
+		}
+
+		switch {
+		case e.URL != "": // its consumer is about to start
+			return "", nil
 		case e.version != 0:
 			return "No messages are delivered because this node cannot read the endpoint. Start the server with the correct --encryption-keys file, or subscribe again.", nil
 		}

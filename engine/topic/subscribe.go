@@ -23,8 +23,12 @@ type Subscriber struct {
 // test the sns:Protocol and sns:Endpoint condition keys.
 func (s *Service) OpenToSubscribe(ctx context.Context, who engine.Principal, name Name, protocol Protocol, endpoint string) (Subscriber, error) {
 	g, err := s.Open(ctx, withEndpoint(who, protocol, endpoint), engine.ActionSubscribe, name)
+	if err != nil {
+		return Subscriber{}, err
+	}
+
 	g.access.Who = who
-	return Subscriber{Grant: g, protocol: protocol, endpoint: endpoint}, err
+	return Subscriber{Grant: g, protocol: protocol, endpoint: endpoint}, nil
 }
 
 // withEndpoint adds the condition keys of a Subscribe call to a principal's request.
@@ -87,7 +91,8 @@ func (subscriber Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (
 	var t *Topic
 	var id string
 	var ended bool
-	if err = subscriber.createBacklog(ctx, wanted, trusted); err == nil {
+	err = subscriber.createBacklog(ctx, wanted, trusted)
+	if err == nil { // a failure of either step needs the cleanup below
 		t, err = s.update(ctx, subscriber.ID, func(d *Definition) (err error) {
 			ended = wanted.ID != newID && !slices.ContainsFunc(d.Subscriptions, wanted.canReuse)
 			if ended {
@@ -105,19 +110,23 @@ func (subscriber Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (
 	if neverMade || ended || lostRace || engine.HasCode(err, engine.TopicNotFound) {
 		s.cleanUp(ctx, wanted)
 	}
-
-	if err == nil && wanted.Protocol.hasBacklog() {
-		err = s.setBacklogKeys(ctx, t) // the key may have changed since the grant
-	}
 	if err != nil {
 		return nil, err
 	}
 
+	if wanted.Protocol.hasBacklog() { // the key may have changed since the grant
+		if err := s.setBacklogKeys(ctx, t); err != nil {
+			return nil, err
+		}
+	}
+
 	sub := t.subscription(id, time.Time{})
 	if sub.State == Pending {
-		err = s.sendConfirmation(ctx, t, sub, secret)
+		if err := s.sendConfirmation(ctx, t, sub, secret); err != nil {
+			return nil, err
+		}
 	}
-	return sub, err
+	return sub, nil
 }
 
 // newSubscription checks that the endpoint is allowed, and builds a pending or confirmed subscription
@@ -226,8 +235,10 @@ func (g Grant) Unsubscribe(ctx context.Context) error {
 	if engine.HasCode(err, engine.TopicNotFound) {
 		return errNoSubscription()
 	}
-	if err == nil {
-		g.service.cleanUp(ctx, g.Subscription)
+	if err != nil {
+		return err
 	}
-	return err
+
+	g.service.cleanUp(ctx, g.Subscription)
+	return nil
 }

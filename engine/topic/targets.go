@@ -45,6 +45,8 @@ func deadLetterQueueOf(redrivePolicy string) (engine.QueueName, error) {
 	var redrive struct {
 		Target string `json:"deadLetterTargetArn"`
 	}
-	err := json.Unmarshal([]byte(redrivePolicy), &redrive)
-	return queueOf(redrive.Target), err
+	if err := json.Unmarshal([]byte(redrivePolicy), &redrive); err != nil {
+		return engine.QueueName{}, err
+	}
+	return queueOf(redrive.Target), nil
 }

@@ -53,10 +53,14 @@ type Example struct {
 // if it is not nil.
 func newPlan(ctx context.Context, g engine.Grant, until *uint64) (Plan, error) {
 	last, err := search.LastSequence(ctx, g)
+	if err != nil {
+		return Plan{}, err
+	}
+
 	if until != nil {
 		last = min(last, *until)
 	}
-	return Plan{Progress: newProgress(last)}, err
+	return Plan{Progress: newProgress(last)}, nil
 }
 
 // Matched returns the number of messages that match the filter, including those that are left out.
@@ -79,9 +83,13 @@ func (p *Plan) Next() string {
 }
 
 func parsePlan(cursor string) (Plan, error) {
-	var p Plan
 	text, err := base64.RawURLEncoding.DecodeString(cursor)
-	if err != nil || len(text) > engine.MaxRecordBytes || json.Unmarshal(text, &p) != nil {
+	if err != nil || len(text) > engine.MaxRecordBytes {
+		return Plan{}, ErrBadCursor
+	}
+
+	var p Plan
+	if err := json.Unmarshal(text, &p); err != nil {
 		return Plan{}, ErrBadCursor
 	}
 	if p.LeftOut == nil || p.BlockedGroups == nil || len(p.Targets) > maxTargets {

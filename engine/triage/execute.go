@@ -42,28 +42,38 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, app
 			first.add(it)
 		}
 	})
+	if err != nil {
+		return Plan{}, nil, err
+	}
 
 	n := len(first.items)
 	fitsOneCommit := plan.Complete() && plan.Count <= int64(n)
 	overRate := req.Rate > 0 && n > req.Rate
 	switch {
-	case err != nil, plan.Complete() && n == 0:
-		return plan, nil, err
+	case plan.Complete() && n == 0:
+		return plan, nil, nil
 	case approval.Count > 0 && plan.Count > approval.Count:
 		return Plan{}, nil, ErrStalePreview
 	case !fitsOneCommit || overRate || req.TryFirst:
 		task, err := s.startTask(ctx, who, selector, &plan, approval.Count)
-		return plan, task, err
+		if err != nil {
+			return Plan{}, nil, err
+		}
+		return plan, task, nil
 	}
 
 	res, err := selector.commit(ctx, first, engine.EditParams{})
+	if err != nil {
+		return Plan{}, nil, err
+	}
+
 	for i, edit := range res.Edits {
 		if edit.Err != nil {
 			plan.add(first.items[i], -1)
 			plan.leaveOut(first.items[i], rejectionReason(edit.Err))
 		}
 	}
-	return plan, nil, err
+	return plan, nil, nil
 }
 
 // selectorFor authorizes and validates a request, and returns a selector that acts with the principal's
@@ -93,22 +103,28 @@ func (s *Service) selectorFor(ctx context.Context, who engine.Principal, req Req
 	} else {
 		st.read, err = s.engine.OpenToPeek(ctx, who, req.Queue)
 	}
-	if err == nil {
-		err = req.Filter.Check(st.read)
+	if err != nil {
+		return nil, err
 	}
-	if err != nil || req.To.Name == "" {
-		return st, err
+
+	if err := req.Filter.Check(st.read); err != nil {
+		return nil, err
+	}
+	if req.To.Name == "" {
+		return st, nil
 	}
 
 	to, err := st.open(req.To)
-	switch {
-	case engine.HasCode(err, engine.QueueNotFound):
+	if engine.HasCode(err, engine.QueueNotFound) {
 		return nil, &engine.Error{Code: engine.NoTarget, Text: "there is no queue " + req.To.Name + " to redrive to"}
-	case err != nil:
+	}
+	if err != nil {
 		return nil, err
-	case to.Kind != st.read.Kind:
+	}
+	if to.Kind != st.read.Kind {
 		return nil, &engine.Error{Code: engine.TargetKindMismatch, Text: "messages cannot move between a standard queue and a FIFO queue"}
 	}
+
 	st.targets[req.To] = to
 	return st, nil
 }
@@ -195,11 +211,16 @@ func (s *Service) openSources(ctx context.Context, selector *selector) error {
 	if err != nil {
 		return err
 	}
+
 	sources, err := g.Sources(ctx, "", maxTargets)
+	if err != nil {
+		return err
+	}
+
 	for _, q := range sources.Queues {
 		if _, _, err := selector.target(q.Name); err != nil {
 			return err
 		}
 	}
-	return err
+	return nil
 }

@@ -50,17 +50,25 @@ func taskOf(m engine.MoveTask) Task {
 func parseMoveID(space engine.Namespace, id string) (engine.QueueName, engine.MoveID, bool) {
 	id, name, _ := strings.Cut(id, ".")
 	move, err := uuid.Parse(id)
-	return engine.QueueName{Namespace: space, Name: name}, engine.MoveID(move), err == nil && name != ""
+	if err != nil || name == "" {
+		return engine.QueueName{}, engine.MoveID{}, false
+	}
+	return engine.QueueName{Namespace: space, Name: name}, engine.MoveID(move), true
 }
 
 // movesOf returns up to limit of a queue's SQS move tasks. It returns nothing if the queue does not exist
 // or access is denied.
-func (s *Service) movesOf(ctx context.Context, who engine.Principal, source engine.QueueName, limit int) (moves []engine.MoveTask, err error) {
+func (s *Service) movesOf(ctx context.Context, who engine.Principal, source engine.QueueName, limit int) ([]engine.MoveTask, error) {
 	g, err := s.engine.Open(ctx, who, engine.ActionListMoves, source)
-	if err == nil {
-		moves, err = g.Moves(ctx, limit)
-	}
 	if engine.HasCode(err, engine.AccessDenied) || engine.HasCode(err, engine.QueueNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	moves, err := g.Moves(ctx, limit)
+	if engine.HasCode(err, engine.QueueNotFound) {
 		return nil, nil
 	}
 	return moves, err
@@ -100,6 +108,10 @@ func (s *Service) cancelMove(ctx context.Context, who engine.Principal, source e
 	if err != nil {
 		return Task{}, err
 	}
+
 	m, err := g.CancelMove(ctx, id)
-	return taskOf(m), err
+	if err != nil {
+		return Task{}, err
+	}
+	return taskOf(m), nil
 }

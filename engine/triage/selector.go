@@ -96,8 +96,8 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 	var failed error
 	done, err := s.search.Step(ctx, s.read, q, func(m *engine.Peeked) bool {
 		it, why, err := s.classify(m, p.BlockedGroups)
-		failed = err
 		if err != nil {
+			failed = err
 			return false
 		}
 		if why != "" {
@@ -106,8 +106,11 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 		}
 		return take(it)
 	})
-	if err := errors.Join(err, failed); err != nil {
+	if err != nil {
 		return search.Progress{}, err
+	}
+	if failed != nil {
+		return search.Progress{}, failed
 	}
 
 	p.After = cmp.Or(done.Next, p.Until)
@@ -138,8 +141,11 @@ func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, wh
 		to = m.Source
 	}
 	it.target, why, err = s.target(to)
-	if why != "" || err != nil {
-		return it, why, err
+	if err != nil {
+		return item{}, "", err
+	}
+	if why != "" {
+		return it, why, nil
 	}
 
 	it.Op = engine.EditMove

@@ -65,12 +65,16 @@ func encode(v any) []byte {
 }
 
 func decodeRecord(stored engine.Record) (record, error) {
+	const invalid = "the record %s/%s is not a valid task"
 	r := record{key: stored.Key, version: stored.Version}
-	err := json.Unmarshal(stored.Value, &r)
+	if err := json.Unmarshal(stored.Value, &r); err != nil {
+		return record{}, fmt.Errorf(invalid, recordKind, stored.Key)
+	}
+
 	complete := r.LeftOut != nil && r.BlockedGroups != nil && !r.Due.IsZero()
 	knownKind := r.Kind == Redrive || r.Kind == Delete
-	if err != nil || !complete || !knownKind {
-		return record{}, fmt.Errorf("the record %s/%s is not a valid task", recordKind, stored.Key)
+	if !complete || !knownKind {
+		return record{}, fmt.Errorf(invalid, recordKind, stored.Key)
 	}
 	return r, nil
 }
@@ -117,13 +121,17 @@ func (s *Service) find(ctx context.Context, id string) (record, error) {
 func (s *Service) put(ctx context.Context, r *record) error {
 	stored := engine.Record{Kind: recordKind, Key: r.key, Version: r.version, Value: encode(r)}
 	res, err := s.engine.PutRecord(ctx, stored)
-	if engine.HasCode(err, engine.Unavailable) && r.State == Cancelled {
-		var g engine.Grant
-		if g, err = s.engine.Reopen(ctx, engine.ActionEdit, r.Queue, engine.QueueID(r.QueueID)); err == nil {
-			_, err = g.Edit(ctx, engine.EditParams{Record: &stored, RecordValue: func([]engine.Edited) []byte { return stored.Value }})
-		}
+	r.version = res.Version // zero after an error
+	if !engine.HasCode(err, engine.Unavailable) || r.State != Cancelled {
+		return err
 	}
-	r.version = res.Version
+
+	g, err := s.engine.Reopen(ctx, engine.ActionEdit, r.Queue, engine.QueueID(r.QueueID))
+	if err != nil {
+		return err
+	}
+
+	_, err = g.Edit(ctx, engine.EditParams{Record: &stored, RecordValue: func([]engine.Edited) []byte { return stored.Value }})
 	return err
 }
 

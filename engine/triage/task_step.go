@@ -45,11 +45,15 @@ func (s *Service) step(ctx context.Context, r record) (record, error) {
 		b.add(it)
 		return len(b.items) < limit && !b.full()
 	})
-	if err == nil && r.TryFirst && len(b.items) > 0 {
-		r.Trial, err = s.newTrial(ctx, selector.edit.ID, b.items[0].target)
-	}
 	if err != nil {
 		return r, err
+	}
+
+	if r.TryFirst && len(b.items) > 0 {
+		r.Trial, err = s.newTrial(ctx, selector.edit.ID, b.items[0].target)
+		if err != nil {
+			return r, err
+		}
 	}
 
 	r.scheduleNext(s.clock.Now(), len(b.items))

@@ -113,10 +113,10 @@ func (s *Service) Cancel(ctx context.Context, who engine.Principal, space engine
 	defer s.wake()
 	for {
 		r, err := s.find(ctx, id)
-		if err == nil {
-			err = s.authorize(ctx, who, engine.ActionEdit, space, &r)
-		}
 		if err != nil {
+			return Task{}, err
+		}
+		if err := s.authorize(ctx, who, engine.ActionEdit, space, &r); err != nil {
 			return Task{}, err
 		}
 		if r.State != Running {
@@ -125,12 +125,13 @@ func (s *Service) Cancel(ctx context.Context, who engine.Principal, space engine
 
 		r.State = Cancelled
 		err = s.put(ctx, &r)
-		switch {
-		case err == nil:
-			return s.status(ctx, r)
-		case !engine.HasCode(err, engine.RecordChanged): // or a step came in between
+		if engine.HasCode(err, engine.RecordChanged) { // a step came in between
+			continue
+		}
+		if err != nil {
 			return Task{}, err
 		}
+		return s.status(ctx, r)
 	}
 }
 

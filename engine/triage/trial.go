@@ -90,11 +90,13 @@ func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target en
 	if engine.HasCode(err, engine.QueueNotFound) {
 		return t, nil
 	}
-	if err == nil {
-		q, err = dlq.Stats(ctx)
-	}
 	if err != nil {
-		return t, err
+		return trial{}, err
+	}
+
+	q, err = dlq.Stats(ctx)
+	if err != nil {
+		return trial{}, err
 	}
 
 	t.DLQ = PinnedQueue{dlq.Name, uuid.UUID(dlq.ID)}
@@ -102,8 +104,12 @@ func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target en
 	if dlq.ID == source {
 		t.DLQDeparted++
 	}
+
 	t.DLQLastSequence, err = search.LastSequence(ctx, dlq)
-	return t, err
+	if err != nil {
+		return trial{}, err
+	}
+	return t, nil
 }
 
 // outcome determines what happened to a message that was redriven as a test, such as whether it was
@@ -147,12 +153,15 @@ func (s *Service) outcomeAfterLeaving(ctx context.Context, target engine.Grant, 
 
 	if q.Totals.DeadLettered != t.DeadLettered {
 		found, certain, err := s.findDeadLetter(ctx, t)
+		if err != nil {
+			return Unknown, err
+		}
 		if found {
 			return DeadLetteredAgain, nil
 		}
 		// With other settings it may have moved to another dead-letter queue.
 		if !certain || !q.Queue.Modified.Equal(t.Modified) {
-			return Unknown, err
+			return Unknown, nil
 		}
 	}
 
@@ -176,14 +185,20 @@ func (s *Service) findDeadLetter(ctx context.Context, t trial) (found, certain b
 			found = m.ID == engine.MessageID(t.Message)
 			return !found
 		})
-		if found || err != nil {
-			return found, false, err
+		if found { // a later error of the step does not matter
+			return true, false, nil
+		}
+		if err != nil {
+			return false, false, err
 		}
 
 		q.After = progress.Next
 		if q.After == 0 {
 			stats, err := settledStats(ctx, dlq)
-			return false, err == nil && departed(stats) == t.DLQDeparted, err
+			if err != nil {
+				return false, false, err
+			}
+			return false, departed(stats) == t.DLQDeparted, nil
 		}
 	}
 	return false, false, nil

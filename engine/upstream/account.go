@@ -123,8 +123,10 @@ func (a *Attachment) Cached() Account {
 
 // Load reads the account from the store. A server must call it before it changes any queue.
 func (a *Attachment) Load(ctx context.Context) (Account, error) {
-	err := a.accountFollower.Refresh(ctx, accountKey)
-	return a.Cached(), err
+	if err := a.accountFollower.Refresh(ctx, accountKey); err != nil {
+		return Account{}, err
+	}
+	return a.Cached(), nil
 }
 
 // Update changes the account. Setting it to the zero value removes the record. change may run more than once.
@@ -139,8 +141,11 @@ func (a *Attachment) Update(ctx context.Context, change func(*Account) error) er
 	var before Account
 	after, err := accounts.Update(ctx, a.s.engine, accountKey, func(account Account) (*Account, error) {
 		before = account
-		if err := change(&account); err != nil || !account.Exists() {
+		if err := change(&account); err != nil {
 			return nil, err
+		}
+		if !account.Exists() {
+			return nil, nil
 		}
 		return &account, nil
 	})
@@ -241,8 +246,11 @@ func (a *Attachment) syncPeriodically(ctx context.Context) {
 // upstream, Link only updates its address and credentials profile. It ignores queues outside that account.
 func (a *Attachment) Link(ctx context.Context, q *engine.Queue) error {
 	account, err := a.Load(ctx)
-	if err != nil || account.Namespace() != q.Name.Namespace {
+	if err != nil {
 		return err
+	}
+	if account.Namespace() != q.Name.Namespace {
+		return nil
 	}
 
 	if !q.HasUpstream { // the queue was created while the account was being attached

@@ -26,8 +26,10 @@ func (l *link) edit(ctx context.Context, change func(*state)) error {
 		before = *s
 		change(s)
 	})
-	if err == nil {
-		l.engine.LogChanges(ctx, "queue", l.name, before.settingTexts(), after.settingTexts())
+	if err != nil {
+		return err
 	}
-	return err
+
+	l.engine.LogChanges(ctx, "queue", l.name, before.settingTexts(), after.settingTexts())
+	return nil
 }

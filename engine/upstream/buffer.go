@@ -106,11 +106,17 @@ func (l *link) buffer(ctx context.Context, a pollResult) {
 	}
 
 	current, err := l.current(ctx)
-	if err == nil {
-		_, err = l.recordInFlight(ctx, current, l.options.Waits.Claim)
+	if err != nil {
+		l.releaseLater(a.messages)
+		return
 	}
+	if _, err := l.recordInFlight(ctx, current, l.options.Waits.Claim); err != nil {
+		l.releaseLater(a.messages)
+		return
+	}
+
 	size := sizeOf(a.messages)
-	if err != nil || !l.options.Memory.Reserve(size) {
+	if !l.options.Memory.Reserve(size) {
 		l.releaseLater(a.messages)
 		return
 	}

@@ -59,11 +59,12 @@ func (l *link) deleteMessages(messages []Received) []error {
 // extendClaim restarts the upstream visibility timeout of a batch, and updates its claimEnds.
 func (l *link) extendClaim(ctx context.Context, b *batch) error {
 	asked := l.clock.Now()
-	err := cmp.Or(l.setVisibility(ctx, b.messages, l.options.Waits.Claim)...)
-	if err == nil {
-		b.claimEnds = asked.Add(l.options.Waits.Claim)
+	if err := cmp.Or(l.setVisibility(ctx, b.messages, l.options.Waits.Claim)...); err != nil {
+		return err
 	}
-	return err
+
+	b.claimEnds = asked.Add(l.options.Waits.Claim)
+	return nil
 }
 
 // committer stores each upstream message in the local queue exactly once. It commits the message IDs together
@@ -101,7 +102,9 @@ func (c *committer) commit(ctx context.Context, b *batch) error {
 			if failure != nil && len(group) > 1 { // a single batch may still fit within the queue's limit
 				failure = c.commitAll(ctx, []*batch{member})
 			}
-			member.err = cmp.Or(failure, member.err) // commitAll may have set it
+			if failure != nil { // otherwise keep any error that commitAll has set
+				member.err = failure
+			}
 			member.isSettled = true
 		}
 	}
@@ -209,12 +212,14 @@ func (c *committer) store(ctx context.Context, messages []engine.NewMessage, ids
 	record.Value = ids.without(dropped, c.clock.Now()).encode()
 	sent, err := c.local().Store(ctx, messages, &record)
 	c.noteOutcome(stepStore, err)
-	if err == nil {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		maps.DeleteFunc(c.deleted, func(id engine.MessageID, _ bool) bool { return dropped[id] })
+	if err != nil {
+		return nil, err
 	}
-	return sent, err
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.deleted, func(id engine.MessageID, _ bool) bool { return dropped[id] })
+	return sent, nil
 }
 
 // toLocalMessage converts a pulled message for the local store. waited is the time since the upstream's response.

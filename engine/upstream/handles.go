@@ -12,9 +12,13 @@ import (
 // or nil per handle. It works in every migration stage.
 func (s *Service) Acknowledge(ctx context.Context, q *engine.Queue, handles []string) ([]error, error) {
 	l, err := s.linkOf(ctx, q)
-	if err != nil || l == nil {
-		return unknownHandles(len(handles)), err
+	if err != nil {
+		return nil, err
 	}
+	if l == nil {
+		return unknownHandles(len(handles)), nil
+	}
+
 	known, _ := l.cached()
 	if err := l.checkUsable(known); err != nil {
 		return nil, err
@@ -26,8 +30,11 @@ func (s *Service) Acknowledge(ctx context.Context, q *engine.Queue, handles []st
 // change. For a FIFO queue, a longer timeout can postpone the switch to the Local stage.
 func (s *Service) ChangeVisibility(ctx context.Context, q *engine.Queue, changes []engine.HandleChange) ([]error, error) {
 	l, current, err := s.open(ctx, q)
-	if err != nil || !current.exists() {
-		return unknownHandles(len(changes)), err
+	if err != nil {
+		return nil, err
+	}
+	if !current.exists() {
+		return unknownHandles(len(changes)), nil
 	}
 	if err := l.checkUsable(current); err != nil {
 		return nil, err

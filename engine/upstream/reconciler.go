@@ -14,8 +14,10 @@ func (s *Service) newReconciler() *background.Reconciler {
 
 // refresh reloads a queue's upstream from the store, and returns its link, or nil if it has no upstream.
 func (s *Service) refresh(ctx context.Context, id engine.QueueID) (*link, error) {
-	err := s.reconciler.Refresh(ctx, id.String())
-	return s.knownLink(id), err
+	if err := s.reconciler.Refresh(ctx, id.String()); err != nil {
+		return nil, err
+	}
+	return s.knownLink(id), nil
 }
 
 // follow creates, updates or removes a queue's link to match its stored record, and starts or stops

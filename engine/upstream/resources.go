@@ -96,8 +96,12 @@ var resources = engine.Records[Resource]{
 // stored, the result has only its name set.
 func (a *Attachment) Resource(ctx context.Context, name ResourceName) (Resource, error) {
 	r, err := resources.Get(ctx, a.s.engine, name.key())
+	if err != nil {
+		return Resource{}, err
+	}
+
 	r.ResourceName = name
-	return r, err
+	return r, nil
 }
 
 // UpdateResource applies change to the stored sync state of a queue or topic in the attached AWS account,

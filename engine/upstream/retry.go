@@ -3,6 +3,7 @@ package upstream
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"queues/engine"
@@ -50,11 +51,12 @@ func retryEntries[T any](ctx context.Context, s *Service, entries []T, call func
 		}
 
 		results, err := call(ctx, pending)
+		if err != nil {
+			results = slices.Repeat([]error{err}, len(pending))
+		}
+
 		for k, i := range indexes {
-			outcomes[i] = err
-			if err == nil {
-				outcomes[i] = results[k]
-			}
+			outcomes[i] = results[k]
 			isFinal[i] = !isTransient(outcomes[i])
 			shouldRetry = shouldRetry || !isFinal[i]
 		}

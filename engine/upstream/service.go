@@ -145,36 +145,56 @@ func (s *Service) linkOf(ctx context.Context, q *engine.Queue) (*link, error) {
 	if l := s.knownLink(q.ID); l != nil {
 		return l, nil
 	}
+
 	l, err := s.refresh(ctx, q.ID)
-	if l != nil || err != nil {
-		return l, err
+	if err != nil {
+		return nil, err
 	}
+	if l != nil {
+		return l, nil
+	}
+
 	// A queue of the attached account can be used before its creator has written the record.
-	err = s.attachment.Link(ctx, q)
-	return s.knownLink(q.ID), err
+	if err := s.attachment.Link(ctx, q); err != nil {
+		return nil, err
+	}
+	return s.knownLink(q.ID), nil
 }
 
 // open returns a queue's link with its current state. Without an upstream, both are zero.
 func (s *Service) open(ctx context.Context, q *engine.Queue) (*link, state, error) {
 	l, err := s.linkOf(ctx, q)
-	if err != nil || l == nil {
+	if err != nil {
 		return nil, state{}, err
 	}
+	if l == nil {
+		return nil, state{}, nil
+	}
+
 	current, err := l.current(ctx)
-	return l, current, err
+	if err != nil {
+		return nil, state{}, err
+	}
+	return l, current, nil
 }
 
 // IsLocal reports whether messages sent to q are stored on this server instead of being forwarded to an
 // upstream.
 func (s *Service) IsLocal(ctx context.Context, q *engine.Queue) (bool, error) {
 	_, current, err := s.open(ctx, q)
-	return current.storesSendsLocally(), err
+	if err != nil {
+		return false, err
+	}
+	return current.storesSendsLocally(), nil
 }
 
 // IsProxy reports whether q is in the Proxy stage, in which its messages stay in the upstream queue.
 func (s *Service) IsProxy(ctx context.Context, q *engine.Queue) (bool, error) {
 	_, current, err := s.open(ctx, q)
-	return current.Stage == Proxy, err
+	if err != nil {
+		return false, err
+	}
+	return current.Stage == Proxy, nil
 }
 
 // IsReturning reports whether q's local messages are being returned to its upstream. It reads only memory.

@@ -1,7 +1,6 @@
 package upstream_test
 
 import (
-	"cmp"
 	"reflect"
 	"strings"
 	"testing"
@@ -270,7 +269,8 @@ func TestSealedHandleOfTheUpstreamOpensItsQueue(t *testing.T) {
 		g, err := n.engine.OpenHandle(w.Context(), anybody, engine.ActionChangeVisibility, got[0].Handle)
 		w.check(err)
 		outcomes, err := g.ChangeVisibility(w.Context(), engine.ChangeHandlesParams{Changes: []engine.HandleChange{{Handle: got[0].Handle}}})
-		w.check(cmp.Or(err, outcomes[0]))
+		w.check(err)
+		w.check(outcomes[0])
 		local.delete(got[1:])
 		remote.wantDrain("a")
 	})

@@ -58,7 +58,10 @@ var records = engine.Records[record]{
 func (s *Service) reconcile(ctx context.Context, rotate rotation) (keys []key, err error) {
 	_, err = records.Update(ctx, s.engine, recordKey, func(old record) (*record, error) {
 		keys, err = s.updatedKeys(ctx, old, rotate)
-		return &record{keys: keys}, err
+		if err != nil {
+			return nil, err
+		}
+		return &record{keys: keys}, nil
 	})
 	return keys, err
 }
@@ -122,8 +125,11 @@ func (s *Service) merge(keys []key, m Material) []key {
 // signed handles that are still in use. For an empty store it returns nothing.
 func (s *Service) storeSecretKeys(ctx context.Context) ([]key, error) {
 	stats, err := s.engine.OperatorStats(ctx, engine.StatsParams{})
-	if err != nil || len(stats.Queues) == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if len(stats.Queues) == 0 {
+		return nil, nil
 	}
 	return []key{{ID: storeSecretID, secret: s.options.StoreSecret[:]}}, nil
 }

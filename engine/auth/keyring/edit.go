@@ -42,8 +42,10 @@ func change(path, initial string, edit func(*editor) error) (*reader, error) {
 		if err != nil {
 			return nil, err
 		}
-		_, err = after.read(data)
-		return data, err
+		if _, err := after.read(data); err != nil {
+			return nil, err
+		}
+		return data, nil
 	})
 	return after, err
 }

@@ -39,7 +39,10 @@ func states(key string, accounts policy.Accounts, principals ...*Principal) bool
 // ListAccounts reads a keys file and returns the facts that it states about accounts.
 func ListAccounts(path string) (policy.Accounts, error) {
 	r, err := readFile(path)
-	return r.accounts, err
+	if err != nil {
+		return nil, err
+	}
+	return r.accounts, nil
 }
 
 // account parses one entry of "accounts", and adds it to r.accounts.

@@ -177,9 +177,13 @@ func (f *Federation) open(s *snapshot, purpose, sealed string) *Key {
 		return nil
 	}
 
-	var session RoleSession
 	data, err := base64.RawURLEncoding.DecodeString(content)
-	if err != nil || json.Unmarshal(data, &session) != nil {
+	if err != nil {
+		return nil
+	}
+
+	var session RoleSession
+	if err := json.Unmarshal(data, &session); err != nil {
 		return nil
 	}
 

@@ -150,9 +150,14 @@ func (r *reader) readSecret(files *configfile.Watcher, path string) (Secret, err
 	if path == "" {
 		return Secret{}, nil
 	}
+
 	data, warnings, err := files.Read(path)
+	if err != nil {
+		return Secret{}, err
+	}
+
 	r.warnings = append(r.warnings, warnings...)
-	return NewSecret(strings.TrimSpace(string(data))), err
+	return NewSecret(strings.TrimSpace(string(data))), nil
 }
 
 // readAuthorities reads and watches a PEM file of CA certificates. It returns nil if path is empty.

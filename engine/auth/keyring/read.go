@@ -207,17 +207,23 @@ func ParseDate(text string) (time.Time, error) {
 // List reads a keys file and returns its principals and any warnings.
 func List(path string) ([]*Principal, []string, error) {
 	r, err := readFile(path)
-	return r.principals, r.warnings, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return r.principals, r.warnings, nil
 }
 
-// readFile reads a keys file, but not the files that it names. The reader is not nil, even with an error.
+// readFile reads a keys file, but not the files that it names.
 func readFile(path string) (*reader, error) {
-	r := newReader(path)
 	data, warnings, err := configfile.Read(path)
 	if err != nil {
-		return r, err
+		return nil, err
 	}
+
+	r := newReader(path)
 	r.warnings = warnings
-	_, err = r.read(data)
-	return r, err
+	if _, err := r.read(data); err != nil {
+		return nil, err
+	}
+	return r, nil
 }

@@ -43,8 +43,12 @@ func (s *Sessions) Find(session string, now time.Time) (*Principal, error) {
 	seconds, rest, _ := strings.Cut(rest, ".")
 	nonce, _, _ := strings.Cut(rest, ".")
 	end, err := strconv.ParseInt(seconds, 10, 64)
+	if err != nil {
+		return nil, ErrUnknown
+	}
+
 	t := s.Keys.snapshot.Load().tokens[id]
-	if err != nil || t == nil || t.IsForEndpoint() || !hmac.Equal([]byte(session), []byte(s.sign(t, end, nonce))) {
+	if t == nil || t.IsForEndpoint() || !hmac.Equal([]byte(session), []byte(s.sign(t, end, nonce))) {
 		return nil, ErrUnknown
 	}
 

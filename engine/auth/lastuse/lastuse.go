@@ -82,11 +82,16 @@ func (r *Recorder) List(ctx context.Context, store engine.RecordStore) (map[stri
 	r.mu.RLock()
 	last := maps.Clone(r.noted)
 	r.mu.RUnlock()
+
 	stored, err := uses.List(ctx, store)
+	if err != nil {
+		return nil, err
+	}
+
 	for _, u := range stored {
 		last[u.id] = engine.Latest(last[u.id], u.At)
 	}
-	return last, err
+	return last, nil
 }
 
 // Start writes recorded uses to the store in the background. The stop function flushes pending uses and

@@ -83,6 +83,7 @@ func compile(document string, s syntax) (*Policy, error) {
 	p := &Policy{make([]Statement, len(raw))}
 	var errs []error
 	for i := range raw {
+		// An invalid statement is kept, so that it can still deny.
 		p.statements[i], err = compileStatement(raw[i], i+1, s)
 		errs = append(errs, err)
 	}
@@ -144,9 +145,13 @@ func readObject(raw []byte, allowed ...string) (map[string]json.RawMessage, erro
 	m := make(map[string]json.RawMessage)
 	for d.More() {
 		t, err := d.Token()
+		if err != nil {
+			return nil, err
+		}
 		name, _ := t.(string)
+
 		var v json.RawMessage
-		if err = errors.Join(err, d.Decode(&v)); err != nil {
+		if err := d.Decode(&v); err != nil {
 			return nil, err
 		}
 

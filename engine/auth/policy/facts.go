@@ -57,8 +57,12 @@ func (k key) needsFact() bool {
 // PrincipalKey returns AWS's spelling of a condition key, and reports whether [Principal].Facts may state it.
 func PrincipalKey(name string) (string, bool) {
 	k, err := findKey(name, 0)
+	if err != nil {
+		return "", false
+	}
+
 	isStatable := (k.needsFact() && k.trait != stated) || slices.Contains(changedKeys, k.name) || slices.Contains(nameKeys, k.name)
-	return k.name + k.tag, err == nil && isStatable
+	return k.name + k.tag, isStatable
 }
 
 // IsNetworkKey reports whether a condition key, in AWS's spelling, describes the network that a request comes from.

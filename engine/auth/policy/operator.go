@@ -127,29 +127,44 @@ func matchesOperand(r *Request, o operand, value string) bool {
 
 func parseExact(text string, s syntax) (operand, error) {
 	p, err := parsePattern(text, s&^wildcards)
-	return exact(p), err
+	if err != nil {
+		return nil, err
+	}
+	return exact(p), nil
 }
 
 func parseFolded(text string, s syntax) (operand, error) {
 	p, err := parsePattern(text, s&^wildcards)
-	return folded(p), err
+	if err != nil {
+		return nil, err
+	}
+	return folded(p), nil
 }
 
 func parseLike(text string, s syntax) (operand, error) {
 	p, err := parsePattern(text, s)
-	return like(p), err
+	if err != nil {
+		return nil, err
+	}
+	return like(p), nil
 }
 
 func parseARNValue(text string, s syntax) (operand, error) {
 	parts, err := parseARNPattern(text, s)
-	return arnLike{parts}, err
+	if err != nil {
+		return nil, err
+	}
+	return arnLike{parts}, nil
 }
 
 // numeric returns the value parser for a Numeric operator that accepts the given comparison results.
 func numeric(accept order) func(string, syntax) (operand, error) {
 	return func(text string, _ syntax) (operand, error) {
 		n, err := parseNumber(text)
-		return number{n, accept}, err
+		if err != nil {
+			return nil, err
+		}
+		return number{n, accept}, nil
 	}
 }
 
@@ -157,7 +172,10 @@ func numeric(accept order) func(string, syntax) (operand, error) {
 func date(accept order) func(string, syntax) (operand, error) {
 	return func(text string, _ syntax) (operand, error) {
 		t, err := parseTime(text)
-		return instant{t, accept}, err
+		if err != nil {
+			return nil, err
+		}
+		return instant{t, accept}, nil
 	}
 }
 
@@ -183,12 +201,12 @@ func parseBinary(text string, _ syntax) (operand, error) {
 // in policies and in requests.
 func parseNetwork(text string, _ syntax) (operand, error) {
 	p, err := netip.ParsePrefix(text)
-	if a, addrErr := netip.ParseAddr(text); addrErr == nil {
-		p = netip.PrefixFrom(a, a.BitLen())
-		err = nil
-	}
 	if err != nil {
-		return nil, fmt.Errorf("%q is not an IP address or a CIDR range", text)
+		a, err := netip.ParseAddr(text)
+		if err != nil {
+			return nil, fmt.Errorf("%q is not an IP address or a CIDR range", text)
+		}
+		p = netip.PrefixFrom(a, a.BitLen())
 	}
 
 	if a := p.Addr(); a.Is4In6() && p.Bits() >= 96 {

@@ -52,9 +52,13 @@ func (p *resourcePattern) covers(r *Request) bool {
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_resource.html
 func parseResource(text string, s syntax) (resourcePattern, bool, error) {
 	parts, err := parseARNPattern(text, s)
-	if err != nil || parts == nil {
+	if err != nil {
 		return resourcePattern{}, false, err
 	}
+	if parts == nil {
+		return resourcePattern{}, false, nil
+	}
+
 	for _, part := range parts[:5] {
 		if part.variables != nil {
 			return resourcePattern{}, false, fmt.Errorf("the resource %q has a variable before its last part", text)

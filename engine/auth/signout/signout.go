@@ -125,8 +125,10 @@ func (l *List) Add(ctx context.Context, principal, session string, expires time.
 		s[digest(session)] = expires.Unix()
 		return &s, nil
 	})
-	if err == nil {
-		l.remember(stored)
+	if err != nil {
+		return err
 	}
-	return err
+
+	l.remember(stored)
+	return nil
 }

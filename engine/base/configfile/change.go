@@ -63,10 +63,16 @@ func replace(path string, data []byte) (err error) {
 		}
 	}()
 
-	if err = system.Restrict(file.Name()); err == nil {
-		_, err = file.Write(data)
+	if err := system.Restrict(file.Name()); err != nil {
+		return errors.Join(err, file.Close())
 	}
-	if err = errors.Join(err, copyOwnerAndMode(file, path), file.Sync(), file.Close()); err != nil {
+	if _, err := file.Write(data); err != nil {
+		return errors.Join(err, file.Close())
+	}
+	if err := copyOwnerAndMode(file, path); err != nil {
+		return errors.Join(err, file.Close())
+	}
+	if err := errors.Join(file.Sync(), file.Close()); err != nil {
 		return err
 	}
 

@@ -34,11 +34,15 @@ func lock(path string) (unlock func() error, err error) {
 		}
 
 		held, err := lockIfCurrent(file)
+		if err != nil {
+			return nil, fmt.Errorf("%s cannot be locked: %w", path, errors.Join(err, file.Close()))
+		}
 		if held {
 			remove := func() error { return os.Remove(name) }
 			return func() error { return system.RemoveLocked(remove, file.Close) }, nil
 		}
-		if err := errors.Join(err, file.Close()); err != nil {
+
+		if err := file.Close(); err != nil {
 			return nil, fmt.Errorf("%s cannot be locked: %w", path, err)
 		}
 	}
@@ -68,5 +72,8 @@ func lockIfCurrent(file *os.File) (bool, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
-	return err == nil && os.SameFile(locked, current), err
+	if err != nil {
+		return false, err
+	}
+	return os.SameFile(locked, current), nil
 }

@@ -73,16 +73,26 @@ func (r *Reader) Load(data []byte) *yaml.Node {
 		return r.loadJSON(data)
 	}
 
-	var document *yaml.Node
 	// With CRLF the library would write a blank line after each line of a comment.
 	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
 	loader, err := yaml.NewLoader(bytes.NewReader(data))
-	for err == nil {
+	if err != nil {
+		r.failSyntax(data, err)
+		return nil
+	}
+
+	var document *yaml.Node
+	for {
 		next := &yaml.Node{}
-		err = loader.Load(next)
-		if err != nil {
+		err := loader.Load(next)
+		if errors.Is(err, io.EOF) {
 			break
 		}
+		if err != nil {
+			r.failSyntax(data, err)
+			return nil
+		}
+
 		switch {
 		case document == nil:
 			document = next
@@ -90,10 +100,6 @@ func (r *Reader) Load(data []byte) *yaml.Node {
 			r.Fail(next, "%s", withAdvice("a second document begins here", r.SecondDocumentAdvice))
 			return nil
 		}
-	}
-	if !errors.Is(err, io.EOF) {
-		r.failSyntax(data, err)
-		return nil
 	}
 
 	if document == nil || isEmpty(document) {

@@ -34,8 +34,10 @@ func Unlock(file *os.File) error { return unix.Flock(int(file.Fd()), unix.LOCK_U
 // pid is zero or less if the process is unknown.
 func ByteHolder(file *os.File, offset int64) (locked bool, pid int, err error) {
 	probe := unix.Flock_t{Type: unix.F_WRLCK, Whence: io.SeekStart, Start: offset, Len: 1}
-	err = unix.FcntlFlock(file.Fd(), unix.F_GETLK, &probe)
-	return probe.Type != unix.F_UNLCK, int(probe.Pid), err
+	if err := unix.FcntlFlock(file.Fd(), unix.F_GETLK, &probe); err != nil {
+		return false, 0, err
+	}
+	return probe.Type != unix.F_UNLCK, int(probe.Pid), nil
 }
 
 // RemoveLocked deletes a locked file by calling remove, and then closes it by calling release. This order

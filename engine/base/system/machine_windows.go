@@ -30,11 +30,15 @@ func OpenFiles() int { return 0 }
 // false if that is unknown.
 func FreeSpace(dir string) (int64, bool) {
 	name, err := windows.UTF16PtrFromString(dir + `\`) // the name of a share needs it
-	var free uint64
-	if err == nil {
-		err = windows.GetDiskFreeSpaceEx(name, &free, nil, nil)
+	if err != nil {
+		return 0, false
 	}
-	return int64(free), err == nil
+
+	var free uint64
+	if err := windows.GetDiskFreeSpaceEx(name, &free, nil, nil); err != nil {
+		return 0, false
+	}
+	return int64(free), true
 }
 
 // Networked reports whether a directory is on a network file system.

@@ -66,5 +66,8 @@ func Listens(descriptor int) (bool, error) {
 		option = syscall.SO_TYPE // never zero
 	}
 	value, err := syscall.GetsockoptInt(descriptor, syscall.SOL_SOCKET, option)
-	return value != 0, err
+	if err != nil {
+		return false, err
+	}
+	return value != 0, nil
 }

@@ -28,15 +28,17 @@ func (w *syncingWriter) Write(p []byte) (written int, err error) {
 	for len(p) > 0 {
 		n, err := w.file.Write(p[:min(len(p), MaxUnsyncedBytes-w.unsyncedBytes)])
 		p = p[n:]
-		written += n
+		written += n // a failed write may be partial
 		w.unsyncedBytes += n
-
-		if err == nil && w.unsyncedBytes == MaxUnsyncedBytes {
-			w.unsyncedBytes = 0
-			err = w.file.Sync()
-		}
 		if err != nil {
 			return written, err
+		}
+
+		if w.unsyncedBytes == MaxUnsyncedBytes {
+			w.unsyncedBytes = 0
+			if err := w.file.Sync(); err != nil {
+				return written, err
+			}
 		}
 	}
 	return written, nil

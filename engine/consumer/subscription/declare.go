@@ -2,7 +2,6 @@ package subscription
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"strings"
 
@@ -28,6 +27,8 @@ func (s *Service) Preview(ctx context.Context, q *engine.Queue, c Change) (after
 	if err != nil {
 		return nil, false, err
 	}
+
+	// An invalid subscription is returned with its error, so that a plan can still show it.
 	sub, err := s.declared(old.forQueue(q), c)
 	old.Trusted = true // Trusted is not a setting, so ignore it
 	return sub.redacted(), !bytes.Equal(sub.encode(), old.encode()), err
@@ -37,9 +38,13 @@ func (s *Service) Preview(ctx context.Context, q *engine.Queue, c Change) (after
 // returns InvalidSubscription if this node cannot decode the stored record.
 func (s *Service) Stored(ctx context.Context, q *engine.Queue) (*Subscription, error) {
 	e, err := subscriptions.Get(ctx, s.engine, q.ID.String())
-	if err != nil || e.version == 0 {
+	if err != nil {
 		return nil, err
 	}
+	if e.version == 0 {
+		return nil, nil
+	}
+
 	if err := e.checkUsable(); err != nil {
 		return nil, err
 	}
@@ -49,7 +54,10 @@ func (s *Service) Stored(ctx context.Context, q *engine.Queue) (*Subscription, e
 // Check returns an error unless the change, applied to the defaults, is a valid subscription for q.
 func (c Change) Check(q *engine.Queue) error {
 	sub := c.appliedTo(Default())
-	return cmp.Or(sub.Validate(), sub.checkQueue(q))
+	if err := sub.Validate(); err != nil {
+		return err
+	}
+	return sub.checkQueue(q)
 }
 
 // declared applies c to the default settings and returns the validated subscription, without storing it.

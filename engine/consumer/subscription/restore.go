@@ -11,19 +11,29 @@ import (
 
 // RestoredConsumers returns the IDs of the consumers that must pause in a store that was restored
 // from a backup. It needs no running engine, and no encryption key.
-func RestoredConsumers(ctx context.Context, store engine.RecordStore) (ids []string, err error) {
+func RestoredConsumers(ctx context.Context, store engine.RecordStore) ([]string, error) {
 	records, err := engine.AllRecords(ctx, store, recordKind)
+	if err != nil {
+		return nil, err
+	}
+
+	var ids []string
 	for _, r := range records {
+		queue, err := uuid.Parse(r.Key)
+		if err != nil {
+			continue
+		}
+
 		// Read only the slug: a record that this version cannot decode may work in another.
 		var stored struct {
 			Slug string `json:"slug"`
 		}
-		queue, err := uuid.Parse(r.Key)
-		if err == nil && json.Unmarshal(r.Value, &stored) == nil {
-			ids = append(ids, Subscription{Queue: engine.QueueID(queue), Slug: stored.Slug}.consumerID())
+		if err := json.Unmarshal(r.Value, &stored); err != nil {
+			continue
 		}
+		ids = append(ids, Subscription{Queue: engine.QueueID(queue), Slug: stored.Slug}.consumerID())
 	}
-	return ids, err
+	return ids, nil
 }
 
 // Changes returns the engine channel that is notified when any subscription changes.

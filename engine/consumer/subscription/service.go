@@ -78,21 +78,28 @@ func (s *Service) find(ctx context.Context, who engine.Principal, name engine.Qu
 	if err != nil {
 		return entry{}, err
 	}
+
 	e, err := s.refresh(ctx, q.ID)
-	if err == nil && e.version == 0 {
-		err = errNotFound()
+	if err != nil {
+		return entry{}, err
 	}
-	return e, err
+	if e.version == 0 {
+		return entry{}, errNotFound()
+	}
+	return e, nil
 }
 
 // Get returns a queue's subscription.
 func (s *Service) Get(ctx context.Context, who engine.Principal, name engine.QueueName) (View, error) {
 	e, err := s.find(ctx, who, name, engine.ActionInspect)
-	if err == nil && s.engine.Nodes() > 1 {
-		err = s.options.Consumers.Refresh(ctx) // another node may have paused it just now
-	}
 	if err != nil {
 		return View{}, err
+	}
+
+	if s.engine.Nodes() > 1 { // another node may have paused it just now
+		if err := s.options.Consumers.Refresh(ctx); err != nil {
+			return View{}, err
+		}
 	}
 	return s.viewFor(ctx, who, e), nil
 }
@@ -144,14 +151,16 @@ func (s *Service) Test(ctx context.Context, who engine.Principal, name engine.Qu
 // subscription's consumer, and returns the updated view.
 func (s *Service) withConsumer(ctx context.Context, who engine.Principal, name engine.QueueName, do func(context.Context, string) error, actions ...engine.Action) (View, error) {
 	e, err := s.find(ctx, who, name, actions...)
-	if err == nil {
-		err = e.checkUsable()
+	if err != nil {
+		return View{}, err
 	}
-	if err == nil {
-		err = do(ctx, e.consumerID())
+	if err := e.checkUsable(); err != nil {
+		return View{}, err
 	}
+
+	err = do(ctx, e.consumerID())
 	if errors.Is(err, consumer.ErrNotFound) {
-		err = errNotFound()
+		return View{}, errNotFound()
 	}
 	if err != nil {
 		return View{}, err

@@ -1,7 +1,6 @@
 package subscription
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"strings"
@@ -42,10 +41,14 @@ func (s *Service) deleteOrphanedStates(ctx context.Context) error {
 
 	for _, state := range states {
 		isOrphan, err := s.isOrphan(ctx, state.Key)
-		if isOrphan {
-			err = s.options.Consumers.Delete(ctx, state.Key)
-		}
 		if err != nil {
+			return err
+		}
+		if !isOrphan {
+			continue
+		}
+
+		if err := s.options.Consumers.Delete(ctx, state.Key); err != nil {
 			return err
 		}
 	}
@@ -58,22 +61,32 @@ func (s *Service) isOrphan(ctx context.Context, consumerID string) (bool, error)
 	key, slug, _ := strings.Cut(rest, "/")
 	id, err := uuid.Parse(key)
 	isSubscription := hasPrefix && err == nil
+	if !isSubscription {
+		return false, nil
+	}
+
 	mayOwnIt := func(e entry) bool { return e.unreadable || e.Slug == slug }
-	if !isSubscription || mayOwnIt(s.known[engine.QueueID(id)]) {
+	if mayOwnIt(s.known[engine.QueueID(id)]) {
 		return false, nil
 	}
 
 	// The subscription may have been created after this pass read the records.
 	stored, err := subscriptions.Get(ctx, s.engine, key)
-	return err == nil && !mayOwnIt(stored), err
+	if err != nil {
+		return false, err
+	}
+	return !mayOwnIt(stored), nil
 }
 
 // refresh reloads a queue's subscription from the store, updates its consumer and returns the entry.
 func (s *Service) refresh(ctx context.Context, queue engine.QueueID) (entry, error) {
-	err := s.reconciler.Refresh(ctx, queue.String())
+	if err := s.reconciler.Refresh(ctx, queue.String()); err != nil {
+		return entry{}, err
+	}
+
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.known[queue], err
+	return s.known[queue], nil
 }
 
 // reconcile updates the cached subscription and its consumer to match the record r. If the queue no longer
@@ -94,7 +107,10 @@ func (s *Service) reconcile(ctx context.Context, queue engine.QueueID, r engine.
 
 		// Stop the consumer even if the record could not be deleted.
 		stopErr := s.replace(ctx, queue, entry{})
-		return cmp.Or(err, stopErr)
+		if err != nil {
+			return err
+		}
+		return stopErr
 	}
 	if err != nil {
 		return err

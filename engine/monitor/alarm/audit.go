@@ -14,10 +14,12 @@ func (s *Service) editAlarm(ctx context.Context, name Name, change func(Alarm) (
 		before = a.settingTexts()
 		return change(a)
 	})
-	if err == nil {
-		s.engine.LogChanges(ctx, "alarm", engine.QueueName(name), before, after.settingTexts())
+	if err != nil {
+		return Alarm{}, err
 	}
-	return after, err
+
+	s.engine.LogChanges(ctx, "alarm", engine.QueueName(name), before, after.settingTexts())
+	return after, nil
 }
 
 // editChannel updates a channel's record and logs the changed settings.
@@ -27,10 +29,12 @@ func (s *Service) editChannel(ctx context.Context, name Name, change func(Channe
 		before = c.settingTexts()
 		return change(c)
 	})
-	if err == nil {
-		s.engine.LogChanges(ctx, "channel", engine.QueueName(name), before, after.settingTexts())
+	if err != nil {
+		return Channel{}, err
 	}
-	return after, err
+
+	s.engine.LogChanges(ctx, "channel", engine.QueueName(name), before, after.settingTexts())
+	return after, nil
 }
 
 // settingTexts returns the alarm's settings for the audit log, or nil if the alarm is not stored.

@@ -140,9 +140,13 @@ func (s *Service) CheckDestination(d Destination) error {
 //
 // It returns InvalidAlarm, InvalidEndpoint or TopicNotFound.
 func (s *Service) PutChannel(ctx context.Context, name Name, d Destination, owner Owner) (c Channel, newSecret string, err error) {
-	if err := cmp.Or(checkName(name), s.CheckDestination(d)); err != nil {
+	if err := checkName(name); err != nil {
 		return Channel{}, "", err
 	}
+	if err := s.CheckDestination(d); err != nil {
+		return Channel{}, "", err
+	}
+
 	if d.Topic != "" {
 		if _, err := s.openTopic(ctx, name, d.Topic, engine.ActionInspect); err != nil {
 			return Channel{}, "", err
@@ -155,6 +159,10 @@ func (s *Service) PutChannel(ctx context.Context, name Name, d Destination, owne
 	defer s.wakeEvaluator()
 	random := subscription.NewSecret().Value
 	c, err = s.editChannel(ctx, name, func(c Channel) (*Channel, error) {
+		if err := s.checkCreation(ctx, name, channelRecords.Kind, c.version, maxChannels, "channels"); err != nil {
+			return nil, err
+		}
+
 		wanted := d
 		if wanted.URL != "" {
 			wanted.SigningSecret = cmp.Or(d.SigningSecret, c.SigningSecret, random)
@@ -166,13 +174,16 @@ func (s *Service) PutChannel(ctx context.Context, name Name, d Destination, owne
 		}
 		c.ID = cmp.Or(c.ID, rand.Text()[:12])
 		c.Owner = cmp.Or(owner, c.Owner)
-		return &c, s.checkCreation(ctx, name, channelRecords.Kind, c.version, maxChannels, "channels")
+		return &c, nil
 	})
+	if err != nil {
+		return Channel{}, "", err
+	}
 
 	if c.SigningSecret == random {
 		newSecret = random
 	}
-	return c, newSecret, err
+	return c, newSecret, nil
 }
 
 // RemoveChannel deletes a channel and discards its pending notifications. It returns ChannelNotFound, or

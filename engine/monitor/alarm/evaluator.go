@@ -125,6 +125,7 @@ func (e *evaluator) round(ctx context.Context) (next wakeUp, err error) {
 	}
 	next.queuesChanged = e.engine.Hidden().Changed(view.Revision)
 
+	var firstErr error
 	alarms := slices.Clone(known.alarms)
 	watches := make(map[Name]*evaluationState, len(alarms))
 	for i, a := range alarms {
@@ -135,16 +136,17 @@ func (e *evaluator) round(ctx context.Context) (next wakeUp, err error) {
 		watches[a.Name] = w
 
 		if !a.Unreadable && w.isOutdated(a, view) {
-			var failure error
-			alarms[i], failure = e.evaluate(ctx, a, w, view)
-			err = cmp.Or(err, failure)
+			alarms[i], err = e.evaluate(ctx, a, w, view) // unchanged after an error
+			if err != nil && firstErr == nil {
+				firstErr = err
+			}
 		}
 		next.due = engine.Earliest(next.due, w.due)
 	}
 
 	e.watches = watches
 	e.known.Store(newDefinitions(alarms, known.channels))
-	return next, err
+	return next, firstErr
 }
 
 // reload reads all alarms and channels from the store. It starts the outbox's consumer once a channel
@@ -206,14 +208,12 @@ func (e *evaluator) evaluate(ctx context.Context, a Alarm, w *evaluationState, v
 		return a, nil
 	}
 
-	err := e.commit(ctx, t)
-	if err == nil {
-		return t.after, nil
+	if err := e.commit(ctx, t); err != nil {
+		w.due = now.Add(time.Millisecond)
+		if engine.HasCode(err, engine.RecordChanged) { // by an edit or another node: the next round sees it
+			return a, nil
+		}
+		return a, err
 	}
-
-	w.due = now.Add(time.Millisecond)
-	if engine.HasCode(err, engine.RecordChanged) { // by an edit or another node: the next round sees it
-		return a, nil
-	}
-	return a, err
+	return t.after, nil
 }

@@ -20,14 +20,20 @@ const (
 // Alarms returns the alarms of all namespaces, ordered by account, region and name.
 func (s *Service) Alarms(ctx context.Context) ([]Alarm, error) {
 	alarms, err := alarmRecords.List(ctx, s.engine)
-	return s.withServerCauses(alarms), err
+	if err != nil {
+		return nil, err
+	}
+	return s.withServerCauses(alarms), nil
 }
 
 // Put creates an alarm or replaces its rule. It keeps the alarm's state and silence, so causes that are
 // still firing are not notified again. A zero owner keeps the stored owner. It returns InvalidAlarm for an
 // invalid name or rule.
 func (s *Service) Put(ctx context.Context, name Name, rule Rule, owner Owner) (Alarm, error) {
-	if err := cmp.Or(checkName(name), rule.Check()); err != nil {
+	if err := checkName(name); err != nil {
+		return Alarm{}, err
+	}
+	if err := rule.Check(); err != nil {
 		return Alarm{}, err
 	}
 
@@ -44,13 +50,17 @@ func (s *Service) Put(ctx context.Context, name Name, rule Rule, owner Owner) (A
 	defer s.wakeEvaluator()
 	now := s.engine.Clock().Now()
 	return s.editAlarm(ctx, name, func(a Alarm) (*Alarm, error) {
+		if err := s.checkCreation(ctx, name, alarmRecords.Kind, a.version, maxAlarms, "alarms"); err != nil {
+			return nil, err
+		}
+
 		if !a.Rule.Equal(rule) {
 			a.Rule = rule
 			a.Modified = now
 		}
 		a.Since = cmp.Or(a.Since, now)
 		a.Owner = cmp.Or(owner, a.Owner)
-		return &a, s.checkCreation(ctx, name, alarmRecords.Kind, a.version, maxAlarms, "alarms")
+		return &a, nil
 	})
 }
 
@@ -75,10 +85,13 @@ func (s *Service) checkCreation(ctx context.Context, name Name, kind string, ver
 	}
 
 	records, err := engine.AllRecords(ctx, s.engine, kind)
+	if err != nil {
+		return err
+	}
 	if len(records) >= limit {
 		return invalid("a server has at most %d %s", limit, plural)
 	}
-	return err
+	return nil
 }
 
 // Remove deletes an alarm and its log without sending a notification. It returns AlarmNotFound for an

@@ -44,10 +44,14 @@ func RecordStart(ctx context.Context, e *engine.Engine) error {
 	_, err := uptimes.Update(ctx, e, uptimeKey, func(u uptime) (*uptime, error) {
 		now := e.Clock().Now()
 		lastRan, err := lastRan(ctx, e, u)
+		if err != nil {
+			return nil, err
+		}
+
 		if !lastRan.IsZero() && now.Sub(lastRan) >= time.Minute {
 			u.Gaps = append(u.Gaps, gap{From: lastRan, To: now})
 		}
-		return &uptime{Seen: now, Gaps: u.Gaps[max(0, len(u.Gaps)-maxGaps):]}, err
+		return &uptime{Seen: now, Gaps: u.Gaps[max(0, len(u.Gaps)-maxGaps):]}, nil
 	})
 	return err
 }
@@ -63,12 +67,16 @@ func lastRan(ctx context.Context, e *engine.Engine, u uptime) (time.Time, error)
 	}
 
 	all, err := e.Hidden().Stats(ctx, engine.StatsParams{})
+	if err != nil {
+		return time.Time{}, err
+	}
+
 	last := u.Seen
 	for i := range all.Queues {
 		last = engine.Latest(last, all.Queues[i].LastSend)
 		last = engine.Latest(last, all.Queues[i].LastReceive)
 	}
-	return last, err
+	return last, nil
 }
 
 // RecordStop records this node's shutdown time, from which the next start computes the downtime.

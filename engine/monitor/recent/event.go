@@ -80,8 +80,12 @@ func (e Event) withoutMessage() Event {
 // Message returns the event's message, or false if the content is not known. See [Page.InOrder].
 func (e Event) Message() (engine.Message, bool) {
 	m, err := codec.DecodeMessage(e.meta)
+	if err != nil {
+		return engine.Message{}, false
+	}
+
 	m.Body = e.body
-	return m, err == nil
+	return m, true
 }
 
 // Counts are the totals of a queue's events, including the Dropped events that were evicted from the ring.

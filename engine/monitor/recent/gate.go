@@ -35,7 +35,7 @@ func (s *Store) Rewrite(change func(engine.Store) ([]engine.QueueID, error)) err
 	s.gate.mu.Lock()
 	defer s.gate.mu.Unlock()
 	queues, err := change(s.Store)
-	s.ring.remove(queues...)
+	s.ring.remove(queues...) // a failed change may have rewritten some queues
 	return err
 }
 

@@ -105,11 +105,15 @@ func (s *Store) peek(ctx context.Context, queue engine.QueueID, messages []unres
 	present := map[uint64]engine.Peeked{}
 	for {
 		page, err := s.Peek(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+
 		for _, m := range page.Messages {
 			present[m.Sequence] = m
 		}
-		if err != nil || page.Next == 0 {
-			return present, err
+		if page.Next == 0 {
+			return present, nil
 		}
 		p.After = page.Next
 	}

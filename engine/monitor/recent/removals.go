@@ -19,13 +19,17 @@ func (s *Store) Acknowledge(ctx context.Context, p engine.AcknowledgeParams) ([]
 
 	failures, err := s.Store.Acknowledge(ctx, p)
 	s.noteFailure(p.Queue, err)
+	if err != nil {
+		return nil, err
+	}
+
 	for i, failure := range failures {
 		if failure == nil {
 			e.ref = p.Refs[i]
 			s.ring.add(p.Queue, e)
 		}
 	}
-	return failures, err
+	return failures, nil
 }
 
 var statusesOfEdits = map[engine.EditOp]Status{
@@ -41,6 +45,10 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 
 	res, err := s.Store.Edit(ctx, p)
 	s.noteFailure(p.Queue, err)
+	if err != nil {
+		return engine.EditResult{}, err
+	}
+
 	for i, done := range res.Edits {
 		edit := p.Edits[i]
 		if status, leaves := statusesOfEdits[edit.Op]; leaves && done.Err == nil {
@@ -50,7 +58,7 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 			s.ring.add(p.Queue, e)
 		}
 	}
-	return res, err
+	return res, nil
 }
 
 // noteFailure marks the queue's events as incomplete if err is OutcomeUnknown, so that messages which the
@@ -113,11 +121,13 @@ func (s *Store) DeleteQueue(ctx context.Context, p engine.DeleteQueueParams) err
 		s.gate.mu.Lock()
 		defer s.gate.mu.Unlock()
 	}
-	err := s.Store.DeleteQueue(ctx, p)
-	if err == nil {
-		s.ring.remove(p.Queue)
+
+	if err := s.Store.DeleteQueue(ctx, p); err != nil {
+		return err
 	}
-	return err
+
+	s.ring.remove(p.Queue)
+	return nil
 }
 
 // Move advances the underlying store's message move tasks. It first waits for any running [Store.Rewrite],

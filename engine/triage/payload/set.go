@@ -100,7 +100,10 @@ func Extract(body string) string {
 func Replace(body, content string) (string, error) {
 	e := editor{text: &content}
 	change, err := e.runOnPayload(body)
-	return change.Body, err
+	if err != nil {
+		return "", err
+	}
+	return change.Body, nil
 }
 
 // editor finds one field of a body, and changes it. The zero value only reads the field.
@@ -143,6 +146,8 @@ func (e *editor) runOnPayload(body string) (Change, error) {
 	if decoded.Incomplete {
 		return Change{}, ErrTooLarge
 	}
+
+	// A payload that is not a string is reported instead of any error from editing it.
 	change, err := e.run(body, decoded.payloadPath())
 	if e.oldValue != "" && e.oldValue[0] != '"' {
 		return Change{}, ErrNoField

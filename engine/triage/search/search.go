@@ -152,26 +152,36 @@ func (q *Query) progress(next uint64, scanned, skipped int) Progress {
 // arrivals. It is zero for an empty queue.
 func LastSequence(ctx context.Context, g engine.Grant) (uint64, error) {
 	res, err := g.Peek(ctx, engine.PeekParams{Newest: true, Limit: 1, Barrier: true})
-	if len(res.Messages) == 0 {
-		return res.Next, err
+	if err != nil {
+		return 0, err
 	}
-	return res.Messages[0].Sequence, err
+	if len(res.Messages) == 0 {
+		return res.Next, nil
+	}
+	return res.Messages[0].Sequence, nil
 }
 
 // SequenceBefore returns a sequence number for Query.After that skips the messages that arrived before at. It uses
 // binary search, because messages arrive in sequence order.
 func SequenceBefore(ctx context.Context, g engine.Grant, at time.Time) (uint64, error) {
-	low := uint64(0)
 	high, err := LastSequence(ctx, g)
-	for err == nil && low < high {
+	if err != nil {
+		return 0, err
+	}
+
+	low := uint64(0)
+	for low < high {
 		middle := low + (high-low)/2
-		var res engine.PeekResult
-		res, err = g.Peek(ctx, engine.PeekParams{After: middle, Limit: 1})
+		res, err := g.Peek(ctx, engine.PeekParams{After: middle, Limit: 1})
+		if err != nil {
+			return 0, err
+		}
+
 		if len(res.Messages) > 0 && res.Messages[0].Arrived.Before(at) {
 			low = res.Messages[0].Sequence
 		} else {
 			high = middle
 		}
 	}
-	return low, err
+	return low, nil
 }

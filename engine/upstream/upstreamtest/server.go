@@ -69,10 +69,10 @@ func (s *Server) Create(name string, change func(*engine.Settings)) upstream.Add
 func (s *Server) Delete(name string) {
 	s.t.Helper()
 	g, err := s.Open(s.ctx, engine.Principal{}, engine.ActionDelete, engine.QueueName{Namespace: Home, Name: name})
-	if err == nil {
-		err = g.Delete(s.ctx)
-	}
 	if err != nil {
+		s.t.Fatalf("open the upstream %s: %v", name, err)
+	}
+	if err := g.Delete(s.ctx); err != nil {
 		s.t.Fatalf("delete the upstream %s: %v", name, err)
 	}
 }
@@ -152,15 +152,14 @@ func call[T any](ctx context.Context, c *client, action upstream.Action, do func
 		}
 
 		g, err := c.server.Open(c.server.ctx, engine.Principal{}, engineActions[action], c.name)
-		if err == nil {
-			result, err = do(c.server.ctx, g)
-		}
 		if err != nil {
-			failure := &engine.Error{Code: engine.UpstreamFailed, Text: err.Error()}
-			if engine.HasCode(err, engine.QueueNotFound) {
-				failure.Err = upstream.ErrMissing
-			}
-			done <- failure
+			done <- asUpstreamError(err)
+			return
+		}
+
+		result, err = do(c.server.ctx, g)
+		if err != nil {
+			done <- asUpstreamError(err)
 			return
 		}
 		done <- c.runHooks(action, true)
@@ -177,6 +176,15 @@ func call[T any](ctx context.Context, c *client, action upstream.Action, do func
 	}
 }
 
+// asUpstreamError converts an error of the upstream's engine to the error that a client would return.
+func asUpstreamError(err error) error {
+	failure := &engine.Error{Code: engine.UpstreamFailed, Text: err.Error()}
+	if engine.HasCode(err, engine.QueueNotFound) {
+		failure.Err = upstream.ErrMissing
+	}
+	return failure
+}
+
 func (c *client) Send(ctx context.Context, messages []engine.NewMessage) ([]engine.Sent, error) {
 	own := append([]engine.NewMessage{}, messages...)
 	for i := range own {
@@ -185,21 +193,30 @@ func (c *client) Send(ctx context.Context, messages []engine.NewMessage) ([]engi
 
 	return call(ctx, c, upstream.ActionSend, func(ctx context.Context, g engine.Grant) ([]engine.Sent, error) {
 		sent, err := g.Send(ctx, own)
+		if err != nil {
+			return nil, err
+		}
+
 		for i := range sent {
 			sent[i] = engine.Sent{ID: sent[i].ID}
 		}
-		return sent, err
+		return sent, nil
 	})
 }
 
 func (c *client) Receive(ctx context.Context, p upstream.Poll) ([]upstream.Received, error) {
-	all, err := call(ctx, c, upstream.ActionReceive, func(ctx context.Context, g engine.Grant) (all []upstream.Received, _ error) {
+	all, err := call(ctx, c, upstream.ActionReceive, func(ctx context.Context, g engine.Grant) ([]upstream.Received, error) {
 		res, err := g.Receive(ctx, engine.ReceiveParams{Max: p.Max, Wait: p.Wait, Visibility: &p.Visibility, AttemptID: p.AttemptID})
+		if err != nil {
+			return nil, err
+		}
+
+		var all []upstream.Received
 		for _, d := range res.Messages {
 			d.Ref = ""
 			all = append(all, upstream.Received{Delivery: d, Age: c.server.Clock().Now().Sub(d.Sent), IsPointer: d.Pointer != nil})
 		}
-		return all, err
+		return all, nil
 	})
 	if errors.Is(err, ErrHidden) {
 		return nil, nil
@@ -222,8 +239,12 @@ func (c *client) ChangeVisibility(ctx context.Context, changes []engine.HandleCh
 func (c *client) Describe(ctx context.Context) (upstream.Description, error) {
 	return call(ctx, c, upstream.ActionDescribe, func(ctx context.Context, g engine.Grant) (upstream.Description, error) {
 		counts, err := g.Counts(ctx)
+		if err != nil {
+			return upstream.Description{}, err
+		}
+
 		counts.InFlight += c.server.StaleInFlight.Load()
-		return upstream.Description{Queue: *g.Queue, Counts: counts, Policy: g.Extra["Policy"]}, err
+		return upstream.Description{Queue: *g.Queue, Counts: counts, Policy: g.Extra["Policy"]}, nil
 	})
 }
 
