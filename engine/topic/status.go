@@ -187,7 +187,6 @@ func (r *statusReader) subscription(ctx context.Context, t *Topic, sub *Subscrip
 	s := r.service
 	status := SubscriptionStatus{Subscription: sub, Counts: sub.counts.load(), Drops: r.drops[sub.ID]}
 	var backlog engine.QueueStats
-	var expired int64
 	if sub.Protocol.hasBacklog() {
 		if c, runs := s.options.Consumers.Status(consumerID(sub.ID)); runs {
 			status.Consumer = &c
@@ -198,7 +197,6 @@ func (r *statusReader) subscription(ctx context.Context, t *Topic, sub *Subscrip
 				return err
 			}
 			status.Waiting = backlog.Messages()
-			expired = backlog.Totals.Expired - q.Dismissed.Expired
 			return nil
 		})
 		if err != nil {
@@ -213,9 +211,6 @@ func (r *statusReader) subscription(ctx context.Context, t *Topic, sub *Subscrip
 
 	status.Notice = notice
 	status.Failing = notice != ""
-	if expired > 0 { // before the upgrade from a version whose backlogs expired in the store
-		status.addLoss(fmt.Sprintf("%s not delivered within 14 days.", copiesWere(expired)))
-	}
 	status.addDrops(status.Drops)
 	return status, nil
 }
@@ -376,7 +371,7 @@ func (g Grant) Dismiss(ctx context.Context, subscriptionID string) error {
 	if sub == nil {
 		return errNoSubscription()
 	}
-	return g.service.dismiss(ctx, g.Topic, sub)
+	return g.service.drops.forget(ctx, []string{sub.ID})
 }
 
 // DismissRemoved clears the topic's warning about the dropped and dead-lettered messages of its removed
@@ -386,32 +381,4 @@ func (g Grant) DismissRemoved(ctx context.Context) error {
 		return err
 	}
 	return g.service.drops.forget(ctx, []string{removedKey(g.Name)})
-}
-
-// dismiss clears the given subscriptions' warnings about messages that were dropped or expired before
-// delivery.
-func (s *Service) dismiss(ctx context.Context, t *Topic, subscriptions ...*Subscription) error {
-	err := s.drops.forget(ctx, idsOf(subscriptions))
-	for _, sub := range subscriptions {
-		if err == nil && sub.Protocol.hasBacklog() {
-			err = s.withBacklog(ctx, backlogOf(t.Name, sub.ID), func(q *engine.Queue) error { return dismissExpired(ctx, s.hidden, q) })
-		}
-	}
-	return err
-}
-
-// dismissExpired marks all copies that have expired from a backlog so far as dismissed.
-func dismissExpired(ctx context.Context, hidden engine.HiddenQueues, backlog *engine.Queue) error {
-	res, err := hidden.Stats(ctx, engine.StatsParams{Queue: backlog.ID})
-	if err != nil {
-		return err
-	}
-	_, err = hidden.Update(ctx, engine.UpdateQueueParams{
-		Queue: backlog.ID,
-		Change: func(q *engine.Queue) error {
-			q.Dismissed.Expired = res.Queues[0].Totals.Expired
-			return nil
-		},
-	})
-	return err
 }

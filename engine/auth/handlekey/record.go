@@ -23,7 +23,7 @@ const (
 	// in flight for longer.
 	gracePeriod = 12 * time.Hour
 	// activationDelay is how long a new key in a cluster waits before it signs. That gives the other nodes
-	// time to load the key, or to be upgraded if they predate this package.
+	// time to load the key.
 	activationDelay = 15 * time.Minute
 )
 
