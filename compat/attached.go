@@ -101,7 +101,11 @@ func TargetIn(call protocol.Call, queue engine.QueueName) (engine.QueueName, boo
 	}
 
 	redrive, err := readRedrivePolicy(policy, queue.Account)
-	return redrive.Target, err == nil
+	if err != nil {
+		return engine.QueueName{}, false
+	}
+
+	return redrive.Target, true
 }
 
 // Canonicalize rewrites a valid call so that another server cannot find a different queue in it

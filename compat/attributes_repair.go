@@ -62,12 +62,19 @@ func (r Range) nearest(n int64) int64 { return min(max(n, r.Min), r.Max) }
 // unchanged.
 func repairRedrive(q *engine.Queue, value string) Repair {
 	var policy map[string]json.RawMessage
-	badJSON := json.Unmarshal([]byte(value), &policy)
+	if err := json.Unmarshal([]byte(value), &policy); err != nil {
+		return Repair{Value: value}
+	}
+
+	count, err := strconv.ParseInt(jsonText(policy[keyMaxReceiveCount]), 10, 64)
+	if err != nil {
+		return Repair{Value: value}
+	}
+
 	given := jsonText(policy[keyDeadLetterARN])
-	count, badCount := strconv.ParseInt(jsonText(policy[keyMaxReceiveCount]), 10, 64)
 	target := engine.QueueName{Namespace: q.Name.Namespace, Name: given[strings.LastIndexAny(given, ":/")+1:]}
 	switch {
-	case badJSON != nil || badCount != nil || target.Name == "":
+	case target.Name == "":
 		return Repair{Value: value}
 	case !IsQueueName(target.Name):
 		return Repair{Omitted: true, Warning: fmt.Sprintf("RedrivePolicy is ignored, because %q is not a valid queue name", clip(target.Name))}

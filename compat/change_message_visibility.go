@@ -22,10 +22,11 @@ func (s *Service) changeMessageVisibility(ctx context.Context, c Caller, in *sqs
 	}
 
 	outcomes, err := changeVisibility(ctx, q, []visibilityChange{{*in.ReceiptHandle, *in.VisibilityTimeout}})
-	if err == nil {
-		err = outcomes[0]
+	if err != nil {
+		return Result{}, err
 	}
-	return Result{}, err
+
+	return Result{}, outcomes[0]
 }
 
 // checkVisibilityChange validates a receipt handle and a new timeout, whose name in the request is timeoutMember. An

@@ -93,18 +93,23 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 
 // existingQueue returns the queue with that name, or nil.
 func (s *Service) existingQueue(ctx context.Context, c Caller, name engine.QueueName, tags map[string]string) (*engine.Queue, *protocol.Error) {
-	q, err := s.engine.OpenWith(ctx, engine.Access{Who: c.Who(), Action: engine.ActionCreate, Name: name, Tags: tags})
-	if err == nil {
-		err = s.engine.ConfirmCreated(ctx, q.Name)
+	unlessMissing := func(err error) *protocol.Error {
+		if engine.ErrorCode(err) == engine.QueueNotFound {
+			return nil
+		}
+		return translate(err, errorContext{Queue: name.Name, URL: c.QueueURL(name)})
 	}
 
-	switch {
-	case err == nil:
-		return q.Queue, nil
-	case engine.ErrorCode(err) == engine.QueueNotFound:
-		return nil, nil
+	q, err := s.engine.OpenWith(ctx, engine.Access{Who: c.Who(), Action: engine.ActionCreate, Name: name, Tags: tags})
+	if err != nil {
+		return nil, unlessMissing(err)
 	}
-	return nil, translate(err, errorContext{Queue: name.Name, URL: c.QueueURL(name)})
+
+	if err := s.engine.ConfirmCreated(ctx, q.Name); err != nil {
+		return nil, unlessMissing(err)
+	}
+
+	return q.Queue, nil
 }
 
 // createQueueResult returns the CreateQueue result, which contains the queue's URL.

@@ -22,10 +22,11 @@ func (s *Service) deleteMessage(ctx context.Context, c Caller, in *sqs.DeleteMes
 	}
 
 	outcomes, err := acknowledge(ctx, q, []string{*in.ReceiptHandle})
-	if err == nil {
-		err = outcomes[0]
+	if err != nil {
+		return Result{}, err
 	}
-	return Result{}, err
+
+	return Result{}, outcomes[0]
 }
 
 // checkHandle rejects a missing or oversized receipt handle.

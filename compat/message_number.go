@@ -71,7 +71,11 @@ func splitExponent(s string) (mantissa string, exponent int, ok bool) {
 	}
 	text := s[at+1:]
 	exponent, err := strconv.Atoi(text)
-	return s[:at], exponent, err == nil && len(strings.TrimLeft(text, "+-")) <= 8
+	if err != nil || len(strings.TrimLeft(text, "+-")) > 8 {
+		return "", 0, false
+	}
+
+	return s[:at], exponent, true
 }
 
 // allDigits reports whether s has only the digits 0 to 9; it may be empty.

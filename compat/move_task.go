@@ -115,5 +115,9 @@ func readTaskHandle(handle string) (task, source string, ok bool) {
 // parseMoveID parses a task ID and reports whether it is in canonical form.
 func parseMoveID(text string) (engine.MoveID, bool) {
 	id, err := uuid.Parse(text)
-	return engine.MoveID(id), err == nil && id.String() == text
+	if err != nil {
+		return engine.MoveID{}, false
+	}
+
+	return engine.MoveID(id), id.String() == text
 }

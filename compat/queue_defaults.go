@@ -67,6 +67,9 @@ func WithAttributes(q *engine.Queue, given map[string]string, enforcePolicies bo
 
 	changed := *q
 	changed.Settings = q.Clone()
-	err = e.apply(&changed.Settings)
-	return &changed, err
+	if err := e.apply(&changed.Settings); err != nil {
+		return nil, err
+	}
+
+	return &changed, nil
 }

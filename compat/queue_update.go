@@ -1,7 +1,6 @@
 package compat
 
 import (
-	"cmp"
 	"context"
 	"maps"
 
@@ -76,7 +75,11 @@ func (s *Service) Create(ctx context.Context, c Caller, name engine.QueueName, u
 
 	u.Apply(&q.Settings)
 	result, err := s.engine.CreateQueue(ctx, c.Who(), engine.CreateQueueParams{Name: name, Kind: q.Kind, Settings: q.Settings, Tags: u.Tags})
-	return result.Created, err
+	if err != nil {
+		return false, err
+	}
+
+	return result.Created, nil
 }
 
 // Update authorizes every part of u and applies it to a queue atomically. It returns the queue before and
@@ -86,11 +89,18 @@ func (s *Service) Update(ctx context.Context, c Caller, name engine.QueueName, u
 	if err != nil {
 		return nil, nil, err
 	}
+
 	before, after, err = s.UpdateOpened(ctx, g, u)
-	if err == nil && u.DryRun {
-		err = s.AuthorizeRedrive(ctx, c, name, before.Redrive, after.Redrive)
+	if err != nil {
+		return nil, nil, err
 	}
-	return before, after, err
+
+	if u.DryRun {
+		if err := s.AuthorizeRedrive(ctx, c, name, before.Redrive, after.Redrive); err != nil {
+			return nil, nil, err
+		}
+	}
+	return before, after, nil
 }
 
 // UpdateOpened validates an update and applies it atomically to the grant's queue, and returns the queue before and
@@ -108,11 +118,15 @@ func (s *Service) UpdateOpened(ctx context.Context, grant engine.Grant, update U
 	}
 	reader.extendsDelay = extendsDelay(update.Tags) || extendsDelay(grant.Tags)
 	edit, invalidErr := reader.read(update.Attributes)
-	if invalidErr == nil {
-		invalidErr = cmp.Or(CheckTags(update.Tags), checkUntag(update.Untag))
-	}
 	if invalidErr != nil {
 		return nil, nil, invalidErr
+	}
+
+	if err := CheckTags(update.Tags); err != nil {
+		return nil, nil, err
+	}
+	if err := checkUntag(update.Untag); err != nil {
+		return nil, nil, err
 	}
 	if err := s.checkUpdate(ctx, grant.Queue, update); err != nil {
 		return nil, nil, err
@@ -154,19 +168,25 @@ func (s *Service) UpdateOpened(ctx context.Context, grant engine.Grant, update U
 		if len(q.Tags) > MaxTags {
 			return tooManyTags(name.Name)
 		}
+
 		// Repeat the engine's checks, because a dry run never reaches Grant.Update.
-		return cmp.Or(q.CheckLimits(original.Tags), s.engine.CheckStrict(&original.Settings, q))
+		if err := q.CheckLimits(original.Tags); err != nil {
+			return err
+		}
+		return s.engine.CheckStrict(&original.Settings, q)
 	}
 
 	if update.DryRun {
-		err = change(new(*grant.Queue))
-		if err == nil {
-			err = s.engine.CheckUpdate(ctx, &original, &updated)
+		if err := change(new(*grant.Queue)); err != nil {
+			return nil, nil, err
 		}
-	} else {
-		err = grant.Update(ctx, update.hasSettings(), change)
+		if err := s.engine.CheckUpdate(ctx, &original, &updated); err != nil {
+			return nil, nil, err
+		}
+		return &original, &updated, nil
 	}
-	if err != nil {
+
+	if err := grant.Update(ctx, update.hasSettings(), change); err != nil {
 		return nil, nil, err
 	}
 	return &original, &updated, nil
@@ -187,8 +207,12 @@ func (s *Service) AuthorizeRedrive(ctx context.Context, c Caller, queue engine.Q
 // checkUpdate validates an update. It checks a new dead-letter queue only in a dry run. Otherwise the
 // engine does, after it has authorized the caller for that queue.
 func (s *Service) checkUpdate(ctx context.Context, q *engine.Queue, u Update) error {
-	if err := u.check(q.Kind); err != nil || u.Redrive == nil || !u.DryRun {
+	if err := u.check(q.Kind); err != nil {
 		return err
+	}
+
+	if u.Redrive == nil || !u.DryRun {
+		return nil
 	}
 	if q.Redrive != nil && q.Redrive.Target == u.Redrive.Target {
 		return nil

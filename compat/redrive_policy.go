@@ -28,12 +28,14 @@ func parseRedrivePolicy(r *attributeReader, value string) (setter, *protocol.Err
 	}
 
 	redrive, err := readRedrivePolicy(value, r.queue.Account)
-	if err == nil {
-		err = r.checkTarget(redrive.Target, value)
-	}
 	if err != nil {
 		return nil, err
 	}
+
+	if err := r.checkTarget(redrive.Target, value); err != nil {
+		return nil, err
+	}
+
 	return func(s *engine.Settings) { s.Redrive = &redrive }, nil
 }
 

@@ -47,6 +47,8 @@ type CheckedPolicy struct {
 func CheckPolicy(document string, enforcePolicies bool) (CheckedPolicy, *protocol.Error) {
 	r := attributeReader{enforcePolicies: enforcePolicies}
 	set, err := parsePolicy(&r, document)
+
+	// Wildcard is valid despite an error, so that callers can inspect a stored policy that exceeds a limit.
 	form, _ := readPolicy(document) // parsePolicy has reported any error
 	return CheckedPolicy{Set: set, Warning: r.warning, Wildcard: slices.ContainsFunc(form.statements, allowsWildcardPrincipal)}, err
 }

@@ -69,10 +69,11 @@ func (s *Service) moveTarget(ctx context.Context, c Caller, source *engine.Queue
 	}
 
 	target, err := s.openARN(ctx, c, engine.ActionSend, text, memberDestinationARN)
-	switch {
-	case err != nil:
+	if err != nil {
 		return engine.Grant{}, err
-	case target.Kind != source.Kind:
+	}
+
+	if target.Kind != source.Kind {
 		return engine.Grant{}, protocol.InvalidParameterValue.New(textOtherKind)
 	}
 	return target, nil

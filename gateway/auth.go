@@ -131,8 +131,7 @@ func (ex *Exchange) Identify(id *Identity) {
 func (s *Server) readSignature(x *Exchange) *Rejection {
 	x.Caller = Caller{Account: s.options.Account, Region: s.options.Region, Principal: anonymous}
 	claim, err := s.options.Signatures.Claim(x.Request, x.start)
-	switch {
-	case err != nil:
+	if err != nil {
 		// A presigned URL is meant to expire, and its holder need not have the key.
 		if !err.WrongTime.IsZero() && x.Request.Header.Get("Authorization") != "" {
 			x.examineSignature(s.options.Signatures, err.WrongTime)
@@ -141,7 +140,8 @@ func (s *Server) readSignature(x *Exchange) *Rejection {
 		}
 		x.readSmallRefusedBody()
 		return badSignature(err, truncate(credentialOf(x.Request).key, maxUnknownKey))
-	case claim.Key == nil:
+	}
+	if claim.Key == nil {
 		return nil
 	}
 

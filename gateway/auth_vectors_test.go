@@ -49,9 +49,13 @@ type change struct {
 
 func loadVectors(t *testing.T) map[string]vector {
 	t.Helper()
-	var list []vector
 	data, err := os.ReadFile("sigv4/testdata/sqs.json")
-	if err := cmp.Or(err, json.Unmarshal(data, &list)); err != nil {
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var list []vector
+	if err := json.Unmarshal(data, &list); err != nil {
 		t.Fatal(err)
 	}
 	all := make(map[string]vector)

@@ -147,7 +147,7 @@ func (ex *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 		began := time.Now()
 		_ = rc.SetReadDeadline(began.Add(timeout))
 		n, err := ex.Request.Body.Read(buffer)
-		filled += int64(n)
+		filled += int64(n) // a read can return both bytes and an error
 
 		switch {
 		case filled > limit:

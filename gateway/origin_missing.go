@@ -54,10 +54,14 @@ func (ex *Exchange) rejectUnidentifiedPage() *Rejection {
 // onlyReads reports whether the query string is valid and contains only Get and List actions.
 func onlyReads(r *http.Request) bool {
 	query, err := url.ParseQuery(r.URL.RawQuery)
+	if err != nil {
+		return false
+	}
+
 	changes := slices.ContainsFunc(query["Action"], func(action string) bool {
 		return !strings.HasPrefix(action, "Get") && !strings.HasPrefix(action, "List")
 	})
-	return err == nil && !changes
+	return !changes
 }
 
 // isHarmless reports whether a GET can only get the welcome page, its icon, or a body

@@ -79,9 +79,13 @@ func (d *jsonDecoder) structure(kind jsonKind, s *shape, v reflect.Value) *Error
 
 	for first := true; ; first = false {
 		more, err := d.more(first, '}')
-		if err != nil || !more {
+		if err != nil {
 			return err
 		}
+		if !more {
+			return nil
+		}
+
 		name, err := d.name()
 		if err != nil {
 			return err
@@ -104,9 +108,11 @@ func (d *jsonDecoder) member(s *shape, v reflect.Value, name []byte) *Error {
 	}
 
 	kind, err := d.next()
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+
+	switch {
 	case f == nil:
 		return d.skip(kind)
 	case kind == jsonNull:
@@ -132,8 +138,11 @@ func decodeJSONMap[V any](d *jsonDecoder, kind jsonKind, s *shape, out *map[stri
 	elemValue := reflect.ValueOf(&elem).Elem()
 	for first := true; ; first = false {
 		more, err := d.more(first, '}')
-		if err != nil || !more {
+		if err != nil {
 			return err
+		}
+		if !more {
+			return nil
 		}
 
 		name, err := d.name()
@@ -179,8 +188,11 @@ func (d *jsonDecoder) list(kind jsonKind, s *shape, v reflect.Value) *Error {
 	v.Set(reflect.MakeSlice(v.Type(), 0, 0))
 	for first := true; ; first = false {
 		more, err := d.more(first, ']')
-		if err != nil || !more {
+		if err != nil {
 			return err
+		}
+		if !more {
+			return nil
 		}
 
 		kind, err := d.next()
@@ -253,9 +265,13 @@ func (d *jsonDecoder) skipAll(kind jsonKind) *Error {
 
 	for first := true; ; first = false {
 		more, err := d.more(first, closing)
-		if err != nil || !more {
+		if err != nil {
 			return err
 		}
+		if !more {
+			return nil
+		}
+
 		if kind == jsonObject {
 			if _, err := d.name(); err != nil {
 				return err

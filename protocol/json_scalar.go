@@ -105,7 +105,11 @@ const textBadBlob = "A binary value is not valid base64."
 func decodeBlob(text []byte) (blob []byte, ok bool) {
 	blob = make([]byte, base64.StdEncoding.DecodedLen(len(text)))
 	n, err := base64.StdEncoding.Decode(blob, text)
-	return blob[:n:n], err == nil
+	if err != nil {
+		return nil, false
+	}
+
+	return blob[:n:n], true
 }
 
 func (d *jsonDecoder) boolean(kind jsonKind, v reflect.Value) *Error {
@@ -164,8 +168,8 @@ func (d *jsonDecoder) integer(kind jsonKind, s *shape, v reflect.Value) *Error {
 // wholeNumber parses an integer written like 5.0 or 1e3, as languages with only floating-point numbers may
 // send it. The value must fit in bits, and its magnitude is limited to 2^53 so that it is exact.
 func wholeNumber(text string, bits int) (int64, error) {
-	f, err := strconv.ParseFloat(text, 64)
 	limit := math.Ldexp(1, min(bits-1, 53))
+	f, err := strconv.ParseFloat(text, 64)
 	if err != nil || f != math.Trunc(f) || f < -limit || f >= limit {
 		return 0, strconv.ErrRange
 	}

@@ -27,14 +27,20 @@ type param struct {
 func parseParams(body []byte, query string) ([]param, *Error) {
 	count := min(1+bytes.Count(body, []byte("&"))+strings.Count(query, "&")+1, maxParams)
 	params, err := appendParams(make([]param, 0, count), body)
-	if err != nil || query == "" {
-		return params, err
+	if err != nil {
+		return nil, err
+	}
+	if query == "" {
+		return params, nil
 	}
 
 	fromBody := len(params)
 	params, err = appendParams(params, []byte(query))
-	if err != nil || fromBody == 0 || fromBody == len(params) {
-		return params, err
+	if err != nil {
+		return nil, err
+	}
+	if fromBody == 0 || fromBody == len(params) {
+		return params, nil
 	}
 
 	hidden := make(map[string]bool, fromBody)

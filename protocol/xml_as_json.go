@@ -9,17 +9,22 @@ import (
 // xmlToJSON converts an XML response to JSON with the same structure, as described at [XMLAsJSON]. If the
 // conversion fails, it returns an InternalFailure response.
 func xmlToJSON(r Response, requestID string) Response {
-	var root xmlElement
-	var body bytes.Buffer
-	err := xml.Unmarshal(r.Body, &root)
-	if err == nil {
-		encoder := json.NewEncoder(&body)
-		encoder.SetEscapeHTML(false)
-		err = encoder.Encode(map[string]any{root.XMLName.Local: root.value()})
-	}
-	if err != nil {
+	failure := func(err error) Response {
 		return queryJSONError(InternalFailure.New("The response cannot be written as JSON: "+err.Error()), requestID)
 	}
+
+	var root xmlElement
+	if err := xml.Unmarshal(r.Body, &root); err != nil {
+		return failure(err)
+	}
+
+	var body bytes.Buffer
+	encoder := json.NewEncoder(&body)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(map[string]any{root.XMLName.Local: root.value()}); err != nil {
+		return failure(err)
+	}
+
 	return Response{Status: r.Status, ContentType: "application/json", Body: body.Bytes()}
 }
 

@@ -111,8 +111,11 @@ func Items[T any](list List) iter.Seq2[int, *T] {
 	return func(yield func(int, *T) bool) {
 		d := json.NewDecoder(bytes.NewReader(list))
 		first, err := d.Token()
-		isListOrNull := first == nil || first == json.Delim('[')
-		if err != nil || !isListOrNull {
+		if err != nil {
+			yield(0, nil)
+			return
+		}
+		if first != nil && first != json.Delim('[') {
 			yield(0, nil)
 			return
 		}

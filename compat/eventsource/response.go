@@ -37,6 +37,8 @@ type ResponseOptions struct {
 // invalid response fails the whole batch. It logs a warning if the outcome may be surprising.
 func (o ResponseOptions) Result(body []byte, b consumer.Batch, log *slog.Logger) consumer.Result {
 	body = NormalizeResponse(body)
+
+	// The error waits for the switch, because item-failures=off also ignores a malformed list.
 	failed, err := Failures(body, b.Messages)
 	reportsFailures := err != nil || len(failed) > 0
 	switch {

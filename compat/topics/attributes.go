@@ -41,12 +41,9 @@ type attributeChange struct {
 	warning string
 }
 
-// store sets an attribute, or removes it if value is empty. err is the result of validating the value: if
-// it is not nil, store returns it and changes nothing.
-func (a *attributeChange) store(name, value string, err error) error {
+// store sets an attribute, or removes it if value is empty.
+func (a *attributeChange) store(name, value string) error {
 	switch {
-	case err != nil:
-		return err
 	case !protocol.ValidText(value):
 		return rejection(name)
 	case value == "":

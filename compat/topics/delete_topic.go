@@ -13,9 +13,14 @@ import (
 // https://docs.aws.amazon.com/sns/latest/api/API_DeleteTopic.html
 func (s *Service) deleteTopic(ctx context.Context, c Caller, in *sns.DeleteTopicInput) (none compat.Result, _ error) {
 	t, err := s.open(ctx, c, engine.ActionDelete, in.TopicARN)
-	if err == nil {
-		err = t.Delete(ctx)
+	if engine.HasCode(err, engine.TopicNotFound) {
+		return none, nil
 	}
+	if err != nil {
+		return none, err
+	}
+
+	err = t.Delete(ctx)
 	if engine.HasCode(err, engine.TopicNotFound) {
 		return none, nil
 	}

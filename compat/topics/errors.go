@@ -116,14 +116,6 @@ func rejectUnless(ok bool, text string) error {
 	return rejection(text)
 }
 
-// rejectionOf converts a parse error to a rejection with the given prefix. It returns nil if err is nil.
-func rejectionOf(prefix string, err error) error {
-	if err == nil {
-		return nil
-	}
-	return rejection(prefix + err.Error())
-}
-
 // rejectionToWireError converts a rejection to an InvalidParameter error with the given prefix. Other errors are
 // returned unchanged.
 func rejectionToWireError(prefix string, err error) error {

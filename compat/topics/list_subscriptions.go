@@ -19,9 +19,14 @@ func (s *Service) listSubscriptions(ctx context.Context, c Caller, in *sns.ListS
 	if err != nil {
 		return none, err
 	}
+
 	out := &sns.ListSubscriptionsOutput{}
 	out.Subscriptions, out.NextToken, err = s.subscriptionPage(ctx, c, newPaginator("subscriptions", c.Account, c.Region), in.NextToken, all)
-	return compat.Result{Output: out}, err
+	if err != nil {
+		return none, err
+	}
+
+	return compat.Result{Output: out}, nil
 }
 
 // arnPlaceholders holds the placeholders that lists return instead of the ARN of an unconfirmed subscription.

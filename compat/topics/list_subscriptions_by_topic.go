@@ -16,7 +16,12 @@ func (s *Service) listSubscriptionsByTopic(ctx context.Context, c Caller, in *sn
 	if err != nil {
 		return none, err
 	}
+
 	out := &sns.ListSubscriptionsByTopicOutput{}
 	out.Subscriptions, out.NextToken, err = s.subscriptionPage(ctx, c, newPaginator("subscriptions", t.ARN), in.NextToken, t.Subscriptions())
-	return compat.Result{Output: out}, err
+	if err != nil {
+		return none, err
+	}
+
+	return compat.Result{Output: out}, nil
 }

@@ -19,8 +19,8 @@ const maxSubject = 100
 // newMessage validates a message, except for its size, and converts it for the engine. attributes and
 // attributesErr are the results of readAttributes. The error is passed in so that errors are reported in
 // the same order as on AWS.
-func newMessage(c Caller, t *topic.Topic, in *sns.PublishBatchRequestEntry, attributes []engine.Attribute, attributesErr error) (m topic.Message, err error) {
-	m = topic.Message{
+func newMessage(c Caller, t *topic.Topic, in *sns.PublishBatchRequestEntry, attributes []engine.Attribute, attributesErr error) (topic.Message, error) {
+	m := topic.Message{
 		Body:       deref(in.Message),
 		Subject:    deref(in.Subject),
 		Attributes: attributes,
@@ -31,22 +31,28 @@ func newMessage(c Caller, t *topic.Topic, in *sns.PublishBatchRequestEntry, attr
 
 	switch {
 	case m.Body == "":
-		return m, sns.Invalid("Empty message")
+		return topic.Message{}, sns.Invalid("Empty message")
 	case !utf8.ValidString(m.Body):
-		return m, sns.Invalid("Message Reason: it is not valid UTF-8")
+		return topic.Message{}, sns.Invalid("Message Reason: it is not valid UTF-8")
 	case in.Subject != nil && !isSubject(m.Subject):
-		return m, sns.Invalid("Subject")
+		return topic.Message{}, sns.Invalid("Subject")
 	case attributesErr != nil:
-		return m, attributesErr
+		return topic.Message{}, attributesErr
 	}
 
 	// AWS treats a message with any other structure as plain text.
 	if deref(in.MessageStructure) == "json" {
-		if m.Structure, err = readStructure(m.Body); err != nil {
-			return m, err
+		structure, err := readStructure(m.Body)
+		if err != nil {
+			return topic.Message{}, err
 		}
+		m.Structure = structure
 	}
-	return m, checkIDs(t, in)
+
+	if err := checkIDs(t, in); err != nil {
+		return topic.Message{}, err
+	}
+	return m, nil
 }
 
 func isSubject(text string) bool {

@@ -41,27 +41,32 @@ func (s *Service) publishBatch(ctx context.Context, c Caller, in *sns.PublishBat
 		}
 
 		m, err := newMessage(c, t.Topic, entry, attributes, nil)
-		switch {
-		case err == nil:
-			messages = append(messages, m)
-			out.Successful = append(out.Successful, sns.PublishBatchResultEntry{ID: entry.ID})
-		case t.Name.FIFO():
-			return none, err
-		default:
+		if err != nil {
+			if t.Name.FIFO() {
+				return none, err
+			}
 			e := translate(err)
 			out.Failed = append(out.Failed, sns.BatchResultErrorEntry{ID: entry.ID, Code: &e.Kind.QueryCode, Message: &e.Message, SenderFault: new(true)})
+			continue
 		}
+
+		messages = append(messages, m)
+		out.Successful = append(out.Successful, sns.PublishBatchResultEntry{ID: entry.ID})
 	}
 	if len(messages) == 0 {
 		return compat.Result{Output: out}, nil
 	}
 
 	sent, err := t.Publish(ctx, messages, c.Receiver)
+	if err != nil {
+		return none, err
+	}
+
 	for i, one := range sent {
 		out.Successful[i].MessageID = new(one.ID.String())
 		out.Successful[i].SequenceNumber = sequenceNumber(t.Topic, one)
 	}
-	return compat.Result{Output: out}, err
+	return compat.Result{Output: out}, nil
 }
 
 // entryPath returns the prefix that identifies a batch entry's members in validation errors.

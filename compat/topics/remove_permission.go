@@ -13,9 +13,11 @@ import (
 // https://docs.aws.amazon.com/sns/latest/api/API_RemovePermission.html
 func (s *Service) removePermission(ctx context.Context, c Caller, in *sns.RemovePermissionInput) (none compat.Result, _ error) {
 	t, err := s.open(ctx, c, engine.ActionDisallow, in.TopicARN)
-	switch {
-	case err != nil:
+	if err != nil {
 		return none, err
+	}
+
+	switch {
 	case in.Label == nil:
 		return none, sns.Missing("label")
 	case *in.Label == "": // an empty label would match every statement without a Sid

@@ -38,11 +38,15 @@ func (s *subscriptionChange) setAll(given map[string]string) error {
 // https://docs.aws.amazon.com/sns/latest/api/API_SetSubscriptionAttributes.html
 func (s *subscriptionChange) set(name, value string) error {
 	normal, err := s.read(name, value)
+	if err != nil {
+		return err
+	}
+
 	removesFilter := name == topic.FilterPolicy && normal == "" && s.attributes[name] != ""
-	if err == nil && removesFilter {
+	if removesFilter {
 		delete(s.attributes, topic.FilterPolicyScope)
 	}
-	return s.store(name, normal, err)
+	return s.store(name, normal)
 }
 
 // read validates a subscription attribute and returns its normalized value.
@@ -52,15 +56,24 @@ func (s *subscriptionChange) read(name, value string) (string, error) {
 		return s.readRaw(value)
 	case topic.FilterPolicy:
 		p, err := filterpolicy.Parse(value, filterpolicy.Scope(s.attributes[topic.FilterPolicyScope]))
-		return p.String(), rejectionOf("", err)
+		if err != nil {
+			return "", rejection(err.Error())
+		}
+		return p.String(), nil
 	case topic.FilterPolicyScope:
 		return s.readScope(filterpolicy.Scope(value))
 	case topic.RedrivePolicy:
 		normal, err := s.readRedrive(value)
-		return normal, rejectionOf(name+": ", err)
+		if err != nil {
+			return "", rejection(name + ": " + err.Error())
+		}
+		return normal, nil
 	case topic.DeliveryPolicy: // stored for every protocol, although it affects only HTTP
 		p, err := deliverypolicy.ParseSubscription(value, s.attributes[topic.RawMessageDelivery] != "")
-		return p.String(), rejectionOf(name+": ", err)
+		if err != nil {
+			return "", rejection(name + ": " + err.Error())
+		}
+		return p.String(), nil
 	case "SubscriptionRoleArn":
 		return value, rejectUnless(len(value) <= maxReference, name)
 	case "ReplayPolicy":
@@ -72,11 +85,15 @@ func (s *subscriptionChange) read(name, value string) (string, error) {
 // readRaw parses RawMessageDelivery, and rejects true if the protocol does not support raw delivery.
 func (s *subscriptionChange) readRaw(value string) (string, error) {
 	flag, err := readFlag(topic.RawMessageDelivery, value)
+	if err != nil {
+		return "", err
+	}
+
 	canBeRaw := s.protocol == topic.SQS || s.protocol == topic.Firehose || s.protocol.IsHTTP()
 	if flag != "" && !canBeRaw {
 		return "", rejection("Delivery protocol [" + s.protocol + "] does not support raw message delivery.")
 	}
-	return flag, err
+	return flag, nil
 }
 
 // readScope validates FilterPolicyScope and returns the value to store, which is "" for the default. The
@@ -85,11 +102,14 @@ func (s *subscriptionChange) readScope(scope filterpolicy.Scope) (string, error)
 	if scope != filterpolicy.MessageAttributes && scope != filterpolicy.MessageBody {
 		return "", rejection(invalidValue(topic.FilterPolicyScope, string(scope)) + "Please use either MessageBody or MessageAttributes")
 	}
-	_, err := filterpolicy.Parse(s.attributes[topic.FilterPolicy], scope)
+	if _, err := filterpolicy.Parse(s.attributes[topic.FilterPolicy], scope); err != nil {
+		return "", rejection(err.Error())
+	}
+
 	if scope == filterpolicy.MessageAttributes {
 		scope = ""
 	}
-	return string(scope), rejectionOf("", err)
+	return string(scope), nil
 }
 
 // readRedrive validates a subscription's RedrivePolicy and returns it as compact JSON. The dead-letter

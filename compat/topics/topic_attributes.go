@@ -32,7 +32,11 @@ var feedbackAttribute = regexp.MustCompile(`^(HTTP|SQS|Lambda|Firehose|Applicati
 // https://docs.aws.amazon.com/sns/latest/api/API_SetTopicAttributes.html
 func (a *attributeChange) setTopicAttribute(name, value string) error {
 	normal, err := a.readTopicAttribute(name, value)
-	return a.store(name, normal, err)
+	if err != nil {
+		return err
+	}
+
+	return a.store(name, normal)
 }
 
 // readTopicAttribute validates a topic attribute and returns its normalized value.
@@ -44,7 +48,10 @@ func (a *attributeChange) readTopicAttribute(name, value string) (string, error)
 		return a.readPolicy(value)
 	case topic.DeliveryPolicy:
 		p, err := deliverypolicy.ParseTopic(value)
-		return p.String(), rejectionOf(name+": ", err)
+		if err != nil {
+			return "", rejection(name + ": " + err.Error())
+		}
+		return p.String(), nil
 	case topic.SignatureVersion:
 		return value, rejectUnless(value == "1" || value == "2", name+": Invalid value '["+clip(value)+"]'. Must be 1 or 2.")
 	case "TracingConfig":
@@ -127,5 +134,9 @@ func (c Caller) roleAccount() string {
 // range.
 func integerWithin(text string, minimum, maximum int) (string, bool) {
 	n, err := strconv.Atoi(text)
-	return strconv.Itoa(n), err == nil && minimum <= n && n <= maximum
+	if err != nil {
+		return "", false
+	}
+
+	return strconv.Itoa(n), minimum <= n && n <= maximum
 }

@@ -16,14 +16,18 @@ import (
 // https://docs.aws.amazon.com/sns/latest/api/API_Unsubscribe.html
 func (s *Service) unsubscribe(ctx context.Context, c Caller, in *sns.UnsubscribeInput) (none compat.Result, _ error) {
 	name, id, err := c.parseSubscriptionARN(in.SubscriptionARN)
-	if err == nil {
-		if c.Unsigned {
-			err = s.topics.UnsubscribeByLink(ctx, name, id, deref(in.Token))
-		} else {
-			err = s.unsubscribeSigned(ctx, c, name, id)
-		}
+	if engine.HasCode(err, engine.TopicSubscriptionNotFound) {
+		return compat.Result{NoEffect: c.Unsigned}, nil
+	}
+	if err != nil {
+		return none, err
 	}
 
+	if c.Unsigned {
+		err = s.topics.UnsubscribeByLink(ctx, name, id, deref(in.Token))
+	} else {
+		err = s.unsubscribeSigned(ctx, c, name, id)
+	}
 	switch {
 	case engine.HasCode(err, engine.TopicSubscriptionNotFound):
 		return compat.Result{NoEffect: c.Unsigned}, nil

@@ -74,7 +74,7 @@ func (s *Service) openToUpdate(ctx context.Context, c Caller, name topic.Name, u
 		a.Name = engine.QueueName(name)
 		g, err = s.topics.OpenWith(ctx, a)
 		if err != nil {
-			return g, err
+			return topic.Grant{}, err
 		}
 	}
 	return g, nil

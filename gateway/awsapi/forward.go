@@ -43,11 +43,9 @@ func ParseTargets(items []string) (Targets, error) {
 			service = AnyService
 		}
 
-		target, err := url.Parse(strings.TrimSuffix(address, "/"))
-		isOrigin := err == nil && gateway.IsHost(target.Host) && target.String() == target.Scheme+"://"+target.Host
-		isHTTPOrigin := isOrigin && (target.Scheme == "http" || target.Scheme == "https")
+		target, ok := parseHTTPOrigin(address)
 		switch {
-		case !isHTTPOrigin, named && !serviceName.MatchString(service):
+		case !ok, named && !serviceName.MatchString(service):
 			return nil, fmt.Errorf("item %d: write SERVICE=URL or a URL alone, without a path, such as s3=http://localhost:8333", i+1)
 		case service == "sqs" || service == "sns":
 			return nil, fmt.Errorf("%s cannot be forwarded because this server provides it", service)
@@ -57,6 +55,17 @@ func ParseTargets(items []string) (Targets, error) {
 		targets[service] = target
 	}
 	return targets, nil
+}
+
+// parseHTTPOrigin parses an HTTP or HTTPS URL that has only a host and an optional port.
+func parseHTTPOrigin(address string) (*url.URL, bool) {
+	u, err := url.Parse(strings.TrimSuffix(address, "/"))
+	if err != nil {
+		return nil, false
+	}
+
+	isOrigin := gateway.IsHost(u.Host) && u.String() == u.Scheme+"://"+u.Host
+	return u, isOrigin && (u.Scheme == "http" || u.Scheme == "https")
 }
 
 // Of returns the server to forward a service to, or nil. The default server does not apply to SQS, SNS or

@@ -51,6 +51,7 @@ func (s *SQS) list(c *call) protocol.Response {
 		c.req.RawQuery += "&Action=ReceiveMessage"
 	}
 
+	// decode fills the log entry, which must be corrected even if the request is invalid.
 	err := c.decode(false)
 	c.Entry.Action = "ListMessages"
 	c.Entry.Changes = false

@@ -126,10 +126,11 @@ func publishedCount(output any) int {
 func (s *SNS) certificate(c *call) protocol.Response {
 	c.Entry.Action = "GetCertificate"
 	text, err := s.Certificate(c.Request.Context(), c.Request.URL.Path)
-	switch {
-	case err != nil:
+	if err != nil {
 		return c.fail(&protocol.Error{Kind: protocol.ServiceUnavailable, Cause: err})
-	case text == "":
+	}
+
+	if text == "" {
 		return c.fail(sns.ResourceNotFound.New("This server has not signed with that certificate."))
 	}
 	return protocol.Response{Status: http.StatusOK, ContentType: "text/plain", Body: []byte(text)}

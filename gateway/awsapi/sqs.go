@@ -259,8 +259,8 @@ func (c *call) decodeWith(errorOf func(*gateway.Rejection) *protocol.Error, deco
 		defer c.ReleaseMemory(n)
 	}
 	c.decoded, err = decode()
-	c.req.Body = nil // the decoded call retains what it needs
-	c.Entry.Action = string(c.decoded.Operation)
+	c.req.Body = nil                             // the decoded call retains what it needs
+	c.Entry.Action = string(c.decoded.Operation) // known even if the input is invalid
 	return err
 }
 

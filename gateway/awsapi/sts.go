@@ -33,11 +33,15 @@ func (a stsAPI) Serve(x *gateway.Exchange) {
 	}
 
 	call, err := stsCodec.Decode(&protocol.Request{Method: x.Request.Method, RawQuery: x.Request.URL.RawQuery, Body: body})
-	switch {
-	case err != nil && err.Kind == protocol.MissingAction:
-		a.fail(x, sts.Service.RejectAction(""))
-	case err != nil:
+	if err != nil {
+		if err.Kind == protocol.MissingAction {
+			err = sts.Service.RejectAction("")
+		}
 		a.fail(x, err)
+		return
+	}
+
+	switch {
 	case call.Operation == sts.AssumeRoleWithWebIdentity:
 		a.assumeRole(x, call.Input.(*sts.AssumeRoleWithWebIdentityInput))
 	case !x.Caller.Signed:

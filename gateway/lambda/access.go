@@ -24,8 +24,11 @@ type guardedListener struct {
 func (l *guardedListener) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()
-		if err != nil || l.access.allowsPeer(c.RemoteAddr()) {
-			return c, err
+		if err != nil {
+			return nil, err
+		}
+		if l.access.allowsPeer(c.RemoteAddr()) {
+			return c, nil
 		}
 
 		if time.Since(l.warned) >= time.Minute {

@@ -145,11 +145,15 @@ func (fns *Functions) checkNewAddresses(functions []eventsource.Function) error 
 // fns.mu must be held.
 func (fns *Functions) put(f eventsource.Function, p Port) error {
 	settings, err := f.ConsumerSettings()
-	if err == nil && p.server == nil {
-		p, err = fns.open(f)
-	}
 	if err != nil {
 		return err
+	}
+
+	if p.server == nil {
+		p, err = fns.open(f)
+		if err != nil {
+			return err
+		}
 	}
 
 	if !reflect.DeepEqual(p.Function, f) {

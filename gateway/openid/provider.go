@@ -130,9 +130,13 @@ func fetch(ctx context.Context, issuer *keyring.Issuer) (metadata, error) {
 		return metadata{}, fmt.Errorf("its authorization_endpoint is not an https URL: %q", m.endpoint.AuthURL)
 	}
 
-	var err error
-	m.keys, err = fetchKeys(ctx, client, keySetURL(issuer, links.Keys))
-	return m, err
+	keys, err := fetchKeys(ctx, client, keySetURL(issuer, links.Keys))
+	if err != nil {
+		return metadata{}, err
+	}
+
+	m.keys = keys
+	return m, nil
 }
 
 // kubernetesKeysPath is where a Kubernetes API server publishes its keys.

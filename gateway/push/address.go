@@ -201,11 +201,13 @@ func (p *Pusher) UpstreamTransport(queueURL string) (http.RoundTripper, error) {
 		host = "127.0.0.1"
 	}
 	if a, notAddress := netip.ParseAddr(host); notAddress == nil {
-		err = p.checkAddress(netip.AddrPortFrom(a, port), r)
+		if err := p.checkAddress(netip.AddrPortFrom(a, port), r); err != nil {
+			return nil, err
+		}
 	} else if r == listedOrLoopback && len(p.options.Allowed) == 0 && !strings.Contains("."+host+".", ".localhost.") {
-		err = errPlainUpstream
+		return nil, errPlainUpstream
 	}
-	return p.upstreams[r], err
+	return p.upstreams[r], nil
 }
 
 // addressesOf returns the known addresses of a host. Trusted names are not resolved, so the
@@ -242,17 +244,18 @@ func parseEndpoint(endpoint string) (*url.URL, uint16, error) {
 		return nil, 0, err
 	}
 
-	port, err := strconv.ParseUint(u.Port(), 10, 16)
 	switch {
 	case u.Port() == "" && u.Scheme == "https":
 		return u, 443, nil
 	case u.Port() == "":
 		return u, 80, nil
-	case err != nil, port == 0:
-		return nil, 0, errors.New("the port must be 1 to 65535")
-	default:
-		return u, uint16(port), nil
 	}
+
+	port, err := strconv.ParseUint(u.Port(), 10, 16)
+	if err != nil || port == 0 {
+		return nil, 0, errors.New("the port must be 1 to 65535")
+	}
+	return u, uint16(port), nil
 }
 
 // checkHost rejects nonstandard IPv4 notations, non-ASCII names and the names of cloud metadata services.

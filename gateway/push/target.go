@@ -168,9 +168,11 @@ func sign(h http.Header, secrets []string, id string, now time.Time, body []byte
 	signatures := make([]string, len(secrets))
 	for i, secret := range secrets {
 		hook, err := webhooks.NewWebhook(secret)
-		if err == nil {
-			signatures[i], err = hook.Sign(id, now, body)
+		if err != nil {
+			return fmt.Errorf("the signing secret must be whsec_ and base64: %w", err)
 		}
+
+		signatures[i], err = hook.Sign(id, now, body)
 		if err != nil {
 			return fmt.Errorf("the signing secret must be whsec_ and base64: %w", err)
 		}
@@ -191,12 +193,16 @@ func (t *target) post(r *http.Request, b *consumer.Batch, abort context.CancelFu
 	defer response.Body.Close() //nolint:errcheck // it is only read
 
 	result, err := t.dialect.result(r.Context(), response, b)
+	if err != nil {
+		return consumer.Result{}, err
+	}
+
 	if !t.trusted {
 		result.ResponseBody = "" // otherwise a user could read an internal service through the recorded errors
 	} else if result.Kind == consumer.Failed && result.ResponseBody == "" {
 		result.ResponseBody = readErrorBody(response, abort)
 	}
-	return result, err
+	return result, nil
 }
 
 // roundTrip sends a request, and repeats it once if the endpoint asks for Digest authentication.
@@ -204,8 +210,11 @@ func (t *target) roundTrip(r *http.Request) (*http.Response, error) {
 	// Use the transport directly, because an http.Client would follow redirects.
 	transport := t.pusher.transports[addressPolicyFor(t.url, t.trusted)]
 	response, err := transport.RoundTrip(r)
-	if err != nil || response.StatusCode != http.StatusUnauthorized || t.user == nil {
-		return response, err
+	if err != nil {
+		return nil, err
+	}
+	if response.StatusCode != http.StatusUnauthorized || t.user == nil {
+		return response, nil
 	}
 
 	challenge, _ := digest.FindChallenge(response.Header) // without a usable challenge the 401 is final

@@ -37,9 +37,11 @@ func (api *API) acknowledge(r *request) (any, error) {
 	results, err := api.settle(r, engine.ActionAcknowledge, in.Handles, func(p queueBatch) ([]error, error) {
 		return p.Acknowledge(r.ctx, engine.AcknowledgeHandlesParams{Handles: pick(in.Handles, p.entries), Stale: engine.RejectStale})
 	})
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+
+	switch {
 	case !single:
 		return r.batchResponse(results), nil
 	case !results[0].OK:
@@ -91,6 +93,10 @@ func (api *API) changeVisibility(r *request) (any, error) {
 	results, err := api.settle(r, engine.ActionChangeVisibility, handles, func(p queueBatch) ([]error, error) {
 		return p.ChangeVisibility(r.ctx, engine.ChangeHandlesParams{Changes: pick(changes, p.entries), Stale: engine.RejectStale, MaxTotal: compat.MaxTotalVisibility})
 	})
+	if err != nil {
+		return nil, err
+	}
+
 	for i := range results {
 		if results[i].OK {
 			results[i].VisibleAt = r.timestamp(now.Add(changes[i].Timeout))
@@ -98,8 +104,6 @@ func (api *API) changeVisibility(r *request) (any, error) {
 	}
 
 	switch {
-	case err != nil:
-		return nil, err
 	case !single:
 		return r.batchResponse(results), nil
 	case !results[0].OK:
@@ -166,12 +170,16 @@ func (api *API) settle(r *request, action engine.Action, handles []string, do fu
 // all handles belong to that queue. It records errors for individual handles in outcomes.
 func (api *API) groupByQueue(r *request, action engine.Action, handles []string, outcomes []error) (parts []queueBatch, err error) {
 	if r.vars.queue != "" {
-		var all queueBatch
+		g, err := r.open(action)
+		if err != nil {
+			return nil, err
+		}
+
+		all := queueBatch{Grant: g}
 		for i := range handles {
 			all.entries = append(all.entries, i)
 		}
-		all.Grant, err = r.open(action)
-		return []queueBatch{all}, err
+		return []queueBatch{all}, nil
 	}
 
 	forged := 0
@@ -195,7 +203,10 @@ func (api *API) groupByQueue(r *request, action engine.Action, handles []string,
 	}
 
 	r.exchange.Entry.HasReceipt = forged < len(handles)
-	return parts, api.throttleLive(r, forged == len(handles))
+	if err := api.throttleLive(r, forged == len(handles)); err != nil {
+		return nil, err
+	}
+	return parts, nil
 }
 
 // batchResponse returns the response body for a batch, and records its failed entries in the request log.

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
-	"math"
 	"net/http"
 	"strconv"
 	"strings"
@@ -66,6 +65,7 @@ func (api *API) openBody(r *request) (*engine.Body, error) {
 		return nil, jsonapi.Invalid("Send the receipt handle in the header %s.", handleHeader)
 	}
 
+	// Throttling comes before the error, so that it also limits attempts with forged handles.
 	g, err := r.engine.OpenHandle(r.ctx, r.who, engine.ActionFetch, handle)
 	forged := engine.HasCode(err, engine.UnknownReceipt)
 	r.exchange.Entry.HasReceipt = !forged
@@ -98,17 +98,29 @@ func goneAsStale(err error) error {
 func parseRange(header string, size int64) (from, to int64, ok bool) {
 	spec, isBytes := strings.CutPrefix(header, "bytes=")
 	firstText, lastText, isRange := strings.Cut(spec, "-")
-	first, firstErr := strconv.ParseUint(firstText, 10, 63)
-	last, lastErr := strconv.ParseUint(lastText, 10, 63)
-
-	switch {
-	case !isBytes || !isRange:
+	if !isBytes || !isRange {
 		return 0, 0, false
-	case firstText == "" && lastErr == nil: // a suffix range
-		return max(0, size-int64(last)), size, true
-	case lastText == "":
-		last = math.MaxInt64
-		lastErr = nil
 	}
-	return min(int64(first), size), min(int64(last), size-1) + 1, firstErr == nil && lastErr == nil && first <= last
+
+	if firstText == "" { // a suffix range
+		length, err := strconv.ParseUint(lastText, 10, 63)
+		if err != nil {
+			return 0, 0, false
+		}
+		return max(0, size-int64(length)), size, true
+	}
+
+	first, err := strconv.ParseUint(firstText, 10, 63)
+	if err != nil {
+		return 0, 0, false
+	}
+	if lastText == "" {
+		return min(int64(first), size), size, true
+	}
+
+	last, err := strconv.ParseUint(lastText, 10, 63)
+	if err != nil || last < first {
+		return 0, 0, false
+	}
+	return min(int64(first), size), min(int64(last), size-1) + 1, true
 }

@@ -21,23 +21,37 @@ type queueList struct {
 // parsePagination parses the limit and cursor query parameters. The cursor encodes after, the last queue name of the
 // previous page.
 func (r *request) parsePagination() (after string, limit int, err error) {
+	const badCursor = "cursor must be the nextCursor of an earlier response."
+
 	name, err := base64.RawURLEncoding.DecodeString(r.query.Get("cursor"))
-	after = string(name)
-	isValid := after == "" || compat.ValidName(strings.TrimSuffix(after, wire.FIFOSuffix), engine.Standard)
-	if err != nil || !isValid {
-		return "", 0, jsonapi.Invalid("cursor must be the nextCursor of an earlier response.")
+	if err != nil {
+		return "", 0, jsonapi.Invalid(badCursor)
 	}
+
+	after = string(name)
+	if after != "" && !compat.ValidName(strings.TrimSuffix(after, wire.FIFOSuffix), engine.Standard) {
+		return "", 0, jsonapi.Invalid(badCursor)
+	}
+
 	limit, _ = strconv.Atoi(cmp.Or(r.query.Get("limit"), "100")) // an invalid number fails the range check
-	return after, limit, jsonapi.CheckRange("limit", &limit, compat.RangePage)
+	if err := jsonapi.CheckRange("limit", &limit, compat.RangePage); err != nil {
+		return "", 0, err
+	}
+	return after, limit, nil
 }
 
 func (api *API) listQueues(r *request) (any, error) {
 	after, limit, err := r.parsePagination()
-	kind := r.query.Get("type")
-	include := r.query.Get("include")
-	if err := cmp.Or(err, checkType(kind)); err != nil {
+	if err != nil {
 		return nil, err
 	}
+
+	kind := r.query.Get("type")
+	if err := checkType(kind); err != nil {
+		return nil, err
+	}
+
+	include := r.query.Get("include")
 	if include != "" && include != "counts" {
 		return nil, jsonapi.Invalid(`include must be "counts".`)
 	}
@@ -68,16 +82,17 @@ func (api *API) listQueues(r *request) (any, error) {
 
 // candidates returns a page of the project's queues, or only the queues that match the name parameter. A
 // lookup by name needs permission either to list all queues or to find that queue.
-func (r *request) candidates(p engine.ListQueuesParams) (found engine.ListQueuesResult, err error) {
+func (r *request) candidates(p engine.ListQueuesParams) (engine.ListQueuesResult, error) {
 	if !r.query.Has("name") {
 		return r.engine.ListQueues(r.ctx, r.who, p)
 	}
 
+	var found engine.ListQueuesResult
 	name := r.query.Get("name")
 	for _, stored := range []string{name, name + wire.FIFOSuffix} {
 		q, err := ignoreNotFound(r.engine.LookupName(r.ctx, engine.QueueName{Namespace: r.space, Name: stored}))
 		if err != nil {
-			return found, err
+			return engine.ListQueuesResult{}, err
 		}
 		if q != nil {
 			found.Queues = append(found.Queues, q)
@@ -87,18 +102,23 @@ func (r *request) candidates(p engine.ListQueuesParams) (found engine.ListQueues
 	if denied := r.engine.AuthorizeList(r.ctx, r.who, r.space); denied != nil {
 		found.Queues = slices.DeleteFunc(found.Queues, func(q *engine.Queue) bool { return !r.may(engine.ActionFind, q) })
 		if len(found.Queues) == 0 {
-			return found, denied
+			return engine.ListQueuesResult{}, denied
 		}
 	}
 	return found, nil
 }
 
 func (api *API) listSources(r *request) (any, error) {
-	g, denied := r.open(engine.ActionListSources)
-	after, limit, err := r.parsePagination()
-	if err := cmp.Or(denied, err); err != nil {
+	g, err := r.open(engine.ActionListSources)
+	if err != nil {
 		return nil, err
 	}
+
+	after, limit, err := r.parsePagination()
+	if err != nil {
+		return nil, err
+	}
+
 	page, err := g.Sources(r.ctx, after, limit)
 	if err != nil {
 		return nil, err
@@ -107,13 +127,15 @@ func (api *API) listSources(r *request) (any, error) {
 }
 
 // list converts a page of queues to a response, with message counts if counted is true.
-func (api *API) list(r *request, page engine.ListQueuesResult, counted bool) (out queueList, err error) {
+func (api *API) list(r *request, page engine.ListQueuesResult, counted bool) (queueList, error) {
 	page = limitTagBytes(page)
-	out.Queues = make([]queueObject, len(page.Queues))
+	out := queueList{Queues: make([]queueObject, len(page.Queues))}
 	for i, q := range page.Queues {
-		if out.Queues[i], err = api.describe(r, q, counted); err != nil {
-			return out, err
+		described, err := api.describe(r, q, counted)
+		if err != nil {
+			return queueList{}, err
 		}
+		out.Queues[i] = described
 	}
 
 	if page.More {

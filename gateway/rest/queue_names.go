@@ -19,10 +19,18 @@ func parseQueueKey(text string) (engine.QueueKey, bool) {
 	if engine.IsSlug(text) {
 		return engine.QueueKey{Slug: text}, true
 	}
+
 	// Check the length, because uuid.Parse treats any two characters around an ID as braces.
-	hasIDLength := len(text) == 32 || len(text) == 36
+	if len(text) != 32 && len(text) != 36 {
+		return engine.QueueKey{}, false
+	}
+
 	id, err := uuid.Parse(text)
-	return engine.QueueKey{ID: engine.QueueID(id)}, hasIDLength && err == nil
+	if err != nil {
+		return engine.QueueKey{}, false
+	}
+
+	return engine.QueueKey{ID: engine.QueueID(id)}, true
 }
 
 // sharedActions are the actions that a queue's policy can grant to another account.
@@ -35,8 +43,12 @@ var sharedActions = []engine.Action{
 // account on which the caller has no permission, so that the caller cannot learn that it exists.
 func (r *request) lookup(key engine.QueueKey) (*engine.Queue, error) {
 	q, err := ignoreNotFound(r.engine.Lookup(r.ctx, key))
+	if err != nil {
+		return nil, err
+	}
+
 	if q == nil || q.Name.Account == r.who.Account {
-		return q, err
+		return q, nil
 	}
 	if !slices.ContainsFunc(sharedActions, func(action engine.Action) bool { return r.may(action, q) }) {
 		return nil, nil
@@ -65,11 +77,16 @@ func (r *request) locateByName(text string) error {
 	if !compat.ValidName(text, engine.Standard) && !compat.ValidName(text, engine.FIFO) {
 		return jsonapi.Errorf(http.StatusNotFound, "queue_not_found", "The path must have the name, id or slug of a queue.")
 	}
+
 	r.name = engine.QueueName{Namespace: r.space, Name: text}
 	exact, err := ignoreNotFound(r.engine.LookupName(r.ctx, r.name))
-	if exact != nil || err != nil {
+	if err != nil {
 		return err
 	}
+	if exact != nil {
+		return nil
+	}
+
 	r.fifo, err = ignoreNotFound(r.engine.LookupName(r.ctx, engine.QueueName{Namespace: r.space, Name: text + wire.FIFOSuffix}))
 	return err
 }
@@ -103,8 +120,11 @@ func (r *request) explainMissing(err error) error {
 func (r *request) relatedName(text string, space engine.Namespace, kind engine.Kind) (none engine.QueueName, err error) {
 	if key, ok := parseQueueKey(text); ok {
 		q, err := r.lookup(key)
-		if q == nil || q.Kind != kind {
+		if err != nil {
 			return none, err
+		}
+		if q == nil || q.Kind != kind {
+			return none, nil
 		}
 		return q.Name, nil
 	}

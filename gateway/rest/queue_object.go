@@ -50,8 +50,8 @@ type counts struct {
 
 // describe returns the JSON form of a queue with the fields that the caller may read. It includes message
 // counts if counted is true.
-func (api *API) describe(r *request, q *engine.Queue, counted bool) (o queueObject, err error) {
-	o = queueObject{ID: q.ID.String(), Slug: q.Slug, Name: wire.Name(q), Type: wire.Type(q), Tags: r.tagsOf(q)}
+func (api *API) describe(r *request, q *engine.Queue, counted bool) (queueObject, error) {
+	o := queueObject{ID: q.ID.String(), Slug: q.Slug, Name: wire.Name(q), Type: wire.Type(q), Tags: r.tagsOf(q)}
 	o.SQS.URL = compat.Caller{BaseURL: r.exchange.BaseURL()}.QueueURL(q.Name)
 	o.SQS.ARN = compat.QueueARN(q.Name)
 	if !r.may(engine.ActionInspect, q) {
@@ -76,13 +76,21 @@ func (api *API) describe(r *request, q *engine.Queue, counted bool) (o queueObje
 		o.Subscription = &sub.Slug
 	}
 	if q.Redrive != nil {
-		o.Redrive = &redriveRule{MaxReceiveCount: q.Redrive.MaxReceives}
-		o.Redrive.DeadLetterQueue, err = r.idOf(q.Redrive.Target)
+		target, err := r.idOf(q.Redrive.Target)
+		if err != nil {
+			return queueObject{}, err
+		}
+		o.Redrive = &redriveRule{DeadLetterQueue: target, MaxReceiveCount: q.Redrive.MaxReceives}
 	}
-	if counted && err == nil {
-		o.Counts, err = ignoreNotFound(r.count(q)) // a concurrent delete must not fail a list
+
+	if counted {
+		n, err := ignoreNotFound(r.count(q)) // a concurrent delete must not fail a list
+		if err != nil {
+			return queueObject{}, err
+		}
+		o.Counts = n
 	}
-	return o, err
+	return o, nil
 }
 
 // tagsOf returns a copy of the queue's tags, or nil if the caller may not read them.
@@ -98,8 +106,13 @@ func (r *request) count(q *engine.Queue) (*counts, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	n, err := g.TotalCounts(r.ctx)
-	return countsOf(n, r.engine.Clock().Now()), err
+	if err != nil {
+		return nil, err
+	}
+
+	return countsOf(n, r.engine.Clock().Now()), nil
 }
 
 func countsOf(n engine.Counts, now time.Time) *counts {

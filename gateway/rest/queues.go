@@ -1,7 +1,6 @@
 package rest
 
 import (
-	"cmp"
 	"encoding/json"
 	"net/http"
 
@@ -47,7 +46,10 @@ func (api *API) createQueue(r *request) (any, error) {
 	if !compat.ValidName(p.Name.Name, p.Kind) {
 		return nil, jsonapi.Invalid(`name must be 1 to 80 letters, digits, "-" and "_". For a FIFO queue, use at most 75 characters and set "type":"fifo" instead of adding a suffix.`)
 	}
-	if err := cmp.Or(checkType(in.Type), checkTags(in.Tags)); err != nil {
+	if err := checkType(in.Type); err != nil {
+		return nil, err
+	}
+	if err := checkTags(in.Tags); err != nil {
 		return nil, err
 	}
 	if err := in.check(r, p.Name, p.Kind); err != nil {
@@ -86,8 +88,13 @@ func (*API) getCounts(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	n, err := g.TotalCounts(r.ctx)
-	return countsOf(n, r.engine.Clock().Now()), err
+	if err != nil {
+		return nil, err
+	}
+
+	return countsOf(n, r.engine.Clock().Now()), nil
 }
 
 func (api *API) updateQueue(r *request) (any, error) {
@@ -131,9 +138,13 @@ func (*API) deleteQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	sources, err := g.DeleteUnused(r.ctx)
-	if len(sources) == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if len(sources) == 0 {
+		return nil, nil
 	}
 
 	inUse := jsonapi.Errorf(http.StatusConflict, "queue_in_use", `This is the dead-letter queue of other queues. Set their "redrive" to null first.`)

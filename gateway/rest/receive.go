@@ -18,10 +18,15 @@ func (api *API) receiveMessages(r *request) (any, error) {
 		Visibility *int `json:"visibilityTimeoutSeconds"`
 	}
 	g, err := r.openAndDecode(engine.ActionReceive, &in)
-	err = cmp.Or(err,
+	if err != nil {
+		return nil, err
+	}
+
+	err = cmp.Or(
 		jsonapi.CheckRange("maxMessages", in.Max, compat.RangeBatch),
 		jsonapi.CheckRange("waitSeconds", in.Wait, compat.RangeWait),
-		jsonapi.CheckRange("visibilityTimeoutSeconds", in.Visibility, compat.RangeVisibility))
+		jsonapi.CheckRange("visibilityTimeoutSeconds", in.Visibility, compat.RangeVisibility),
+	)
 	if err != nil {
 		return nil, err
 	}

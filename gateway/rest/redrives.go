@@ -42,8 +42,8 @@ var (
 	}
 )
 
-func (r *request) redriveOf(t engine.MoveTask) (o redriveObject, err error) {
-	o = redriveObject{
+func (r *request) redriveOf(t engine.MoveTask) (redriveObject, error) {
+	o := redriveObject{
 		ID:            t.ID.String(),
 		Status:        redriveStatuses[t.Status],
 		Source:        r.queue.ID.String(),
@@ -54,9 +54,13 @@ func (r *request) redriveOf(t engine.MoveTask) (o redriveObject, err error) {
 		StartedAt:     r.timestamp(t.Started),
 	}
 	if t.Target != nil {
-		o.Destination, err = r.idOf(*t.Target)
+		destination, err := r.idOf(*t.Target)
+		if err != nil {
+			return redriveObject{}, err
+		}
+		o.Destination = destination
 	}
-	return o, err
+	return o, nil
 }
 
 func (*API) startRedrive(r *request) (any, error) {
@@ -112,7 +116,11 @@ func (r *request) openDestination(text string) (*engine.Grant, error) {
 	if engine.HasCode(err, engine.QueueNotFound) {
 		return nil, invalid
 	}
-	return &g, err
+	if err != nil {
+		return nil, err
+	}
+
+	return &g, nil
 }
 
 func (r *request) redrives() ([]redriveObject, error) {
@@ -136,7 +144,11 @@ func (r *request) redrives() ([]redriveObject, error) {
 
 func (*API) listRedrives(r *request) (any, error) {
 	list, err := r.redrives()
-	return map[string]any{"redrives": list}, err
+	if err != nil {
+		return nil, err
+	}
+
+	return map[string]any{"redrives": list}, nil
 }
 
 func noRedrive() error { return &engine.Error{Code: engine.MoveNotFound, Text: "no task has the id"} }

@@ -45,18 +45,21 @@ func (r *request) String() string {
 // read authenticates the caller, and then parses the parts common to all operations.
 func (r *request) read(to *route) error {
 	x := r.exchange
-	var rejection *gateway.Rejection
 	if to.unwatched {
 		x.IgnoreDisconnect()
 	}
 	if r.vars.project != "" {
-		rejection = x.RequireToken()
+		if rejection := x.RequireToken(); rejection != nil {
+			return jsonapi.FromRejection(rejection)
+		}
 	}
-	if rejection == nil && !to.streams {
-		r.body, rejection = x.Body()
-	}
-	if rejection != nil {
-		return jsonapi.FromRejection(rejection)
+
+	if !to.streams {
+		body, rejection := x.Body()
+		if rejection != nil {
+			return jsonapi.FromRejection(rejection)
+		}
+		r.body = body
 	}
 
 	r.who = engine.Principal{Account: x.Caller.Account, ID: x.Caller.Principal, Request: x.Info()}
@@ -70,10 +73,14 @@ func (r *request) read(to *route) error {
 		}
 	}
 
-	var err error
-	r.query, err = to.query.Parse(x.Request.URL.RawQuery)
-	if err != nil || r.vars.project == "" {
+	query, err := to.query.Parse(x.Request.URL.RawQuery)
+	if err != nil {
 		return err
+	}
+	r.query = query
+
+	if r.vars.project == "" {
+		return nil
 	}
 	return r.locate()
 }
@@ -102,8 +109,12 @@ func (r *request) locate() error {
 // idOf returns the ID of the named queue, or nil if the queue does not exist.
 func (r *request) idOf(name engine.QueueName) (*string, error) {
 	q, err := ignoreNotFound(r.engine.LookupName(r.ctx, name))
-	if q == nil {
+	if err != nil {
 		return nil, err
+	}
+
+	if q == nil {
+		return nil, nil
 	}
 	return new(q.ID.String()), nil
 }
@@ -127,19 +138,28 @@ func (r *request) openWith(a engine.Access) (engine.Grant, error) {
 	if r.queue != nil {
 		return r.engine.OpenQueue(r.ctx, a, r.queue)
 	}
+
 	a.Name = r.nameFor(a.Action)
 	g, err := r.engine.OpenWith(r.ctx, a)
+	if err != nil {
+		return engine.Grant{}, err
+	}
+
 	r.queue = g.Queue
-	return g, err
+	return g, nil
 }
 
 // openAndDecode authorizes the action on the queue in the path, and then decodes the JSON body.
 func (r *request) openAndDecode(action engine.Action, into any) (engine.Grant, error) {
 	g, err := r.open(action)
 	if err != nil {
-		return g, err
+		return engine.Grant{}, err
 	}
-	return g, r.decode(into)
+
+	if err := r.decode(into); err != nil {
+		return engine.Grant{}, err
+	}
+	return g, nil
 }
 
 func (r *request) may(action engine.Action, q *engine.Queue) bool {

@@ -96,8 +96,13 @@ func (api *API) respond(x *gateway.Exchange) (none gateway.Response, err error) 
 	case gateway.Response:
 		return out, nil
 	}
+
 	body, err := json.Marshal(out)
-	return jsonapi.Response(cmp.Or(to.status, http.StatusOK), body), err
+	if err != nil {
+		return none, err
+	}
+
+	return jsonapi.Response(cmp.Or(to.status, http.StatusOK), body), nil
 }
 
 func write(x *gateway.Exchange, a gateway.Response) {

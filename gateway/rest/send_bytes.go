@@ -1,7 +1,6 @@
 package rest
 
 import (
-	"cmp"
 	"net/http"
 	"path"
 
@@ -26,13 +25,18 @@ func (api *API) sendBytes(r *request) (any, error) {
 	}
 
 	in, err := jsonapi.UploadedMessage(r.query, r.exchange.Request.Header)
-	if err := cmp.Or(err, jsonapi.CheckNoReservedAttribute(in.Content)); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := jsonapi.CheckNoReservedAttribute(in.Content); err != nil {
 		return nil, err
 	}
 
 	sent, err := jsonapi.Upload(r.exchange, api.options.Limits.applyTo(g), in, r.who.ID)
-	if err == nil {
-		r.auditMessage(sent.ID)
+	if err != nil {
+		return nil, err
 	}
-	return sent, err
+
+	r.auditMessage(sent.ID)
+	return sent, nil
 }

@@ -32,19 +32,24 @@ func (e *edit) check(r *request, name engine.QueueName, kind engine.Kind) error 
 	if key := e.Key.Value; key != nil && !compat.ValidKeyID(*key) {
 		return jsonapi.Invalid("encryptionKey must be the name, alias or ARN of a key, or null for the server's own.")
 	}
+	if err := e.Check(kind); err != nil {
+		return err
+	}
 
 	rule := e.Redrive.Value
-	if err := e.Check(kind); err != nil || rule == nil {
-		return err
+	if rule == nil {
+		return nil
 	}
 	if err := jsonapi.CheckRange("maxReceiveCount", &rule.MaxReceiveCount, compat.RangeReceiveCount); err != nil {
 		return invalidRedrive(err.Error())
 	}
 
 	target, err := r.relatedName(valueOr(rule.DeadLetterQueue, ""), name.Namespace, kind)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+
+	switch {
 	case target.Namespace != name.Namespace:
 		return invalidRedrive("deadLetterQueue must be the name, id or slug of a queue of the same type, project and region.")
 	case target == name:

@@ -53,8 +53,11 @@ type Claim struct {
 // An anonymous request yields a claim without a key, not an error.
 func (v *Verifier) Claim(r *http.Request, now time.Time) (Claim, *Error) {
 	p, err := partsOf(r)
-	if err != nil || p.algorithm == "" {
+	if err != nil {
 		return Claim{}, err
+	}
+	if p.algorithm == "" {
+		return Claim{}, nil
 	}
 
 	if err := p.checkTime(now); err != nil {

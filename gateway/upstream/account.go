@@ -112,15 +112,15 @@ func (c *accountClient) AccountID(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	out, err := c.sts.GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
-	if err == nil {
-		return aws.ToString(out.Account), nil
+	if err != nil {
+		err = c.convertError(sqs.Service, err)
+		if !c.isAWS && account.IsPermanent(err) { // other servers may lack STS
+			return "", nil
+		}
+		return "", err
 	}
 
-	err = c.convertError(sqs.Service, err)
-	if !c.isAWS && account.IsPermanent(err) { // other servers may lack STS
-		return "", nil
-	}
-	return "", err
+	return aws.ToString(out.Account), nil
 }
 
 func (c *accountClient) Do(ctx context.Context, service *protocol.Service, call protocol.Call, trace string) (any, error) {

@@ -94,7 +94,11 @@ func connect(a upstream.Address, transports Transports, profiles *Profiles) (*cl
 
 	c.credentials = profiles.credentials(a.Profile, c.region)
 	c.transport, err = transports(a.URL)
-	return c, err
+	if err != nil {
+		return nil, err
+	}
+
+	return c, nil
 }
 
 // call invokes an SQS operation on the upstream queue and decodes the response into out. wait extends the
@@ -110,9 +114,11 @@ func (c *client) call(ctx context.Context, operation string, wait time.Duration,
 	defer cancel()
 	header := http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "X-Amz-Target": {"AmazonSQS." + operation}}
 	r, err := c.post(ctx, "sqs", c.endpoint, header, body)
-	switch {
-	case err != nil:
+	if err != nil {
 		return time.Time{}, err
+	}
+
+	switch {
 	case r.status != http.StatusOK:
 		return time.Time{}, c.convertError(operation, r)
 	case len(r.body) > 0 && json.Unmarshal(r.body, out) != nil:

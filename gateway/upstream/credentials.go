@@ -43,15 +43,26 @@ func (p *Profiles) credentials(profile, region string) *credentials {
 
 // fetch retrieves the profile's credentials. It rereads the AWS configuration each time, so that new keys
 // take effect without a restart.
-func (k profileKey) fetch(ctx context.Context) (keys aws.Credentials, err error) {
+func (k profileKey) fetch(ctx context.Context) (aws.Credentials, error) {
 	settings, err := config.LoadDefaultConfig(ctx, config.WithRegion(k.region), config.WithSharedConfigProfile(k.profile))
-	if err == nil {
-		keys, err = settings.Credentials.Retrieve(ctx)
+	if err != nil {
+		return aws.Credentials{}, withoutProcessOutput(err)
 	}
-	if _, quotesOutput := errors.AsType[*processcreds.ProviderError](err); quotesOutput { // the output contains the secret
-		err = errors.New("the profile's credential_process has failed, or printed more than its JSON")
+
+	keys, err := settings.Credentials.Retrieve(ctx)
+	if err != nil {
+		return aws.Credentials{}, withoutProcessOutput(err)
 	}
-	return keys, err
+
+	return keys, nil
+}
+
+// withoutProcessOutput replaces an error that quotes the output of a credential_process, which contains the secret.
+func withoutProcessOutput(err error) error {
+	if _, quotesOutput := errors.AsType[*processcreds.ProviderError](err); quotesOutput {
+		return errors.New("the profile's credential_process has failed, or printed more than its JSON")
+	}
+	return err
 }
 
 // credentials caches the keys of one profile, and renews temporary keys in the background at half their

@@ -13,10 +13,10 @@ import (
 )
 
 // Describe returns the settings, policy and approximate message counts of the upstream queue.
-func (c *client) Describe(ctx context.Context) (d upstream.Description, err error) {
+func (c *client) Describe(ctx context.Context) (upstream.Description, error) {
 	var out struct{ Attributes map[string]string }
 	if _, err := c.call(ctx, "GetQueueAttributes", 0, map[string]any{"AttributeNames": []string{"All"}}, &out); err != nil {
-		return d, err
+		return upstream.Description{}, err
 	}
 
 	given := out.Attributes
@@ -26,6 +26,7 @@ func (c *client) Describe(ctx context.Context) (d upstream.Description, err erro
 	}
 	duration := func(name string) time.Duration { return time.Duration(number(name)) * time.Second }
 
+	var d upstream.Description
 	if owner := path.Base(path.Dir(c.queueURL)); engine.IsAccount(owner) {
 		d.Account = owner
 	}

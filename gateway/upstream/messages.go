@@ -45,24 +45,24 @@ func idOf(text string) engine.MessageID {
 
 // Send sends messages to the upstream in as many batches as SQS's limits require. After an error, some of
 // the messages may have been sent.
-func (c *client) Send(ctx context.Context, messages []engine.NewMessage) (sent []engine.Sent, err error) {
-	for rest := messages; len(rest) > 0 && err == nil; {
+func (c *client) Send(ctx context.Context, messages []engine.NewMessage) ([]engine.Sent, error) {
+	var sent []engine.Sent
+	for rest := messages; len(rest) > 0; {
 		n := 1
 		for size := rest[0].Size(); n < min(len(rest), maxEntries) && size+rest[n].Size() <= maxBatchBytes; n++ {
 			size += rest[n].Size()
 		}
 
-		var taken []engine.Sent
-		taken, err = c.sendBatch(ctx, rest[:n])
-		sent = append(sent, taken...)
-		rest = rest[n:]
-	}
+		taken, err := c.sendBatch(ctx, rest[:n])
+		sent = append(sent, taken...) // a batch can fail in part
+		if err != nil {
+			if failure, hasFailed := errors.AsType[*engine.Error](err); hasFailed && len(sent) > 0 {
+				failure.Text += fmt.Sprintf("; it accepted %d of the %d messages", len(sent), len(messages))
+			}
+			return nil, err
+		}
 
-	if failure, hasFailed := errors.AsType[*engine.Error](err); hasFailed && len(sent) > 0 {
-		failure.Text += fmt.Sprintf("; it accepted %d of the %d messages", len(sent), len(messages))
-	}
-	if err != nil {
-		return nil, err
+		rest = rest[n:]
 	}
 	return sent, nil
 }

@@ -11,6 +11,7 @@ import (
 // older clients post to the queue's URL instead. Like AWS, it accepts CreateQueue and ListQueues in the
 // Query protocol only at the path "/", unless anyPath is true.
 func Decode(c protocol.Codec, r *protocol.Request, anyPath bool) (protocol.Call, *protocol.Error) {
+	// The operation is known even if its input is invalid, and a wrong path takes precedence over that error.
 	call, err := c.Decode(r)
 	if strings.Trim(r.Path, "/") == "" {
 		return call, err

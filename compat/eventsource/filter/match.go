@@ -30,7 +30,11 @@ const (
 func MatchAny(ctx context.Context, patterns []*Pattern, document any, maxSteps int) (bool, error) {
 	m := &matcher{ctx: ctx, document: document, maxSteps: maxSteps}
 	matched := slices.ContainsFunc(patterns, m.matches)
-	return matched && m.err == nil, m.err
+	if m.err != nil {
+		return false, m.err
+	}
+
+	return matched, nil
 }
 
 // matcher holds the state of one call to [MatchAny]. Once err is set, its methods return quickly and

@@ -83,10 +83,18 @@ func listAlarms(r *request) (any, error) {
 		}
 	}
 
-	s, viewErr := viewFor(r, 0)
-	alarms, alarmsErr := r.api.options.Alarms.Alarms(r.ctx)
-	channels, channelsErr := r.api.options.Alarms.Channels(r.ctx)
-	if err := cmp.Or(viewErr, alarmsErr, channelsErr); err != nil {
+	s, err := viewFor(r, 0)
+	if err != nil {
+		return nil, err
+	}
+
+	alarms, err := r.api.options.Alarms.Alarms(r.ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	channels, err := r.api.options.Alarms.Channels(r.ctx)
+	if err != nil {
 		return nil, err
 	}
 
@@ -199,5 +207,9 @@ func testChannel(r *request) (any, error) {
 	r.exchange.Waiting(true) // waiting for the webhook must not mark the server as stuck
 	defer r.exchange.Waiting(false)
 	failure, err := r.api.options.Alarms.Test(r.ctx, name)
-	return apitypes.ChannelTest{Delivered: failure == "", Error: failure}, err
+	if err != nil {
+		return nil, err
+	}
+
+	return apitypes.ChannelTest{Delivered: failure == "", Error: failure}, nil
 }

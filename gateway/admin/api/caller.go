@@ -94,9 +94,13 @@ func (r *request) reidentify() error {
 // reauthorizePeek authenticates the caller again, and returns an error if the caller has lost the permission
 // for which g was opened.
 func (r *request) reauthorizePeek(g engine.Grant) error {
-	if err := r.reidentify(); err != nil || r.exchange.Caller.Identity() == nil {
+	if err := r.reidentify(); err != nil {
 		return err
 	}
+	if r.exchange.Caller.Identity() == nil {
+		return nil
+	}
+
 	action := engine.ActionInspect
 	if g.CanReadContent() {
 		action = engine.ActionPeek

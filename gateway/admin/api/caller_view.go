@@ -26,7 +26,11 @@ type callerView struct {
 // viewFor returns the caller's view of all queues and topics. It may be up to maxAge old.
 func viewFor(r *request, maxAge time.Duration) (*callerView, error) {
 	view, err := r.api.options.Monitor.Recent(r.ctx, maxAge)
-	return &callerView{request: r, view: view}, err
+	if err != nil {
+		return nil, err
+	}
+
+	return &callerView{request: r, view: view}, nil
 }
 
 func (r *request) authorizeList() error { return r.api.engine.AuthorizeList(r.ctx, r.who, r.space) }

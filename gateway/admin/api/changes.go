@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"reflect"
 	"slices"
 	"time"
@@ -117,10 +116,18 @@ const (
 )
 
 func getChanges(r *request) (any, error) {
-	p, badPage := followedPage(r)
-	since, badSince := parseRevision(r.query.Get("since"))
-	wait, badWait := r.wait()
-	if err := cmp.Or(badPage, badSince, badWait); err != nil {
+	p, err := followedPage(r)
+	if err != nil {
+		return nil, err
+	}
+
+	since, err := parseRevision(r.query.Get("since"))
+	if err != nil {
+		return nil, err
+	}
+
+	wait, err := r.wait()
+	if err != nil {
 		return nil, err
 	}
 

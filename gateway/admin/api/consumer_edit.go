@@ -43,21 +43,21 @@ func requireAll(r *request, actions ...engine.Action) error {
 // findConsumer checks that the caller may perform the actions on the queue, and looks up the consumer that
 // the request path names. It returns the consumer's current status and its API representation, or
 // errNoConsumer.
-func findConsumer(r *request, actions ...engine.Action) (c monitor.Consumer, d apitypes.ConsumerDetail, err error) {
+func findConsumer(r *request, actions ...engine.Action) (monitor.Consumer, apitypes.ConsumerDetail, error) {
 	if err := requireAll(r, actions...); err != nil {
-		return c, d, err
+		return monitor.Consumer{}, apitypes.ConsumerDetail{}, err
 	}
 
 	if r.vars["consumer"] == string(consumer.KindSubscription) {
 		// Get refreshes the subscription from the store, in case another node has just changed it.
 		if _, err := r.api.options.Subscriptions.Get(r.ctx, r.who, r.queue()); err != nil {
-			return c, d, err
+			return monitor.Consumer{}, apitypes.ConsumerDetail{}, err
 		}
 	}
 
 	s, err := viewFor(r, 0)
 	if err != nil {
-		return c, d, err
+		return monitor.Consumer{}, apitypes.ConsumerDetail{}, err
 	}
 	if q := s.view.Find(r.queue()); q != nil {
 		for _, c := range q.Consumers {
@@ -66,7 +66,7 @@ func findConsumer(r *request, actions ...engine.Action) (c monitor.Consumer, d a
 			}
 		}
 	}
-	return c, d, errNoConsumer
+	return monitor.Consumer{}, apitypes.ConsumerDetail{}, errNoConsumer
 }
 
 func getConsumer(r *request) (any, error) {
@@ -79,9 +79,9 @@ func getConsumer(r *request) (any, error) {
 func changedConsumer(r *request) (apitypes.ConsumerDetail, error) {
 	_, d, err := findConsumer(r)
 	if err != nil {
-		err = errNotShown("consumer", err)
+		return apitypes.ConsumerDetail{}, errNotShown("consumer", err)
 	}
-	return d, err
+	return d, nil
 }
 
 // withConsumer checks that the caller may perform the actions, and calls do with the ID of the consumer in
@@ -89,9 +89,11 @@ func changedConsumer(r *request) (apitypes.ConsumerDetail, error) {
 func withConsumer(r *request, do func(ctx context.Context, id string) error, actions ...engine.Action) error {
 	r.audit("consumer %.100q", r.vars["consumer"])
 	c, _, err := findConsumer(r, actions...)
-	if err == nil {
-		err = do(r.ctx, c.ID)
+	if err != nil {
+		return err
 	}
+
+	err = do(r.ctx, c.ID)
 	if errors.Is(err, consumer.ErrNotFound) {
 		return errNoConsumer
 	}
@@ -117,8 +119,12 @@ func resumeRestored(r *request) (any, error) {
 		return nil, err
 	}
 	resumed, left, err := r.api.options.Consumers.ResumeRestored(r.ctx)
-	r.audit("%d subscriptions", resumed)
-	return apitypes.ResumedSubscriptions{Resumed: resumed, Left: left}, err
+	r.audit("%d subscriptions", resumed) // some may have resumed before an error
+	if err != nil {
+		return nil, err
+	}
+
+	return apitypes.ResumedSubscriptions{Resumed: resumed, Left: left}, nil
 }
 
 func testConsumer(r *request) (any, error) {
@@ -129,7 +135,11 @@ func testConsumer(r *request) (any, error) {
 		record, err = r.api.options.Consumers.Test(ctx, id)
 		return err
 	}, manageActions[:]...)
-	return deliveryOf(record), err
+	if err != nil {
+		return nil, err
+	}
+
+	return deliveryOf(record), nil
 }
 
 func createSubscription(r *request) (any, error) {
@@ -182,6 +192,10 @@ func changedSubscription(r *request, v subscription.View) (any, error) {
 	r.audit("%s pushes to %s", v.Slug, consumer.RedactURL(v.Status.Address))
 	r.vars["consumer"] = string(consumer.KindSubscription)
 	d, err := changedConsumer(r)
+	if err != nil {
+		return nil, err
+	}
+
 	d.SigningSecret = v.SigningSecret
-	return d, err
+	return d, nil
 }

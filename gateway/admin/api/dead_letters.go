@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"slices"
 
 	"queues/engine/monitor"
@@ -17,7 +16,15 @@ func listDeadLetters(r *request) (any, error) {
 }
 
 func deadLettersPage(r *request) (page, error) {
+	if err := r.authorizeList(); err != nil {
+		return nil, err
+	}
+
 	query, err := listQueryOf(r)
+	if err != nil {
+		return nil, err
+	}
+
 	return func(s *callerView, c *renderedPage) {
 		p := pager[*monitor.Queue]{listQuery: query}
 		list := &apitypes.DeadLetterList{Queues: []apitypes.DeadLetterQueue{}}
@@ -48,7 +55,7 @@ func deadLettersPage(r *request) (page, error) {
 		list.Can = s.pagePermissions(queues)
 		c.DeadLetters = list
 		c.Can = list.Can
-	}, cmp.Or(r.authorizeList(), err)
+	}, nil
 }
 
 // holdsDeadLetters reports whether a queue is the dead-letter queue of a queue or of a topic subscription.

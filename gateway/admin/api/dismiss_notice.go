@@ -10,10 +10,10 @@ import (
 
 func dismissNotice(r *request) (any, error) {
 	g, err := r.open(engine.ActionPause)
-	if err == nil {
-		_, err = r.open(engine.ActionInspect) // for the response
-	}
 	if err != nil {
+		return nil, err
+	}
+	if _, err := r.open(engine.ActionInspect); err != nil { // for the response
 		return nil, err
 	}
 

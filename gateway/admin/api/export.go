@@ -2,7 +2,6 @@ package api
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -37,15 +36,28 @@ func (r *request) wantsCSV(otherFormat string) (bool, error) {
 	if !r.query.Has("format") {
 		return strings.HasPrefix(r.exchange.Request.Header.Get("Accept"), "text/csv"), nil
 	}
+
 	format, err := r.query.Choice("format", otherFormat, "csv")
-	return format == "csv", err
+	if err != nil {
+		return false, err
+	}
+
+	return format == "csv", nil
 }
 
 func exportMessages(r *request) (any, error) {
-	filter, errFilter := queryFilter(r)
-	asCSV, errFormat := r.wantsCSV("jsonl")
-	complete, errComplete := r.query.Flag("complete")
-	if err := cmp.Or(errFilter, errFormat, errComplete); err != nil {
+	filter, err := queryFilter(r)
+	if err != nil {
+		return nil, err
+	}
+
+	asCSV, err := r.wantsCSV("jsonl")
+	if err != nil {
+		return nil, err
+	}
+
+	complete, err := r.query.Flag("complete")
+	if err != nil {
 		return nil, err
 	}
 
@@ -125,16 +137,25 @@ func (e *export) run(r *request, g engine.Grant, q search.Query) error {
 		}
 
 		progress, err := r.api.options.Triage.Searcher().Step(r.ctx, g, q, e.add)
-		if err == nil && e.large != nil {
-			err = e.addLarge(r, g, e.large)
-			e.large = nil
-		}
-		if err := cmp.Or(err, e.unreadable); err != nil {
+		if err != nil {
 			return err
 		}
 
-		if err := e.flush(); err != nil || progress.Next == 0 {
+		if e.large != nil {
+			if err := e.addLarge(r, g, e.large); err != nil {
+				return err
+			}
+			e.large = nil
+		}
+		if e.unreadable != nil {
+			return e.unreadable
+		}
+
+		if err := e.flush(); err != nil {
 			return err
+		}
+		if progress.Next == 0 {
+			return nil
 		}
 		q.After = progress.Next
 	}

@@ -68,18 +68,20 @@ func (e *export) addLarge(r *request, g engine.Grant, m *engine.Peeked) error {
 		}
 		return len(chunk), r.api.serving.Err()
 	}))
-
-	switch {
-	case !begun && engine.HasCode(err, engine.BodyGone):
+	if !begun && engine.HasCode(err, engine.BodyGone) {
 		return nil
-	case err == nil:
-		_ = encoder.Close()
-		e.part.WriteString(e.after)
-	case begun: // close the cell, so that the quote of truncationMarker stays open
-		e.part.WriteString(`"`)
-		_ = e.flush()
 	}
-	return err
+	if err != nil {
+		if begun { // close the cell, so that the quote of truncationMarker stays open
+			e.part.WriteString(`"`)
+			_ = e.flush()
+		}
+		return err
+	}
+
+	_ = encoder.Close()
+	e.part.WriteString(e.after)
+	return nil
 }
 
 // beginLarge buffers the start of a message's export line, up to the point where its large body will be

@@ -38,29 +38,31 @@ func filterOf(s *apitypes.Selection) (search.Filter, error) {
 	f := search.Filter{Text: s.Find, State: engine.State(state), From: s.From, Where: map[string][]string{}}
 	switch {
 	case state < 0:
-		return f, jsonapi.Invalid("The state must be visible, in_flight or delayed.")
+		return search.Filter{}, jsonapi.Invalid("The state must be visible, in_flight or delayed.")
 	case s.Sequences != nil && len(s.Sequences) == 0, len(s.Sequences) > engine.MaxPeek:
-		return f, jsonapi.Invalid("Give 1 to %d sequences, or choose by a filter.", engine.MaxPeek)
+		return search.Filter{}, jsonapi.Invalid("Give 1 to %d sequences, or choose by a filter.", engine.MaxPeek)
 	case len(s.Except) > engine.MaxPeek:
-		return f, jsonapi.Invalid("At most %d messages can be left out by their sequence numbers.", engine.MaxPeek)
+		return search.Filter{}, jsonapi.Invalid("At most %d messages can be left out by their sequence numbers.", engine.MaxPeek)
 	case len(s.Find) > maxFindBytes, len(s.From)+len(s.Where) > maxConditions:
-		return f, jsonapi.Invalid("A filter can have at most %d bytes of search text and %d conditions.", maxFindBytes, maxConditions)
+		return search.Filter{}, jsonapi.Invalid("A filter can have at most %d bytes of search text and %d conditions.", maxFindBytes, maxConditions)
 	}
 
 	for _, condition := range s.Where {
 		path, value, ok := strings.Cut(condition, "=")
 		if !ok {
-			return f, jsonapi.Invalid("A condition is PATH=VALUE, such as provider=stripe or attribute:tenant=acme.")
+			return search.Filter{}, jsonapi.Invalid("A condition is PATH=VALUE, such as provider=stripe or attribute:tenant=acme.")
 		}
 		f.AddCondition(path, value)
 	}
 
 	var err error
 	if f.Sequences, err = parseSequences(s.Sequences); err != nil {
-		return f, err
+		return search.Filter{}, err
 	}
-	f.Except, err = parseSequences(s.Except)
-	return f, err
+	if f.Except, err = parseSequences(s.Except); err != nil {
+		return search.Filter{}, err
+	}
+	return f, nil
 }
 
 func parseSequences(ids []string) ([]uint64, error) {

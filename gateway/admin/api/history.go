@@ -45,9 +45,13 @@ func getHistory(r *request) (any, error) {
 	}
 
 	skew := r.skew()
-	asked, rangeErr := rangeOf(r.query, skew.Wall(r.api.engine.Clock().Now()))
-	asCSV, formatErr := r.wantsCSV("json")
-	if err := cmp.Or(rangeErr, formatErr); err != nil {
+	asked, err := rangeOf(r.query, skew.Wall(r.api.engine.Clock().Now()))
+	if err != nil {
+		return nil, err
+	}
+
+	asCSV, err := r.wantsCSV("json")
+	if err != nil {
 		return nil, err
 	}
 
@@ -63,8 +67,12 @@ func getHistory(r *request) (any, error) {
 	if asCSV {
 		return nil, csv.NewWriter(r.stream("text/csv; charset=utf-8", g.Name.Name+"-history.csv")).WriteAll(historyTable(series, skew))
 	}
+
 	h := historyOf(series)
-	return &h, addAlarmMarks(r, g.Queue, series, &h)
+	if err := addAlarmMarks(r, g.Queue, series, &h); err != nil {
+		return nil, err
+	}
+	return &h, nil
 }
 
 // addAlarmMarks adds the times at which alarms fired or ended for the queue.
@@ -76,31 +84,38 @@ func addAlarmMarks(r *request, q *engine.Queue, series history.Series, h *apityp
 	}
 
 	marks, err := r.api.options.Alarms.Marks(r.ctx, q.Name, start, end)
+	if err != nil {
+		return err
+	}
+
 	for _, m := range marks {
 		h.Marks = append(h.Marks, apitypes.Mark{At: stamp(m.At), Kind: alarmMarkKinds[m.State], Alarm: m.Alarm})
 	}
 	slices.SortStableFunc(h.Marks, func(a, b apitypes.Mark) int { return a.At.Compare(b.At.Time) })
-	return err
+	return nil
 }
 
 // rangeOf parses the query parameters from, to and step.
-func rangeOf(query jsonapi.Query, now time.Time) (r history.Range, err error) {
-	if r.From, err = parseTime("from", cmp.Or(query.Get("from"), "24h"), now); err != nil {
-		return r, err
+func rangeOf(query jsonapi.Query, now time.Time) (history.Range, error) {
+	from, err := parseTime("from", cmp.Or(query.Get("from"), "24h"), now)
+	if err != nil {
+		return history.Range{}, err
 	}
+
+	r := history.Range{From: from}
 	if text := query.Get("to"); text != "" {
 		if r.To, err = parseTime("to", text, now); err != nil {
-			return r, err
+			return history.Range{}, err
 		}
 	}
 	isEmpty := !r.To.IsZero() && !r.From.Before(r.To)
 	if r.From.After(now) || isEmpty {
-		return r, jsonapi.Invalid("from must be in the past, and before to.")
+		return history.Range{}, jsonapi.Invalid("from must be in the past, and before to.")
 	}
 
 	r.Step, err = engine.ParseDuration(cmp.Or(query.Get("step"), "1m"))
 	if err != nil || r.Step <= 0 || r.Step > longestRange {
-		return r, jsonapi.Invalid("step must be a duration, such as 5m, 1h or 7d.")
+		return history.Range{}, jsonapi.Invalid("step must be a duration, such as 5m, 1h or 7d.")
 	}
 	return r, nil
 }
@@ -108,14 +123,19 @@ func rangeOf(query jsonapi.Query, now time.Time) (r history.Range, err error) {
 // parseTime parses an RFC 3339 time, or a duration before now such as "24h". name is the parameter name
 // for errors.
 func parseTime(name, text string, now time.Time) (time.Time, error) {
+	const invalid = "%s must be within the last 50 years: a time such as 2026-03-04T05:00:00Z, or how long ago, such as 24h or 7d."
+
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		var ago time.Duration
-		ago, err = engine.ParseDuration(text)
+		ago, err := engine.ParseDuration(text)
+		if err != nil {
+			return time.Time{}, jsonapi.Invalid(invalid, name)
+		}
 		at = now.Add(-ago)
 	}
-	if err != nil || now.Sub(at) > longestRange {
-		return at, jsonapi.Invalid("%s must be within the last 50 years: a time such as 2026-03-04T05:00:00Z, or how long ago, such as 24h or 7d.", name)
+
+	if now.Sub(at) > longestRange {
+		return time.Time{}, jsonapi.Invalid(invalid, name)
 	}
 	return at, nil
 }

@@ -42,7 +42,11 @@ func getMessage(r *request) (any, error) {
 	}
 
 	d.Why, err = whyNotDelivered(r, g, m, known[m.Receives].Who, d.MaxReceiveCount)
-	return d, err
+	if err != nil {
+		return nil, err
+	}
+
+	return d, nil
 }
 
 func getMessageBody(r *request) (any, error) {

@@ -16,16 +16,22 @@ import (
 func (r *request) openToEdit(counterpart engine.Action) (engine.Grant, error) {
 	g, err := r.open(engine.ActionEdit)
 	if err != nil {
-		return g, err
+		return engine.Grant{}, err
 	}
-	return g, g.RejectIfDenied(r.ctx, r.who, counterpart)
+
+	if err := g.RejectIfDenied(r.ctx, r.who, counterpart); err != nil {
+		return engine.Grant{}, err
+	}
+	return g, nil
 }
 
 func deleteMessage(r *request) (any, error) {
 	g, err := r.open(engine.ActionEdit)
-	if err == nil {
-		_, err = editOne(r, g, engine.Edit{Op: engine.EditRemove})
+	if err != nil {
+		return nil, err
 	}
+
+	_, err = editOne(r, g, engine.Edit{Op: engine.EditRemove})
 	return nil, err
 }
 
@@ -43,10 +49,14 @@ func releaseMessage(r *request) (any, error) {
 	}
 
 	_, err = editOne(r, g, engine.Edit{Op: engine.EditRelease})
-	if err == nil && m != nil {
+	if err != nil {
+		return nil, err
+	}
+
+	if m != nil {
 		r.api.options.Calls.Release(m.ID, m.Receives)
 	}
-	return nil, err
+	return nil, nil
 }
 
 func deadLetterMessage(r *request) (any, error) {
@@ -59,9 +69,11 @@ func deadLetterMessage(r *request) (any, error) {
 	}
 
 	to, err := openDestination(r, g.Redrive.Target)
-	if err == nil {
-		_, err = editOne(r, g, engine.Edit{Op: engine.EditDeadLetter}, to)
+	if err != nil {
+		return nil, err
 	}
+
+	_, err = editOne(r, g, engine.Edit{Op: engine.EditDeadLetter}, to)
 	return nil, err
 }
 
@@ -112,10 +124,14 @@ func redriveMessage(r *request) (any, error) {
 	content.Sender = r.who.ID
 
 	sent, err := editOne(r, g, engine.Edit{Op: engine.EditMove, Content: &content}, to)
+	if err != nil {
+		return nil, err
+	}
+
 	return struct {
 		Queue string `json:"queue"`
 		apitypes.SentMessage
-	}{name.Name, jsonapi.ResultOf(to.Queue, &content, sent)}, err
+	}{name.Name, jsonapi.ResultOf(to.Queue, &content, sent)}, nil
 }
 
 // encodePayload puts the body of content inside the envelopes and encodings of the message named in the request
@@ -125,10 +141,13 @@ func encodePayload(r *request, content *apitypes.Content) error {
 	if err != nil {
 		return err
 	}
+
 	m, err := wholeMessage(r, g)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+
+	switch {
 	case m.ReadError != nil:
 		return m.ReadError
 	case m.Large != nil:
@@ -188,7 +207,7 @@ func openDestination(r *request, name engine.QueueName) (engine.Grant, error) {
 
 	to, err := r.api.engine.Open(r.ctx, r.who, engine.ActionSend, name)
 	if engine.HasCode(err, engine.QueueNotFound) {
-		err = errNoTarget(name)
+		return engine.Grant{}, errNoTarget(name)
 	}
 	return to, err
 }

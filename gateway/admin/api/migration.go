@@ -204,11 +204,16 @@ func switchTopic(r *request) (any, error) {
 	if in.DryRun {
 		r.markUnchanged()
 	}
+
 	done, err := r.api.options.Account.SwitchTopic(r.ctx, r.who, r.topic(), upstream.SwitchParams(in))
+	if err != nil {
+		return nil, err
+	}
+
 	return apitypes.TopicSwitched{
 		Topic:    r.topic().Name,
 		Stage:    in.To,
 		Findings: append([]upstream.Finding{}, done.Findings...),
 		Removed:  done.Removed,
-	}, err
+	}, nil
 }

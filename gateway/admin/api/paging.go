@@ -10,6 +10,8 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
+const textBadCursor = "The parameter after must be the value of the field next in an earlier response."
+
 // sortKey is the key by which rows are sorted, in ascending order. A cursor is the key of a page's last row,
 // so it stays valid if that row is deleted.
 type sortKey struct {
@@ -30,7 +32,7 @@ func (k sortKey) compare(o sortKey) int {
 func parseCursor(text string) (*sortKey, error) {
 	var p sortKey
 	if _, err := fmt.Sscanf(text, cursorFormat, &p.first, &p.second, &p.name); err != nil || p.String() != text {
-		return nil, jsonapi.Invalid("The parameter after must be the value of the field next in an earlier response.")
+		return nil, jsonapi.Invalid(textBadCursor)
 	}
 	return &p, nil
 }
@@ -46,14 +48,20 @@ type listQuery struct {
 }
 
 // listQueryOf parses the query parameters find, after and limit.
-func listQueryOf(r *request) (query listQuery, err error) {
-	query.find = strings.ToLower(r.query.Get("find"))
-	query.limit, err = r.limit()
-	if err != nil || r.query.Get("after") == "" {
-		return query, err
+func listQueryOf(r *request) (listQuery, error) {
+	limit, err := r.limit()
+	if err != nil {
+		return listQuery{}, err
 	}
-	query.after, err = parseCursor(r.query.Get("after"))
-	return query, err
+
+	query := listQuery{find: strings.ToLower(r.query.Get("find")), limit: limit}
+	if after := r.query.Get("after"); after != "" {
+		query.after, err = parseCursor(after)
+		if err != nil {
+			return listQuery{}, err
+		}
+	}
+	return query, nil
 }
 
 // matchesSearch reports whether a row matches the lower-case search term find. A term that starts with "tag:" is

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"maps"
 	"net/http"
 
@@ -145,10 +144,10 @@ func createQueue(r *request) (any, error) {
 
 func purgeQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionPurge)
-	if err == nil {
-		_, err = r.open(engine.ActionInspect) // for the response
-	}
 	if err != nil {
+		return nil, err
+	}
+	if _, err := r.open(engine.ActionInspect); err != nil { // for the response
 		return nil, err
 	}
 
@@ -170,7 +169,11 @@ func purgeQueue(r *request) (any, error) {
 
 func deleteQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionDelete)
-	if err := cmp.Or(err, r.confirm(r.query.Get("confirm"))); err != nil {
+	if err != nil {
+		return nil, err
+	}
+
+	if err := r.confirm(r.query.Get("confirm")); err != nil {
 		return nil, err
 	}
 	if !r.query.Has("until") {

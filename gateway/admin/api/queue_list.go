@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -105,9 +104,24 @@ func listQueues(r *request) (any, error) {
 }
 
 func queuesPage(r *request) (page, error) {
-	query, badPage := listQueryOf(r)
-	show, badShow := r.query.Choice("show", showNames[:]...)
-	order, badOrder := r.query.Choice("order", "worst", "name", "visible", "oldest", "sent")
+	if err := r.authorizeList(); err != nil {
+		return nil, err
+	}
+
+	query, err := listQueryOf(r)
+	if err != nil {
+		return nil, err
+	}
+
+	show, err := r.query.Choice("show", showNames[:]...)
+	if err != nil {
+		return nil, err
+	}
+
+	order, err := r.query.Choice("order", "worst", "name", "visible", "oldest", "sent")
+	if err != nil {
+		return nil, err
+	}
 
 	return func(s *callerView, c *renderedPage) {
 		p := pager[*monitor.Queue]{listQuery: query}
@@ -132,5 +146,5 @@ func queuesPage(r *request) (page, error) {
 			c.Names[i] = q.Queue.Name.Name
 			c.Queues[i] = s.row(q)
 		}
-	}, cmp.Or(r.authorizeList(), badPage, badShow, badOrder)
+	}, nil
 }

@@ -29,6 +29,8 @@ func applyFile(r *request) (any, error) {
 	if err := r.acquire(r.api.fileSlot); err != nil {
 		return nil, err
 	}
+
+	// The plan is audited even after an error, because a part of it may have been applied.
 	plan, err := r.api.options.Files.Apply(r.ctx, r.fileCaller(), in)
 	r.audit("%q: %s", in.Name, plan.Summary())
 	if in.DryRun {
@@ -40,9 +42,13 @@ func applyFile(r *request) (any, error) {
 		if e.Status == http.StatusNotFound {
 			e = jsonapi.Errorf(http.StatusConflict, "changed_meanwhile", "It was deleted meanwhile.")
 		}
-		return plan, errors.Join(jsonapi.Errorf(e.Status, e.Code, "%s: %s A part of the file may be applied. Apply it again for the rest.", partly.Subject, e.Message), err)
+		return nil, errors.Join(jsonapi.Errorf(e.Status, e.Code, "%s: %s A part of the file may be applied. Apply it again for the rest.", partly.Subject, e.Message), err)
 	}
-	return plan, fileError(err)
+	if err != nil {
+		return nil, fileError(err)
+	}
+
+	return plan, nil
 }
 
 func exportFile(r *request) (any, error) {

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -14,10 +13,18 @@ import (
 // receiveMessage receives at most one message, so that the response fits the admin port's memory limit and
 // the caller never holds unprocessed messages.
 func receiveMessage(r *request) (any, error) {
-	wait, waitErr := r.wait()
-	hidden, hiddenErr := r.query.Number("visibilityTimeoutSeconds", -1, 0, int(compat.RangeVisibility.Max))
+	wait, err := r.wait()
+	if err != nil {
+		return nil, err
+	}
+
+	hidden, err := r.query.Number("visibilityTimeoutSeconds", -1, 0, int(compat.RangeVisibility.Max))
+	if err != nil {
+		return nil, err
+	}
+
 	g, err := r.open(engine.ActionReceive)
-	if err := cmp.Or(waitErr, hiddenErr, err); err != nil {
+	if err != nil {
 		return nil, err
 	}
 
@@ -38,18 +45,7 @@ func receiveMessage(r *request) (any, error) {
 
 	// If the release fails, the message returns when its timeout expires.
 	release := func(ctx context.Context) { _ = g.Release(ctx, res.Messages) }
-	err = r.acquire(r.api.messageSlots)
-	if err == nil {
-		err = r.reidentify()
-	}
-	if err == nil {
-		_, err = r.open(engine.ActionReceive)
-	}
-	if err == nil {
-		r.exchange.AuditMessage(res.Messages[0].ID.String())
-		err = AuditRead(r.exchange)
-	}
-	if err != nil {
+	if err := admitReceived(r, res.Messages[0].ID); err != nil {
 		release(context.WithoutCancel(r.ctx))
 		return nil, err
 	}
@@ -57,6 +53,24 @@ func receiveMessage(r *request) (any, error) {
 	r.exchange.Undo = release
 	r.audit("message %d", res.Messages[0].Sequence)
 	return receivedOf(&res.Messages[0]), nil
+}
+
+// admitReceived takes a slot for the response with a received message, and audits the read. It authorizes the
+// caller again, because the permission may have been revoked during the long poll.
+func admitReceived(r *request, id engine.MessageID) error {
+	if err := r.acquire(r.api.messageSlots); err != nil {
+		return err
+	}
+
+	if err := r.reidentify(); err != nil {
+		return err
+	}
+	if _, err := r.open(engine.ActionReceive); err != nil {
+		return err
+	}
+
+	r.exchange.AuditMessage(id.String())
+	return AuditRead(r.exchange)
 }
 
 func receivedOf(d *engine.Delivery) apitypes.ReceivedMessage {

@@ -23,10 +23,18 @@ const (
 // listCalls returns the recent requests to the API port. It includes all accounts and regions, to help
 // find misconfigured clients, and is therefore restricted to operators.
 func listCalls(r *request) (any, error) {
-	limit, badLimit := r.limit()
-	failed, badErrors := r.query.Flag("errors")
-	slow, badSlow := r.query.Flag("slow")
-	if err := cmp.Or(badLimit, badErrors, badSlow); err != nil {
+	limit, err := r.limit()
+	if err != nil {
+		return nil, err
+	}
+
+	failed, err := r.query.Flag("errors")
+	if err != nil {
+		return nil, err
+	}
+
+	slow, err := r.query.Flag("slow")
+	if err != nil {
 		return nil, err
 	}
 
@@ -47,7 +55,7 @@ func listCalls(r *request) (any, error) {
 
 	s, err := viewFor(r, 0)
 	if err != nil {
-		s.view = &monitor.View{} // the calls matter most while the store is failing
+		s = &callerView{request: r, view: &monitor.View{}} // the calls matter most while the store is failing
 	}
 
 	find := strings.ToLower(r.query.Get("find"))
@@ -68,16 +76,23 @@ func listCalls(r *request) (any, error) {
 // reader of a busy server to one response a second.
 func awaitCalls(r *request) (uint64, error) {
 	wait, err := r.wait()
-	if err != nil || r.query.Get("after") == "" {
+	if err != nil {
 		return 0, err
+	}
+	if r.query.Get("after") == "" {
+		return 0, nil
 	}
 
 	first, second, _ := strings.Cut(r.query.Get("after"), "-")
-	rev, badRev := strconv.ParseUint(first, 10, 64)
-	at, badTime := strconv.ParseUint(second, 10, 48)
-	if badRev != nil || badTime != nil {
-		return 0, jsonapi.Invalid("The parameter after must be the value of the field next in an earlier response.")
+	rev, err := strconv.ParseUint(first, 10, 64)
+	if err != nil {
+		return 0, jsonapi.Invalid(textBadCursor)
 	}
+	at, err := strconv.ParseUint(second, 10, 48)
+	if err != nil {
+		return 0, jsonapi.Invalid(textBadCursor)
+	}
+
 	if wait == 0 {
 		return rev, nil
 	}
@@ -94,9 +109,12 @@ func awaitCalls(r *request) (uint64, error) {
 	}
 
 	if err := r.reidentify(); err != nil {
-		return rev, err
+		return 0, err
 	}
-	return rev, r.requireOperator()
+	if err := r.requireOperator(); err != nil {
+		return 0, err
+	}
+	return rev, nil
 }
 
 // summarizeCalls computes the last minute's statistics. Counts cover all calls, and durations only

@@ -62,6 +62,7 @@ func (r *request) run() (any, error) {
 		Unlogged: !r.changes(),
 	}
 
+	// identify reads the namespace from the query, and a denial takes precedence over an invalid query.
 	var badQuery error
 	r.query, badQuery = to.params.Parse(r.exchange.Request.URL.RawQuery)
 	if err := r.identify(); err != nil {
@@ -167,10 +168,14 @@ func (r *request) limit() (int, error) { return r.query.Number("limit", 100, 1, 
 // wait parses the long-poll duration from the waitSeconds parameter, and shortens it if the port is full.
 func (r *request) wait() (time.Duration, error) {
 	n, err := r.query.Number("waitSeconds", 0, 0, 25)
-	if n > 0 && !r.exchange.HoldConnection() {
-		return engine.BriefWait, err
+	if err != nil {
+		return 0, err
 	}
-	return time.Duration(n) * time.Second, err
+
+	if n > 0 && !r.exchange.HoldConnection() {
+		return engine.BriefWait, nil
+	}
+	return time.Duration(n) * time.Second, nil
 }
 
 // waitContext returns a context for a long poll. It is canceled when the engine's clock reaches until, the client

@@ -80,7 +80,10 @@ func updateQueue(r *request) (any, error) {
 	if in.DryRun {
 		r.markUnchanged()
 		out.Queue, err = queueDetail(r)
-		return out, err
+		if err != nil {
+			return nil, err
+		}
+		return out, nil
 	}
 
 	var texts []string
@@ -88,6 +91,11 @@ func updateQueue(r *request) (any, error) {
 		texts = append(texts, e.Text)
 	}
 	r.audit("%s", strings.Join(texts, " "))
+
 	out.Queue, err = changedQueue(r)
-	return out, err
+	if err != nil {
+		return nil, err
+	}
+
+	return out, nil
 }

@@ -8,9 +8,13 @@ import (
 )
 
 func tailMessages(r *request) (any, error) {
-	wait, waitErr := r.wait()
-	full, fullErr := r.query.Flag("full")
-	if err := cmp.Or(waitErr, fullErr); err != nil {
+	wait, err := r.wait()
+	if err != nil {
+		return nil, err
+	}
+
+	full, err := r.query.Flag("full")
+	if err != nil {
 		return nil, err
 	}
 

@@ -59,6 +59,9 @@ func listTasks(r *request) (any, error) {
 		return nil, err
 	}
 	tasks, err := r.api.options.Triage.Tasks(r.ctx, r.who, r.space, sources)
+	if err != nil {
+		return nil, err
+	}
 
 	list := apitypes.TaskList{Tasks: []apitypes.Task{}, Can: r.permissions()}
 	for i := range tasks {
@@ -68,15 +71,20 @@ func listTasks(r *request) (any, error) {
 			list.Tasks = append(list.Tasks, t)
 		}
 	}
-	return list, err
+	return list, nil
 }
 
 func getTask(r *request) (any, error) {
 	if err := r.acquire(r.api.taskSlots); err != nil {
 		return nil, err
 	}
+
 	task, err := r.api.options.Triage.Task(r.ctx, r.who, r.space, r.vars["task"])
-	return r.api.taskOf(&task), err
+	if err != nil {
+		return nil, err
+	}
+
+	return r.api.taskOf(&task), nil
 }
 
 func cancelTask(r *request) (any, error) {

@@ -141,8 +141,11 @@ func getTopic(r *request) (any, error) {
 
 	if r.query.Has("queue") {
 		c.Topic.QueueNeedsPolicy, err = queueNeedsPolicy(r)
+		if err != nil {
+			return nil, err
+		}
 	}
-	return c.Topic, err
+	return c.Topic, nil
 }
 
 // queueNeedsPolicy reports whether the queue in the query lacks a statement that allows the topic. Only a caller who

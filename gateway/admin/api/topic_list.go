@@ -73,7 +73,15 @@ func listTopics(r *request) (any, error) {
 }
 
 func topicsPage(r *request) (page, error) {
+	if err := r.authorizeListTopics(r.space); err != nil {
+		return nil, err
+	}
+
 	query, err := listQueryOf(r)
+	if err != nil {
+		return nil, err
+	}
+
 	return func(s *callerView, c *renderedPage) {
 		p := pager[*monitor.Topic]{listQuery: query}
 		for _, t := range s.topicsLike(query.find) {
@@ -89,7 +97,7 @@ func topicsPage(r *request) (page, error) {
 		}
 		list.Can = s.topicPermissions(shown...)
 		c.Topics = list
-	}, cmp.Or(r.authorizeListTopics(r.space), err)
+	}, nil
 }
 
 // topicsLike returns the caller's topics whose name, or a subscriber's name, contains the lower-case text.

@@ -16,9 +16,17 @@ import (
 
 // topicMessage validates a message with SNS's rules and converts it for publishing to t.
 func (r *request) topicMessage(t *topic.Topic, in apitypes.TopicMessage) (topic.Message, error) {
-	body, bodyErr := jsonapi.DecodedBody(in.Content)
-	attributes, attributesErr := jsonapi.AttributeValues(in.Content)
-	if err := cmp.Or(bodyErr, attributesErr, jsonapi.CheckTraceHeader(in.TraceHeader)); err != nil {
+	body, err := jsonapi.DecodedBody(in.Content)
+	if err != nil {
+		return topic.Message{}, err
+	}
+
+	attributes, err := jsonapi.AttributeValues(in.Content)
+	if err != nil {
+		return topic.Message{}, err
+	}
+
+	if err := jsonapi.CheckTraceHeader(in.TraceHeader); err != nil {
 		return topic.Message{}, err
 	}
 	if in.ContentType == engine.ContentBytes && !engine.IsText(body) {
@@ -36,8 +44,12 @@ func (r *request) topicMessage(t *topic.Topic, in apitypes.TopicMessage) (topic.
 		MessageGroupID:         in.GroupID,
 		MessageDeduplicationID: in.DedupID,
 	})
+	if err != nil {
+		return topic.Message{}, err
+	}
+
 	m.Trace = cmp.Or(in.TraceHeader, m.Trace)
-	return m, err
+	return m, nil
 }
 
 func publish(r *request) (any, error) {
@@ -70,7 +82,10 @@ func publish(r *request) (any, error) {
 
 func explainMessage(r *request) (any, error) {
 	g, err := r.openTopic(engine.ActionInspect)
-	if err := cmp.Or(err, r.authorizeSeeTopic()); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := r.authorizeSeeTopic(); err != nil {
 		return nil, err
 	}
 
@@ -88,14 +103,33 @@ func explainMessage(r *request) (any, error) {
 	}
 
 	outcomes, err := g.Explain(r.ctx, m)
-	return apitypes.Explanation{Outcomes: r.topicOutcomesOf(outcomes)}, err
+	if err != nil {
+		return nil, err
+	}
+
+	return apitypes.Explanation{Outcomes: r.topicOutcomesOf(outcomes)}, nil
 }
 
 func listRecentMessages(r *request) (any, error) {
 	g, err := r.openTopic(engine.ActionPeek)
-	limit, badLimit := r.limit()
-	filter, badFilter := queryFilter(r)
-	if err := cmp.Or(err, r.authorizeSeeTopic(), badLimit, badFilter, r.requireRecent()); err != nil {
+	if err != nil {
+		return nil, err
+	}
+	if err := r.authorizeSeeTopic(); err != nil {
+		return nil, err
+	}
+
+	limit, err := r.limit()
+	if err != nil {
+		return nil, err
+	}
+
+	filter, err := queryFilter(r)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := r.requireRecent(); err != nil {
 		return nil, err
 	}
 

@@ -126,10 +126,10 @@ func unsubscribeFromTopic(r *request) (any, error) {
 
 func dismissTopicNotice(r *request) (any, error) {
 	g, err := r.openTopic(engine.ActionPause)
-	if err == nil {
-		err = r.authorizeSeeTopic() // for the response
-	}
 	if err != nil {
+		return nil, err
+	}
+	if err := r.authorizeSeeTopic(); err != nil { // for the response
 		return nil, err
 	}
 

@@ -21,7 +21,15 @@ func getTopology(r *request) (any, error) {
 // topologyPage returns the topology page, which shows each queue's producers, consumers and dead-letter
 // queue.
 func topologyPage(r *request) (page, error) {
+	if err := r.authorizeList(); err != nil {
+		return nil, err
+	}
+
 	query, err := listQueryOf(r)
+	if err != nil {
+		return nil, err
+	}
+
 	return func(s *callerView, c *renderedPage) {
 		p := pager[*monitor.Queue]{listQuery: query}
 		w := &apitypes.Topology{Queues: []apitypes.TopologyQueue{}, Faults: []apitypes.Misconfiguration{}}
@@ -65,7 +73,7 @@ func topologyPage(r *request) (page, error) {
 		w.Can = s.pagePermissions(queues)
 		c.Topology = w
 		c.Can = w.Can
-	}, cmp.Or(r.authorizeList(), err)
+	}, nil
 }
 
 // fault describes a queue's dead-letter misconfiguration and the request that fixes it.

@@ -25,17 +25,24 @@ var trafficActions = map[string]engine.Action{
 func (a *API) TargetOf(x *gateway.Exchange, account string) (operation string, target requestlog.Target) {
 	to, vars, notFound := router().Find(x)
 	if notFound != nil || trafficActions[to.id] == "" {
-		return "", target
+		return "", requestlog.Target{}
 	}
+
+	query, err := to.params.Parse(x.Request.URL.RawQuery)
+	if err != nil {
+		return "", requestlog.Target{}
+	}
+
 	r := &request{
 		api:      a,
 		exchange: x,
+		query:    query,
 		space:    engine.Namespace{Account: cmp.Or(account, a.options.Home.Account), Region: a.options.Home.Region},
 	}
-	var err error
-	if r.query, err = to.params.Parse(x.Request.URL.RawQuery); err != nil || r.readNamespace() != nil {
-		return "", target
+	if err := r.readNamespace(); err != nil {
+		return "", requestlog.Target{}
 	}
+
 	return to.id, requestlog.Target{
 		Name:    r.named(cmp.Or(vars["topic"], vars["name"])),
 		IsTopic: vars["topic"] != "",

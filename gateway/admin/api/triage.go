@@ -65,18 +65,22 @@ func approvalOf(in *apitypes.DeleteRequest) (triage.Approval, error) {
 	approval := triage.Approval{Count: in.Expect, Name: in.Confirm}
 	switch {
 	case selectsNothing(&in.Selection) && !in.All:
-		return approval, jsonapi.Invalid("Choose messages by sequences, find, state, from or where, or set all.")
+		return triage.Approval{}, jsonapi.Invalid("Choose messages by sequences, find, state, from or where, or set all.")
 	case in.After != "" && !in.DryRun:
-		return approval, jsonapi.Invalid("The field after is valid only in a dry run. To execute a dry run's plan, set until.")
+		return triage.Approval{}, jsonapi.Invalid("The field after is valid only in a dry run. To execute a dry run's plan, set until.")
 	case in.Expect < 0:
-		return approval, jsonapi.Invalid("The field expect cannot be negative.")
+		return triage.Approval{}, jsonapi.Invalid("The field expect cannot be negative.")
 	case in.Until == nil:
 		return approval, nil
 	}
 
 	until, err := parseSequence(*in.Until)
+	if err != nil {
+		return triage.Approval{}, err
+	}
+
 	approval.Until = &until
-	return approval, err
+	return approval, nil
 }
 
 // runBulkRequest adds the selection from in to the bulk delete or redrive o, executes it or its dry run, and
@@ -86,11 +90,16 @@ func runBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (a
 		r.markUnchanged()
 	}
 
-	filter, errFilter := filterOf(&in.Selection)
-	approval, errApproval := approvalOf(in)
-	if err := cmp.Or(errFilter, errApproval); err != nil {
+	filter, err := filterOf(&in.Selection)
+	if err != nil {
 		return nil, err
 	}
+
+	approval, err := approvalOf(in)
+	if err != nil {
+		return nil, err
+	}
+
 	o.Queue = r.queue()
 	o.Filter = filter
 	o.InFlight = in.InFlight

@@ -116,10 +116,12 @@ func (b *Bench) Serve(x *gateway.Exchange) {
 
 	r := &request{bench: b, exchange: x, ctx: ctx}
 	response, err := r.run()
-	if err == nil {
-		err = r.write(response)
-	}
 	if err != nil {
+		api.Fail(x, err)
+		return
+	}
+
+	if err := r.write(response); err != nil {
 		api.Fail(x, err)
 	}
 }

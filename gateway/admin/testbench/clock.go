@@ -67,8 +67,12 @@ func (b *Bench) moveClock(r *request) (any, error) {
 	if errors.Is(err, clock.ErrRange) {
 		return nil, jsonapi.Invalid("The advance is rejected: %v.", err)
 	}
-	if err == nil {
-		err = b.options.SaveTime(context.WithoutCancel(r.ctx))
+	if err != nil {
+		return nil, err
 	}
-	return b.clockState(&settled), err
+
+	if err := b.options.SaveTime(context.WithoutCancel(r.ctx)); err != nil {
+		return nil, err
+	}
+	return b.clockState(&settled), nil
 }

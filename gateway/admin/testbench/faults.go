@@ -80,8 +80,7 @@ func (b *Bench) removeFaults(r *request) (any, error) {
 
 func (b *Bench) removeFault(r *request) (any, error) {
 	id, err := strconv.Atoi(r.vars["id"])
-	removed := err == nil && b.options.Faults.Remove(id)
-	if !removed {
+	if err != nil || !b.options.Faults.Remove(id) {
 		return nil, jsonapi.Errorf(http.StatusNotFound, "not_found", "No rule has this id.")
 	}
 	return nil, nil

@@ -84,12 +84,16 @@ func (b *Bench) queueName(queue, account, region string) (engine.QueueName, erro
 	if err != nil {
 		return engine.QueueName{}, err
 	}
+
 	name, ok := compat.ParseQueue(queue, space)
 	if !ok {
-		return name, jsonapi.Invalid("%.200q is not the name, URL or ARN of a queue.", queue)
+		return engine.QueueName{}, jsonapi.Invalid("%.200q is not the name, URL or ARN of a queue.", queue)
 	}
-	_, err = b.namespace(name.Account, name.Region)
-	return name, err
+
+	if _, err := b.namespace(name.Account, name.Region); err != nil {
+		return engine.QueueName{}, err
+	}
+	return name, nil
 }
 
 // durationText is a duration as the caller wrote it. It accepts any JSON value, so that the

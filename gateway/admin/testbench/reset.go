@@ -33,13 +33,16 @@ func (b *Bench) reset(r *request) (any, error) {
 	}
 
 	name, err := b.queueName(scope.Name, scope.Account, scope.Region)
-	if err == nil && scope.Name != "" {
-		scope = name
-		in.KeepQueues = true
-		_, err = r.lookup(scope)
-	}
 	if err != nil {
 		return nil, err
+	}
+
+	if scope.Name != "" {
+		if _, err := r.lookup(name); err != nil {
+			return nil, err
+		}
+		scope = name
+		in.KeepQueues = true
 	}
 
 	b.options.Faults.Reset(scope)

@@ -45,22 +45,33 @@ func (b *Bench) runClock(r *request) (any, error) {
 	}
 
 	err = run.finish(r.ctx)
-	if run.moved > 0 {
-		if saveErr := b.options.SaveTime(context.WithoutCancel(r.ctx)); saveErr != nil {
-			err = saveErr
+	if run.moved > 0 { // a run that fails may also have moved the clock
+		if err := b.options.SaveTime(context.WithoutCancel(r.ctx)); err != nil {
+			return nil, err
 		}
+	}
+	if err != nil {
+		return nil, err
 	}
 
 	state := b.clockState(nil)
 	state.Moved = run.moved.String()
-	return state, err
+	return state, nil
 }
 
 func (r *request) newRun(in runRequest) (*clockRun, error) {
-	pause, badPause := parseDuration("handlerTime", cmp.Or(in.HandlerTime, quietPeriod), maxTimeout)
-	limit, badLimit := parseDuration("limit", cmp.Or(in.Limit, "24h"), maxAdvance)
-	timeout, badTimeout := parseDuration("timeout", cmp.Or(in.Timeout, defaultTimeout), maxTimeout)
-	if err := cmp.Or(badPause, badLimit, badTimeout); err != nil {
+	pause, err := parseDuration("handlerTime", cmp.Or(in.HandlerTime, quietPeriod), maxTimeout)
+	if err != nil {
+		return nil, err
+	}
+
+	limit, err := parseDuration("limit", cmp.Or(in.Limit, "24h"), maxAdvance)
+	if err != nil {
+		return nil, err
+	}
+
+	timeout, err := parseDuration("timeout", cmp.Or(in.Timeout, defaultTimeout), maxTimeout)
+	if err != nil {
 		return nil, err
 	}
 
@@ -92,9 +103,14 @@ func (r *request) newRun(in runRequest) (*clockRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	run.until = newCondition(in.Until)
+
 	run.queue, err = r.lookup(name)
-	return run, err
+	if err != nil {
+		return nil, err
+	}
+
+	run.until = newCondition(in.Until)
+	return run, nil
 }
 
 // finish advances the clock until the run's condition is met. If the limit or timeout is reached first,

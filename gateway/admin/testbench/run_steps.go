@@ -117,8 +117,11 @@ func (run *clockRun) read(ctx context.Context) (changed <-chan struct{}, err err
 	run.findPushed()
 	if run.queue != nil {
 		run.missing, err = run.until.missing(ctx, run.options.Recent, run.queue.ID)
+		if err != nil {
+			return nil, err
+		}
 	}
-	return run.options.Recent.Changed(stats.Revision), err
+	return run.options.Recent.Changed(stats.Revision), nil
 }
 
 // checkExpiry returns an error if messages have expired since the last round, because their queue would

@@ -84,8 +84,12 @@ func (r *request) await(check func(engine.QueueStats) (missing string, err error
 		if over || now.Queue != last.Queue || now.Counts != last.Counts || now.Totals != last.Totals {
 			last = now
 			missing, err := check(now)
-			if err != nil || missing == "" {
+			if err != nil {
 				return err
+			}
+
+			if missing == "" {
+				return nil
 			}
 			if over { // not 408 or 504, which clients retry by themselves
 				return jsonapi.Errorf(http.StatusExpectationFailed, "timeout", "Waited %s on queue %s for %s.", timeout, q.Name.Name, missing)
@@ -140,6 +144,9 @@ func (c *condition) missing(ctx context.Context, store *recent.Store, queue engi
 	// Count after the history is read. Else a send between the two would make
 	// "sent=1&visible=0" true too early.
 	counts, err := store.Counts(ctx, queue)
+	if err != nil {
+		return "", err
+	}
 
 	met := true
 	for i, n := range []int64{counts.Visible, counts.InFlight, counts.Delayed, past.Sent, past.Received, past.Deleted} {
@@ -160,9 +167,9 @@ func (c *condition) missing(ctx context.Context, store *recent.Store, queue engi
 		c.got["sent"] = past.Sent
 		c.got["received"] = past.Received
 		c.got["deleted"] = past.Deleted
-		return "", err
+		return "", nil
 	}
-	return describe(c.want) + ". Saw " + describe(c.got), err
+	return describe(c.want) + ". Saw " + describe(c.got), nil
 }
 
 func describe(numbers map[string]int64) string {

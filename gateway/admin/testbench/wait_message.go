@@ -67,9 +67,14 @@ func (b *Bench) waitForMessages(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := search{pattern: pattern{texts: r.query.Values["body"], attributes: r.query.Values["attribute"], group: r.query.Get("groupId")}, count: count}
 	err = r.await(func(q engine.QueueStats) (string, error) { return s.check(r.ctx, b.options.Recent, q.Queue.ID) })
-	return map[string]any{"messages": s.found}, err
+	if err != nil {
+		return nil, err
+	}
+
+	return map[string]any{"messages": s.found}, nil
 }
 
 // check examines the messages that are new since the last call. It returns "" once enough messages match,

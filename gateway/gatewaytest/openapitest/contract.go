@@ -5,7 +5,6 @@ package openapitest
 import (
 	"bytes"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -41,8 +40,12 @@ func MustLoad(file string) *Contract {
 	if err != nil {
 		panic(err)
 	}
+	if err := doc.Validate(context.Background()); err != nil {
+		panic(err)
+	}
+
 	router, err := gorillamux.NewRouter(doc)
-	if err := errors.Join(err, doc.Validate(context.Background())); err != nil {
+	if err != nil {
 		panic(err)
 	}
 

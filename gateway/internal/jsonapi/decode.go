@@ -54,34 +54,37 @@ func Decode(text []byte, into any) error {
 
 	s := scanner{Decoder: json.NewDecoder(bytes.NewReader(text))}
 	s.UseNumber()
-	err := s.value(0)
-	_, end := s.Token()
-	if err == nil && !errors.Is(end, io.EOF) {
-		err = errors.New("there is extra data after the JSON object")
+	if err := s.value(0); err != nil {
+		return unreadableBody(err)
+	}
+	if _, err := s.Token(); !errors.Is(err, io.EOF) {
+		return unreadableBody(errors.New("there is extra data after the JSON object"))
 	}
 
-	if err == nil {
-		d := json.NewDecoder(bytes.NewReader(text))
-		d.DisallowUnknownFields()
-		err = d.Decode(into)
-	}
-
-	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		return wrongType(typeErr)
-	}
-	if err != nil {
-		reason := strings.TrimPrefix(err.Error(), "json: ")
-		e := Invalid("The body cannot be read: %.200s.", reason)
-		if strings.HasPrefix(reason, "unknown field") { // encoding/json has no type for it
-			e.Code = "unknown_field"
-		}
-		return e
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.DisallowUnknownFields()
+	if err := d.Decode(into); err != nil {
+		return unreadableBody(err)
 	}
 
 	if hasLoneSurrogate(text) {
 		return Invalid("The body contains an unpaired UTF-16 surrogate escape, which is not valid Unicode.")
 	}
 	return nil
+}
+
+// unreadableBody converts an error from scanning or decoding a body to an [*Error].
+func unreadableBody(err error) error {
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return wrongType(typeErr)
+	}
+
+	reason := strings.TrimPrefix(err.Error(), "json: ")
+	e := Invalid("The body cannot be read: %.200s.", reason)
+	if strings.HasPrefix(reason, "unknown field") { // encoding/json has no type for it
+		e.Code = "unknown_field"
+	}
+	return e
 }
 
 // wrongType returns the error for a JSON value that does not fit the type of its field.
@@ -173,9 +176,11 @@ func (s *scanner) value(depth int) error {
 	}
 
 	first, err := s.Token()
-	_, opens := first.(json.Delim)
-	if err != nil || !opens {
+	if err != nil {
 		return err
+	}
+	if _, opens := first.(json.Delim); !opens {
+		return nil
 	}
 
 	for seen := map[json.Token]bool{}; s.More(); {

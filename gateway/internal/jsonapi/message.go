@@ -1,7 +1,6 @@
 package jsonapi
 
 import (
-	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -26,16 +25,19 @@ type NewMessage struct {
 }
 
 // Check validates the message for q and converts it for the engine. It leaves the sender empty.
-func (m NewMessage) Check(q *engine.Queue) (out engine.NewMessage, err error) {
-	if m.Body, err = DecodedBody(m.Content); err != nil {
-		return out, err
+func (m NewMessage) Check(q *engine.Queue) (engine.NewMessage, error) {
+	body, err := DecodedBody(m.Content)
+	if err != nil {
+		return engine.NewMessage{}, err
 	}
+	m.Body = body
+
 	if m.ContentType != engine.ContentBytes && !protocol.ValidText(m.Body) {
-		return out, invalidContents("The body has a control character other than a tab or line end, U+FFFE or U+FFFF. " +
+		return engine.NewMessage{}, invalidContents("The body has a control character other than a tab or line end, U+FFFE or U+FFFF. " +
 			"Send binary content as base64, with the contentType bytes.")
 	}
 	if m.Body == "" {
-		return out, Invalid("A message needs a body of at least one character.")
+		return engine.NewMessage{}, Invalid("A message needs a body of at least one character.")
 	}
 	return m.checkMetadata(q)
 }
@@ -76,25 +78,35 @@ func invalidContents(text string) error {
 
 // checkMetadata validates a message's delay, IDs, trace header, attributes and size, and converts it for the
 // engine. It does not validate the contents of the body.
-func (m NewMessage) checkMetadata(q *engine.Queue) (out engine.NewMessage, err error) {
+func (m NewMessage) checkMetadata(q *engine.Queue) (engine.NewMessage, error) {
 	if err := CheckTraceHeader(m.TraceHeader); err != nil {
-		return out, err
+		return engine.NewMessage{}, err
 	}
+
+	var out engine.NewMessage
 	switch {
 	case q.Kind != engine.FIFO && m.DelaySeconds != nil:
 		out.Delay = new(time.Duration(*m.DelaySeconds) * time.Second)
 	case valueOf(m.DelaySeconds) > 0:
-		return out, Errorf(http.StatusBadRequest, "unsupported_for_queue_type", "Messages of a FIFO queue have the queue's delaySeconds, not their own.")
+		return engine.NewMessage{}, Errorf(http.StatusBadRequest, "unsupported_for_queue_type", "Messages of a FIFO queue have the queue's delaySeconds, not their own.")
+	}
+
+	if err := q.CheckIDs(m.GroupID, m.DedupID); err != nil {
+		return engine.NewMessage{}, err
+	}
+	if err := CheckRange("delaySeconds", m.DelaySeconds, compat.DelayRange(q)); err != nil {
+		return engine.NewMessage{}, err
+	}
+
+	attributes, err := m.checkAttributes()
+	if err != nil {
+		return engine.NewMessage{}, err
 	}
 
 	out.Message = engine.Message{Body: m.Body, Trace: m.TraceHeader, Group: valueOf(m.GroupID), Dedup: valueOf(m.DedupID)}
-	out.Attributes, err = m.checkAttributes()
-	if err = cmp.Or(q.CheckIDs(m.GroupID, m.DedupID), CheckRange("delaySeconds", m.DelaySeconds, compat.DelayRange(q)), err); err != nil {
-		return out, err
-	}
-
+	out.Attributes = attributes
 	if q.CheckSize(&out.Message) != nil {
-		return out, tooLarge(q, fmt.Sprintf("The message has %d bytes with its attributes.", out.Size()))
+		return engine.NewMessage{}, tooLarge(q, fmt.Sprintf("The message has %d bytes with its attributes.", out.Size()))
 	}
 	return out, nil
 }

@@ -1,7 +1,6 @@
 package jsonapi
 
 import (
-	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -14,23 +13,29 @@ import (
 )
 
 // UploadedMessage reads the fields of an upload from its query and headers. The body is left empty.
-func UploadedMessage(query Query, header http.Header) (m NewMessage, err error) {
-	m = NewMessage{GroupID: query.Given("groupId"), DedupID: query.Given("dedupId"), TraceHeader: query.Get("traceHeader")}
+func UploadedMessage(query Query, header http.Header) (NewMessage, error) {
+	m := NewMessage{GroupID: query.Given("groupId"), DedupID: query.Given("dedupId"), TraceHeader: query.Get("traceHeader")}
 	m.ContentType = engine.ContentType(query.Get("contentType"))
 	if query.Has("contentType") && m.ContentType != engine.ContentBytes {
-		return m, Invalid(`The contentType of a stream can only be "bytes". Without it, text arrives as text.`)
+		return NewMessage{}, Invalid(`The contentType of a stream can only be "bytes". Without it, text arrives as text.`)
 	}
 
 	if text := query.Given("delaySeconds"); text != nil {
 		n, err := strconv.Atoi(*text)
-		m.DelaySeconds = &n
 		if err != nil {
-			return m, Invalid("delaySeconds must be a whole number.")
+			return NewMessage{}, Invalid("delaySeconds must be a whole number.")
 		}
+		m.DelaySeconds = &n
 	}
 
-	m.Attributes, m.AttributeTypes, err = uploadAttributes(header)
-	return m, err
+	values, types, err := uploadAttributes(header)
+	if err != nil {
+		return NewMessage{}, err
+	}
+
+	m.Attributes = values
+	m.AttributeTypes = types
+	return m, nil
 }
 
 // uploadAttributes returns the values and the types of an upload's attributes, by their names.
@@ -39,9 +44,18 @@ func uploadAttributes(h http.Header) (values, types map[string]string, err error
 	if h.Get("Content-Encoding") != "" {
 		return nil, nil, Invalid("The body is stored as it is sent. Name its encoding in an attribute, not in Content-Encoding.")
 	}
-	values, badValues := objectHeader(h, "Queues-Attributes")
-	types, badTypes := objectHeader(h, "Queues-Attribute-Types")
-	return values, types, cmp.Or(badValues, badTypes)
+
+	values, err = objectHeader(h, "Queues-Attributes")
+	if err != nil {
+		return nil, nil, err
+	}
+
+	types, err = objectHeader(h, "Queues-Attribute-Types")
+	if err != nil {
+		return nil, nil, err
+	}
+
+	return values, types, nil
 }
 
 // objectHeader parses a header whose value is a JSON object of strings. It returns nil if the header is

@@ -44,10 +44,12 @@ func overlay(o api.BuildOptions, server string) (_ http.Handler, stop func(), _ 
 	}
 
 	served, err := builder.Serve(api.ServeOptions{Host: "127.0.0.1", Port: -1})
-	if err == nil {
-		err = builder.Watch(api.WatchOptions{})
-	}
 	if err != nil {
+		builder.Dispose()
+		return nil, nil, err
+	}
+
+	if err := builder.Watch(api.WatchOptions{}); err != nil {
 		builder.Dispose()
 		return nil, nil, err
 	}
