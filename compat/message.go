@@ -50,23 +50,22 @@ const (
 // newMessage validates an outgoing message and converts it for the engine. The engine repeats some checks
 // when the message is sent, but checking first reports errors in the same order as AWS.
 func newMessage(c Caller, q *engine.Queue, given outgoing, texts sendTexts) (engine.NewMessage, *protocol.Error) {
-	var none engine.NewMessage
 	if deref(given.Body) == "" {
-		return none, missing(texts.Body)
+		return engine.NewMessage{}, missing(texts.Body)
 	}
 	if character, found := protocol.InvalidCharacter(*given.Body); found {
-		return none, sqs.InvalidMessageContents.New(fmt.Sprintf(textBadBody, character))
+		return engine.NewMessage{}, sqs.InvalidMessageContents.New(fmt.Sprintf(textBadBody, character))
 	}
 
 	if err := checkIDs(q, given, texts); err != nil {
-		return none, err
+		return engine.NewMessage{}, err
 	}
 	if err := checkDelay(q, given.DelaySeconds); err != nil {
-		return none, err
+		return engine.NewMessage{}, err
 	}
 	attributes, err := checkMessageAttributes(given.Attributes, attributeRules{operation: texts.Operation, lenient: c.Lenient})
 	if err != nil {
-		return none, err
+		return engine.NewMessage{}, err
 	}
 
 	msg := engine.NewMessage{Message: engine.Message{
@@ -78,10 +77,10 @@ func newMessage(c Caller, q *engine.Queue, given outgoing, texts sendTexts) (eng
 	}}
 	if err := q.CheckSize(&msg.Message); err != nil {
 		text := fmt.Sprintf("%s. Reason: Message must be shorter than %d bytes.", texts.TooLong, q.MaxSize())
-		return none, causedBy(err, protocol.InvalidParameterValue.New(text))
+		return engine.NewMessage{}, causedBy(err, protocol.InvalidParameterValue.New(text))
 	}
 	if msg.Trace, err = traceHeader(c, given.SystemAttributes); err != nil {
-		return none, err
+		return engine.NewMessage{}, err
 	}
 
 	// FIFO messages always use the queue's delay.

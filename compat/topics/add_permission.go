@@ -18,17 +18,17 @@ var grantable = []string{
 // addPermission adds a statement to the topic's policy. As on AWS, repeating an identical call succeeds.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_AddPermission.html
-func (s *Service) addPermission(ctx context.Context, c Caller, in *sns.AddPermissionInput) (none compat.Result, _ error) {
+func (s *Service) addPermission(ctx context.Context, c Caller, in *sns.AddPermissionInput) (compat.Result, error) {
 	t, err := s.open(ctx, c, engine.ActionAllow, in.TopicARN)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 	if err := checkPermission(in); err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	granted := compat.Permission{Label: *in.Label, Accounts: in.AWSAccountIDs, Service: "SNS", Actions: in.ActionNames, Resource: t.ARN}
-	return none, changePolicy(ctx, t, func(p *compat.PolicyDocument) error {
+	return compat.Result{}, changePolicy(ctx, t, func(p *compat.PolicyDocument) error {
 		if p.HasExactly(granted) {
 			return nil
 		}

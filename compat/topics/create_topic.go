@@ -15,33 +15,33 @@ import (
 // tags match.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_CreateTopic.html
-func (s *Service) createTopic(ctx context.Context, c Caller, in *sns.CreateTopicInput) (none compat.Result, _ error) {
+func (s *Service) createTopic(ctx context.Context, c Caller, in *sns.CreateTopicInput) (compat.Result, error) {
 	if in.Name == nil {
-		return none, sns.Missing("name")
+		return compat.Result{}, sns.Missing("name")
 	}
 	name := topic.Name{Namespace: engine.Namespace{Account: c.Account, Region: c.Region}, Name: *in.Name}
 	wantsFIFO := strings.EqualFold(in.Attributes[attrFIFOTopic], "true")
 	if !ValidName(name.Name) || name.FIFO() != wantsFIFO {
-		return none, sns.Invalid("Topic Name")
+		return compat.Result{}, sns.Invalid("Topic Name")
 	}
 	tags, err := readTags(in.Tags)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	if err := s.topics.AuthorizeCreate(ctx, c.Who(), name, tags); err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	given := givenAttributes(name, in)
 	a := attributeChange{Options: s.options, topic: name, attributes: map[string]string{}, roleAccount: c.roleAccount()}
 	if err := setAll(given, a.setTopicAttribute); err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	t, created, err := s.topics.Create(ctx, c.Who(), name, topic.Definition{Attributes: a.attributes, Tags: tags, TagOrder: c.tagOrder(in.Tags)})
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	for attribute := range given {
@@ -50,12 +50,12 @@ func (s *Service) createTopic(ctx context.Context, c Caller, in *sns.CreateTopic
 			if attribute == topic.Policy {
 				exists.Cause = compat.ErrPolicyDiffers
 			}
-			return none, exists
+			return compat.Result{}, exists
 		}
 	}
 	for key, value := range tags {
 		if stored, has := t.Tags[key]; !has || stored != value {
-			return none, sns.Invalid("Tags Reason: Topic already exists with different tags")
+			return compat.Result{}, sns.Invalid("Tags Reason: Topic already exists with different tags")
 		}
 	}
 

@@ -11,18 +11,18 @@ import (
 // deleteTopic deletes a topic and its subscriptions. It also succeeds if the topic does not exist.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_DeleteTopic.html
-func (s *Service) deleteTopic(ctx context.Context, c Caller, in *sns.DeleteTopicInput) (none compat.Result, _ error) {
+func (s *Service) deleteTopic(ctx context.Context, c Caller, in *sns.DeleteTopicInput) (compat.Result, error) {
 	t, err := s.open(ctx, c, engine.ActionDelete, in.TopicARN)
 	if engine.HasCode(err, engine.TopicNotFound) {
-		return none, nil
+		return compat.Result{}, nil
 	}
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	err = t.Delete(ctx)
 	if engine.HasCode(err, engine.TopicNotFound) {
-		return none, nil
+		return compat.Result{}, nil
 	}
-	return none, err
+	return compat.Result{}, err
 }

@@ -17,15 +17,15 @@ import (
 // attributes that are set.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_GetSubscriptionAttributes.html
-func (s *Service) getSubscriptionAttributes(ctx context.Context, c Caller, in *sns.GetSubscriptionAttributesInput) (none compat.Result, _ error) {
+func (s *Service) getSubscriptionAttributes(ctx context.Context, c Caller, in *sns.GetSubscriptionAttributesInput) (compat.Result, error) {
 	t, err := s.openSubscription(ctx, c, engine.ActionInspectSubscription, in.SubscriptionARN)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 	sub := t.Subscription
 	endpoint, err := s.topics.VisibleEndpoint(ctx, c.Who(), sub)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	var list attributeList

@@ -14,10 +14,10 @@ import (
 // are set.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_GetTopicAttributes.html
-func (s *Service) getTopicAttributes(ctx context.Context, c Caller, in *sns.GetTopicAttributesInput) (none compat.Result, _ error) {
+func (s *Service) getTopicAttributes(ctx context.Context, c Caller, in *sns.GetTopicAttributesInput) (compat.Result, error) {
 	t, err := s.open(ctx, c, engine.ActionInspect, in.TopicARN)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	inState := map[topic.State]int{}

@@ -14,16 +14,16 @@ import (
 // listSubscriptions returns one page of the subscriptions that the caller's account owns.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_ListSubscriptions.html
-func (s *Service) listSubscriptions(ctx context.Context, c Caller, in *sns.ListSubscriptionsInput) (none compat.Result, _ error) {
+func (s *Service) listSubscriptions(ctx context.Context, c Caller, in *sns.ListSubscriptionsInput) (compat.Result, error) {
 	all, err := s.topics.OwnSubscriptions(ctx, c.Who(), engine.Namespace{Account: c.Account, Region: c.Region})
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	out := &sns.ListSubscriptionsOutput{}
 	out.Subscriptions, out.NextToken, err = s.subscriptionPage(ctx, c, newPaginator("subscriptions", c.Account, c.Region), in.NextToken, all)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	return compat.Result{Output: out}, nil

@@ -11,10 +11,10 @@ import (
 // listTagsForResource returns a topic's tags.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_ListTagsForResource.html
-func (s *Service) listTagsForResource(ctx context.Context, c Caller, in *sns.ListTagsForResourceInput) (none compat.Result, _ error) {
+func (s *Service) listTagsForResource(ctx context.Context, c Caller, in *sns.ListTagsForResourceInput) (compat.Result, error) {
 	t, err := s.openResource(ctx, c, engine.Access{Action: engine.ActionListTags}, in.ResourceARN)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 	out := &sns.ListTagsForResourceOutput{Tags: []sns.Tag{}}
 	for _, key := range t.TagKeys() {

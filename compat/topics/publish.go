@@ -14,28 +14,28 @@ import (
 // original's ID and sequence number.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_Publish.html
-func (s *Service) publish(ctx context.Context, c Caller, in *sns.PublishInput) (none compat.Result, _ error) {
+func (s *Service) publish(ctx context.Context, c Caller, in *sns.PublishInput) (compat.Result, error) {
 	if in.Message == nil {
-		return none, sns.Missing("message")
+		return compat.Result{}, sns.Missing("message")
 	}
 	name, err := c.destinationOf(in)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	t, err := s.topics.Open(ctx, c.Who(), engine.ActionSend, name)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	m, err := ReadMessage(c, t.Topic, in)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	sent, err := t.Publish(ctx, []topic.Message{m}, c.Receiver)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 	return compat.Result{Output: &sns.PublishOutput{MessageID: new(sent[0].ID.String()), SequenceNumber: sequenceNumber(t.Topic, sent[0])}}, nil
 }
@@ -60,20 +60,20 @@ func ReadMessage(c Caller, t *topic.Topic, in *sns.PublishInput) (topic.Message,
 
 // destinationOf returns the topic in a request's TopicArn or TargetArn. It rejects phone numbers and
 // mobile endpoints.
-func (c Caller) destinationOf(in *sns.PublishInput) (none topic.Name, _ error) {
+func (c Caller) destinationOf(in *sns.PublishInput) (topic.Name, error) {
 	switch {
 	case in.PhoneNumber != nil && !isPhoneNumber(*in.PhoneNumber):
-		return none, sns.Invalid("PhoneNumber Reason: " + clip(*in.PhoneNumber) + " is not valid to publish to")
+		return topic.Name{}, sns.Invalid("PhoneNumber Reason: " + clip(*in.PhoneNumber) + " is not valid to publish to")
 	case in.PhoneNumber != nil:
-		return none, sns.Invalid("PhoneNumber Reason: this server does not send SMS")
+		return topic.Name{}, sns.Invalid("PhoneNumber Reason: this server does not send SMS")
 	case in.TopicARN != nil && in.TargetARN != nil:
-		return none, sns.Invalid("TopicArn Reason: Both TopicArn and TargetArn specified. Use only one or the other.")
+		return topic.Name{}, sns.Invalid("TopicArn Reason: Both TopicArn and TargetArn specified. Use only one or the other.")
 	case in.TopicARN != nil:
 		return c.parseTopicARN("TopicArn", *in.TopicARN)
 	case in.TargetARN == nil:
-		return none, sns.Invalid("TopicArn or TargetArn Reason: no value for required parameter")
+		return topic.Name{}, sns.Invalid("TopicArn or TargetArn Reason: no value for required parameter")
 	case strings.Contains(*in.TargetARN, ":endpoint/"):
-		return none, sns.Invalid("TargetArn Reason: No endpoint found for the target arn specified")
+		return topic.Name{}, sns.Invalid("TargetArn Reason: No endpoint found for the target arn specified")
 	}
 	return c.parseTopicARN("TargetArn", *in.TargetARN)
 }

@@ -19,16 +19,16 @@ const (
 // only their own entry. On a FIFO topic any invalid entry fails the whole call, to preserve the order.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_PublishBatch.html
-func (s *Service) publishBatch(ctx context.Context, c Caller, in *sns.PublishBatchInput) (none compat.Result, _ error) {
+func (s *Service) publishBatch(ctx context.Context, c Caller, in *sns.PublishBatchInput) (compat.Result, error) {
 	if in.Entries == nil {
-		return none, sns.Missing("publishBatchRequestEntries")
+		return compat.Result{}, sns.Missing("publishBatchRequestEntries")
 	}
 	t, err := s.open(ctx, c, engine.ActionSend, in.TopicARN)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 	if err := checkEntries(in.Entries, t.MaxMessageBytes); err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	out := &sns.PublishBatchOutput{Failed: []sns.BatchResultErrorEntry{}, Successful: []sns.PublishBatchResultEntry{}}
@@ -37,13 +37,13 @@ func (s *Service) publishBatch(ctx context.Context, c Caller, in *sns.PublishBat
 		entry := &in.Entries[i]
 		attributes, err := readAttributes(c, entry.MessageAttributes, entryPath(i)+"messageAttributes")
 		if err != nil {
-			return none, err
+			return compat.Result{}, err
 		}
 
 		m, err := newMessage(c, t.Topic, entry, attributes, nil)
 		if err != nil {
 			if t.Name.FIFO() {
-				return none, err
+				return compat.Result{}, err
 			}
 			e := translate(err)
 			out.Failed = append(out.Failed, sns.BatchResultErrorEntry{ID: entry.ID, Code: &e.Kind.QueryCode, Message: &e.Message, SenderFault: new(true)})
@@ -59,7 +59,7 @@ func (s *Service) publishBatch(ctx context.Context, c Caller, in *sns.PublishBat
 
 	sent, err := t.Publish(ctx, messages, c.Receiver)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	for i, one := range sent {

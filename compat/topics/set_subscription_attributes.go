@@ -12,13 +12,13 @@ import (
 // setSubscriptionAttributes sets one attribute of a subscription. The change takes effect immediately.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_SetSubscriptionAttributes.html
-func (s *Service) setSubscriptionAttributes(ctx context.Context, c Caller, in *sns.SetSubscriptionAttributesInput) (none compat.Result, _ error) {
+func (s *Service) setSubscriptionAttributes(ctx context.Context, c Caller, in *sns.SetSubscriptionAttributesInput) (compat.Result, error) {
 	if in.AttributeName == nil {
-		return none, sns.Missing("attributeName")
+		return compat.Result{}, sns.Missing("attributeName")
 	}
 	t, err := s.openSubscription(ctx, c, engine.ActionConfigureSubscription, in.SubscriptionARN)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	a := subscriptionChange{protocol: t.Subscription.Protocol, endpoint: t.Subscription.Endpoint, owner: t.Subscription.Owner}

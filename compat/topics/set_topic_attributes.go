@@ -12,13 +12,13 @@ import (
 // setTopicAttributes sets one attribute of a topic. An absent value is treated as empty.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_SetTopicAttributes.html
-func (s *Service) setTopicAttributes(ctx context.Context, c Caller, in *sns.SetTopicAttributesInput) (none compat.Result, _ error) {
+func (s *Service) setTopicAttributes(ctx context.Context, c Caller, in *sns.SetTopicAttributesInput) (compat.Result, error) {
 	if in.AttributeName == nil {
-		return none, sns.Missing("attributeName")
+		return compat.Result{}, sns.Missing("attributeName")
 	}
 	t, err := s.open(ctx, c, engine.ActionConfigure, in.TopicARN)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	a := attributeChange{Options: s.options, topic: t.Name, roleAccount: c.roleAccount()}

@@ -20,16 +20,16 @@ import (
 // given attributes match.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_Subscribe.html
-func (s *Service) subscribe(ctx context.Context, c Caller, in *sns.SubscribeInput) (none compat.Result, _ error) {
+func (s *Service) subscribe(ctx context.Context, c Caller, in *sns.SubscribeInput) (compat.Result, error) {
 	name, err := c.requiredTopic(in.TopicARN)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 	if in.Protocol == nil {
-		return none, sns.Missing("protocol")
+		return compat.Result{}, sns.Missing("protocol")
 	}
 	if len(deref(in.Endpoint)) > maxReference { // before policy conditions are matched against it
-		return none, sns.Invalid("Endpoint")
+		return compat.Result{}, sns.Invalid("Endpoint")
 	}
 
 	a := subscriptionChange{protocol: topic.Protocol(*in.Protocol), endpoint: deref(in.Endpoint), owner: c.Account}
@@ -41,19 +41,19 @@ func (s *Service) subscribe(ctx context.Context, c Caller, in *sns.SubscribeInpu
 	t, err := s.topics.OpenToSubscribe(ctx, c.Who(), name, a.protocol, a.endpoint)
 	createsTopic := s.options.CreateOnSubscribe && c.Lenient && engine.HasCode(err, engine.TopicNotFound)
 	if err != nil && !createsTopic {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	if err := checkEndpoint(name, a.protocol, a.endpoint); err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 	if err := a.setAll(in.Attributes); err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	if createsTopic { // only now, so that an invalid request changes nothing
 		if t, err = s.createForSubscription(ctx, c, &a); err != nil {
-			return none, err
+			return compat.Result{}, err
 		}
 	}
 
@@ -64,7 +64,7 @@ func (s *Service) subscribe(ctx context.Context, c Caller, in *sns.SubscribeInpu
 		CheckExisting: func(existing *topic.Subscription) error { return a.checkSame(existing, in.Attributes) },
 	})
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	out := &sns.SubscribeOutput{SubscriptionARN: &sub.ARN}
@@ -77,13 +77,13 @@ func (s *Service) subscribe(ctx context.Context, c Caller, in *sns.SubscribeInpu
 
 // createForSubscription creates the missing topic of a Subscribe request with default attributes, and
 // authorizes the caller to subscribe to it. It adds a warning to a, because AWS would reject the request.
-func (s *Service) createForSubscription(ctx context.Context, c Caller, a *subscriptionChange) (none topic.Subscriber, _ error) {
+func (s *Service) createForSubscription(ctx context.Context, c Caller, a *subscriptionChange) (topic.Subscriber, error) {
 	owner := c
 	owner.Account = a.topic.Account
 	owner.Region = a.topic.Region
 	attributes := map[string]string{attrFIFOTopic: strconv.FormatBool(a.topic.FIFO())}
 	if _, err := s.createTopic(ctx, owner, &sns.CreateTopicInput{Name: &a.topic.Name, Attributes: attributes}); err != nil {
-		return none, err
+		return topic.Subscriber{}, err
 	}
 	created := "created the missing topic " + a.topic.Name + " with default attributes: on AWS, Subscribe fails unless CreateTopic comes first"
 	a.warning = strings.TrimPrefix(a.warning+"; "+created, "; ")

@@ -13,18 +13,18 @@ import (
 // tagResource adds tags to a topic, or replaces their values.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_TagResource.html
-func (s *Service) tagResource(ctx context.Context, c Caller, in *sns.TagResourceInput) (none compat.Result, _ error) {
+func (s *Service) tagResource(ctx context.Context, c Caller, in *sns.TagResourceInput) (compat.Result, error) {
 	if in.Tags == nil {
-		return none, sns.Missing("tags")
+		return compat.Result{}, sns.Missing("tags")
 	}
 	tags, err := readTags(in.Tags)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	t, err := s.openResource(ctx, c, engine.Access{Action: engine.ActionTag, Tags: tags}, in.ResourceARN)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	err = t.Update(ctx, func(d *topic.Definition) error {

@@ -84,16 +84,16 @@ func checkTagCount(tags map[string]string) error {
 }
 
 // openResource looks up the topic in the ResourceArn parameter and authorizes the access.
-func (s *Service) openResource(ctx context.Context, c Caller, a engine.Access, given *string) (none topic.Grant, _ error) {
+func (s *Service) openResource(ctx context.Context, c Caller, a engine.Access, given *string) (topic.Grant, error) {
 	if given == nil {
-		return none, sns.Missing("resourceArn")
+		return topic.Grant{}, sns.Missing("resourceArn")
 	}
 	if _, _, isSubscription := splitSubscriptionARN(*given); isSubscription {
-		return none, sns.Invalid("The given ARN is not supported by tagging operations")
+		return topic.Grant{}, sns.Invalid("The given ARN is not supported by tagging operations")
 	}
 	name, ok := ParseTopicARN(*given)
 	if !ok || !c.isInRegion(name) {
-		return none, sns.ResourceNotFound.New("")
+		return topic.Grant{}, sns.ResourceNotFound.New("")
 	}
 
 	a.Who = c.Who()

@@ -14,13 +14,13 @@ import (
 // request is treated as a visit to the UnsubscribeURL of a message.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_Unsubscribe.html
-func (s *Service) unsubscribe(ctx context.Context, c Caller, in *sns.UnsubscribeInput) (none compat.Result, _ error) {
+func (s *Service) unsubscribe(ctx context.Context, c Caller, in *sns.UnsubscribeInput) (compat.Result, error) {
 	name, id, err := c.parseSubscriptionARN(in.SubscriptionARN)
 	if engine.HasCode(err, engine.TopicSubscriptionNotFound) {
 		return compat.Result{NoEffect: c.Unsigned}, nil
 	}
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	if c.Unsigned {
@@ -32,9 +32,9 @@ func (s *Service) unsubscribe(ctx context.Context, c Caller, in *sns.Unsubscribe
 	case engine.HasCode(err, engine.TopicSubscriptionNotFound):
 		return compat.Result{NoEffect: c.Unsigned}, nil
 	case errors.Is(err, topic.ErrAuthenticated):
-		return none, sns.AuthorizationError.New("This subscription may only be deleted by an authorized user.")
+		return compat.Result{}, sns.AuthorizationError.New("This subscription may only be deleted by an authorized user.")
 	}
-	return none, err
+	return compat.Result{}, err
 }
 
 func (s *Service) unsubscribeSigned(ctx context.Context, c Caller, name topic.Name, id string) error {

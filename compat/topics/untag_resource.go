@@ -12,13 +12,13 @@ import (
 // untagResource removes tags from a topic. It ignores keys that the topic lacks.
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_UntagResource.html
-func (s *Service) untagResource(ctx context.Context, c Caller, in *sns.UntagResourceInput) (none compat.Result, _ error) {
+func (s *Service) untagResource(ctx context.Context, c Caller, in *sns.UntagResourceInput) (compat.Result, error) {
 	if in.TagKeys == nil {
-		return none, sns.Missing("tagKeys")
+		return compat.Result{}, sns.Missing("tagKeys")
 	}
 	t, err := s.openResource(ctx, c, engine.Access{Action: engine.ActionUntag, TagKeys: in.TagKeys}, in.ResourceARN)
 	if err != nil {
-		return none, err
+		return compat.Result{}, err
 	}
 
 	err = t.Update(ctx, func(d *topic.Definition) error {

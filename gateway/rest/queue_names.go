@@ -117,14 +117,14 @@ func (r *request) explainMissing(err error) error {
 // relatedName resolves the name, ID or slug of a dead-letter queue or redrive destination to its stored
 // name. It returns the zero name if text cannot refer to a queue of the given kind. A name is resolved in
 // space without checking that the queue exists.
-func (r *request) relatedName(text string, space engine.Namespace, kind engine.Kind) (none engine.QueueName, err error) {
+func (r *request) relatedName(text string, space engine.Namespace, kind engine.Kind) (engine.QueueName, error) {
 	if key, ok := parseQueueKey(text); ok {
 		q, err := r.lookup(key)
 		if err != nil {
-			return none, err
+			return engine.QueueName{}, err
 		}
 		if q == nil || q.Kind != kind {
-			return none, nil
+			return engine.QueueName{}, nil
 		}
 		return q.Name, nil
 	}
@@ -133,7 +133,7 @@ func (r *request) relatedName(text string, space engine.Namespace, kind engine.K
 		text = strings.TrimSuffix(text, wire.FIFOSuffix) + wire.FIFOSuffix
 	}
 	if !compat.ValidName(text, kind) {
-		return none, nil
+		return engine.QueueName{}, nil
 	}
 	return engine.QueueName{Namespace: space, Name: text}, nil
 }

@@ -65,7 +65,7 @@ func (*API) Reject(x *gateway.Exchange, r *gateway.Rejection) {
 
 // respond routes and executes a request, and returns the response to write. The response's status is zero
 // if the operation has already streamed its own response.
-func (api *API) respond(x *gateway.Exchange) (none gateway.Response, err error) {
+func (api *API) respond(x *gateway.Exchange) (gateway.Response, error) {
 	if x.Preflight("GET, POST, PUT, PATCH, DELETE") {
 		return gateway.Response{Status: http.StatusNoContent}, nil
 	}
@@ -73,33 +73,33 @@ func (api *API) respond(x *gateway.Exchange) (none gateway.Response, err error) 
 	r := &request{exchange: x, ctx: x.Request.Context(), engine: api.options.Engine}
 	to, err := r.findRoute()
 	if err != nil {
-		return none, err
+		return gateway.Response{}, err
 	}
 
 	x.Entry.Action = to.action
 	x.Entry.Changes = to.changes
 	x.Entry.Queue = r
 	if err := r.read(to); err != nil {
-		return none, err
+		return gateway.Response{}, err
 	}
 
 	out, err := to.serve(api, r)
 	if err != nil {
-		return none, r.explainMissing(err)
+		return gateway.Response{}, r.explainMissing(err)
 	}
 
 	switch out := out.(type) {
 	case nil:
 		return gateway.Response{Status: http.StatusNoContent}, nil
 	case streamed:
-		return none, nil
+		return gateway.Response{}, nil
 	case gateway.Response:
 		return out, nil
 	}
 
 	body, err := json.Marshal(out)
 	if err != nil {
-		return none, err
+		return gateway.Response{}, err
 	}
 
 	return jsonapi.Response(cmp.Or(to.status, http.StatusOK), body), nil

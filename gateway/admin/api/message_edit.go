@@ -187,13 +187,13 @@ func messageHead(r *request) (*engine.Peeked, error) {
 
 // messageSource returns the queue from which the message named in the request path was dead-lettered. It
 // returns a 400 error if the message is not a dead letter.
-func messageSource(r *request) (none engine.QueueName, err error) {
+func messageSource(r *request) (engine.QueueName, error) {
 	m, err := messageHead(r)
 	if err != nil {
-		return none, err
+		return engine.QueueName{}, err
 	}
-	if m.Source == none {
-		return none, jsonapi.Invalid("This message is not a dead letter. Name a queue in the field destination.")
+	if m.Source == (engine.QueueName{}) {
+		return engine.QueueName{}, jsonapi.Invalid("This message is not a dead letter. Name a queue in the field destination.")
 	}
 	return m.Source, nil
 }
@@ -215,10 +215,13 @@ func openDestination(r *request, name engine.QueueName) (engine.Grant, error) {
 // editOne applies e to the message in the request path, with at most one target queue. A redrive fails if
 // the message is in flight, because it would be processed twice. Other edits also apply to in-flight
 // messages.
-func editOne(r *request, g engine.Grant, e engine.Edit, to ...engine.Grant) (none engine.Sent, err error) {
-	if e.Sequence, err = parseSequence(r.vars["sequence"]); err != nil {
-		return none, err
+func editOne(r *request, g engine.Grant, e engine.Edit, to ...engine.Grant) (engine.Sent, error) {
+	sequence, err := parseSequence(r.vars["sequence"])
+	if err != nil {
+		return engine.Sent{}, err
 	}
+
+	e.Sequence = sequence
 	r.audit("message %d", e.Sequence)
 	if len(to) > 0 {
 		e.Target = to[0].ID
@@ -227,7 +230,7 @@ func editOne(r *request, g engine.Grant, e engine.Edit, to ...engine.Grant) (non
 
 	res, err := g.EditAndUnblock(r.ctx, engine.EditParams{Edits: []engine.Edit{e}, InFlight: e.Op != engine.EditMove}, to...)
 	if err != nil {
-		return none, err
+		return engine.Sent{}, err
 	}
 
 	for _, m := range res.Released {
