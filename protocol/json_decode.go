@@ -101,7 +101,7 @@ func (d *jsonDecoder) member(s *shape, v reflect.Value, name []byte) *Error {
 	// Look up the name first: reading the value may overwrite its bytes.
 	var f *field
 	for i := range s.fields {
-		if s.fields[i].accepts(name, false) {
+		if s.fields[i].accepts(name, asJSONMember) {
 			f = &s.fields[i]
 			break
 		}

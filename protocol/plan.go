@@ -72,6 +72,12 @@ type field struct {
 	emptyWrapper string
 }
 
+// Values for the query parameter of [field.accepts].
+const (
+	asQueryParameter = true
+	asJSONMember     = false
+)
+
 // accepts reports whether name refers to this field. name is a JSON member name, or the first segment of a
 // Query parameter name if query is true. Query also accepts the JSON name, because some clients use it for
 // lists.

@@ -36,7 +36,7 @@ func decodeParams(s *shape, v reflect.Value, params []param) *Error {
 // lastOf returns the last parameter for a scalar member, or nil.
 func lastOf(f *field, params []param) *param {
 	for i := range slices.Backward(params) {
-		if f.accepts(params[i].name, true) {
+		if f.accepts(params[i].name, asQueryParameter) {
 			return &params[i]
 		}
 	}
@@ -49,7 +49,7 @@ func lastOf(f *field, params []param) *param {
 func membersOf(f *field, params []param) (members []param, given bool) {
 	for _, p := range params {
 		head, rest, _ := bytes.Cut(p.name, []byte("."))
-		if !f.accepts(head, true) {
+		if !f.accepts(head, asQueryParameter) {
 			continue
 		}
 		given = true

@@ -84,10 +84,17 @@ func appendQueryJSONValue(b []byte, f *field, s *shape, v reflect.Value) []byte 
 			if len(b) > start {
 				b = append(b, ',')
 			}
-			b = append(append(b, `{"`...), f.key...)
-			b = append(AppendJSONString(append(b, `":`...), key), `,"`...)
-			b = append(append(b, f.value...), `":`...)
-			b = append(appendQueryJSONValue(b, f, s.elem, elem), '}')
+
+			b = append(b, `{"`...)
+			b = append(b, f.key...)
+			b = append(b, `":`...)
+			b = AppendJSONString(b, key)
+
+			b = append(b, `,"`...)
+			b = append(b, f.value...)
+			b = append(b, `":`...)
+			b = appendQueryJSONValue(b, f, s.elem, elem)
+			b = append(b, '}')
 		})
 		return append(b, ']')
 	default:

@@ -44,13 +44,13 @@ func (e xmlElement) value() any {
 		return e.Text
 	}
 
-	named := map[string][]any{}
+	valuesByName := map[string][]any{}
 	for _, child := range e.Children {
-		named[child.XMLName.Local] = append(named[child.XMLName.Local], child.value())
+		valuesByName[child.XMLName.Local] = append(valuesByName[child.XMLName.Local], child.value())
 	}
 
 	object := map[string]any{}
-	for name, values := range named {
+	for name, values := range valuesByName {
 		object[name] = values
 		if len(values) == 1 {
 			object[name] = values[0]

@@ -26,16 +26,16 @@ func (c *policyCache) of(document string) *policy.Policy {
 	}
 
 	c.mu.RLock()
-	known := c.compiled[document]
+	cached := c.compiled[document]
 	c.mu.RUnlock()
-	if known != nil {
-		return known
+	if cached != nil {
+		return cached
 	}
 
 	// A stored policy is usable even if it has errors.
-	made, _ := policy.CompileQueue(document)
-	c.add(document, made)
-	return made
+	compiled, _ := policy.CompileQueue(document)
+	c.add(document, compiled)
+	return compiled
 }
 
 func (c *policyCache) add(document string, p *policy.Policy) {

@@ -55,9 +55,11 @@ func (t *Transaction) putChunk(entry *Entry, params *engine.PutChunkParams, size
 	if params.Limits != (engine.ByteLimits{}) {
 		ofQueue, ofAccount, err := t.driver.UploadBytes(entry, now)
 		rules.Abort(err)
-		own := states.partitions[0].State.Bytes + bytes
-		others := t.otherBytes(size, entry.Name.Account, entry.Number)
-		if err := params.Limits.Check(own+states.sumExcept(entry.Number, bytesOf)+ofQueue, own+others+ofAccount); err != nil {
+
+		firstPartitionBytes := states.partitions[0].State.Bytes + bytes
+		accountTotal := firstPartitionBytes + t.otherBytes(size, entry.Name.Account, entry.Number) + ofAccount
+		queueTotal := firstPartitionBytes + states.sumExcept(entry.Number, bytesOf) + ofQueue
+		if err := params.Limits.Check(queueTotal, accountTotal); err != nil {
 			return err
 		}
 	}

@@ -81,7 +81,7 @@ func mayBeCorruption(ctx context.Context, err error) bool {
 func (s *Store) tryUntilCommitted(ctx context.Context, group *callGroup) error {
 	const maxTries = 10
 	numbers := group.queues()
-	named := len(numbers)
+	initialQueues := len(numbers)
 	options := group.options()
 	start := realNow()
 
@@ -101,8 +101,8 @@ func (s *Store) tryUntilCommitted(ctx context.Context, group *callGroup) error {
 			group.worker.noteCommit(start, group.calls)
 		}
 
-		joined := len(numbers) - named // each queue that is locked late may cause one more conflict
-		if errors.Is(err, ErrConflict) && tries < maxTries+joined {
+		addedQueues := len(numbers) - initialQueues // each queue that is locked late may cause one more conflict
+		if errors.Is(err, ErrConflict) && tries < maxTries+addedQueues {
 			continue
 		}
 

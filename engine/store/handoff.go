@@ -65,7 +65,8 @@ type handoff struct {
 // await waits for the commit, and reports whether the receive has claimed messages. It returns an error only
 // if that is unknown.
 func (h handoff) await(ctx context.Context) (claimed bool, _ error) {
-	err := h.Await(ctx, h.name, false)
+	const mustFinish = false
+	err := h.Await(ctx, h.name, mustFinish)
 	if engine.HasCode(err, engine.OutcomeUnknown) {
 		return false, err
 	}

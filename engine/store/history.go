@@ -84,7 +84,8 @@ func (s *Store) readPartitionPoints(from Reader, stored QueueState, params engin
 	}
 
 	moment := s.driver.Now()
-	counts := inSeconds(state.Stats(oldest, rules.AgesFrom(moment.Now, moment.Skew)).Counts)
+	agesFrom := rules.AgesFrom(moment.Now, moment.Skew)
+	counts := inSeconds(state.Stats(oldest, agesFrom).Counts)
 	points := unpackPoints(blocks[0], params.Resolution, rows[queue])
 	if state.Ledger.Open.Number != 0 {
 		open := state.Ledger.Open.Point()
@@ -138,7 +139,9 @@ func (t *Transaction) rollUp(queues []*rules.Queue) {
 	blocks := must(t.driver.Blocks(ranges))
 
 	for i, q := range queues {
-		rules.Abort(t.driver.RollUp(rollUpOf(q, rows[q.Number], blocks[i*len(engine.Resolutions):])))
+		queueBlocks := blocks[i*len(engine.Resolutions):]
+		change := rollUpOf(q, rows[q.Number], queueBlocks)
+		rules.Abort(t.driver.RollUp(change))
 	}
 }
 
@@ -156,9 +159,11 @@ func rollUpOf(q *rules.Queue, minutes []codec.Minute, blocks [][]codec.Block) Ro
 	}
 
 	for i, r := range engine.Resolutions {
-		change.Blocks = append(change.Blocks, codec.Pack(r, unpackPoints(blocks[i], r, minutes))...)
+		points := unpackPoints(blocks[i], r, minutes)
+		change.Blocks = append(change.Blocks, codec.Pack(r, points)...)
 		if r.Retention() > 0 {
-			change.Kept = append(change.Kept, codec.BlockAt(r, q.Now().UTC().Add(-r.Retention())))
+			oldestKept := q.Now().UTC().Add(-r.Retention())
+			change.Kept = append(change.Kept, codec.BlockAt(r, oldestKept))
 		}
 	}
 	return change

@@ -54,7 +54,8 @@ func (t *Transaction) partitionsFor(q *engine.Queue, wanted int) int {
 // IDs will be greater than lastID.
 func (t *Transaction) newPartitions(e *Entry, from int, lastID rules.ID, now rules.Time) (added []QueueState) {
 	for index := from; index < e.Partitions(); index++ {
-		state := rules.NewState(rules.Epoch(must(t.driver.NextNumber())), e.Revision, now)
+		epoch := rules.Epoch(must(t.driver.NextNumber()))
+		state := rules.NewState(epoch, e.Revision, now)
 		state.LastID = lastID
 		added = append(added, QueueState{Number: e.Number.Partition(index), State: &state})
 	}

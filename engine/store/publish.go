@@ -214,11 +214,11 @@ func (to *target) send(q *rules.Queue, published []engine.Published) {
 	messages := make([]engine.NewMessage, 0, len(to.copies))
 	results := make([]*engine.Sent, 0, len(to.copies))
 	for _, c := range to.copies {
-		if of := published[c.message]; !of.Duplicate {
-			m := c.Final(of.Sequence)
+		if original := published[c.message]; !original.Duplicate {
+			m := c.Final(original.Sequence)
 			m.Compressed = c.compressed
 			messages = append(messages, m)
-			results = append(results, &of.Copies[c.index])
+			results = append(results, &original.Copies[c.index])
 		}
 	}
 

@@ -108,7 +108,9 @@ func (s *Store) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 
 func (c catalog) createQueue(params *engine.CreateQueueParams) (engine.CreateQueueResult, error) {
 	tx := c.t
-	if entry := cmp.Or(c.byName(params.Name), c.byName(params.ConflictingQueueName())); entry != nil {
+	sameName := c.byName(params.Name)
+	conflicting := c.byName(params.ConflictingQueueName())
+	if entry := cmp.Or(sameName, conflicting); entry != nil {
 		tx.changes.Confirm = true
 		return engine.CreateQueueResult{Queue: entry.Queue}, nil
 	}
@@ -321,7 +323,8 @@ func (s *Store) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 
 func (t *Transaction) purge(partitions []*rules.Queue, cooldown time.Duration) error {
 	for _, q := range partitions {
-		if err := q.Purge(rules.Epoch(must(t.driver.NextNumber())), cooldown); err != nil {
+		epoch := rules.Epoch(must(t.driver.NextNumber()))
+		if err := q.Purge(epoch, cooldown); err != nil {
 			return err
 		}
 		cooldown = 0 // only the first partition checks the cooldown

@@ -99,15 +99,15 @@ func (s *Service) updatedKeys(ctx context.Context, old record, rotate rotation) 
 // that the record lost in a database failover.
 func (s *Service) merge(keys []key, m Material) []key {
 	now := s.engine.Clock().Now()
-	for _, known := range s.keys {
-		i := slices.IndexFunc(keys, func(k key) bool { return k.ID == known.ID })
+	for _, local := range s.keys {
+		i := slices.IndexFunc(keys, func(k key) bool { return k.ID == local.ID })
 		if i >= 0 {
-			keys[i].secret = known.secret
-			if known.retired() {
-				keys[i].retire(known.Until)
+			keys[i].secret = local.secret
+			if local.retired() {
+				keys[i].retire(local.Until)
 			}
-		} else if known.secret != nil && !known.expired(now) && len(keys) < maxKeys {
-			keys = append(keys, known)
+		} else if local.secret != nil && !local.expired(now) && len(keys) < maxKeys {
+			keys = append(keys, local)
 		}
 	}
 

@@ -56,7 +56,9 @@ func (i *Issuer) Allows(address string) bool {
 	if err != nil || u.Hostname() == "" || u.User != nil {
 		return false
 	}
-	ip, _ := netip.ParseAddr(u.Hostname()) // a name is not loopback
+
+	// A host name fails to parse and leaves the zero address, which is not a loopback address.
+	ip, _ := netip.ParseAddr(u.Hostname())
 	isLoopback := ip.IsLoopback() || u.Hostname() == "localhost"
 	isLocalHTTP := u.Scheme == "http" && isLoopback && strings.HasPrefix(i.URL, "http://")
 	return u.Scheme == "https" || isLocalHTTP

@@ -150,7 +150,8 @@ func (r *reader) trust(n *yaml.Node, p *Principal) {
 		Subject:  r.Scalar(fields["subject"], claimForm),
 		Group:    r.Scalar(fields["group"], claimForm),
 	}
-	t.subject = regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(t.Subject), `\*`, ".*") + "$")
+	subjectPattern := strings.ReplaceAll(regexp.QuoteMeta(t.Subject), `\*`, ".*")
+	t.subject = regexp.MustCompile("^" + subjectPattern + "$")
 	p.Trust = append(p.Trust, t)
 	if r.Failures() > before {
 		return // an invalid field would also be reported as missing

@@ -165,7 +165,8 @@ func (r *Request) decide(a Actions) Decision {
 	switch {
 	case isOwner && kind == Root && a&ServerActions == 0:
 		return allow(RootUser, nil)
-	case isOwner || a&ServerActions != 0: // either side is enough
+	case isOwner || a&ServerActions != 0:
+		// An Allow in either an identity policy or the queue's policy is enough.
 		if identity != nil {
 			return allow(IdentityAllows, identity)
 		}
@@ -173,7 +174,8 @@ func (r *Request) decide(a Actions) Decision {
 			return allow(QueueAllows, queue)
 		}
 		return deny(NoIdentityAllows, nil)
-	case kind == Service || kind == Root: // have no policies of their own
+	case kind == Service || kind == Root:
+		// Services and root users have no identity policies, so the queue's policy decides.
 		if queue != nil {
 			return allow(QueueAllows, queue)
 		}

@@ -35,7 +35,8 @@ type Principals map[string][]string
 func (p Principals) Count() int {
 	n := 0
 	for _, names := range p {
-		n += len(slices.Compact(slices.Sorted(slices.Values(names))))
+		sorted := slices.Sorted(slices.Values(names))
+		n += len(slices.Compact(sorted))
 	}
 	return n
 }

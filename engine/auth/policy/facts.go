@@ -118,30 +118,36 @@ func (r *Request) statements(a Actions) iter.Seq[*Statement] {
 	}
 }
 
+// Values for the result parameter of [Statement.missingKey].
+const (
+	inHoldingCondition = true
+	inFailingCondition = false
+)
+
 // DependsOnMissingKey returns a condition key without which the policies reject the action, although
 // some values of the missing keys might make them allow it. It returns zero if they allow the
 // action, or reject it whatever those values are. The principal must be a service, or belong to the queue's account.
 func DependsOnMissingKey(r *Request, a Actions) MissingKey {
-	var none, denying, allowing MissingKey
+	var noKey, denying, allowing MissingKey
 	allowed := r.Principal.Kind == Root
 	for s := range r.statements(a) {
 		switch v, _ := s.evaluate(r, a); {
 		case v == Applies && s.Deny:
-			if denying = s.missingKey(r, true); denying == none {
-				return none
+			if denying = s.missingKey(r, inHoldingCondition); denying == noKey {
+				return noKey
 			}
 		case v == Applies:
 			allowed = true
 		case (v == ConditionFails || v == OtherResource) && !s.Deny:
-			allowing = cmp.Or(allowing, s.missingKey(r, false))
+			allowing = cmp.Or(allowing, s.missingKey(r, inFailingCondition))
 		}
 	}
 
 	switch {
 	case allowed:
 		return denying
-	case allowing == none:
-		return none
+	case allowing == noKey:
+		return noKey
 	}
 	return cmp.Or(denying, allowing)
 }
@@ -151,7 +157,7 @@ func DependsOnMissingKey(r *Request, a Actions) MissingKey {
 func UnenforcedDenial(r *Request, a Actions) (*Statement, MissingKey) {
 	for s := range r.statements(a) {
 		if v, _ := s.evaluate(r, a); (v == ConditionFails || v == OtherResource) && s.Deny {
-			if key := s.missingKey(r, false); key.Name != "" {
+			if key := s.missingKey(r, inFailingCondition); key.Name != "" {
 				return s, key
 			}
 		}
@@ -161,7 +167,12 @@ func UnenforcedDenial(r *Request, a Actions) (*Statement, MissingKey) {
 
 // ExemptsByName reports whether the statement is a Deny that spares the callers that it names.
 func (s *Statement) ExemptsByName() bool {
-	return s.Deny && (s.exceptPrincipals || slices.ContainsFunc(s.conditions, func(c condition) bool { return c.negated && slices.Contains(nameKeys, c.key.name) }))
+	if !s.Deny {
+		return false
+	}
+
+	excludesNames := func(c condition) bool { return c.negated && slices.Contains(nameKeys, c.key.name) }
+	return s.exceptPrincipals || slices.ContainsFunc(s.conditions, excludesNames)
 }
 
 // missingKey returns the first missing key whose condition has the given result, where the statement's resources
@@ -258,8 +269,8 @@ func (c *condition) mayHoldOnAWS(r *Request) bool {
 // holdsWithPath reports whether a condition on aws:PrincipalArn would hold if the principal had the IAM path that the
 // condition names, such as /service-role/.
 func (c *condition) holdsWithPath(r *Request) bool {
-	own, _ := r.value(c.key)
-	prefix, _, hasName := strings.Cut(own, "/")
+	callerARN, _ := r.value(c.key)
+	prefix, _, hasName := strings.Cut(callerARN, "/")
 	return hasName && slices.ContainsFunc(c.values, func(v operand) bool {
 		var text string
 		switch v := v.(type) {
@@ -276,7 +287,7 @@ func (c *condition) holdsWithPath(r *Request) bool {
 		}
 
 		_, name, _ := strings.Cut(text, "/")
-		withPath := prefix + "/" + strings.TrimSuffix(name, baseName(name)) + baseName(own)
-		return matchesOperand(r, v, own) || matchesOperand(r, v, withPath)
+		withPath := prefix + "/" + strings.TrimSuffix(name, baseName(name)) + baseName(callerARN)
+		return matchesOperand(r, v, callerARN) || matchesOperand(r, v, withPath)
 	})
 }

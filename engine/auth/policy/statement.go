@@ -144,12 +144,12 @@ func (c *compiler) compileActions(in *Elements) {
 
 func (c *compiler) compilePrincipals(in *Elements) {
 	c.exceptPrincipals = in.Principal == nil && in.NotPrincipal != nil
-	of := in.Principal
+	principals := in.Principal
 	if c.exceptPrincipals {
-		of = in.NotPrincipal
+		principals = in.NotPrincipal
 	}
 
-	given := of != nil
+	given := principals != nil
 	switch {
 	case in.Principal != nil && in.NotPrincipal != nil:
 		c.ok(errors.New("there are both Principal and NotPrincipal"))
@@ -158,14 +158,14 @@ func (c *compiler) compilePrincipals(in *Elements) {
 	case !given && c.syntax&resourcePolicy != 0:
 		c.principals = []principalPattern{} // as on AWS, it applies to nobody
 	case given:
-		for _, text := range of["AWS"] {
+		for _, text := range principals["AWS"] {
 			c.principals = append(c.principals, parsePrincipalPattern(text))
 		}
-		for _, text := range of["Service"] {
+		for _, text := range principals["Service"] {
 			c.principals = append(c.principals, principalPattern{kind: aService, name: text})
 		}
 		// Federated and canonical users do not exist here.
-		for range len(of["Federated"]) + len(of["CanonicalUser"]) {
+		for range len(principals["Federated"]) + len(principals["CanonicalUser"]) {
 			c.principals = append(c.principals, principalPattern{kind: nobody})
 		}
 		if c.principals == nil {

@@ -72,7 +72,10 @@ func replace(path string, data []byte) (err error) {
 	if err := copyOwnerAndMode(file, path); err != nil {
 		return errors.Join(err, file.Close())
 	}
-	if err := errors.Join(file.Sync(), file.Close()); err != nil {
+
+	syncErr := file.Sync()
+	closeErr := file.Close()
+	if err := errors.Join(syncErr, closeErr); err != nil {
 		return err
 	}
 
@@ -98,7 +101,10 @@ func copyOwnerAndMode(file *os.File, path string) error {
 			return fmt.Errorf("it belongs to user %d and group %d: do this as that user: %w", user, group, err)
 		}
 	}
-	return errors.Join(system.CopyACL(path, file.Name()), file.Chmod(info.Mode().Perm()))
+
+	aclErr := system.CopyACL(path, file.Name())
+	modeErr := file.Chmod(info.Mode().Perm())
+	return errors.Join(aclErr, modeErr)
 }
 
 // chownToDirectoryOwner transfers a file that root created to the owner of its

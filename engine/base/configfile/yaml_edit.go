@@ -90,8 +90,8 @@ func Encode(file string, document *yaml.Node) ([]byte, error) {
 	data, err := yaml.Dump(document,
 		yaml.WithCompactSeqIndent(false), yaml.WithQuotePreference(yaml.QuoteDouble), yaml.WithLineWidth(-1))
 	if err == nil {
-		again := new(Reader).Load(data)
-		if again != nil && JSON(again.Content[0]) == want {
+		reloaded := new(Reader).Load(data)
+		if reloaded != nil && JSON(reloaded.Content[0]) == want {
 			return data, nil
 		}
 	}

@@ -42,7 +42,11 @@ func ByteHolder(file *os.File, offset int64) (locked bool, pid int, err error) {
 
 // RemoveLocked deletes a locked file by calling remove, and then closes it by calling release. This order
 // ensures that the file is never deleted while another process holds its lock.
-func RemoveLocked(remove, release func() error) error { return errors.Join(remove(), release()) }
+func RemoveLocked(remove, release func() error) error {
+	removeErr := remove()
+	releaseErr := release()
+	return errors.Join(removeErr, releaseErr)
+}
 
 // OpenFile calls [os.OpenFile]. The Windows version also retries while the file is in use.
 func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
@@ -67,7 +71,9 @@ func SyncDirectory(path string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(dir.Sync(), dir.Close())
+
+	err = dir.Sync()
+	return errors.Join(err, dir.Close())
 }
 
 // Mode returns a file's mode, for checks of who else can use it.

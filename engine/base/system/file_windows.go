@@ -112,7 +112,8 @@ func Unlink(file *os.File) (*os.File, error) {
 func SyncDirectory(path string) error {
 	dir, err := os.OpenFile(path, os.O_WRONLY|windows.FILE_FLAG_BACKUP_SEMANTICS, 0o600)
 	if err == nil {
-		err = errors.Join(dir.Sync(), dir.Close())
+		syncErr := dir.Sync()
+		err = errors.Join(syncErr, dir.Close())
 	}
 	if isAny(err, windows.ERROR_ACCESS_DENIED, windows.ERROR_SHARING_VIOLATION, windows.ERROR_INVALID_FUNCTION, windows.ERROR_NOT_SUPPORTED) {
 		return nil

@@ -29,7 +29,8 @@ func OpenFiles() int { return 0 }
 // FreeSpace returns the bytes available to this user on a directory's file system, or
 // false if that is unknown.
 func FreeSpace(dir string) (int64, bool) {
-	name, err := windows.UTF16PtrFromString(dir + `\`) // the name of a share needs it
+	// Windows requires a trailing backslash if dir is a network share.
+	name, err := windows.UTF16PtrFromString(dir + `\`)
 	if err != nil {
 		return 0, false
 	}
@@ -65,7 +66,8 @@ func Columns(file *os.File) int {
 
 	var screen windows.ConsoleScreenBufferInfo
 	if windows.GetConsoleScreenBufferInfo(console, &screen) != nil {
-		return defaultColumns // it is the input
+		// The file is the console's input, which has no screen buffer to measure.
+		return defaultColumns
 	}
 
 	if windows.SetConsoleMode(console, mode|windows.ENABLE_PROCESSED_OUTPUT|windows.ENABLE_VIRTUAL_TERMINAL_PROCESSING) != nil {

@@ -35,7 +35,9 @@ func CompressBody(m *engine.Message) string {
 
 	buffer := compressBuffers.Get().(*[]byte)
 	defer compressBuffers.Put(buffer)
-	*buffer = s2.Encode(slices.Grow((*buffer)[:0], s2.MaxEncodedLen(size)), readOnlyBytes(m.Body))
+
+	scratch := slices.Grow((*buffer)[:0], s2.MaxEncodedLen(size))
+	*buffer = s2.Encode(scratch, readOnlyBytes(m.Body))
 	if len(*buffer) > size-size/4 {
 		return ""
 	}

@@ -89,7 +89,9 @@ func appendOptional(b []byte, m *engine.Message) []byte {
 		if l.Text {
 			text = 1
 		}
-		b = appendText(appendText(append(b, text), l.Digest), l.Secret)
+		b = append(b, text)
+		b = appendText(b, l.Digest)
+		b = appendText(b, l.Secret)
 	}
 	return b
 }

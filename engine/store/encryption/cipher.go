@@ -44,7 +44,9 @@ func (c *xaesCipher) derive(nonce []byte) cipher.AEAD {
 		subtle.XORBytes(half, half, c.mask[:])
 		c.block.Encrypt(half, half)
 	}
-	return must(cipher.NewGCM(must(aes.NewCipher(key))))
+
+	block := must(aes.NewCipher(key))
+	return must(cipher.NewGCM(block))
 }
 
 // seal encrypts in place and returns the nonce, ciphertext and tag. buffer must hold nonceBytes of space
@@ -68,7 +70,9 @@ func (c *xaesCipher) open(sealed, additionalData []byte) ([]byte, bool) {
 
 // sealCopy encrypts text into a new buffer.
 func (c *xaesCipher) sealCopy(text, additionalData []byte) []byte {
-	return c.seal(append(make([]byte, nonceBytes, nonceBytes+len(text)+tagBytes), text...), additionalData)
+	buffer := make([]byte, nonceBytes, nonceBytes+len(text)+tagBytes)
+	buffer = append(buffer, text...)
+	return c.seal(buffer, additionalData)
 }
 
 func randomKey() []byte {

@@ -129,7 +129,9 @@ func (w wrappedKey) unwrap(f *File) *dataKey {
 // hash returns the HMAC that is stored in place of a deduplication ID. k must be the common data key.
 func (k *dataKey) hash(queue engine.QueueID, dedup string) string {
 	h := hmac.New(sha256.New, k.hmacKey)
-	b := append(append(make([]byte, 0, 144), queue[:]...), dedup...)
+	b := make([]byte, 0, 144)
+	b = append(b, queue[:]...)
+	b = append(b, dedup...)
 	h.Write(b)
 	return hashedDedupPrefix + base64.RawURLEncoding.EncodeToString(h.Sum(b[:0]))
 }

@@ -37,13 +37,20 @@ func (k *dataKey) seal(m *engine.Message) engine.Message {
 
 	b := make([]byte, 1+nonceBytes, 1+nonceBytes+size+tagBytes)
 	b[0] = envelopeVersion
-	b = appendPart(appendPart(appendPart(appendPart(b, m.Trace), m.Dedup), digest), secret)
+	b = appendPart(b, m.Trace)
+	b = appendPart(b, m.Dedup)
+	b = appendPart(b, digest)
+	b = appendPart(b, secret)
+
 	b = binary.AppendUvarint(b, uint64(len(m.Attributes)))
 	for _, a := range m.Attributes {
-		b = appendPart(appendPart(appendPart(b, a.Name), a.Type), a.Value)
+		b = appendPart(b, a.Name)
+		b = appendPart(b, a.Type)
+		b = appendPart(b, a.Value)
 	}
 
-	b = append(append(b, m.Body...), make([]byte, tagBytes)...)
+	b = append(b, m.Body...)
+	b = append(b, make([]byte, tagBytes)...)
 	k.cipher.seal(b[1:len(b)-tagBytes], additionalDataOf(out.Large))
 	out.Body = unsafe.String(&b[0], len(b)) // safe because b is not used again
 	return out

@@ -87,8 +87,8 @@ func (p *parser) key(n *yaml.Node) *Key {
 
 	for _, item := range p.List(fields["versions"]) {
 		v := p.version(item)
-		_, missing := k.version(v.Number)
-		p.require(missing != nil, item, "the key has this version twice")
+		isDuplicate := slices.ContainsFunc(k.Versions, func(earlier Version) bool { return earlier.Number == v.Number })
+		p.require(!isDuplicate, item, "the key has this version twice")
 		k.Versions = append(k.Versions, v)
 	}
 	p.require(len(k.Versions) > 0, n, "a key needs a version")

@@ -62,7 +62,9 @@ func (k *dataKey) sealFields(kind string, value []byte) ([]byte, bool) {
 
 	maps.DeleteFunc(fields, func(name string, _ json.RawMessage) bool { return hidden[name] != nil })
 	if k.err == nil {
-		fields[engine.SealedField] = must(json.Marshal(k.cipher.sealCopy(must(json.Marshal(hidden)), []byte(kind))))
+		plaintext := must(json.Marshal(hidden))
+		ciphertext := k.cipher.sealCopy(plaintext, []byte(kind))
+		fields[engine.SealedField] = must(json.Marshal(ciphertext))
 	}
 	return must(json.Marshal(fields)), true
 }

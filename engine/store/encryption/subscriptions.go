@@ -24,6 +24,7 @@ func (s *Store) recordsOf(ctx context.Context, kinds ...string) (all []engine.Re
 // sealSubscriptions encrypts the secrets of subscriptions, topics and alarm channels that were stored
 // unencrypted before there was a key file.
 func (s *Store) sealSubscriptions(ctx context.Context) error {
+	// A node that cannot unwrap the common key has nothing to encrypt with, so it leaves the records alone.
 	common, _ := s.ring.Load().common()
 	if common == nil {
 		return nil

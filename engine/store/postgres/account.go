@@ -141,7 +141,8 @@ func (d *driver) readAccount(ctx context.Context, name string, a *account) *acco
 		z.total = 0
 		z.byQueue = make(map[rules.Number]int64)
 		var number, bytes int64
-		rows, _ := c.Query(ctx, accountBytesSQL, name) // the rows have the error
+		// pgx reports a failed query again when the rows are read.
+		rows, _ := c.Query(ctx, accountBytesSQL, name)
 		_, err := pgx.ForEachRow(rows, []any{&number, &bytes}, func() error {
 			z.total += bytes
 			z.byQueue[rules.Number(number)] = bytes

@@ -99,7 +99,8 @@ func (cs *changeScan) runAndUnlock(ctx context.Context) error {
 	err := retrying(ctx, d.withConn, func(ctx context.Context, c *conn) error {
 		r := d.reader(ctx, c)
 		r.each(tokensSQL, []any{cs.snapshot}, []any{&snapshot, &numbers, &tokens}, func() error { return nil })
-		return d.store.Registry().Refresh(r) // in the same round trip; it finds the deletions
+		// Refreshing the registry sends the query above in the same round trip, and finds deleted queues.
+		return d.store.Registry().Refresh(r)
 	})
 	if err != nil {
 		cs.suspect.Store(true)

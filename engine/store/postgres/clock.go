@@ -116,7 +116,8 @@ func (c *clock) mergeShared(m meta, asked int64) (ahead, doubted int64) {
 	if wasClose && c.ahead > engine.MaxClockError.Milliseconds() {
 		c.doubted = max(c.doubted, now-clockSlack) // in the past on every node, so expiry is not suspended
 	}
-	if c.doubted > now+engine.MaxClockError.Milliseconds() { // it was set by a wrong clock that left no commit
+	// A suspension that ends this far ahead was set by a wrong clock that left no commit, so shorten it.
+	if c.doubted > now+engine.MaxClockError.Milliseconds() {
 		c.doubted = now + expiryPauseAfterJump.Milliseconds()
 	}
 
@@ -182,7 +183,13 @@ func (c *clock) isSuspect() bool {
 func (c *clock) NewTimer(at time.Time) engine.Timer {
 	t := &clockTimer{fired: make(chan struct{})}
 	wait := at.Sub(c.Now())
-	t.timer = time.AfterFunc(max(wait, wait+max(wait, 0)/(clockLag-2)), func() { close(t.fired) })
+	if wait > 0 {
+		// Wait slightly longer, because this clock runs slower than real time; see clockLag.
+		// The max keeps a very long wait from overflowing.
+		lag := wait / (clockLag - 2)
+		wait = max(wait, wait+lag)
+	}
+	t.timer = time.AfterFunc(wait, func() { close(t.fired) })
 	return t
 }
 

@@ -115,7 +115,9 @@ func (c *conn) poolerPrepares(ctx context.Context) (prepares bool, err error) {
 		if _, err := tx.Prepare(ctx, name, "select not exists (select from pg_prepared_statements where name = $1)"); err != nil {
 			return err
 		}
-		return errors.Join(tx.QueryRow(ctx, name, name).Scan(&prepares), c.Deallocate(ctx, name))
+
+		queryErr := tx.QueryRow(ctx, name, name).Scan(&prepares)
+		return errors.Join(queryErr, c.Deallocate(ctx, name))
 	})
 	return prepares, err
 }
@@ -177,7 +179,9 @@ func (c *conn) configure(ctx context.Context, schema string) error {
 
 	if !c.pooler {
 		// The server, too, must notice when the other end is gone.
-		_, err = c.Exec(ctx, strings.Join(append(changes, kept...), "")+"set tcp_keepalives_idle = 10; set tcp_keepalives_interval = 2; set tcp_keepalives_count = 3")
+		const keepalives = "set tcp_keepalives_idle = 10; set tcp_keepalives_interval = 2; set tcp_keepalives_count = 3"
+		statements := strings.Join(changes, "") + strings.Join(kept, "") + keepalives
+		_, err = c.Exec(ctx, statements)
 	} else if len(changes) > 0 {
 		alter := "\nalter role " + role + " "
 		err = unusable("behind a connection pooler the store's settings must be set on its role. "+

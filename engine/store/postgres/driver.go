@@ -103,18 +103,18 @@ func (d *driver) storeOptions() store.Options {
 // [retryable] error. If the commit changed a queue's settings or deleted a queue, Update waits briefly for
 // the other nodes to see that.
 func (d *driver) Update(ctx context.Context, o store.TxOptions, fn func(store.Tx) error) error {
-	with := d.withConn
+	withConn := d.withConn
 	switch {
 	case o.Await != 0:
-		with = d.withLockWaiter
+		withConn = d.withLockWaiter
 	case o.Purpose == store.ForMessages:
-		with = d.withReservedConn
+		withConn = d.withReservedConn
 	case o.Purpose == store.ForChunk:
-		with = d.limitedBy(d.chunkWrites)
+		withConn = d.limitedBy(d.chunkWrites)
 	}
 
 	var revisionToPropagate int64
-	err := retrying(ctx, with, func(ctx context.Context, c *conn) error {
+	err := retrying(ctx, withConn, func(ctx context.Context, c *conn) error {
 		t := newTransaction(ctx, d, c, o)
 		err := fn(t)
 		if t.timedOut != nil {
@@ -136,15 +136,15 @@ func (d *driver) Update(ctx context.Context, o store.TxOptions, fn func(store.Tx
 // View runs fn with read-only access to the database, and may call fn again after a [retryable] error. p
 // determines the concurrency limit and whether the reads can share a snapshot.
 func (d *driver) View(ctx context.Context, p store.Purpose, fn func(store.Reader) error) error {
-	with := d.withConn
+	withConn := d.withConn
 	switch p {
 	case store.ForChunk:
-		with = d.limitedBy(d.chunkReads)
+		withConn = d.limitedBy(d.chunkReads)
 	case store.ForMessages:
-		with = d.limitedBy(d.contentReads)
+		withConn = d.limitedBy(d.contentReads)
 	}
 
-	return retrying(ctx, with, func(ctx context.Context, c *conn) error {
+	return retrying(ctx, withConn, func(ctx context.Context, c *conn) error {
 		if p == store.ForStates { // skip the snapshot, because ending it would cost a round trip
 			return fn(d.reader(ctx, c))
 		}

@@ -65,7 +65,8 @@ func (d *driver) recordResult(err error) {
 		}
 	case sqlState(err) == stateDiskFull:
 		d.reserve.needed.Store(true)
-		if !within(fullDiskMemory, c.full.Swap(new(time.Now()))) {
+		lastFull := c.full.Swap(new(time.Now()))
+		if !within(fullDiskMemory, lastFull) {
 			d.log.Error("the database's disk is full", slog.Any("error", err))
 		}
 	case isOutage(err):

@@ -138,7 +138,8 @@ func (h *heartbeat) checkIn(ctx context.Context, c *conn) error {
 	h.renewed = h.now
 	h.listened = listens
 	if announce {
-		h.driver.changes.suspect.Store(true) // the others may not have sent notifications until now
+		// The other nodes may not have sent notifications until now, so this node may have missed changes.
+		h.driver.changes.suspect.Store(true)
 	}
 
 	// While the row was expired, a migration may have locked this version out.

@@ -87,7 +87,8 @@ func (t *transaction) lockedError() error {
 	var locked store.LockedError
 	var n, pid int
 	var role string
-	rows, _ := t.conn.Query(t.ctx, holdersSQL, t.driver.lockKeys(t.timedOut)) // the rows have the error too
+	// pgx reports a failed query again when the rows are read.
+	rows, _ := t.conn.Query(t.ctx, holdersSQL, t.driver.lockKeys(t.timedOut))
 	_, err := pgx.ForEachRow(rows, []any{&n, &pid, &role}, func() error {
 		if len(locked.Queues) == 0 {
 			locked.Holder = describeHolder(pid, role)

@@ -147,7 +147,8 @@ func (d *driver) verifyDatabase(ctx context.Context, c *conn) error {
 		return err
 	}
 	if d.timeline.renewed.CompareAndSwap(renewed, m.renewed) {
-		d.pool.closeSockets(c) // they may lead to the former primary
+		// Close all other connections, because they may still lead to the former primary.
+		d.pool.closeSockets(c)
 		d.log.Warn("the database has recovered, failed over or been restored; sequence numbers skip ahead to avoid reuse")
 	}
 	return nil

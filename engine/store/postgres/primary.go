@@ -73,22 +73,22 @@ func (d *dialer) connectToPrimary(ctx context.Context, hosts []*pgx.ConnConfig) 
 		return connectToHost(ctx, hosts[0])
 	}
 
-	known := d.primary.Load()
-	if known != nil && known.failed == nil {
-		if c, err := connectToHost(ctx, hosts[known.host]); err == nil {
+	previous := d.primary.Load()
+	if previous != nil && previous.failed == nil {
+		if c, err := connectToHost(ctx, hosts[previous.host]); err == nil {
 			return c, nil
 		}
-		known = &primary{known.host, known.walTimeline, new(time.Now())}
-		d.primary.Store(known)
+		previous = &primary{previous.host, previous.walTimeline, new(time.Now())}
+		d.primary.Store(previous)
 	}
 
 	found, err := searchPrimary(ctx, hosts)
 	if err != nil {
 		return nil, err
 	}
-	replaced := known != nil && found.host != known.host && found.walTimeline < known.walTimeline
-	if replaced && within(formerPrimaryWait, known.failed) {
-		return nil, fmt.Errorf("the primary %s is not available, and %s is a former primary", hosts[known.host].Host, hosts[found.host].Host)
+	replaced := previous != nil && found.host != previous.host && found.walTimeline < previous.walTimeline
+	if replaced && within(formerPrimaryWait, previous.failed) {
+		return nil, fmt.Errorf("the primary %s is not available, and %s is a former primary", hosts[previous.host].Host, hosts[found.host].Host)
 	}
 
 	d.primary.Store(found)
@@ -145,8 +145,8 @@ func walTimelineOf(ctx context.Context, host *pgx.ConnConfig) (timeline string, 
 // old primary may still accept connections, while its commits wait for a standby that has left. The search
 // runs in the background, at most once a second. If the standbys are only down, it changes nothing.
 func (d *driver) followPromotion() {
-	known := d.dialer.primary.Load()
-	if known == nil || !d.dialer.searching.CompareAndSwap(false, true) {
+	previous := d.dialer.primary.Load()
+	if previous == nil || !d.dialer.searching.CompareAndSwap(false, true) {
 		return
 	}
 
@@ -156,21 +156,23 @@ func (d *driver) followPromotion() {
 
 		config, err := d.dialer.config()
 		if err != nil {
-			return // the next connection reports it
+			// The next attempt to connect reads the same configuration and reports the error.
+			return
 		}
 
 		hosts := hostsOf(config)
 		found, err := searchPrimary(ctx, hosts)
 		if err != nil {
+			// No host is usable as the primary, so there is nowhere to move to.
 			return
 		}
-		if found.walTimeline <= known.walTimeline || !d.dialer.primary.CompareAndSwap(known, found) {
+		if found.walTimeline <= previous.walTimeline || !d.dialer.primary.CompareAndSwap(previous, found) {
 			return
 		}
 
-		if found.host != known.host {
+		if found.host != previous.host {
 			d.log.Warn("another database server has been promoted, so this node leaves the former primary",
-				slog.String("primary", hosts[found.host].Host), slog.String("former", hosts[known.host].Host))
+				slog.String("primary", hosts[found.host].Host), slog.String("former", hosts[previous.host].Host))
 			d.pool.closeSockets(nil)
 		}
 	})

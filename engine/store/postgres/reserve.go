@@ -100,7 +100,8 @@ func (d *driver) stepReserve(ctx context.Context, c *conn) error {
 	var draining, mayRelease, mayRefill bool
 	var held, tables int64
 	err := c.QueryRow(ctx, readReserveSQL, releaseDelay).Scan(&draining, &mayRelease, &mayRefill, &held, &tables)
-	if errors.Is(err, pgx.ErrNoRows) { // somebody has deleted it, perhaps to end the draining
+	if errors.Is(err, pgx.ErrNoRows) {
+		// Somebody has deleted the row of full_disk, perhaps to end the draining. Create it again.
 		_, err = c.Exec(ctx, insertFullDiskSQL)
 		return err
 	}
@@ -133,11 +134,11 @@ func reserveFor(tables int64) int64 {
 
 // setDraining sets whether this node rejects new data because of a full disk, and logs changes.
 func (d *driver) setDraining(draining bool) {
-	was := d.reserve.draining.Swap(draining)
+	wasDraining := d.reserve.draining.Swap(draining)
 	switch {
-	case draining && !was:
+	case draining && !wasDraining:
 		d.log.Info("all nodes reject new data until the database's disk has free space")
-	case was && !draining:
+	case wasDraining && !draining:
 		d.log.Info("the database's disk has free space again")
 	}
 }
@@ -195,7 +196,8 @@ func (d *driver) refillInPart(ctx context.Context, c *conn, wanted, held int64, 
 // may never fit.
 func (d *driver) reuseTables(ctx context.Context, c *conn, wanted int64) error {
 	if d.node.vacuumBlockers.current.Load() != nil {
-		return nil // a vacuum may have freed nothing
+		// While something holds vacuum back, a finished vacuum does not prove that space was freed.
+		return nil
 	}
 
 	if _, err := c.Exec(ctx, awaitVacuumSQL); err != nil {

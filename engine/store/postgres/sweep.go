@@ -70,7 +70,9 @@ func (s *scanStart) from(d *driver) int64 {
 func (s *scanStart) found(from, first, now int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if from <= s.at { // else another scan has found something earlier meanwhile
+
+	// If another scan has moved the position back meanwhile, keep it, or that scan's rows would be skipped.
+	if from <= s.at {
 		s.at = min(first, now-lateCommit)
 	}
 }

@@ -143,7 +143,9 @@ func (t *transaction) checkTrusted() {
 	}
 
 	t.waitForLocks(t.unsent, t.trusted)
-	t.conflict = true // until every state is confirmed to be current
+
+	// Assume a conflict until the database has confirmed that every cached state is current.
+	t.conflict = true
 	unconfirmed := t.trusted
 	t.eachState(numbersOf(t.trusted), func(stored store.QueueState) {
 		if next := unconfirmed[0]; next.Number == stored.Number && isCurrent(next.State, stored) {

@@ -30,7 +30,8 @@ func (h *heartbeat) followRecords(ctx context.Context, c *conn) error {
 	var kind []byte
 	var version int64
 	stamps := map[string]int64{}
-	rows, _ := c.Query(ctx, listStampsSQL) // the rows have the error too
+	// pgx reports a failed query again when the rows are read.
+	rows, _ := c.Query(ctx, listStampsSQL)
 	if _, err := pgx.ForEachRow(rows, []any{&kind, &version}, func() error {
 		stamps[string(kind)] = version
 		return nil

@@ -109,7 +109,9 @@ func shrinkGradually(file *os.File, size int64) {
 	step := max(system.MaxUnsyncedBytes, size/maxSteps)
 	for size > step {
 		size -= step
-		if err := errors.Join(file.Truncate(size), file.Sync()); err != nil {
+		truncateErr := file.Truncate(size)
+		syncErr := file.Sync()
+		if truncateErr != nil || syncErr != nil {
 			return
 		}
 	}
@@ -131,7 +133,11 @@ func (s *Store) copyFile(ctx context.Context) (*os.File, error) {
 	s.backupHoldsWAL.Store(true)
 	defer s.backupHoldsWAL.Store(false)
 	file, err := s.file.Copy(s.options.cacheSize(2), func() error { return s.checkCanContinue(ctx, size) })
-	err = errors.Join(err, s.catchUpWAL(from), from.Close()) // the WAL has grown even if the copy failed
+
+	// The WAL has grown even if the copy failed, so it needs a checkpoint in both cases.
+	checkpointErr := s.catchUpWAL(from)
+	closeErr := from.Close()
+	err = errors.Join(err, checkpointErr, closeErr)
 	if err != nil && file != nil {
 		err = errors.Join(err, file.Close())
 	}
@@ -181,7 +187,7 @@ func (s *Store) catchUpWAL(c *sqlitedb.Conn) error {
 	if sqlitedb.SeverityOf(err) != sqlitedb.Fatal {
 		return nil
 	}
-	return s.writer.update(true, func(*tx) error { return &storageError{point: "checkpoint", err: err} })
+	return s.writer.update(maintainInBackground, func(*tx) error { return &storageError{point: "checkpoint", err: err} })
 }
 
 // errNoSpaceForBackup returns the error for a backup that does not fit on the disk. need is the required

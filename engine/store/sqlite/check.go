@@ -31,7 +31,10 @@ func rowRules() datafile.Rules {
 	return datafile.Rules{
 		AtStartup: func(ctx context.Context, c *sqlitedb.Conn) error { return checkTables(ctx, c, startRules) },
 		All: func(ctx context.Context, c *sqlitedb.Conn) error {
-			return errors.Join(checkTables(ctx, c, fileRules), checkRows(ctx, c), checkTables(ctx, c, tableRules))
+			fileErr := checkTables(ctx, c, fileRules)
+			rowsErr := checkRows(ctx, c)
+			tablesErr := checkTables(ctx, c, tableRules)
+			return errors.Join(fileErr, rowsErr, tablesErr)
 		},
 	}
 }

@@ -52,7 +52,8 @@ func (w *writer) startClock() error {
 
 	now := rules.TimeOf(options.Clock.Now())
 	w.doubted = w.savedClock.doubted
-	if start := max(now, stored); w.doubted > start.Add(engine.MaxClockError) { // a wrong clock set it, but changed no queue
+	// A grace period that ends this far ahead was set by a wrong clock that changed no queue, so shorten it.
+	if start := max(now, stored); w.doubted > start.Add(engine.MaxClockError) {
 		w.doubted = start.Add(options.ExpiryGrace)
 	}
 

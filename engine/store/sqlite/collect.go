@@ -101,7 +101,7 @@ func (t *tx) CollectGarbage(now rules.Time, idle bool) (engine.SweepResult, erro
 func (s *Store) collectDeleted(ctx context.Context) error {
 	now := s.writer.now() // fixed, so that later deletions of large bodies do not prolong the loop
 	for more := true; more; {
-		err := s.writer.update(false, func(t *tx) error {
+		err := s.writer.update(maintainInline, func(t *tx) error {
 			c := collector{session: t.session, now: now, left: busyRows}
 			for _, step := range [...]func() error{c.deleteExpiredChunks, c.deleteDiscardedEpochs} {
 				if err := step(); err != nil {

@@ -14,7 +14,7 @@ var forgetDeletedName = newStatement("name.forget", `DELETE FROM deleted_names W
 // accepts. Those queues can then be recreated or purged immediately.
 func (s *Store) EndCooldowns(ctx context.Context, chosen func(engine.QueueName) bool) error {
 	return s.Rewrite(ctx, func() error {
-		return s.writer.update(true, func(t *tx) error {
+		return s.writer.update(maintainInBackground, func(t *tx) error {
 			if err := t.forgetDeletions(chosen); err != nil {
 				return err
 			}

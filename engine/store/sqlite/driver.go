@@ -59,9 +59,9 @@ func (d driver) Health(ctx context.Context) error {
 	// The write goes through the store's worker, so it shares a sync with other calls and can be canceled.
 	var noSpace error // the check's small write may fit where a message would not
 	err := s.Transact(ctx, nil, func(t *store.Transaction) error {
-		own := t.Driver().(*tx)
-		_, noSpace = own.FreeSpace()
-		own.mustWrite = own.mustWrite || noSpace == nil
+		sqliteTx := t.Driver().(*tx)
+		_, noSpace = sqliteTx.FreeSpace()
+		sqliteTx.mustWrite = sqliteTx.mustWrite || noSpace == nil
 		return nil
 	})
 	if err != nil {
@@ -83,7 +83,10 @@ func (d driver) Close() error {
 	s := d.s
 	w := s.writer
 	w.stopMaintainer()
-	err := errors.Join(w.checkpointer.stop(), s.readers.close())
+	checkpointerErr := w.checkpointer.stop()
+	readersErr := s.readers.close()
+	err := errors.Join(checkpointerErr, readersErr)
+
 	w.collectRound()
 	if w.fatal != nil {
 		return errors.Join(err, s.file.Abandon())

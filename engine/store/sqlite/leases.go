@@ -25,7 +25,7 @@ func (d driver) Lease(_ context.Context, p engine.LeaseParams) (bool, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if has, ok := l.held[p.Name]; ok && has.holder != p.Holder && now.Before(has.until) {
+	if current, ok := l.held[p.Name]; ok && current.holder != p.Holder && now.Before(current.until) {
 		return false, nil
 	}
 	if p.For <= 0 {

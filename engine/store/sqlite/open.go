@@ -134,7 +134,9 @@ func (s *Store) openData(dir *datafile.Directory) (err error) {
 	}
 
 	if err := s.file.MarkInUse(); err != nil {
-		return errors.Join(err, s.readers.close(), w.checkpointer.conn.Close())
+		readersErr := s.readers.close()
+		checkpointerErr := w.checkpointer.conn.Close()
+		return errors.Join(err, readersErr, checkpointerErr)
 	}
 
 	s.writer = w

@@ -121,8 +121,10 @@ func (w *writer) endUploads() error {
 		return nil
 	}
 
-	if err := w.conn.Exec(`UPDATE uploads SET queue = 0, until = 1`); !sqlitedb.IsDiskFull(err) {
-		return err
+	err = w.conn.Exec(`UPDATE uploads SET queue = 0, until = 1`)
+	if sqlitedb.IsDiskFull(err) {
+		// A full disk must not prevent startup. The uploads expire by their timeout instead.
+		return nil
 	}
-	return nil // they time out instead
+	return err
 }

@@ -182,7 +182,8 @@ func (w *writer) truncateFreed() {
 	w.mustTruncate = false
 
 	if w.store.backupHoldsWAL.Load() {
-		w.shrunk = true // the next sweep asks again
+		// A checkpoint cannot finish during a backup. Setting shrunk makes the next sweep try again.
+		w.shrunk = true
 		return
 	}
 

@@ -125,6 +125,12 @@ func (w *writer) begin() error {
 	return nil
 }
 
+// Values for the callerWaits parameter of [writer.update].
+const (
+	maintainInBackground = true
+	maintainInline       = false
+)
+
 // update runs fn in a transaction. fn must either commit or return an error, and may run twice if the disk
 // is full. Any file maintenance that is due follows, in the background if callerWaits is set.
 func (w *writer) update(callerWaits bool, fn func(*tx) error) error {
@@ -133,7 +139,7 @@ func (w *writer) update(callerWaits bool, fn func(*tx) error) error {
 
 	finished := false
 	defer func() {
-		if !finished { // a panic
+		if !finished {
 			w.fail(errors.New("a panic interrupted a write transaction"))
 		}
 	}()
@@ -142,8 +148,8 @@ func (w *writer) update(callerWaits bool, fn func(*tx) error) error {
 		w.maintain() // back-to-back calls would otherwise starve the maintainer
 	}
 
-	again, err := w.attempt(fn)
-	if again {
+	shouldRetry, err := w.attempt(fn)
+	if shouldRetry {
 		_, err = w.attempt(fn)
 	}
 	finished = true

@@ -207,7 +207,10 @@ func (in *Inbox[R]) classOf(size int) *sizeClass[R] {
 func (in *Inbox[R]) Busy(bytes int64) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	return in.closed == nil && in.checkCapacity(int(min(bytes, maxCountedBytes)), false) != nil
+
+	const settles = false
+	size := int(min(bytes, maxCountedBytes))
+	return in.closed == nil && in.checkCapacity(size, settles) != nil
 }
 
 func (in *Inbox[R]) notify() {

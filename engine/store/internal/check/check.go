@@ -217,7 +217,9 @@ func (c *Checker) MoveTasks(source rules.Number, stored []byte, active bool) {
 // reason.
 func isInvalidTask(t rules.MoveTask) bool {
 	failed := t.Status == engine.MoveFailed
-	return t.Moved < 0 || t.ToMove < 0 || t.Rate < 0 || failed != (t.Failure != engine.NoFailure)
+	hasReason := t.Failure != engine.NoFailure
+	hasNegativeNumber := t.Moved < 0 || t.ToMove < 0 || t.Rate < 0
+	return hasNegativeNumber || failed != hasReason
 }
 
 // Findings compares each queue's state with the totals of its rows, and returns every inconsistency found.

@@ -105,8 +105,13 @@ func (m *MessageRow) violation(q *queue) string {
 
 // placeFits reports whether the message's Place is consistent with its other delivery fields.
 func (m *MessageRow) placeFits(q *queue) bool {
-	dueFits := (m.Due != 0) == m.Place.Hidden()
-	receivesFit := m.Receives >= 0 && (m.Receives == 0) == (m.FirstReceived == 0)
+	hasDueTime := m.Due != 0
+	dueFits := hasDueTime == m.Place.Hidden()
+
+	wasReceived := m.Receives != 0
+	hasReceiveTime := m.FirstReceived != 0
+	receivesFit := m.Receives >= 0 && wasReceived == hasReceiveTime
+
 	mayBeParked := m.DataKey != 0 && !m.Place.Hidden()
 	parkedFits := !m.Parked || mayBeParked
 
@@ -257,16 +262,16 @@ func (c *Checker) compareBodies() {
 
 // violation describes the first rule that the body violates, or returns "" if the body is valid.
 func (b *body) violation() string {
-	has := func(chunks int64) bool { return b.gapless && b.chunks == chunks }
+	hasAllChunks := func(chunks int64) bool { return b.gapless && b.chunks == chunks }
 	hasMessageAndUpload := b.messages == 1 && b.upload != nil
 	switch {
 	case b.messages > 1 || hasMessageAndUpload:
 		return "a body with several owners"
 	case b.messages == 0 && b.upload == nil:
 		return "a body without its message"
-	case b.messages == 1 && !has(b.wanted):
+	case b.messages == 1 && !hasAllChunks(b.wanted):
 		return "a message without its whole body"
-	case b.upload != nil && b.upload.Queue != 0 && !has(b.upload.Chunks):
+	case b.upload != nil && b.upload.Queue != 0 && !hasAllChunks(b.upload.Chunks):
 		return "an upload that differs from its chunks"
 	}
 	return ""

@@ -25,7 +25,9 @@ type deadLetters struct {
 // of the same kind (standard or FIFO) as from.
 func sameKindTarget(from *Queue, name engine.QueueName) *Queue {
 	if name == from.Name {
-		return from // even if from is not partition 0
+		// A queue that targets itself keeps the message in the same partition. A lookup by name would
+		// return partition 0.
+		return from
 	}
 	to, err := from.tx.QueueByName(name)
 	Abort(err)

@@ -93,8 +93,8 @@ func (l *list) loadedPrefix() []entry {
 
 // floor returns a lower bound for the list's keys, or Never if the list is empty.
 func (l *list) floor() int64 {
-	if known := l.loadedPrefix(); len(known) > 0 {
-		return known[0].Key
+	if loaded := l.loadedPrefix(); len(loaded) > 0 {
+		return loaded[0].Key
 	}
 	if l.complete() {
 		return Never

@@ -95,17 +95,17 @@ func (m *merge) sort() {
 // the transaction may read no more rows, it instead lowers m.horizon, the ID at which the merge must stop.
 func (m *merge) seek(c *cursor) {
 	for ; c.class != quietGroups || c.index < maxScan; c.index++ {
-		if !m.q.rows.loadThrough(c.list, c.index, true) {
+		if !m.q.rows.loadThrough(c.list, c.index, withinSearchBudget) {
 			m.horizon = min(m.horizon, ID(c.list.unread.Key))
 			break
 		}
 
-		known := c.list.loadedPrefix()
-		if c.index >= len(known) {
+		loaded := c.list.loadedPrefix()
+		if c.index >= len(loaded) {
 			break
 		}
-		if c.class == allGroups || c.class == m.classOf(known, c.index) {
-			c.head = known[c.index].message
+		if c.class == allGroups || c.class == m.classOf(loaded, c.index) {
+			c.head = loaded[c.index].message
 			break
 		}
 	}

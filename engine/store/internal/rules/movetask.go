@@ -113,7 +113,8 @@ func (t *MoveTask) Step(source *Queue) {
 	age := now.Sub(TimeOf(t.Started))
 	allowed := t.Pace.Begin(int64(now), t.Rate, t.Moved, int64(source.tx.Limits.moveStep()))
 	until := t.Moved + allowed
-	timedOut := age >= engine.MaxMoveDuration && source.tx.MayExpire // the clock may have jumped
+	// A task does not time out while expiry is suspended, because a clock jump may have inflated its age.
+	timedOut := age >= engine.MaxMoveDuration && source.tx.MayExpire
 
 	idle := true
 	for _, p := range partitions {
@@ -132,7 +133,8 @@ func (t *MoveTask) Step(source *Queue) {
 		t.Status = engine.MoveFailed
 		t.Failure = engine.TimedOut
 	default:
-		next := now.Add(min(max(age/60, minMovePause), maxMovePause))
+		pause := min(max(age/60, minMovePause), maxMovePause)
+		next := now.Add(pause)
 		for _, p := range partitions {
 			next = min(next, p.rows.firstDue())
 		}

@@ -90,14 +90,14 @@ func sortForPeek[T any](items []T, newest bool, id func(T) ID) {
 // requested order.
 func (vs Views) candidates(p engine.PeekParams, limit int) (all []candidate) {
 	for _, v := range vs {
-		own := p
+		partitionParams := p
 		isElsewhere := func(sequence uint64) bool { return vs.At(PartitionOf(sequence)).q != v.q }
-		own.Sequences = slices.DeleteFunc(slices.Clone(p.Sequences), isElsewhere)
-		if len(own.Sequences) == 0 && len(p.Sequences) > 0 {
+		partitionParams.Sequences = slices.DeleteFunc(slices.Clone(p.Sequences), isElsewhere)
+		if len(partitionParams.Sequences) == 0 && len(p.Sequences) > 0 {
 			continue
 		}
 
-		ids, messages := v.candidates(own, limit)
+		ids, messages := v.candidates(partitionParams, limit)
 		for i, id := range ids {
 			all = append(all, candidate{id: id, message: messages[i]})
 		}
@@ -194,9 +194,10 @@ func (v View) BlockedGroups(limit int) (blocked []engine.BlockedGroup) {
 	deliveries := v.q.State.Lists[AllList]
 	deliveries.Size -= v.q.State.Count[Fresh]
 	retried := v.list(Query{Kind: RetriedIDs, From: SortKey{Key: deliveries.Floor}}, deliveries, maxScanIDs).IDs
+	retried = retried[:min(len(retried), maxScan)]
 
 	seen := make(map[Key]bool)
-	for _, m := range v.live(v.byIDs(retried[:min(len(retried), maxScan)])) {
+	for _, m := range v.live(v.byIDs(retried)) {
 		if len(seen) == maxGroupsExamined || len(blocked) >= limit {
 			break
 		}

@@ -156,7 +156,9 @@ func (v View) peeked(m *Message, bodyBytes int) engine.Peeked {
 	if len(prefix) > bodyBytes {
 		prefix = strings.Clone(prefix[:bodyBytes]) // so that the whole body can be freed
 	}
-	message.Body = "" // inlineBody counts it
+
+	// Clear the body, or the sizes below would count it twice: inlineBody already includes it.
+	message.Body = ""
 
 	state, until := v.state(m)
 	history := m.history()

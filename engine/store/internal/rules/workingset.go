@@ -201,12 +201,18 @@ func (w *workingSet) message(id ID) *Message {
 
 // at returns entry i of a list, reading rows as necessary. It returns false if the list has no such entry.
 func (w *workingSet) at(l *list, i int) (entry, bool) {
-	w.loadThrough(l, i, false)
-	if known := l.loadedPrefix(); i < len(known) {
-		return known[i], true
+	w.loadThrough(l, i, ignoreSearchBudget)
+	if loaded := l.loadedPrefix(); i < len(loaded) {
+		return loaded[i], true
 	}
 	return entry{}, false
 }
+
+// Values for the bounded parameter of [workingSet.loadThrough].
+const (
+	withinSearchBudget = true
+	ignoreSearchBudget = false
+)
 
 // loadThrough reads a list until entry i is loaded or the list ends. If bounded is true, it stops and returns
 // false once the transaction has used up its maxSearched budget.

@@ -171,7 +171,10 @@ func (s *Server) Kill() error {
 }
 
 // Close kills the server and removes its directory. It may be called again.
-func (s *Server) Close() error { return errors.Join(s.Kill(), s.home.remove()) }
+func (s *Server) Close() error {
+	killErr := s.Kill()
+	return errors.Join(killErr, s.home.remove())
+}
 
 // Exec runs statements as the superuser, each in a transaction of its own.
 func (s *Server) Exec(ctx context.Context, statements ...string) error {
@@ -224,5 +227,7 @@ func (s *Server) connected(ctx context.Context, fn func(context.Context, *pgx.Co
 	if err != nil {
 		return err
 	}
-	return errors.Join(fn(ctx, c), c.Close(ctx))
+
+	fnErr := fn(ctx, c)
+	return errors.Join(fnErr, c.Close(ctx))
 }

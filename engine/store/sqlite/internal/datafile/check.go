@@ -14,11 +14,13 @@ import (
 //
 // A finding in readable data is not an [engine.Error].
 func Check(ctx context.Context, dir string, rules Rules) error {
-	f, err := lockDirectory(Options{Dir: dir, Rules: rules}, false)
+	f, err := lockDirectory(Options{Dir: dir, Rules: rules}, existingLockOnly)
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.check(ctx), f.release())
+
+	err = f.check(ctx)
+	return errors.Join(err, f.release())
 }
 
 func (d *Directory) check(ctx context.Context) error {
@@ -30,7 +32,9 @@ func (d *Directory) check(ctx context.Context) error {
 	if err != nil {
 		return d.openError(err)
 	}
-	return errors.Join(checkAll(ctx, c, d.options.Rules), c.Close())
+
+	err = checkAll(ctx, c, d.options.Rules)
+	return errors.Join(err, c.Close())
 }
 
 // CheckFile is like [Check], but checks a single database file, such as a backup, without modifying it. No
@@ -39,6 +43,8 @@ func CheckFile(ctx context.Context, path string, rules Rules) error {
 	if err := checkBackupFile(path, "verify its data directory instead"); err != nil {
 		return err
 	}
+
+	// checkBackupFile has already reported a failed stat, and checkAll rejects an empty file.
 	if size, err := sizeOf(path); err == nil && size > 0 {
 		if err := checkLength(path, size, 0); err != nil {
 			return openError(path, err)
@@ -61,14 +67,20 @@ func CheckFile(ctx context.Context, path string, rules Rules) error {
 // has a temporary name or has a WAL. advice is appended to the WAL error to tell the user what to do
 // instead.
 func checkBackupFile(path, advice string) error {
-	if _, err := sizeOf(path); err != nil { // reading a pipe or device could block forever
+	// sizeOf rejects anything but a regular file. Reading a pipe or a device could block forever.
+	if _, err := sizeOf(path); err != nil {
 		return unusable("the file "+path+" cannot be read as a backup: use a file from \"queues backup create\"", err)
 	}
 	if err := rejectPartialBackup(path); err != nil {
 		return err
 	}
-	if wal, err := sizeOf(path + "-wal"); err != nil || wal > 0 {
-		return errors.Join(err, unusable("the file "+path+" has a WAL next to it, so it is not a complete backup: "+advice, nil))
+
+	walSize, err := sizeOf(path + "-wal")
+	if err != nil {
+		return unusable("the WAL "+path+"-wal cannot be examined", err)
+	}
+	if walSize > 0 {
+		return unusable("the file "+path+" has a WAL next to it, so it is not a complete backup: "+advice, nil)
 	}
 	return nil
 }
@@ -86,5 +98,14 @@ func checkAll(ctx context.Context, c *sqlitedb.Conn, rules Rules) error {
 	if err := c.Exec("BEGIN"); err != nil {
 		return err
 	}
-	return errors.Join(checkSchema(c, version), checkCounters(c), checkMeta(c), verifyChecksum(ctx, c), rules.All(ctx, c), c.Exec("COMMIT"))
+
+	// Run every check even if one fails, so that the user sees all findings at once.
+	schemaErr := checkSchema(c, version)
+	countersErr := checkCounters(c)
+	metaErr := checkMeta(c)
+	checksumErr := verifyChecksum(ctx, c)
+	rowsErr := rules.All(ctx, c)
+
+	commitErr := c.Exec("COMMIT")
+	return errors.Join(schemaErr, countersErr, metaErr, checksumErr, rowsErr, commitErr)
 }

@@ -43,7 +43,10 @@ func (f *File) Copy(cacheSize string, mayContinue func() error) (*os.File, error
 	p := &copyProgress{sync: file.Sync, mayContinue: mayContinue}
 	if err := f.copyTo(path, cacheSize, p); err != nil {
 		// Prefer p.err, because SQLite keeps only the text of a callback's error.
-		return nil, errors.Join(cmp.Or(p.err, err), file.Close(), os.Remove(path))
+		copyErr := cmp.Or(p.err, err)
+		closeErr := file.Close()
+		removeErr := os.Remove(path)
+		return nil, errors.Join(copyErr, closeErr, removeErr)
 	}
 	return system.Unlink(file)
 }
@@ -83,7 +86,10 @@ func (f *File) copyTo(path, cacheSize string, p *copyProgress) (err error) {
 	if err := setLayout(c); err != nil {
 		return err
 	}
-	if err := c.Raw().RegisterFunc("progress", p.add, false); err != nil {
+
+	// The function has side effects, so SQLite must not reuse its results.
+	const isPure = false
+	if err := c.Raw().RegisterFunc("progress", p.add, isPure); err != nil {
 		return err
 	}
 	if err := c.AttachReadOnly(f.Path(), "live"); err != nil {

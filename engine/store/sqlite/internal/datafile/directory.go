@@ -75,7 +75,7 @@ func Lock(o Options) (*Directory, error) {
 		return nil, err
 	}
 
-	f, err := lockDirectory(o, true)
+	f, err := lockDirectory(o, createLockFile)
 	if err != nil {
 		return nil, err
 	}
@@ -160,6 +160,7 @@ func sizeOf(path string) (int64, error) {
 // reading needs a little free space.
 func (d *Directory) FreeReserve() {
 	if !d.reserveIsWAL() {
+		// If this fails, the next attempt to open the directory reports that the disk is still full.
 		_ = os.Truncate(filepath.Join(d.options.Dir, reserveName), 0)
 	}
 }

@@ -29,6 +29,7 @@ func writeInPlace(dir string) {
 		return
 	}
 	if flags, err := unix.IoctlGetUint32(int(folder.Fd()), unix.FS_IOC_GETFLAGS); err == nil {
+		// A failure must not prevent startup, because the flag is only a precaution for a full disk.
 		_ = unix.IoctlSetPointerInt(int(folder.Fd()), unix.FS_IOC_SETFLAGS, int(flags|inPlace))
 	}
 }

@@ -38,10 +38,14 @@ func (d *Directory) examine() error {
 			adviceRestore+"; if another program such as sqlite3 has opened the data since, nothing is lost: remove "+filepath.Join(d.options.Dir, LockName), nil)
 	}
 
-	if journal, err := sizeOf(path + "-journal"); err != nil || journal > 0 {
+	journalSize, err := sizeOf(path + "-journal")
+	if err != nil {
+		return err
+	}
+	if journalSize > 0 {
 		// A rollback journal comes from another journal mode or from a renewal. SQLite
 		// must roll it back, which needs a writable connection.
-		return errors.Join(err, d.recoverJournal(path))
+		return d.recoverJournal(path)
 	}
 	if d.synced && walSize > 0 {
 		if err := d.checkWAL(); err != nil {
@@ -53,18 +57,20 @@ func (d *Directory) examine() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(d.examineData(c, path, size, walSize), c.Close())
+
+	err = d.examineData(c, path, size, walSize)
+	return errors.Join(err, c.Close())
 }
 
 // examineEmpty rejects a data file that is empty or missing (size -1) in a
 // directory that had data.
 func (d *Directory) examineEmpty(path string, size, walSize int64) error {
-	kept, err := sizeOf(filepath.Join(d.options.Dir, reserveName))
+	reserveSize, err := sizeOf(filepath.Join(d.options.Dir, reserveName))
 	if err != nil {
 		return err
 	}
 
-	hadData := walSize > 0 || kept > 0 || d.unclean
+	hadData := walSize > 0 || reserveSize > 0 || d.unclean
 	if !hadData {
 		return nil
 	}
@@ -128,8 +134,11 @@ func (d *Directory) examineData(c *sqlitedb.Conn, path string, size, walSize int
 	}
 
 	// At any size, check the rows that the store loads into memory.
-	err = errors.Join(checkSchema(c, version), checkMeta(c), checkCounters(c), d.options.Rules.AtStartup(context.Background(), c))
-	if err != nil {
+	schemaErr := checkSchema(c, version)
+	metaErr := checkMeta(c)
+	countersErr := checkCounters(c)
+	rowsErr := d.options.Rules.AtStartup(context.Background(), c)
+	if err := errors.Join(schemaErr, metaErr, countersErr, rowsErr); err != nil {
 		return Incomplete(path, err)
 	}
 	return nil
@@ -150,15 +159,17 @@ func checkWALBelongs(c *sqlitedb.Conn, path string) error {
 		return foreign
 	}
 
-	before, err := readSecret(alone)
+	fileSecret, err := readSecret(alone)
 	if err != nil {
-		return nil // the WAL may hold the first pages, or the file be half written to
+		// A sound data file can be unreadable alone: its first pages may still be in the WAL, or a
+		// checkpoint may have been interrupted.
+		return nil
 	}
-	with, err := readSecret(c)
+	walSecret, err := readSecret(c)
 	if err != nil {
 		return err
 	}
-	if with != before {
+	if walSecret != fileSecret {
 		return foreign
 	}
 	return nil

@@ -22,6 +22,12 @@ const (
 	syncedMark = "synced\n"
 )
 
+// Values for the create parameter of lockDirectory.
+const (
+	createLockFile   = true
+	existingLockOnly = false
+)
+
 // lockDirectory locks a directory or fails with DataInUse. If the data file is a
 // link, it locks the target's directory. Unless create is set, a directory without a
 // lock file stays unlocked. It does not write to a directory that [CheckHeader] rejects.
@@ -62,6 +68,7 @@ func lockDirectory(o Options, create bool) (*Directory, error) {
 		return nil, unusable("the data directory cannot be locked: its file system must support flock, which some network file systems do not", err)
 	}
 
+	// An unreadable lock file is treated like a new one, which says nothing about the last shutdown.
 	text, _ := io.ReadAll(io.LimitReader(file, maxLockText))
 	f := &Directory{
 		options:     o,
@@ -125,25 +132,27 @@ func (d *Directory) markUnsynced() error {
 		return nil
 	}
 	d.synced = false
-	return errors.Join(d.writeLockFile(openMark), d.lock.Sync())
+	err := d.writeLockFile(openMark)
+	return errors.Join(err, d.lock.Sync())
 }
 
 // markClosed records a clean shutdown in the lock file. Call it before the WAL is removed.
 func (d *Directory) markClosed() error {
 	d.unclean = false
 	d.synced = false
-	return errors.Join(d.writeLockFile(""), d.lock.Sync())
+	err := d.writeLockFile("")
+	return errors.Join(err, d.lock.Sync())
 }
 
 // hasLock reports whether the locked file is still at its path. If not, another
 // process can lock a new file there.
 func (d *Directory) hasLock() bool {
-	own, err := d.lock.Stat()
+	lockedFile, err := d.lock.Stat()
 	if err != nil {
 		return false
 	}
-	named, err := os.Stat(d.lock.Name())
-	return err == nil && os.SameFile(own, named)
+	fileAtPath, err := os.Stat(d.lock.Name())
+	return err == nil && os.SameFile(lockedFile, fileAtPath)
 }
 
 // lockOwner formats the pid in the lock file for an error message.
@@ -166,5 +175,6 @@ func (d *Directory) release() error {
 	if d.lock == nil {
 		return nil
 	}
-	return errors.Join(system.Unlock(d.lock), d.lock.Close())
+	err := system.Unlock(d.lock)
+	return errors.Join(err, d.lock.Close())
 }

@@ -27,9 +27,16 @@ func MarkMoved(dir, to string) (undo func() error, err error) {
 		return nil, err
 	}
 
-	undo = func() error { return errors.Join(os.Remove(path), system.SyncDirectory(dir)) }
-	_, err = file.WriteString(to + "\n")
-	if err := errors.Join(err, file.Sync(), file.Close(), system.SyncDirectory(dir)); err != nil {
+	undo = func() error {
+		removeErr := os.Remove(path)
+		return errors.Join(removeErr, system.SyncDirectory(dir))
+	}
+
+	_, writeErr := file.WriteString(to + "\n")
+	syncErr := file.Sync()
+	closeErr := file.Close()
+	syncDirErr := system.SyncDirectory(dir)
+	if err := errors.Join(writeErr, syncErr, closeErr, syncDirErr); err != nil {
 		return nil, errors.Join(err, undo())
 	}
 	return undo, nil

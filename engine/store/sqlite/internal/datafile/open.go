@@ -185,6 +185,7 @@ func (f *File) Discard() {
 		return
 	}
 
+	// Errors are ignored throughout, because the caller already has the error that stopped the startup.
 	if size, _ := sizeOf(f.path); size > 0 {
 		keepWAL(f.path) // the disk may be too full to create a new WAL
 	}
@@ -205,7 +206,13 @@ func (f *File) Close() error {
 	if !f.Reserve.separate {
 		keepWAL(f.Path())
 	}
-	return errors.Join(f.dir.markClosed(), f.Conn.Close(), f.data.Close(), f.dir.release())
+
+	// Every step runs even after a failure, so that the directory is always unlocked.
+	markErr := f.dir.markClosed()
+	connErr := f.Conn.Close()
+	dataErr := f.data.Close()
+	releaseErr := f.dir.release()
+	return errors.Join(markErr, connErr, dataErr, releaseErr)
 }
 
 // Abandon releases the directory and leaves the files as a crash would. Use it

@@ -17,7 +17,7 @@ type Contents struct {
 // Read locks a data directory, checks it as [Check] does, and calls use with its contents. It rejects data
 // that this version has not yet opened since an upgrade or restore.
 func Read(ctx context.Context, dir string, rules Rules, use func(Contents) error) (err error) {
-	f, err := lockDirectory(Options{Dir: dir, Rules: rules}, true)
+	f, err := lockDirectory(Options{Dir: dir, Rules: rules}, createLockFile)
 	if err != nil {
 		return err
 	}

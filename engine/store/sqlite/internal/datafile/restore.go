@@ -44,7 +44,7 @@ type source struct {
 }
 
 func restoreFrom(ctx context.Context, from source, o Options) error {
-	made, err := missingDirs(o.Dir)
+	newDirs, err := missingDirs(o.Dir)
 	if err != nil {
 		return unusable("the data directory cannot be opened: check the path", err)
 	}
@@ -60,7 +60,7 @@ func restoreFrom(ctx context.Context, from source, o Options) error {
 		}
 		remove := func() error {
 			err := os.Remove(f.lock.Name())
-			for _, path := range made {
+			for _, path := range newDirs {
 				_ = os.Remove(path) // fails harmlessly if the directory is no longer empty
 			}
 			return err
@@ -69,7 +69,8 @@ func restoreFrom(ctx context.Context, from source, o Options) error {
 	}
 
 	// Record a clean close, so that the next start expects no WAL.
-	return errors.Join(f.markClosed(), f.release())
+	err = f.markClosed()
+	return errors.Join(err, f.release())
 }
 
 // missingDirs returns the directories along path that do not exist, innermost first.
@@ -149,8 +150,11 @@ func existingDataFiles(path string) (existing []string) {
 // schema, runs OnRestore and marks the file as a backup.
 func (d *Directory) prepareRestored(ctx context.Context, path string) (err error) {
 	size, err := sizeOf(path)
-	if err != nil || size == 0 {
-		return errors.Join(err, errors.New("it is empty"))
+	if err != nil {
+		return err
+	}
+	if size == 0 {
+		return errors.New("it is empty")
 	}
 	if err := checkLength(path, size, 0); err != nil {
 		return err
@@ -212,7 +216,8 @@ func writeFile(ctx context.Context, in io.Reader, to string) (err error) {
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
 
-	w := system.NewSyncingWriter(out) // a server may be running on the same disk
+	// Sync in small steps, because one large sync could stall a server that uses the same disk.
+	w := system.NewSyncingWriter(out)
 	for {
 		if err := ctx.Err(); err != nil {
 			return err

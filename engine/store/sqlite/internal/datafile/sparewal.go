@@ -24,6 +24,7 @@ func keepWAL(path string) {
 	}
 	dir := filepath.Dir(path)
 	if os.Link(path+"-wal", filepath.Join(dir, reserveName)) == nil {
+		// If this fails, the next start creates a new WAL, because reuseKeptWAL needs both files.
 		_ = os.Link(path+"-shm", filepath.Join(dir, reserveIndexName))
 	}
 }
@@ -60,8 +61,13 @@ func (f *File) reuseKeptWAL() error {
 	if err := emptyWAL(wal); err != nil {
 		return err
 	}
+
+	indexErr := system.Rename(index, f.path+"-shm")
+	walErr := system.Rename(wal, f.path+"-wal")
+
 	// The renames must survive a power loss, or later commits would be lost.
-	return errors.Join(system.Rename(index, f.path+"-shm"), system.Rename(wal, f.path+"-wal"), system.SyncDirectory(dir))
+	syncErr := system.SyncDirectory(dir)
+	return errors.Join(indexErr, walErr, syncErr)
 }
 
 // removeKeptWAL frees disk space by removing the reserve files next to the data file at path, which may

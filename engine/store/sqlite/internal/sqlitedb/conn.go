@@ -124,7 +124,8 @@ func (c *Conn) QueryContext(ctx context.Context, query string, each func(Row) er
 	}
 	s := &Stmt{S: ds.(*sqlite3.SQLiteStmt)}
 	s.Bind(args)
-	return errors.Join(s.step(ctx, each), ds.Close())
+	err = s.step(ctx, each)
+	return errors.Join(err, ds.Close())
 }
 
 // InTransaction reports whether a transaction is open. SQLite rolls back automatically after some errors.
