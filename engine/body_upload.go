@@ -172,7 +172,7 @@ func (g Grant) newLargeBody() (*LargeBody, error) {
 	// Encrypt the chunks even for an unencrypted queue, because encryption may be enabled during the
 	// upload.
 	var secret [32]byte
-	_, _ = rand.Read(secret[:])
+	_, _ = rand.Read(secret[:]) // never fails
 	b.Secret = string(secret[:])
 	return b, nil
 }

@@ -123,7 +123,7 @@ func (q *Queue) CheckLimits(old map[string]string) error {
 			}
 		}
 
-		if was, had := old[t.key]; had && was == q.Tags[t.key] {
+		if oldValue, had := old[t.key]; had && oldValue == q.Tags[t.key] {
 			continue
 		}
 		if _, has := q.Tags[t.key]; has && t.valueIn(q.Tags) == 0 {

@@ -107,7 +107,7 @@ func RejectedBy(q *Queue, err error) error {
 	if q.Name.Hidden() {
 		who = "the backlog of the topic subscription"
 	}
-	named := *rejection
-	named.Text = fmt.Sprintf("%s %s rejected the message: %s", who, q.Name.Name, rejection.Text)
-	return &named
+	prefixed := *rejection
+	prefixed.Text = fmt.Sprintf("%s %s rejected the message: %s", who, q.Name.Name, rejection.Text)
+	return &prefixed
 }

@@ -301,7 +301,8 @@ func (g Grant) Purge(ctx context.Context) error {
 
 	p := PurgeQueueParams{Queue: g.ID, Cooldown: g.engine.options.PurgeCooldown}
 	if g.engine.IsAttached(g.Name.Namespace) {
-		p.Cooldown = 0 // AWS has applied its own
+		// AWS has already applied its own cooldown to the purge of an attached queue.
+		p.Cooldown = 0
 	}
 	err := g.engine.store.PurgeQueue(ctx, p)
 	g.engine.sweeper.kick()

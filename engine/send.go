@@ -81,7 +81,8 @@ func (g Grant) send(ctx context.Context, messages []NewMessage) (sent []Sent, er
 			if g.observer != nil {
 				g.observer.Sent(messages)
 			}
-			return sent, nil // a tail shows them if they are pulled
+			// Tails are not notified, because they show these messages only once they are pulled.
+			return sent, nil
 		}
 	}
 

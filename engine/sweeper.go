@@ -97,7 +97,8 @@ func (s *sweeper) run() {
 }
 
 func (s *sweeper) newTimer(at time.Time) Timer {
-	if s.commits == nil { // the mover
+	// Only the loop that runs move tasks has no commits to watch.
+	if s.commits == nil {
 		return s.clock.NewRateTimer(at)
 	}
 	return s.clock.NewTimer(at)
@@ -114,22 +115,22 @@ func (s *sweeper) sleep(next time.Time, kicked, activity, sooner <-chan struct{}
 			due = timer.C()
 		}
 
-		again := false
+		keepSleeping := false
 		switch s.clock.Select(Signals{s.ctx.Done(), kicked, due, sooner, activity}) {
 		case sooner:
-			again = true
+			keepSleeping = true
 			next = Earliest(next, s.commits.firstDue())
 		case activity:
 			// The first commit's timer also covers the later ones.
 			activity = nil
-			again = true
+			keepSleeping = true
 			next = Earliest(next, s.clock.Now().Add(sweepLag))
 		}
 
 		if timer != nil {
 			timer.Stop()
 		}
-		if !again {
+		if !keepSleeping {
 			return
 		}
 	}

@@ -70,9 +70,9 @@ func (g Grant) Tail(ctx context.Context, params TailParams) (TailResult, error) 
 	}
 	defer e.tails.leave(watched)
 
-	own, others := watched.split(params.After)
-	res, sent := watched.read(own, params.Limit)
-	cursorIsUnknown := own == "" && params.After != ""
+	localCursor, otherCursors := watched.split(params.After)
+	res, sent := watched.read(localCursor, params.Limit)
+	cursorIsUnknown := localCursor == "" && params.After != ""
 	res.Gap = res.Gap || cursorIsUnknown
 
 	// Behind a load balancer every call may reach a new node. The caller must not spin.
@@ -93,7 +93,7 @@ func (g Grant) Tail(ctx context.Context, params TailParams) (TailResult, error) 
 	}
 
 	if e.Nodes() > 1 {
-		res.Next = strings.Join(slices.Insert(others, 0, res.Next), ".")
+		res.Next = strings.Join(slices.Insert(otherCursors, 0, res.Next), ".")
 	}
 	g.redact(res.Messages)
 	return res, nil
@@ -330,7 +330,8 @@ func (t *tail) read(after string, limit int) (res TailResult, sent <-chan struct
 	}
 
 	rest := t.messages[at-t.dropped:]
-	res.Messages = slices.Clone(rest[:min(len(rest), max(limit, 1))])
+	count := min(len(rest), max(limit, 1))
+	res.Messages = slices.Clone(rest[:count])
 	res.Next = t.name + strconv.FormatUint(at+uint64(len(res.Messages)), 10)
 
 	if t.sent == nil {

@@ -70,7 +70,8 @@ func (b *batcher) expectRetry(delay time.Duration, now time.Time) {
 func (b *batcher) observe(activity engine.Activity, now time.Time) {
 	if activity.Ready > 0 {
 		b.notified = min(b.notified+activity.Ready, MaxBatchSize)
-		b.dueUnknown = b.dueUnknown || activity.Remote // it may replace lost notifications
+		// Remote activity may stand in for lost notifications, whose due times are then unknown.
+		b.dueUnknown = b.dueUnknown || activity.Remote
 		b.expect(activity.At)
 	}
 
@@ -99,7 +100,8 @@ func (b *batcher) next(size int, timeout time.Duration, now time.Time) (step, ti
 	end := b.since.Add(timeout)
 	recount := b.countedAt.Add(countInterval)
 	if !b.needsCount {
-		recount = recount.Add(min(b.countedAt.Sub(b.since)/2, time.Second))
+		waited := b.countedAt.Sub(b.since)
+		recount = recount.Add(min(waited/2, time.Second))
 	}
 
 	switch {

@@ -170,7 +170,8 @@ func (c *consumer) addWaiting(n int) {
 // extendClaim makes the claim last as if it began at start, and reports whether that succeeded for every message.
 func (a *attempt) extendClaim(ctx context.Context, messages []engine.Delivery, start time.Time) bool {
 	end := start.Add(a.timeout + ClaimMargin)
-	failures, err := a.changeVisibility(ctx, visibilityChanges(messages, end.Sub(a.clock.Now())))
+	timeout := end.Sub(a.clock.Now())
+	failures, err := a.changeVisibility(ctx, visibilityChanges(messages, timeout))
 	if err != nil || errors.Join(failures...) != nil {
 		return false
 	}
@@ -191,6 +192,7 @@ func (a *attempt) confirmClaim(ctx context.Context, b *Batch) bool {
 
 	found, err := a.peek(ctx, b.Messages)
 	if err != nil {
+		// Without proof that the claim still holds, the batch must not be delivered.
 		return false
 	}
 

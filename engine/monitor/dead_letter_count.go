@@ -41,9 +41,9 @@ func (q *Queue) knownDeadLetters() diagnose.PendingDeadLetters {
 	if !q.mayHaveDeadLetters() || !q.deadLetters.dismissed.Equal(q.Queue.Dismissed.DeadLetters) {
 		return diagnose.PendingDeadLetters{}
 	}
-	known := q.deadLetters.PendingDeadLetters
-	known.Count = min(known.Count, q.dlq.messages)
-	return known
+	pending := q.deadLetters.PendingDeadLetters
+	pending.Count = min(pending.Count, q.dlq.messages)
+	return pending
 }
 
 // countDeadLetters sets q.deadLetters to the number of undismissed messages from q that are in its

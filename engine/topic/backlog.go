@@ -106,7 +106,8 @@ func (subscriber Subscriber) createBacklog(ctx context.Context, sub *Subscriptio
 func (t *Topic) backlogKey() map[string]string {
 	key := t.Attributes[KMSMasterKeyID]
 	if key == "" || strings.HasSuffix(key, "alias/aws/sns") {
-		return nil // the server's key
+		// Without settings, the backlogs use the server's key.
+		return nil
 	}
 	return map[string]string{engine.ExtraKey: key}
 }

@@ -84,7 +84,8 @@ func (s secret) token(now time.Time) token {
 // addToken adds a confirmation token, keeping at most maxTokens, and makes the subscription expire with that
 // token.
 func (s *Subscription) addToken(t token) {
-	s.Tokens = append(slices.Clone(s.Tokens[max(0, len(s.Tokens)-maxTokens+1):]), t)
+	firstKept := max(0, len(s.Tokens)-maxTokens+1)
+	s.Tokens = append(slices.Clone(s.Tokens[firstKept:]), t)
 	s.Expires = t.Expires
 }
 

@@ -19,7 +19,10 @@ func Check(name Name, d Definition) error {
 }
 
 // CheckURL returns InvalidTopic or InvalidEndpoint unless an operator may subscribe the URL.
-func (s *Service) CheckURL(url string) error { return s.options.Pusher.CheckSubscriber(url, true) }
+func (s *Service) CheckURL(url string) error {
+	const trusted = true
+	return s.options.Pusher.CheckSubscriber(url, trusted)
+}
 
 // SecretURL returns the URL of an HTTP subscription including its password, or "" if this node
 // cannot read it. Use it to recreate the subscription, and [Service.EndpointOf] to display it.
@@ -35,7 +38,8 @@ func (s *Service) SecretURL(ctx context.Context, sub *Subscription) (string, err
 // QueueAllows reports whether a queue's policy allows a topic to send to it. Neither the topic nor the queue
 // has to exist.
 func (s *Service) QueueAllows(ctx context.Context, name Name, q *engine.Queue) bool {
-	return s.engine.Authorize(ctx, SendAccess(name, q, s.engine.WallTime(s.now()))) == nil
+	now := s.engine.WallTime(s.now())
+	return s.engine.Authorize(ctx, SendAccess(name, q, now)) == nil
 }
 
 // SendAccess returns a quiet check of whether a topic may send to a queue at a wall time.

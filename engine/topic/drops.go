@@ -238,12 +238,13 @@ func (d *dropTracker) flushLoop(ctx context.Context) {
 // error, the remaining counts stay buffered.
 func (d *dropTracker) flush(ctx context.Context) error {
 	return d.lock.With(ctx, func() error {
-		for id, own := range d.snapshot() {
-			_, err := dropRecords.Update(ctx, d.engine, id, func(stored Drops) (*Drops, error) { return new(stored.plus(own)), nil })
+		for id, buffered := range d.snapshot() {
+			addBuffered := func(stored Drops) (*Drops, error) { return new(stored.plus(buffered)), nil }
+			_, err := dropRecords.Update(ctx, d.engine, id, addBuffered)
 			if err != nil {
 				return err
 			}
-			d.subtract(id, own)
+			d.subtract(id, buffered)
 		}
 		return nil
 	})
@@ -296,8 +297,8 @@ func (d *dropTracker) all(ctx context.Context) (map[string]Drops, error) {
 	for _, record := range stored {
 		all[record.key] = record
 	}
-	for id, own := range buffered {
-		all[id] = all[id].plus(own)
+	for id, unflushed := range buffered {
+		all[id] = all[id].plus(unflushed)
 	}
 	return all, nil
 }
@@ -396,7 +397,9 @@ func (s *Service) reviewDrops(ctx context.Context) (ofDeletedTopics Drops, _ err
 	oldestFirst := func(a, b string) int { return drops[a].At.Compare(drops[b].At) }
 	for _, key := range slices.SortedFunc(maps.Keys(drops), oldestFirst) {
 		d := drops[key]
-		isRecent := now.Sub(engine.Latest(engine.Latest(d.At, d.DeadLetterAt), d.CarriedAt)) < deletedTopicNoticePeriod
+		lastFailure := engine.Latest(d.At, d.DeadLetterAt)
+		lastChange := engine.Latest(lastFailure, d.CarriedAt)
+		isRecent := now.Sub(lastChange) < deletedTopicNoticePeriod
 		switch {
 		case isRemovedKey(key) && isRecent:
 			ofDeletedTopics = ofDeletedTopics.plus(d)

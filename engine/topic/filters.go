@@ -62,8 +62,8 @@ func (s *Service) forEachConfirmed(ctx context.Context, t *Topic, m *Message, vi
 		}
 
 		input := common
-		if own := specific[sub.Protocol]; own != nil && sub.filter.Scope() == filterpolicy.MessageBody {
-			input = own
+		if forProtocol := specific[sub.Protocol]; forProtocol != nil && sub.filter.Scope() == filterpolicy.MessageBody {
+			input = forProtocol
 		}
 		if sub.State == Confirmed {
 			visit(sub, input)

@@ -207,7 +207,8 @@ func (s *Service) update(ctx context.Context, id engine.QueueID, change func(*De
 	err = s.changeLock(id).With(ctx, func() error {
 		for {
 			updated, err = s.tryUpdate(ctx, id, change)
-			if !errors.Is(err, engine.ErrTopicChanged) { // by another node
+			// ErrTopicChanged means that another node changed the topic first.
+			if !errors.Is(err, engine.ErrTopicChanged) {
 				return err
 			}
 			if err := s.refresh(ctx); err != nil {

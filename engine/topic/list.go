@@ -72,14 +72,14 @@ func (s *Service) DeadLetterQueues(ctx context.Context) (map[engine.QueueName]bo
 		return nil, err
 	}
 
-	named := map[engine.QueueName]bool{}
+	queues := map[engine.QueueName]bool{}
 	for _, t := range topics {
 		for _, sub := range t.subscriptions {
-			named[sub.DeadLetterQueue] = true
+			queues[sub.DeadLetterQueue] = true
 		}
 	}
-	delete(named, engine.QueueName{})
-	return named, nil
+	delete(queues, engine.QueueName{})
+	return queues, nil
 }
 
 // DeliveringTo returns the names of the topics with a subscription that uses the queue as its endpoint or

@@ -105,25 +105,25 @@ func (g Grant) Publish(ctx context.Context, messages []Message, memory engine.Re
 // Where Publish returns NotLocal for an attached topic, PublishOne forwards the message to AWS and
 // returns no outcomes.
 func (g Grant) PublishOne(ctx context.Context, m Message, memory engine.Receiver) (Recent, error) {
-	one := g.service.newOutgoing(&m)
-	one.published = &publication{}
+	message := g.service.newOutgoing(&m)
+	message.published = &publication{}
 	budget := g.service.newBudget(memory)
 	budget.maxReserved = largeFanOutBytes
 
-	_, err := g.publish(ctx, []*outgoing{one}, budget)
+	_, err := g.publish(ctx, []*outgoing{message}, budget)
 	if engine.HasCode(err, engine.NotLocal) && g.service.engine.IsAttached(g.Name.Namespace) {
 		sent, err := g.service.upstream.Publish(ctx, g.access.Who, g.Name, m)
 		if err != nil {
 			return Recent{}, err
 		}
-		return Recent{Sent: sent, Message: m, At: one.at, Forwarded: true}, nil
+		return Recent{Sent: sent, Message: m, At: message.at, Forwarded: true}, nil
 	}
 	if err != nil {
 		return Recent{}, err
 	}
 
 	// The message is stored, so a missing explanation must not make the caller publish it again.
-	explained, _ := g.service.explain(ctx, *one.published)
+	explained, _ := g.service.explain(ctx, *message.published)
 	return explained, nil
 }
 

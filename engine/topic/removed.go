@@ -80,7 +80,8 @@ func (s *Service) subscriptionOf(ctx context.Context, e endpoint) (*Topic, *Subs
 	}
 
 	r := e.Removal
-	if r == nil { // e may be older than the removal
+	// Read the record again, because e may have been read before the removal was stored.
+	if r == nil {
 		stored, err := endpoints.Get(ctx, s.engine, e.id)
 		if err != nil {
 			return nil, nil, err
@@ -101,7 +102,10 @@ func (s *Service) subscriptionOf(ctx context.Context, e endpoint) (*Topic, *Subs
 		Attributes: r.Attributes,
 		removed:    true,
 	}
-	return t, sub, errors.Join(t.decodeAttributes(), sub.setDerivedFields(t))
+
+	topicErr := t.decodeAttributes()
+	subscriptionErr := sub.setDerivedFields(t)
+	return t, sub, errors.Join(topicErr, subscriptionErr)
 }
 
 // asRemoved returns a copy of the subscription whose outcomes are reported for its topic.
@@ -244,8 +248,10 @@ func (s *Service) DeadLetterQueuesOfRemoved(ctx context.Context) (map[engine.Que
 		if e.Removal == nil {
 			continue
 		}
-		_, _, notFound := s.findSubscription(ctx, e.Topic, e.id) // the removal may have failed
-		if queue, _ := deadLetterQueueOf(e.Removal.Attributes[RedrivePolicy]); notFound != nil && queue != (engine.QueueName{}) {
+		// The subscription still exists if its removal failed. Any error of the lookup counts as removed.
+		_, _, findErr := s.findSubscription(ctx, e.Topic, e.id)
+		queue, _ := deadLetterQueueOf(e.Removal.Attributes[RedrivePolicy]) // an invalid policy is never stored
+		if findErr != nil && queue != (engine.QueueName{}) {
 			queues[queue] = e.Topic
 		}
 	}
@@ -350,5 +356,6 @@ func (s *Service) resetRemoved(ctx context.Context, matches func(Name) bool) err
 			keys = append(keys, key)
 		}
 	}
-	return errors.Join(err, s.drops.forget(ctx, keys))
+	forgetErr := s.drops.forget(ctx, keys)
+	return errors.Join(err, forgetErr)
 }

@@ -123,8 +123,8 @@ func (s *Service) Certificate(ctx context.Context, path string) (string, error) 
 		return "", nil
 	}
 
-	text, own := signer.Certificate()
-	if path != own {
+	text, certificatePath := signer.Certificate()
+	if path != certificatePath {
 		return "", nil
 	}
 	return text, nil

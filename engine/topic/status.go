@@ -139,11 +139,11 @@ func (r *statusReader) topic(ctx context.Context, t *Topic) (Status, error) {
 	}
 
 	for _, sub := range sortedByARN(t.subscriptionsAt(r.service.now())) {
-		one, err := r.subscription(ctx, t, sub)
+		subStatus, err := r.subscription(ctx, t, sub)
 		if err != nil {
 			return Status{}, err
 		}
-		status.Subscriptions = append(status.Subscriptions, one)
+		status.Subscriptions = append(status.Subscriptions, subStatus)
 	}
 
 	status.Removed, err = r.removed(ctx, t)

@@ -66,12 +66,12 @@ func (subscriber Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (
 		return nil, err
 	}
 
-	known := subscriber.subscriptionsAt(s.now())
-	i, err := p.existingIn(known, wanted)
+	subscriptions := subscriber.subscriptionsAt(s.now())
+	i, err := p.existingIn(subscriptions, wanted)
 	if err != nil {
 		return nil, err
 	}
-	if i < 0 || known[i].State != Confirmed {
+	if i < 0 || subscriptions[i].State != Confirmed {
 		if err := s.CheckConfirmable(wanted.Protocol); err != nil {
 			return nil, err
 		}
@@ -81,8 +81,8 @@ func (subscriber Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (
 	// subscription too repairs an endpoint record that is missing or cannot be decrypted.
 	newID := wanted.ID
 	if i >= 0 {
-		wanted.ID = known[i].ID
-		if err := s.deadLetterUnsubscribed(ctx, known[i]); err != nil {
+		wanted.ID = subscriptions[i].ID
+		if err := s.deadLetterUnsubscribed(ctx, subscriptions[i]); err != nil {
 			return nil, err
 		}
 	}

@@ -12,7 +12,8 @@ const extraTagOrder = "tagOrder"
 // TagKeys returns the keys of the topic's tags: first the keys in [Definition.TagOrder], and then
 // the other keys in sorted order.
 func (t *Topic) TagKeys() []string {
-	return distinctKeys(t.Tags, slices.Concat(t.tagOrder(), slices.Sorted(maps.Keys(t.Tags))))
+	sorted := slices.Sorted(maps.Keys(t.Tags))
+	return distinctKeys(t.Tags, slices.Concat(t.tagOrder(), sorted))
 }
 
 func (t *Topic) tagOrder() (keys []string) {

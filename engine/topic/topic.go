@@ -179,7 +179,9 @@ func decode(q *engine.Queue, earlier *Topic) *Topic {
 	delete(t.Attributes, extraUnsubscribed)
 
 	t.Unsubscribed, _ = strconv.Atoi(q.Extra[extraUnsubscribed]) // zero is not stored
-	t.DecodeError = errors.Join(t.decodeAttributes(), t.decodeSubscriptions(q.Extra[extraSubscriptions], earlier))
+	attributesErr := t.decodeAttributes()
+	subscriptionsErr := t.decodeSubscriptions(q.Extra[extraSubscriptions], earlier)
+	t.DecodeError = errors.Join(attributesErr, subscriptionsErr)
 	if t.DecodeError != nil {
 		t.subscriptions = nil
 	}

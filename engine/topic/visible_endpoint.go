@@ -34,6 +34,7 @@ func (s *Service) RedactEndpoint(ctx context.Context, who engine.Principal, sub 
 func (s *Service) manages(ctx context.Context, who engine.Principal, sub *Subscription, endpoint string) bool {
 	t, err := s.find(ctx, sub.Topic)
 	if err != nil {
+		// Permissions cannot be checked without the topic, so deny access.
 		return false
 	}
 

@@ -47,9 +47,11 @@ type Context struct {
 // Of extracts the trace context from a message's attributes, or else from its trace header. For a message
 // from a topic, it also looks at the attributes in the SNS envelope.
 func Of(m *engine.Message) Context {
+	parent := valid(parentForm, attribute(m, parentName))
+	xray := valid(xrayForm, attribute(m, xrayName))
 	c := Context{
-		Parent: cmp.Or(valid(parentForm, attribute(m, parentName)), valid(parentForm, m.Trace)),
-		XRay:   cmp.Or(valid(xrayForm, attribute(m, xrayName)), valid(xrayForm, m.Trace)),
+		Parent: cmp.Or(parent, valid(parentForm, m.Trace)),
+		XRay:   cmp.Or(xray, valid(xrayForm, m.Trace)),
 	}
 	if c.Parent != "" {
 		c.State = valid(stateForm(), attribute(m, stateName))

@@ -149,7 +149,8 @@ func (s *Service) DryRun(ctx context.Context, who engine.Principal, req Request,
 		}
 	}
 
-	for _, t := range plan.Targets { // they count towards maxTargets
+	// Open the targets that earlier calls found, so that they count towards maxTargets.
+	for _, t := range plan.Targets {
 		if _, _, err := selector.target(t.Queue); err != nil {
 			return Plan{}, err
 		}

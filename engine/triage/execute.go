@@ -187,15 +187,16 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, selector 
 
 	// A trial takes its step here, so that the response includes it. The runner may be faster.
 	if r.TryFirst && !s.tryStep(ctx, &r) {
-		if now, err := s.find(ctx, r.ID); err == nil {
-			r = now
+		if latest, err := s.find(ctx, r.ID); err == nil {
+			r = latest
 		}
 	}
 
 	// The task exists, so nothing may fail the call any more.
 	task := r.redacted()
 	if r.TryFirst && r.Moved > 0 {
-		task.Outcome = Visible // as of its commit
+		// The message was visible when its move committed, although it may have been received since.
+		task.Outcome = Visible
 	}
 	return &task, nil
 }

@@ -59,7 +59,8 @@ var taskRecords = engine.Records[record]{
 func encode(v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // plain data
+		// Callers pass only plain data, which always encodes.
+		panic(err)
 	}
 	return text
 }

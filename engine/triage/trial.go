@@ -80,7 +80,8 @@ func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target en
 		Vanished:     vanished(q),
 	}
 	if target.ID == source {
-		t.Vanished++ // by the move itself
+		// The trial's own move takes the message out of this queue, which counts as a vanished message.
+		t.Vanished++
 	}
 
 	if target.Redrive == nil {

@@ -184,7 +184,10 @@ func (a *Attachment) Sleep(ctx context.Context, d time.Duration) bool { return a
 // sync.
 func (a *Attachment) followAccount(ctx context.Context, r engine.Record) error {
 	account := accounts.Decode(r)
-	if known := a.Cached(); (!known.Exists() || known.Paused) && account.Exists() && !account.Paused {
+	cached := a.Cached()
+	wasActive := cached.Exists() && !cached.Paused
+	isActive := account.Exists() && !account.Paused
+	if isActive && !wasActive {
 		confirmed, err := a.s.confirmUnpaused(ctx, r)
 		if err != nil {
 			return err

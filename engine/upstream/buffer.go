@@ -150,7 +150,7 @@ func (l *link) expireBuffered(ctx context.Context, b *bufferedBatch, expires tim
 	defer expiry.Stop()
 	defer l.buffered.remove(b)
 
-	for known, stage := l.cached(); !known.pulls(); known, stage = l.cached() {
+	for cached, stage := l.cached(); !cached.pulls(); cached, stage = l.cached() {
 		select {
 		case <-stage.Done():
 			continue
@@ -191,7 +191,8 @@ func (l *link) releaseLater(messages []Received) { l.release(messages, l.options
 
 // release makes messages visible upstream after a delay. If that fails, they return after their previous timeout.
 func (l *link) release(messages []Received, delay time.Duration) {
-	if err := cmp.Or(l.setVisibility(l.finishing, messages, delay)...); err != nil {
+	failures := l.setVisibility(l.finishing, messages, delay)
+	if err := cmp.Or(failures...); err != nil {
 		l.logEvent(slog.LevelDebug, "messages of an upstream were not released", slog.Any("error", err))
 	}
 }

@@ -12,8 +12,8 @@ import (
 func (p *puller) advanceToLocal(ctx context.Context) {
 	for p.term.Err() == nil {
 		changed := p.followed.next()
-		known, _ := p.cached()
-		if !known.isSwitchingToLocal() {
+		cached, _ := p.cached()
+		if !cached.isSwitchingToLocal() {
 			select {
 			case <-changed:
 			case <-p.term.Done():
@@ -21,9 +21,9 @@ func (p *puller) advanceToLocal(ctx context.Context) {
 			continue
 		}
 
-		next := known
+		next := cached
 		p.advance(&next)
-		if next != known {
+		if next != cached {
 			_, _ = p.update(ctx, p.advance) // the next round tries again
 		}
 		p.sleep(p.term, p.options.Waits.Arrival/10)

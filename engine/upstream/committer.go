@@ -59,7 +59,8 @@ func (l *link) deleteMessages(messages []Received) []error {
 // extendClaim restarts the upstream visibility timeout of a batch, and updates its claimEnds.
 func (l *link) extendClaim(ctx context.Context, b *batch) error {
 	asked := l.clock.Now()
-	if err := cmp.Or(l.setVisibility(ctx, b.messages, l.options.Waits.Claim)...); err != nil {
+	failures := l.setVisibility(ctx, b.messages, l.options.Waits.Claim)
+	if err := cmp.Or(failures...); err != nil {
 		return err
 	}
 
@@ -109,7 +110,8 @@ func (c *committer) commit(ctx context.Context, b *batch) error {
 		}
 	}
 
-	b.isSettled = false // for a retry
+	// Clear the flag, so that the caller can commit the same batch again after an error.
+	b.isSettled = false
 	return b.err
 }
 

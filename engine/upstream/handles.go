@@ -19,8 +19,8 @@ func (s *Service) Acknowledge(ctx context.Context, q *engine.Queue, handles []st
 		return unknownHandles(len(handles)), nil
 	}
 
-	known, _ := l.cached()
-	if err := l.checkUsable(known); err != nil {
+	cached, _ := l.cached()
+	if err := l.checkUsable(cached); err != nil {
 		return nil, err
 	}
 	return l.remote().Delete(ctx, handles)
@@ -67,7 +67,8 @@ func (l *link) recordInFlight(ctx context.Context, current state, d time.Duratio
 	}
 	return l.update(ctx, func(s *state) {
 		if until.After(s.HeldUntil) {
-			s.HeldUntil = until.Add(l.options.Waits.Quiet) // so that few calls need a write
+			// Extend further than needed, so that the next calls are already covered and need no write.
+			s.HeldUntil = until.Add(l.options.Waits.Quiet)
 		}
 	})
 }

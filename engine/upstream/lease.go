@@ -26,8 +26,8 @@ func (l *link) pullWhileLeased(ctx context.Context) {
 			Set: l.leases,
 			// A new puller would restart the waiting periods of a switch.
 			IsPinned: func() bool {
-				known, _ := l.cached()
-				return known.isSwitchingToLocal()
+				cached, _ := l.cached()
+				return cached.isSwitchingToLocal()
 			},
 			IsBusy:     func() bool { return current.polls.Load() > 0 },
 			DrainLimit: l.options.Waits.Poll + l.options.Waits.Claim,

@@ -21,7 +21,8 @@ func (s *Service) PolicyRisks(q *engine.Queue) []string {
 	if l == nil {
 		return nil
 	}
-	d, _ := l.counts.last() // the status reports a failure
+	// The error of the last refresh is ignored because the upstream's status reports it.
+	d, _ := l.counts.last()
 	if d == nil {
 		return nil
 	}
@@ -41,7 +42,9 @@ func policyRisks(d *Description, s Subject) []string {
 	// The callers in the upstream's account become principals of the local queue's account. A policy
 	// compiles even if it has errors, and its Deny statements then only become broader.
 	name := s.Queue.Name
-	remote, _ := policy.CompileQueue(strings.ReplaceAll(d.Policy, cmp.Or(d.Account, name.Account), name.Account))
+	remoteAccount := cmp.Or(d.Account, name.Account)
+	remoteDocument := strings.ReplaceAll(d.Policy, remoteAccount, name.Account)
+	remote, _ := policy.CompileQueue(remoteDocument)
 	var local *policy.Policy
 	if document := s.Queue.Extra[engine.ExtraPolicy]; document != "" {
 		local, _ = policy.CompileQueue(document)

@@ -34,7 +34,8 @@ func decodePulledIDs(value []byte) pulledIDs {
 	ids := make(pulledIDs, 0, len(value)/pulledIDBytes)
 	for ; len(value) >= pulledIDBytes; value = value[pulledIDBytes:] {
 		id := engine.MessageID(value)
-		ids = append(ids, pulledID{id: id, at: time.UnixMilli(int64(binary.BigEndian.Uint64(value[len(id):])))})
+		millis := int64(binary.BigEndian.Uint64(value[len(id):]))
+		ids = append(ids, pulledID{id: id, at: time.UnixMilli(millis)})
 	}
 	return ids
 }

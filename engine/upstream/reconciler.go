@@ -24,7 +24,11 @@ func (s *Service) refresh(ctx context.Context, id engine.QueueID) (*link, error)
 // pulling.
 func (s *Service) follow(ctx context.Context, id engine.QueueID, r engine.Record) (err error) {
 	defer s.followed.notify()
-	if l := s.knownLink(id); (l == nil || l.isPaused()) && r.Version != 0 && !decodeState(r).Paused {
+
+	previous := s.knownLink(id)
+	wasActive := previous != nil && !previous.isPaused()
+	recordExists := r.Version != 0
+	if !wasActive && recordExists && !decodeState(r).Paused {
 		if r, err = s.confirmUnpaused(ctx, r); err != nil {
 			return err
 		}

@@ -25,11 +25,11 @@ func (s *Service) Remove(ctx context.Context, who engine.Principal, name engine.
 		return err
 	}
 
-	known, _ := l.cached()
+	cached, _ := l.cached()
 	if err := s.deleteRecords(ctx, l.id); err != nil {
 		return err
 	}
-	s.engine.LogChanges(ctx, "queue", l.name, known.settingTexts(), audit.Settings{})
+	s.engine.LogChanges(ctx, "queue", l.name, cached.settingTexts(), audit.Settings{})
 
 	if _, err := s.refresh(ctx, l.id); err != nil {
 		return err
@@ -65,17 +65,17 @@ func (s *Service) findRemovable(ctx context.Context, who engine.Principal, name 
 
 func (l *link) checkRemoval(ctx context.Context) error {
 	name := l.name.Name
-	known, _ := l.cached()
-	if err := l.checkUsable(known); err != nil {
+	cached, _ := l.cached()
+	if err := l.checkUsable(cached); err != nil {
 		return invalid("%s", textOf(err))
 	}
 
-	if known.Stage == Proxy && l.OnlyProxies() {
+	if cached.Stage == Proxy && l.OnlyProxies() {
 		return nil
 	}
-	if known.Stage != Local {
+	if cached.Stage != Local {
 		const text = `the queue %s is in the stage %s, so messages may be upstream: switch it to local first, or leave them upstream with "queues migrate detach %[1]s --force"`
-		return invalid(text, name, known.Stage)
+		return invalid(text, name, cached.Stage)
 	}
 
 	_, err := retryingClient{l.remote()}.Describe(ctx)

@@ -15,18 +15,18 @@ func (p *puller) noteSenders(ctx context.Context, b *batch) error {
 		p.noteBacklog()
 	}
 
-	known, _ := p.cached()
+	cached, _ := p.cached()
 	var otherSent time.Time
 	var otherSender string
-	var own, others int64
+	var fromSelf, fromOthers int64
 	for _, m := range b.stored {
 		switch {
 		case self == "":
 			continue // senders cannot be told apart
 		case isSameSender(m.Sender, self):
-			own++
+			fromSelf++
 		default:
-			others++
+			fromOthers++
 			if sent := b.receivedAt.Add(-m.Age); sent.After(otherSent) {
 				otherSent = sent
 				otherSender = m.Sender
@@ -34,14 +34,14 @@ func (p *puller) noteSenders(ctx context.Context, b *batch) error {
 		}
 	}
 
-	p.count(func(t *Totals) { t.FromOthers += others })
-	if p.isFIFO && known.Stage == Local && own > 0 && b.oldestSend().Before(known.Since.Add(-p.options.Waits.Arrival)) {
-		p.count(func(t *Totals) { t.Late += own })
-		p.logEvent(slog.LevelWarn, "messages arrived from the upstream after the switch, so later ones of their groups may have overtaken them", slog.Int64("messages", own))
+	p.count(func(t *Totals) { t.FromOthers += fromOthers })
+	if p.isFIFO && cached.Stage == Local && fromSelf > 0 && b.oldestSend().Before(cached.Since.Add(-p.options.Waits.Arrival)) {
+		p.count(func(t *Totals) { t.Late += fromSelf })
+		p.logEvent(slog.LevelWarn, "messages arrived from the upstream after the switch, so later ones of their groups may have overtaken them", slog.Int64("messages", fromSelf))
 	}
 
 	isOutdated := func(recorded, seen time.Time) bool { return seen.Sub(recorded) > p.options.Waits.Quiet }
-	if !isOutdated(known.Pulled, b.receivedAt) && !isOutdated(known.OtherSent, otherSent) {
+	if !isOutdated(cached.Pulled, b.receivedAt) && !isOutdated(cached.OtherSent, otherSent) {
 		return nil
 	}
 

@@ -222,8 +222,8 @@ func (l *link) replaces(remote string, home engine.Namespace) bool {
 	if remote == "" || l.name.Namespace != home {
 		return false
 	}
-	known, _ := l.cached()
-	address, err := url.Parse(known.URL)
+	cached, _ := l.cached()
+	address, err := url.Parse(cached.URL)
 	return err == nil && path.Base(address.Path) == remote
 }
 

@@ -86,7 +86,8 @@ func (s *Service) declared(e entry, c Change) (Subscription, error) {
 	}
 
 	e.Subscription = base
-	return s.applyChange(e, c, true)
+	const byOperator = true
+	return s.applyChange(e, c, byOperator)
 }
 
 // redacted returns a copy without signing secrets, in which [Hidden] replaces header values and the

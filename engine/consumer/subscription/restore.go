@@ -21,6 +21,7 @@ func RestoredConsumers(ctx context.Context, store engine.RecordStore) ([]string,
 	for _, r := range records {
 		queue, err := uuid.Parse(r.Key)
 		if err != nil {
+			// A record whose key or JSON is corrupt identifies no consumer to pause.
 			continue
 		}
 

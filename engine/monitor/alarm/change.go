@@ -74,7 +74,9 @@ func (a Alarm) transitionTo(causes []Cause, now time.Time) transition {
 		c := &causes[i]
 		old := gone[c.key()]
 		delete(gone, c.key())
-		if old != nil && (silenced || !old.Silenced) { // otherwise its notification is still due
+		// An existing cause stays as it is, unless it began during a silence that has now ended. In that case its
+		// notification is still due.
+		if old != nil && (silenced || !old.Silenced) {
 			*c = *old
 			continue
 		}

@@ -113,7 +113,7 @@ func (s *Service) Channels(ctx context.Context) ([]Channel, error) {
 // topic exists.
 func (s *Service) CheckDestination(d Destination) error {
 	switch {
-	case (d.URL == "") == (d.Topic == ""):
+	case d.URL == "" && d.Topic == "", d.URL != "" && d.Topic != "":
 		return invalid("a channel needs either a url or a topic")
 	case d.Topic != "" && d.SigningSecret != "":
 		return invalid("only a channel with a url has a signingSecret")
@@ -121,7 +121,8 @@ func (s *Service) CheckDestination(d Destination) error {
 		return nil
 	}
 
-	if err := s.options.Pusher.CheckEndpoint(d.URL, true); err != nil {
+	const trusted = true
+	if err := s.options.Pusher.CheckEndpoint(d.URL, trusted); err != nil {
 		return &engine.Error{Code: engine.InvalidEndpoint, Text: err.Error()}
 	}
 

@@ -100,13 +100,13 @@ func (e *evaluator) round(ctx context.Context) (next wakeUp, err error) {
 	ctx, cancel := context.WithTimeout(ctx, roundTimeout)
 	defer cancel()
 
-	known, err := e.reload(ctx)
+	defs, err := e.reload(ctx)
 	if err != nil {
 		return next, err
 	}
 
-	e.lease.SetWanted(len(known.alarms) > 0)
-	if len(known.alarms) == 0 {
+	e.lease.SetWanted(len(defs.alarms) > 0)
+	if len(defs.alarms) == 0 {
 		return next, nil
 	}
 	if !e.engine.Embedded() {
@@ -126,7 +126,7 @@ func (e *evaluator) round(ctx context.Context) (next wakeUp, err error) {
 	next.queuesChanged = e.engine.Hidden().Changed(view.Revision)
 
 	var firstErr error
-	alarms := slices.Clone(known.alarms)
+	alarms := slices.Clone(defs.alarms)
 	watches := make(map[Name]*evaluationState, len(alarms))
 	for i, a := range alarms {
 		w := e.watches[a.Name]
@@ -136,7 +136,8 @@ func (e *evaluator) round(ctx context.Context) (next wakeUp, err error) {
 		watches[a.Name] = w
 
 		if !a.Unreadable && w.isOutdated(a, view) {
-			alarms[i], err = e.evaluate(ctx, a, w, view) // unchanged after an error
+			// The result is valid even after an error, because evaluate then returns the alarm unchanged.
+			alarms[i], err = e.evaluate(ctx, a, w, view)
 			if err != nil && firstErr == nil {
 				firstErr = err
 			}
@@ -145,7 +146,7 @@ func (e *evaluator) round(ctx context.Context) (next wakeUp, err error) {
 	}
 
 	e.watches = watches
-	e.known.Store(newDefinitions(alarms, known.channels))
+	e.known.Store(newDefinitions(alarms, defs.channels))
 	return next, firstErr
 }
 
@@ -165,10 +166,10 @@ func (e *evaluator) reload(ctx context.Context) (*definitions, error) {
 		e.options.Consumers.Put(e.consumerSpec())
 	}
 
-	known := newDefinitions(alarms, channels)
-	e.known.Store(known)
+	defs := newDefinitions(alarms, channels)
+	e.known.Store(defs)
 	background.Signal(e.reloads)
-	return known, nil
+	return defs, nil
 }
 
 func (s *evaluationState) isOutdated(a Alarm, view *monitor.View) bool {
@@ -186,7 +187,8 @@ func (e *evaluator) evaluate(ctx context.Context, a Alarm, w *evaluationState, v
 	since := make(map[causeKey]time.Time, len(breaches))
 	var causes []Cause
 	for _, b := range breaches {
-		b.Since = engine.Earliest(b.Since, cmp.Or(w.breachedSince[b.key()], now))
+		firstSeen := cmp.Or(w.breachedSince[b.key()], now)
+		b.Since = engine.Earliest(b.Since, firstSeen)
 		since[b.key()] = b.Since
 
 		firesAt := b.Since.Add(pendingTime)
@@ -210,7 +212,9 @@ func (e *evaluator) evaluate(ctx context.Context, a Alarm, w *evaluationState, v
 
 	if err := e.commit(ctx, t); err != nil {
 		w.due = now.Add(time.Millisecond)
-		if engine.HasCode(err, engine.RecordChanged) { // by an edit or another node: the next round sees it
+		// A concurrent edit or a write by another node is not a failure, because the next round evaluates the new
+		// record.
+		if engine.HasCode(err, engine.RecordChanged) {
 			return a, nil
 		}
 		return a, err

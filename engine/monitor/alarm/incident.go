@@ -50,7 +50,8 @@ func IncidentsOf(alarms []Alarm) []Incident {
 		}
 
 		for _, c := range firstOfEachQueue(a.Causes) {
-			open = append(open, incident(c.Name, cmp.Or(started[c.Name], c.Since), time.Time{}))
+			since := cmp.Or(started[c.Name], c.Since)
+			open = append(open, incident(c.Name, since, time.Time{}))
 		}
 	}
 

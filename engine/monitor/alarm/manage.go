@@ -167,7 +167,8 @@ func (s *Service) Marks(ctx context.Context, queue engine.QueueName, from, to ti
 	var marks []Mark
 	quoted := []byte(strconv.Quote(queue.Name))
 	for _, r := range records {
-		if parseKey(r.Key).Namespace != queue.Namespace || !bytes.Contains(r.Value, quoted) { // saves decoding
+		// Searching the raw record for the queue's name avoids decoding alarms that never mention it.
+		if parseKey(r.Key).Namespace != queue.Namespace || !bytes.Contains(r.Value, quoted) {
 			continue
 		}
 

@@ -35,8 +35,10 @@ func (s *Service) notices(a Alarm, view *monitor.View) (found []Cause) {
 		}
 	}
 
+	found = append(found, s.otherNotices(a, view)...)
+
 	seen := map[causeKey]bool{}
-	return slices.DeleteFunc(append(found, s.otherNotices(a, view)...), func(c Cause) bool {
+	return slices.DeleteFunc(found, func(c Cause) bool {
 		isRepeat := seen[c.key()]
 		seen[c.key()] = true
 		return isRepeat

@@ -121,7 +121,7 @@ type Rule struct {
 func (r Rule) Check() error {
 	distinct := slices.Compact(slices.Sorted(slices.Values(r.Notify)))
 	switch {
-	case (r.Metric == "") == (r.Notices == ""):
+	case r.Metric == "" && r.Notices == "", r.Metric != "" && r.Notices != "":
 		return invalid("an alarm needs either a metric or notices")
 	case r.Queues != "" && !validQueues.MatchString(r.Queues):
 		return invalid("queues must be the name of a queue, in which * stands for any characters")
@@ -147,7 +147,7 @@ func (r Rule) checkMetric() error {
 	switch {
 	case r.Queues == "":
 		return invalid(`an alarm on a metric needs queues: a name, or "*" for all`)
-	case (r.Above == nil) == (r.Below == nil):
+	case r.Above == nil && r.Below == nil, r.Above != nil && r.Below != nil:
 		return invalid("an alarm on a metric needs either above or below")
 	case r.threshold() < 0 || r.threshold() > MaxThreshold:
 		return invalid("the threshold must be from 0 to %d", int64(MaxThreshold))
@@ -168,8 +168,8 @@ func invalid(format string, args ...any) error {
 }
 
 func (r Rule) isSum() bool {
-	_, is := sums[r.Metric]
-	return is
+	_, ok := sums[r.Metric]
+	return ok
 }
 
 // watchesIdleTime reports whether the rule fires when there are no sends, or no receives, at all.

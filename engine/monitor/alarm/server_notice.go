@@ -31,9 +31,9 @@ func (s *Service) watchServer(ctx context.Context) {
 	notified := map[route][]Cause{}
 	hasStarted := false
 	for ctx.Err() == nil {
-		known := s.known.Load()
-		maps.DeleteFunc(notified, func(r route, _ []Cause) bool { return !known.hasServerRoute(r) })
-		if !slices.ContainsFunc(known.alarms, func(a Alarm) bool { return a.Rule.coversServer() }) {
+		defs := s.known.Load()
+		maps.DeleteFunc(notified, func(r route, _ []Cause) bool { return !defs.hasServerRoute(r) })
+		if !slices.ContainsFunc(defs.alarms, func(a Alarm) bool { return a.Rule.coversServer() }) {
 			s.serverCauses.Store(new([]Cause))
 			engine.Signals{ctx.Done(), s.reloads}.Select()
 			continue
@@ -42,19 +42,19 @@ func (s *Service) watchServer(ctx context.Context) {
 		// Among several nodes, a stored notice may be about a node that still has the problem.
 		isAlone := s.engine.Nodes() <= 1
 		if !hasStarted && isAlone {
-			notified = known.storedServerCauses()
+			notified = defs.storedServerCauses()
 		}
 		hasStarted = true
 
 		now := clock.Skew().Wall(clock.Now()).Add(engine.SkewOf(s.engine.Clock()).Ahead) // comparable with the engine's times
 		s.readServerNotices(now)
-		for _, a := range known.alarms {
+		for _, a := range defs.alarms {
 			if a.Rule.coversServer() && !s.paused() {
-				s.notifyOfServer(ctx, a, known.channelsOf(a), notified, now)
+				s.notifyOfServer(ctx, a, defs.channelsOf(a), notified, now)
 			}
 		}
 		if isAlone {
-			s.storeServerCauses(ctx, known, notified)
+			s.storeServerCauses(ctx, defs, notified)
 		}
 
 		timer := clock.NewTimer(clock.Now().Add(noticeInterval))
@@ -75,16 +75,20 @@ func (d *definitions) storedServerCauses() map[route][]Cause {
 }
 
 // storeServerCauses stores what the channels were sent, so that it is still resolved if the fix needs a restart.
-func (s *Service) storeServerCauses(ctx context.Context, known *definitions, notified map[route][]Cause) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second) // the store may be the problem
+func (s *Service) storeServerCauses(ctx context.Context, defs *definitions, notified map[route][]Cause) {
+	// The timeout is short because the notice may be about a store that does not respond.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 	defer cancel()
 
-	for _, a := range known.alarms {
+	for _, a := range defs.alarms {
 		var causes []Cause
 		for _, channel := range a.Rule.Notify {
-			causes = append(causes, without(notified[route{alarm: a.Name, channel: a.Name.sibling(channel)}], causes)...)
+			sent := notified[route{alarm: a.Name, channel: a.Name.sibling(channel)}]
+			causes = append(causes, without(sent, causes)...)
 		}
-		if len(without(causes, a.ServerCauses))+len(without(a.ServerCauses, causes)) == 0 {
+		added := without(causes, a.ServerCauses)
+		ended := without(a.ServerCauses, causes)
+		if len(added) == 0 && len(ended) == 0 {
 			continue
 		}
 

@@ -111,8 +111,8 @@ func (s *Service) Close() { s.group.Close() }
 // Known returns the cached alarms and channels, which may be up to ten seconds old. They must not be
 // modified.
 func (s *Service) Known() ([]Alarm, []Channel) {
-	known := s.known.Load()
-	return s.withServerCauses(known.alarms), known.channels
+	defs := s.known.Load()
+	return s.withServerCauses(defs.alarms), defs.channels
 }
 
 // wakeEvaluator wakes the evaluator so that a local change takes effect immediately.

@@ -151,7 +151,8 @@ func (s *Store) hasExpired(ctx context.Context, m unresolved) bool {
 	if !isOverdue || !m.lifecycle.observed {
 		return false
 	}
-	if m.Receives == 0 { // so it cannot be a dead letter
+	// A message that was never received cannot have moved to a dead-letter queue, so it has expired.
+	if m.Receives == 0 {
 		return true
 	}
 	stats, err := s.Stats(ctx, engine.StatsParams{Queue: m.Queue.ID})

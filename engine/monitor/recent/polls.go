@@ -31,10 +31,10 @@ func (s *Store) recordPoll(p *engine.ReceiveParams, messages int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	known := &r.logOf(p.Queue).polls
-	known.delivered = known.delivered || messages > 0
-	known.drained = messages == 0
-	known.peakWaiting = max(known.peakWaiting, waiting)
+	history := &r.logOf(p.Queue).polls
+	history.delivered = history.delivered || messages > 0
+	history.drained = messages == 0
+	history.peakWaiting = max(history.peakWaiting, waiting)
 
 	if r.nextPoll != nil {
 		close(r.nextPoll)

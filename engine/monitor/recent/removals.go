@@ -69,7 +69,7 @@ func (s *Store) noteFailure(queue engine.QueueID, err error) {
 	}
 }
 
-// nameOf returns the name of a queue; empty if there is none.
+// nameOf returns the name of a queue, or "" if the queue does not exist or cannot be read.
 func (s *Store) nameOf(ctx context.Context, queue engine.QueueID) string {
 	if queue == (engine.QueueID{}) {
 		return ""
@@ -86,6 +86,7 @@ func (s *Store) nameOf(ctx context.Context, queue engine.QueueID) string {
 func (s *Store) addDeadLetter(ctx context.Context, source engine.QueueName, id engine.MessageID, outcome Outcome) {
 	q, err := s.FindQueue(ctx, source)
 	if err != nil {
+		// The event is only informational, and the source queue may have been deleted.
 		return
 	}
 	e := s.event(seenAsDeadLetter)

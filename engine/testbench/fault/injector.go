@@ -43,7 +43,7 @@ type rule struct {
 	Status
 	delay   time.Duration
 	removed chan struct{}
-	queues  map[string]*progress
+	queues  map[engine.QueueName]*progress
 	stale   map[engine.Ref]bool
 }
 
@@ -83,7 +83,7 @@ func (in *Injector) Add(given Rule) ([]Status, error) {
 			Status:  added[i],
 			delay:   delay,
 			removed: make(chan struct{}),
-			queues:  map[string]*progress{},
+			queues:  map[engine.QueueName]*progress{},
 			stale:   map[engine.Ref]bool{},
 		})
 	}
@@ -203,11 +203,10 @@ func (in *Injector) report(r *rule, t target, details ...any) {
 }
 
 func (r *rule) progressOn(queue engine.QueueName) *progress {
-	key := queue.Account + "/" + queue.Region + "/" + queue.Name
-	if r.queues[key] == nil {
-		remember(r.queues, key, &progress{random: map[string]*rand.Rand{}})
+	if r.queues[queue] == nil {
+		remember(r.queues, queue, &progress{random: map[string]*rand.Rand{}})
 	}
-	return r.queues[key]
+	return r.queues[queue]
 }
 
 func (r *rule) exhausted(p *progress) bool { return r.Count != nil && p.hits >= *r.Count }
@@ -218,7 +217,9 @@ func (r *rule) draw(t target) bool {
 	p := r.progressOn(t.queue)
 	if p.random[t.action] == nil {
 		sum := sha256.Sum256(fmt.Appendln(nil, r.Seed, r.Kind, t.queue.Name, t.action))
-		p.random[t.action] = rand.New(rand.NewPCG(binary.BigEndian.Uint64(sum[:]), binary.BigEndian.Uint64(sum[8:])))
+		seed1 := binary.BigEndian.Uint64(sum[:])
+		seed2 := binary.BigEndian.Uint64(sum[8:])
+		p.random[t.action] = rand.New(rand.NewPCG(seed1, seed2))
 	}
 
 	if r.exhausted(p) {

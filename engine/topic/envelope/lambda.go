@@ -52,6 +52,7 @@ func lambdaAttributes(object json.RawMessage) string {
 
 	var members []string
 	for d.More() {
+		// Token cannot fail, because the object is part of an envelope that has already been parsed.
 		token, _ := d.Token()
 		name, _ := token.(string)
 		var a struct {

@@ -64,7 +64,8 @@ type Envelope struct {
 // Sign makes the envelope of a standard topic's message. It fails only if the process forbids
 // the version's hash, as FIPS 140-only mode does with version 1.
 func (s *Signer) Sign(n Notification, version Version) (*Envelope, error) {
-	fields := n.fields("")
+	const noSequenceNumber = ""
+	fields := n.fields(noSequenceNumber)
 	signature, err := s.sign(fields, version)
 	if err != nil {
 		return nil, err

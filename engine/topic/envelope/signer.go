@@ -87,7 +87,9 @@ func GenerateKey(region string) ([]byte, error) {
 		return nil, fmt.Errorf("create the signing certificate: %w", err)
 	}
 
-	return append(toPEM("RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(key)), toPEM("CERTIFICATE", certificate)...), nil
+	keyPEM := toPEM("RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(key))
+	certificatePEM := toPEM("CERTIFICATE", certificate)
+	return append(keyPEM, certificatePEM...), nil
 }
 
 // NewSigner creates a signer from the output of [GenerateKey]. It fails unless stored contains a 2,048-bit

@@ -142,7 +142,8 @@ func (b Body) payloadPath() string {
 func (b *Budget) HasFields(body string, accepted map[string][]string) (found, incomplete bool) {
 	limit := b.limit()
 	d := decoder{remaining: limit}
-	document, layers := d.unwrap(body, true, 0)
+	const isPayload = true
+	document, layers := d.unwrap(body, isPayload, 0)
 	found = isDocument(document)
 	for path, values := range accepted {
 		found = found && d.hasField(document, position{rest: path, depth: len(layers)}, values)
@@ -172,8 +173,11 @@ func (d *decoder) hasField(container string, at position, values []string) bool 
 			hasMembers = len(layers) > 0 && isDocument(content)
 		}
 
-		isAccepted := isField && !isContainer(m.raw) && (slices.Contains(values, content) || slices.Contains(values, unquote(m.raw)))
-		if isAccepted || !isField && hasMembers && d.hasField(content, inside, values) {
+		isScalarField := isField && !isContainer(m.raw)
+		if isScalarField && (slices.Contains(values, content) || slices.Contains(values, unquote(m.raw))) {
+			return true
+		}
+		if !isField && hasMembers && d.hasField(content, inside, values) {
 			return true
 		}
 	}

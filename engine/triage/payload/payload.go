@@ -58,7 +58,8 @@ func (b *Budget) Decode(body string) Body {
 // DecodeUpTo is like [Decode], but decodes at most limit bytes instead of [MaxBytes].
 func DecodeUpTo(body string, limit int) Body {
 	e := expander{decoder: decoder{remaining: limit}}
-	text, layers := e.unwrap(body, true, 0)
+	const isPayload = true
+	text, layers := e.unwrap(body, isPayload, 0)
 	e.note(layers...)
 	text = e.expand(text, len(layers))
 	return Body{Text: text, Encodings: e.encodings, Incomplete: e.incomplete, Cost: limit - e.remaining}

@@ -160,15 +160,15 @@ func (match *matcher) hasMetadata(m *engine.Peeked) bool {
 		return false
 	}
 
-	missing := len(match.Where) - len(match.bodyFields)
-	if missing > 0 {
+	unmatched := len(match.Where) - len(match.bodyFields)
+	if unmatched > 0 {
 		metadata(m, func(kind Kind, path, value string) {
 			if kind == KindAttribute && slices.Contains(match.Where[path], value) {
-				missing-- // the names of attributes are unique
+				unmatched-- // the names of attributes are unique
 			}
 		})
 	}
-	return missing == 0
+	return unmatched == 0
 }
 
 func isBodyPath(path string) bool {

@@ -33,5 +33,6 @@ func errorPattern(text string) string {
 		}
 		text = text[at[1]:]
 	}
-	return strings.TrimSpace(strings.ToValidUTF8(pattern[:min(len(pattern), maxValueBytes)], ""))
+	clipped := pattern[:min(len(pattern), maxValueBytes)]
+	return strings.TrimSpace(strings.ToValidUTF8(clipped, ""))
 }

@@ -114,6 +114,12 @@ type client struct {
 	own    Hook
 }
 
+// The values of the isResponse argument of a [Hook].
+const (
+	onRequest  = false
+	onResponse = true
+)
+
 func (c *client) runHooks(action upstream.Action, isResponse bool) error {
 	c.server.mu.Lock()
 	hooks := []Hook{c.own, c.server.hook}
@@ -145,7 +151,7 @@ func call[T any](ctx context.Context, c *client, action upstream.Action, do func
 	var result T
 	done := make(chan error, 1)
 	go func() {
-		err := c.runHooks(action, false)
+		err := c.runHooks(action, onRequest)
 		if err != nil {
 			done <- err
 			return
@@ -162,7 +168,7 @@ func call[T any](ctx context.Context, c *client, action upstream.Action, do func
 			done <- asUpstreamError(err)
 			return
 		}
-		done <- c.runHooks(action, true)
+		done <- c.runHooks(action, onResponse)
 	}()
 
 	select {
@@ -253,5 +259,5 @@ func (c *client) SenderID(ctx context.Context) (string, error) {
 }
 
 func (c *client) CheckPermission(_ context.Context, action upstream.Action) error {
-	return c.runHooks(action, false)
+	return c.runHooks(action, onRequest)
 }
