@@ -24,15 +24,13 @@ func (api *API) sendMessages(r *request) (any, error) {
 	}
 
 	sent, err := api.options.Limits.applyTo(g).Send(r.ctx, messages)
-	for _, s := range sent { // every stored message is audited, even if the call fails
-		r.auditMessage(s.ID)
-	}
 	if err != nil {
 		return nil, err
 	}
 
 	results := make([]jsonapi.SentMessage, len(sent))
 	for i, s := range sent {
+		r.auditMessage(s.ID)
 		results[i] = jsonapi.ResultOf(g.Queue, &messages[i], s)
 	}
 	return jsonapi.SendResponse{Messages: results}, nil

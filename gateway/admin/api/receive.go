@@ -13,17 +13,18 @@ import (
 // receiveMessage receives at most one message, so that the response fits the admin port's memory limit and
 // the caller never holds unprocessed messages.
 func receiveMessage(r *request) (any, error) {
+	// Authorize first, so that a denied attempt is recorded even if its parameters are invalid.
+	g, err := r.open(engine.ActionReceive)
+	if err != nil {
+		return nil, err
+	}
+
 	wait, err := r.wait()
 	if err != nil {
 		return nil, err
 	}
 
 	hidden, err := r.query.Number("visibilityTimeoutSeconds", -1, 0, int(compat.RangeVisibility.Max))
-	if err != nil {
-		return nil, err
-	}
-
-	g, err := r.open(engine.ActionReceive)
 	if err != nil {
 		return nil, err
 	}
