@@ -80,6 +80,7 @@ func (c Caller) QueueIn(call protocol.Call) (engine.QueueName, bool) {
 	case *sqs.ListMessageMoveTasksInput:
 		return ParseQueueARN(deref(in.SourceARN))
 	case *sqs.CancelMessageMoveTaskInput:
+		// The source is empty if the handle cannot be decoded, and ParseQueueARN then reports false.
 		_, source, _ := readTaskHandle(deref(in.TaskHandle))
 		return ParseQueueARN(source)
 	default:

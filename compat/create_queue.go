@@ -13,6 +13,7 @@ import (
 //
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_CreateQueue.html
 func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueueInput) (Result, *protocol.Error) {
+	// An invalid value counts as false until the attributes are validated below.
 	fifo, _ := parseBool(in.Attributes[attrFifoQueue])
 	if err := checkName(in.QueueName, fifo); err != nil {
 		return Result{}, err

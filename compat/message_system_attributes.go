@@ -36,7 +36,8 @@ func systemAttributeProblem(name string, v sqs.MessageAttributeValue) string {
 	if name != attrTraceHeader {
 		return fmt.Sprintf("Message system attribute name '%s' is invalid.", clip(name))
 	}
-	if text := attributeValueProblem("message system", name, v, false); text != "" {
+	const lenient = false
+	if text := attributeValueProblem("message system", name, v, lenient); text != "" {
 		return text
 	}
 	if len(deref(v.StringValue)) > MaxTraceHeader {

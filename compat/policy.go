@@ -1,7 +1,6 @@
 package compat
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -29,7 +28,8 @@ func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 	}
 
 	overLimit := sqs.OverLimit
-	if r.creating { // CreateQueue has no such error
+	// OverLimit is not among the errors of CreateQueue.
+	if r.creating {
 		overLimit = protocol.InvalidParameterValue
 	}
 	if len(value) > maxPolicy {
@@ -50,7 +50,8 @@ func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 			return nil, causedBy(err, badAttribute(attrPolicy))
 		}
 		if r.service != nil { // an import reports no warnings
-			r.warn(strings.Join(compiled.Warnings(auth.StatedKeys(r.service.engine)), "; "))
+			warnings := compiled.Warnings(auth.StatedKeys(r.service.engine))
+			r.warn(strings.Join(warnings, "; "))
 		}
 	}
 	return setExtra(attrPolicy, parsed.document), nil
@@ -105,7 +106,10 @@ func readPolicy(text string) (parsedPolicy, error) {
 		return parsedPolicy{}, err
 	}
 	for i, s := range statements {
-		if err := cmp.Or(checkPrincipals(s), checkActions(s)); err != nil {
+		if err := checkPrincipals(s); err != nil {
+			return parsedPolicy{}, fmt.Errorf("statement %d: %w", i+1, err)
+		}
+		if err := checkActions(s); err != nil {
 			return parsedPolicy{}, fmt.Errorf("statement %d: %w", i+1, err)
 		}
 	}

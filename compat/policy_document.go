@@ -26,7 +26,8 @@ type PolicyDocument struct {
 // changePolicy atomically changes a queue's policy. A policy left without statements is
 // removed.
 func changePolicy(ctx context.Context, q engine.Grant, change func(*PolicyDocument) *protocol.Error) *protocol.Error {
-	failure := q.Update(ctx, true, func(q *engine.Queue) error {
+	const setModified = true
+	failure := q.Update(ctx, setModified, func(q *engine.Queue) error {
 		p, err := openPolicy(q)
 		if err != nil {
 			return err
@@ -73,7 +74,8 @@ func PolicyWithTopic(q *engine.Queue, topicARN string) string {
 		`","Condition":{"ArnEquals":{"aws:SourceArn":` + string(source) + `}}}`
 
 	p, ok := SplitPolicy(PolicyOf(q))
-	if !ok { // a stored policy is valid, so there are no statements to keep
+	// A stored policy is always valid, so a failure means that there are no statements to keep.
+	if !ok {
 		p = PolicyDocument{version: json.RawMessage(`"2012-10-17"`)}
 	}
 	if !slices.ContainsFunc(p.statements, func(s json.RawMessage) bool { return SameJSON(string(s), statement) }) {

@@ -244,7 +244,8 @@ func (s *Service) openToUpdate(ctx context.Context, c Caller, name engine.QueueN
 		if err != nil {
 			return engine.Grant{}, err
 		}
-		if grant.Queue == nil { // the first grant fails if the queue is replaced meanwhile
+		// Keep the first grant, because using it fails if the queue was replaced between the checks.
+		if grant.Queue == nil {
 			grant = next
 		}
 	}

@@ -71,8 +71,8 @@ func readRedriveAllow(text string) (allow engine.RedriveAllow, ok bool) {
 
 	word := jsonText(members["redrivePermission"])
 	ok = false
-	for who, known := range redrivePermissions {
-		if word == known {
+	for who, permission := range redrivePermissions {
+		if word == permission {
 			allow.Who = who
 			ok = true
 		}

@@ -39,7 +39,8 @@ func (s *Service) setQueueAttributes(ctx context.Context, c Caller, in *sqs.SetQ
 		return Result{}, err
 	}
 
-	failure := q.Update(ctx, true, func(q *engine.Queue) error {
+	const setModified = true
+	failure := q.Update(ctx, setModified, func(q *engine.Queue) error {
 		if err := edit.apply(&q.Settings); err != nil {
 			return err
 		}

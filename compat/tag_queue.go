@@ -25,7 +25,8 @@ func (s *Service) tagQueue(ctx context.Context, c Caller, in *sqs.TagQueueInput)
 		return Result{}, err
 	}
 
-	failure := q.Update(ctx, false, func(q *engine.Queue) error {
+	const setModified = false
+	failure := q.Update(ctx, setModified, func(q *engine.Queue) error {
 		if q.Tags == nil {
 			q.Tags = make(map[string]string, len(in.Tags))
 		}

@@ -24,7 +24,8 @@ func (s *Service) untagQueue(ctx context.Context, c Caller, in *sqs.UntagQueueIn
 		return Result{}, err
 	}
 
-	failure := q.Update(ctx, false, func(q *engine.Queue) error {
+	const setModified = false
+	failure := q.Update(ctx, setModified, func(q *engine.Queue) error {
 		for _, key := range in.TagKeys {
 			delete(q.Tags, key)
 		}

@@ -67,7 +67,7 @@ func (s *Server) readToken(x *Exchange) *Rejection {
 func (s *Server) checkToken(x *Exchange) *Rejection {
 	rejection := s.readToken(x)
 	if token, sent := x.Token(); sent && rejection != nil {
-		x.examineToken(token, false, "")
+		x.examineToken(token, asBearerToken, noAdvice)
 	}
 	return rejection
 }

@@ -123,7 +123,7 @@ func (s *Server) readEndpointToken(x *Exchange, token string) *Rejection {
 	x.Caller = Caller{Account: s.options.Account, Region: s.options.Region, Principal: anonymous}
 	from := addrOf(s.clientAddress(x.Request))
 	reject := func(reason string) *Rejection {
-		x.examineToken(token, true, wrongNetwork)
+		x.examineToken(token, asEndpointToken, wrongNetwork)
 		x.readSmallRefusedBody()
 		id, _, _ := strings.Cut(token, "_")
 		return &Rejection{

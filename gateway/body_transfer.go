@@ -47,6 +47,8 @@ func (ex *Exchange) BeginTransfer(length int64) *Rejection {
 // "Expect: 100-continue". Call done before responding.
 func (ex *Exchange) Upload() (body io.Reader, done func()) {
 	u := &upload{exchange: ex, control: http.NewResponseController(ex.w)}
+	// A deadline in the past interrupts a blocked read. A closed connection rejects it, but has no read to
+	// interrupt.
 	return u, ex.onAbort(func() { _ = u.control.SetReadDeadline(time.Unix(1, 0)) })
 }
 

@@ -53,7 +53,8 @@ func (ex *Exchange) reserveUnverified(size int64) bool {
 
 	if !ex.server.unverified.TryAcquire(more) {
 		ex.server.options.LimitLog.Record(engine.LimitMemory)
-		if ex.unverifiedBytes > 0 { // partly read bodies would wait for each other
+		// A request that already holds memory must not wait for more, or partly read bodies would block each other.
+		if ex.unverifiedBytes > 0 {
 			return false
 		}
 		ctx, cancel := context.WithTimeout(ex.Request.Context(), memoryTimeout)

@@ -49,7 +49,8 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 
 	if l.tls != nil {
 		c = newSecureConn(c, l.tls)
-		_ = c.SetWriteDeadline(time.Now().Add(l.handshakeTimeout)) // or its first read fails
+		// If the deadline cannot be set, the connection is broken and its first read fails.
+		_ = c.SetWriteDeadline(time.Now().Add(l.handshakeTimeout))
 	}
 	return newConn(c, l), nil
 }

@@ -296,7 +296,8 @@ func (ex *Exchange) finish() {
 	ex.memoryMu.Unlock()
 	ex.releaseUnverified()
 
-	if !ex.written && !ex.clientGone && !ex.keepsConnection() { // net/http sends an empty response
+	// If the API wrote nothing, net/http sends an empty response, which needs this header too.
+	if !ex.written && !ex.clientGone && !ex.keepsConnection() {
 		ex.SetHeader("Connection", "close")
 	}
 

@@ -59,7 +59,8 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request, hasEndpointToke
 	}
 
 	if route.OwnsCORS {
-		w.Header().Del("Access-Control-Allow-Origin") // from admitOrigin
+		// The target sets its own CORS headers, so remove the header that admitOrigin added.
+		w.Header().Del("Access-Control-Allow-Origin")
 		target.ServeHTTP(w, r)
 		return true
 	}

@@ -94,7 +94,8 @@ func (ex *Exchange) writeLog() {
 	if ex.Entry.Action != "" && !failed && !change && log.Enabled(ctx, slog.LevelInfo) {
 		sum.addSuccess(ex.Entry.Action, ex.worked)
 	}
-	if ex.clientGone && !change { // for a change, the real status matters more
+	// A change keeps its real status even if the client is gone, because the log must show whether it took effect.
+	if ex.clientGone && !change {
 		ex.status = statusGone
 	}
 

@@ -203,7 +203,8 @@ func (s *summary) take() (lines []summaryLine) {
 	}
 
 	if len(s.repeats) > 0 {
-		s.arm() // until they stop repeating for a minute
+		// Keep the timer running until no line has repeated for a minute.
+		s.arm()
 	}
 	return lines
 }

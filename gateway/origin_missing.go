@@ -117,6 +117,6 @@ func (ex *Exchange) hasTrustedHost() bool {
 	if ex.peer.scheme == "https" || isEmulatorDomain(name) || strings.EqualFold(name, ex.server.options.OwnHost) {
 		return true
 	}
-	own, err := url.Parse(ex.server.options.PublicURL)
-	return err == nil && name == HostName(own.Host)
+	publicURL, err := url.Parse(ex.server.options.PublicURL)
+	return err == nil && name == HostName(publicURL.Host)
 }

@@ -74,7 +74,7 @@ func (ex *Exchange) examinePlaintext(endpointToken string) {
 	o := &ex.server.options
 	token, hasToken := ex.Token()
 	if hasToken && !ex.hasEndpointToken && o.Tokens != nil {
-		ex.examineToken(token, false, "")
+		ex.examineToken(token, asBearerToken, noAdvice)
 		return
 	}
 
@@ -86,7 +86,7 @@ func (ex *Exchange) examinePlaintext(endpointToken string) {
 	case unreadable != nil:
 		return
 	case ex.hasEndpointToken && o.EndpointTokens != nil:
-		ex.examineToken(endpointToken, true, "")
+		ex.examineToken(endpointToken, asEndpointToken, noAdvice)
 	case o.Signatures != nil:
 		ex.examineSignature(o.Signatures, ex.start)
 	}
@@ -129,6 +129,13 @@ func (ex *Exchange) examineSignature(v *sigv4.Verifier, at time.Time) bool {
 	r.isProven = ex.readRefusedBody() && claim.Verify(r.body, s.signedHosts(ex.peer, ex.Request.Host)...) == nil
 	return r.isProven
 }
+
+// Arguments of examineToken.
+const (
+	asBearerToken   = false
+	asEndpointToken = true
+	noAdvice        = ""
+)
 
 // examineToken identifies the caller of a request whose bearer token or endpoint token was rejected, if the token
 // is genuine. ifValid is the advice for a token that is still accepted.

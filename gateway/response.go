@@ -32,7 +32,8 @@ func (ex *Exchange) SetHeader(name, value string) {
 // messages. It cannot detect a client that disconnects after the write but before reading the response. If
 // there is no memory for the response, it sends an error instead.
 func (ex *Exchange) Write(response Response) {
-	if ex.rejection == nil { // a rejection is short, and its connection may linger
+	// A rejection reserves no memory, because it is short and its connection may linger.
+	if ex.rejection == nil {
 		if rejection := ex.ReserveResponse(len(response.Body)); rejection != nil {
 			ex.reject(rejection)
 			return

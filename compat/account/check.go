@@ -87,7 +87,8 @@ func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, e
 
 	c, err := s.connect()
 	if err != nil {
-		return all, nil // the account's findings have the reason
+		// The findings about the account already say why the connection fails.
+		return all, nil
 	}
 	defer waitForAWS(who.Request)()
 	ctx, cancel := context.WithTimeout(ctx, operatorWait)

@@ -90,9 +90,9 @@ func textOf(err error) string {
 func (c *connection) do(ctx context.Context, service *protocol.Service, call protocol.Call, trace string) (any, error) {
 	output, err := c.aws.Do(ctx, service, call, trace)
 	if denied, ok := errors.AsType[*DeniedError](err); ok {
-		own := service.Name + ":" + strings.TrimSuffix(string(call.Operation), "Batch")
-		if denied.Permission == "" || strings.EqualFold(denied.Permission, own) {
-			return nil, &DeniedError{Permission: own}
+		callPermission := service.Name + ":" + strings.TrimSuffix(string(call.Operation), "Batch")
+		if denied.Permission == "" || strings.EqualFold(denied.Permission, callPermission) {
+			return nil, &DeniedError{Permission: callPermission}
 		}
 	}
 	return output, err
@@ -133,7 +133,8 @@ func read[Output any](ctx context.Context, c *connection, service *protocol.Serv
 		pause = readPause
 		if isThrottled(err) {
 			pause = throttledPause
-			if c.successfulReads.Load() > readsBefore { // parallel reads have used up the rate, so this read's turn will come
+			// If other reads succeeded meanwhile, they used up the rate limit. This read's turn will come, so keep trying.
+			if c.successfulReads.Load() > readsBefore {
 				failures = 0
 			}
 		}

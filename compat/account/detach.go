@@ -50,7 +50,8 @@ func (s *Service) Detach(ctx context.Context, who engine.Principal, force bool) 
 	// A topic may have been imported or reverted since the check.
 	done.RemovedTopics, err = s.prepareDetach(ctx, a, force)
 	if err != nil {
-		return Detached{}, errors.Join(err, s.setDetaching(ctx, false))
+		resetErr := s.setDetaching(ctx, false)
+		return Detached{}, errors.Join(err, resetErr)
 	}
 	for _, name := range done.RemovedTopics {
 		if err := s.deleteLocalTopic(ctx, topic.Name{Namespace: a.Namespace(), Name: name}); err != nil {

@@ -142,7 +142,8 @@ func (r *request) syncNow(ctx context.Context, name upstream.ResourceName, mode 
 
 	// Callers choose the names, so only a resource that exists gets a record.
 	if hasCopy, err := c.hasLocalCopy(ctx, name); err == nil && hasCopy && ctx.Err() == nil {
-		_ = c.recordFailure(ctx, name, syncErr, hasCopy) // or else the periodic sync records it
+		// The caller needs syncErr. If it cannot be recorded now, the periodic sync records the failure.
+		_ = c.recordFailure(ctx, name, syncErr, hasCopy)
 	}
 	return unavailable("the %s cannot be imported from AWS: %s", name, textOf(syncErr))
 }
@@ -200,7 +201,8 @@ func (r *request) deleteOnBothSides(ctx context.Context, edit func(*upstream.Res
 		return err
 	}
 	_, err := r.mirror(ctx, edit)
-	if engine.HasCode(err, engine.QueueNotFound) { // a sync was faster
+	// A concurrent sync may have deleted the local queue already.
+	if engine.HasCode(err, engine.QueueNotFound) {
 		return nil
 	}
 	return appliedOnlyOnAWS(err)

@@ -183,7 +183,8 @@ func onlyOnAWS(action engine.Action) topicHandler {
 	return func(r *topicRequest, ctx context.Context) (compat.Result, error) {
 		_, err := r.authorize(ctx, action)
 		if engine.HasCode(err, engine.TopicNotFound) {
-			return r.local(ctx) // for the error that this action returns for a missing topic
+			// The local handler knows which error this action returns for a missing topic.
+			return r.local(ctx)
 		}
 		if err != nil {
 			return compat.Result{}, err

@@ -151,7 +151,8 @@ func dropSystemTags(tags map[string]string) {
 func (s *Service) syncInBackground(ctx context.Context) {
 	c, err := s.connect()
 	if err != nil {
-		return // the status and the notice have the reason
+		// The error is not logged, because the migration status and a notice already report it.
+		return
 	}
 	c.isPaced = true
 	if err := c.syncAll(ctx); err != nil && ctx.Err() == nil && c.account.SyncError == "" {
@@ -211,7 +212,8 @@ func (c *connection) listAndSync(ctx context.Context) (topicsError string, _ err
 	}
 
 	slices.SortFunc(names, func(a, b upstream.ResourceName) int { return strings.Compare(a.String(), b.String()) })
-	return topicsError, errors.Join(c.syncEach(ctx, slices.Compact(names)), topicsErr)
+	syncErr := c.syncEach(ctx, slices.Compact(names))
+	return topicsError, errors.Join(syncErr, topicsErr)
 }
 
 // parallelImports is how many resources are read at once while an operator waits.

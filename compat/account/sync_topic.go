@@ -105,7 +105,9 @@ func (s resourceSync) applyTopic(ctx context.Context, name topic.Name, local *to
 	if err := s.finish(ctx, missing, awsOnly); err != nil {
 		return err
 	}
-	return errors.Join(importErr, s.revertIfBlocked(ctx, name))
+
+	revertErr := s.revertIfBlocked(ctx, name)
+	return errors.Join(importErr, revertErr)
 }
 
 // isSwitched reports whether the operator has switched a topic to Local, even if the server has reverted it
@@ -264,7 +266,11 @@ func (c *connection) hasDataProtection(ctx context.Context, name topic.Name) (bo
 
 	// A region or a server without the feature rejects the action. moto responds with a bare 500.
 	e, isResponse := errors.AsType[*protocol.Error](err)
-	if isResponse && (IsPermanent(err) || (c.account.Endpoint != "" && e.Kind.QueryCode == UnknownErrorCode)) {
+	if !isResponse {
+		return false, err
+	}
+	isBareEmulatorError := c.account.Endpoint != "" && e.Kind.QueryCode == UnknownErrorCode
+	if IsPermanent(err) || isBareEmulatorError {
 		return false, nil
 	}
 	return false, err

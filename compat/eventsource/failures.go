@@ -73,7 +73,12 @@ func NormalizeResponse(response []byte) []byte {
 // isTruncatedObject reports whether a response ends inside a JSON object, which may be in a list or a string.
 func isTruncatedObject(response []byte) bool {
 	beginsObject := bytes.HasPrefix(bytes.TrimLeft(response, `["`), []byte("{"))
-	return beginsObject && errors.Is(json.NewDecoder(bytes.NewReader(response)).Decode(&struct{}{}), io.ErrUnexpectedEOF)
+	if !beginsObject {
+		return false
+	}
+
+	err := json.NewDecoder(bytes.NewReader(response)).Decode(&struct{}{})
+	return errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 // failedItem matches a key such as itemIdentifier in lower case, and captures the ID after it.

@@ -36,7 +36,8 @@ func (q Question) Request(known []*keyring.Principal, at time.Time) (*policy.Req
 	}
 
 	values := conditionKeys{}
-	if from, isTopic := topics.ParseTopicARN(q.Who); isTopic { // it sends as its service
+	// A topic sends as the SNS service principal, and only the condition keys identify the topic.
+	if from, isTopic := topics.ParseTopicARN(q.Who); isTopic {
 		values = conditionKeys{"aws:SourceArn": q.Who, "aws:SourceAccount": from.Account, "aws:SecureTransport": "true"}
 		q.Who = "sns.amazonaws.com"
 	}
@@ -77,15 +78,16 @@ func matchPrincipal(p *keyring.Principal, text string) (policy.Principal, bool) 
 
 // actionsOf returns the permissions that the named action requires, and the service that it belongs to.
 func actionsOf(name string) (policy.Actions, policy.ServiceID, error) {
-	for _, own := range []policy.Actions{policy.Peek, policy.Edit, policy.Pause, policy.Operate, policy.ReadMetrics} {
-		if strings.EqualFold(name, own.String()) {
-			return own, policy.SQS, nil
+	for _, action := range []policy.Actions{policy.Peek, policy.Edit, policy.Pause, policy.Operate, policy.ReadMetrics} {
+		if strings.EqualFold(name, action.String()) {
+			return action, policy.SQS, nil
 		}
 	}
 	if need, ok := policy.NeedsOf(strings.TrimPrefix(name, "sqs:")); ok {
 		return need.Queue, policy.SQS, nil
 	}
-	if need, ok := policy.TopicAction(strings.TrimPrefix(strings.TrimPrefix(name, "SNS:"), "sns:")); ok {
+	topicAction := strings.TrimPrefix(strings.TrimPrefix(name, "SNS:"), "sns:")
+	if need, ok := policy.TopicAction(topicAction); ok {
 		return need, policy.SNS, nil
 	}
 	return 0, policy.SQS, fmt.Errorf("there is no action %.80q: write it like SendMessage, sns:Publish or queue:Peek", name)

@@ -26,12 +26,12 @@ func SubscriptionID(arn string) string {
 // caller's region. For ListTopics and ListSubscriptions it returns only a namespace.
 func (c Caller) TopicOf(call protocol.Call) (name topic.Name, ok bool) {
 	given := sns.Resource(call.Input)
-	own := topic.Name{Namespace: engine.Namespace{Account: c.Account, Region: c.Region}, Name: given}
+	inCallerNamespace := topic.Name{Namespace: engine.Namespace{Account: c.Account, Region: c.Region}, Name: given}
 	switch call.Operation {
 	case sns.ListTopics, sns.ListSubscriptions:
-		return own, true
+		return inCallerNamespace, true
 	case sns.CreateTopic:
-		return own, ValidName(given)
+		return inCallerNamespace, ValidName(given)
 	case sns.GetSubscriptionAttributes, sns.SetSubscriptionAttributes, sns.Unsubscribe:
 		name, _, ok = splitSubscriptionARN(given)
 	default:

@@ -28,7 +28,8 @@ func (s *Service) subscribe(ctx context.Context, c Caller, in *sns.SubscribeInpu
 	if in.Protocol == nil {
 		return compat.Result{}, sns.Missing("protocol")
 	}
-	if len(deref(in.Endpoint)) > maxReference { // before policy conditions are matched against it
+	// Bound the endpoint before authorization matches policy conditions against it.
+	if len(deref(in.Endpoint)) > maxReference {
 		return compat.Result{}, sns.Invalid("Endpoint")
 	}
 
@@ -51,7 +52,8 @@ func (s *Service) subscribe(ctx context.Context, c Caller, in *sns.SubscribeInpu
 		return compat.Result{}, err
 	}
 
-	if createsTopic { // only now, so that an invalid request changes nothing
+	// The topic is created after validation, so that an invalid request changes nothing.
+	if createsTopic {
 		if t, err = s.createForSubscription(ctx, c, &a); err != nil {
 			return compat.Result{}, err
 		}
@@ -109,10 +111,10 @@ func (s *subscriptionChange) repairEndpoint(c Caller) {
 
 // checkSame returns an error if setting the given attributes would change a subscription.
 func (s *subscriptionChange) checkSame(existing *topic.Subscription, given map[string]string) error {
-	again := *s
-	again.attributes = map[string]string{}
-	maps.Copy(again.attributes, existing.Attributes)
-	if again.setAll(given) != nil || !maps.Equal(again.attributes, existing.Attributes) {
+	trial := *s
+	trial.attributes = map[string]string{}
+	maps.Copy(trial.attributes, existing.Attributes)
+	if trial.setAll(given) != nil || !maps.Equal(trial.attributes, existing.Attributes) {
 		return sns.Invalid(attributesPrefix + "Subscription already exists with different attributes")
 	}
 	return nil

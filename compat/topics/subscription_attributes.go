@@ -132,7 +132,8 @@ func (s *subscriptionChange) readRedrive(value string) (string, error) {
 	text, given := members["deadLetterTargetArn"].(string)
 	delete(members, "deadLetterTargetArn")
 	if len(members) > 0 { // such as the maxReceiveCount of a queue's RedrivePolicy
-		return "", rejection("invalid JSON. Attribute " + clip(slices.Min(slices.Collect(maps.Keys(members)))) + " is unknown.")
+		unknownNames := slices.Collect(maps.Keys(members))
+		return "", rejection("invalid JSON. Attribute " + clip(slices.Min(unknownNames)) + " is unknown.")
 	}
 
 	_, isARN := arn.Parse(text)

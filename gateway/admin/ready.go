@@ -61,11 +61,11 @@ func (p *port) ready(w http.ResponseWriter, r *http.Request) {
 // logReadiness logs that readiness has changed. When the disk hangs, this may be the only sign
 // in the log.
 func (p *port) logReadiness(err error) {
-	was := p.unready.Swap(err != nil)
+	wasUnready := p.unready.Swap(err != nil)
 	switch {
-	case err != nil && !was:
+	case err != nil && !wasUnready:
 		p.options.Log.Warn("not ready", slog.String("reason", err.Error()))
-	case err == nil && was:
+	case err == nil && wasUnready:
 		p.options.Log.Info("ready again")
 	}
 }

@@ -83,7 +83,8 @@ func (s bucketSetting) allows(r *http.Request, origin string) bool {
 }
 
 func (rule corsRule) allows(r *http.Request, origin string) bool {
-	for header := range strings.FieldsSeq(strings.ReplaceAll(r.Header.Get("Access-Control-Request-Headers"), ",", " ")) {
+	requested := strings.ReplaceAll(r.Header.Get("Access-Control-Request-Headers"), ",", " ")
+	for header := range strings.FieldsSeq(requested) {
 		if !matchesAny(rule.Headers, header) {
 			return false
 		}

@@ -37,15 +37,15 @@ var serviceName = regexp.MustCompile(`^[a-z0-9-]{1,40}$`)
 func ParseTargets(items []string) (Targets, error) {
 	targets := Targets{}
 	for i, item := range items {
-		service, address, named := strings.Cut(strings.TrimSpace(item), "=")
-		if !named {
+		service, address, hasService := strings.Cut(strings.TrimSpace(item), "=")
+		if !hasService {
 			address = service
 			service = AnyService
 		}
 
 		target, ok := parseHTTPOrigin(address)
 		switch {
-		case !ok, named && !serviceName.MatchString(service):
+		case !ok, hasService && !serviceName.MatchString(service):
 			return nil, fmt.Errorf("item %d: write SERVICE=URL or a URL alone, without a path, such as s3=http://localhost:8333", i+1)
 		case service == "sqs" || service == "sns":
 			return nil, fmt.Errorf("%s cannot be forwarded because this server provides it", service)
@@ -186,7 +186,8 @@ func asksForAccount(r *http.Request) bool {
 		return false
 	}
 	buffered := bufio.NewReaderSize(r.Body, maxBodyBytes)
-	form, _ := buffered.Peek(int(r.ContentLength)) // the next reader finds the body incomplete too
+	// If the body is incomplete, the handler that reads it next reports the error.
+	form, _ := buffered.Peek(int(r.ContentLength))
 	r.Body = io.NopCloser(buffered)
 	action, _ := gateway.Param(form, "Action")
 	return action == "GetCallerIdentity"

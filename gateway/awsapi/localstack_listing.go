@@ -52,7 +52,8 @@ func (s *SQS) list(c *call) protocol.Response {
 	}
 
 	// decode fills the log entry, which must be corrected even if the request is invalid.
-	err := c.decode(false)
+	const anyRoot = false
+	err := c.decode(anyRoot)
 	c.Entry.Action = "ListMessages"
 	c.Entry.Changes = false
 	switch {

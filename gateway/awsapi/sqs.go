@@ -278,7 +278,8 @@ func (c *call) fail(err *protocol.Error) protocol.Response {
 	c.Entry.Text = cmp.Or(err.Message, err.Kind.Message)
 	switch err.Kind {
 	case sqs.RequestThrottled, protocol.Throttling, sqs.KmsThrottled:
-		c.SetRetryAfter(gateway.Busy, err.RetryAfter) // their status does not mark them as temporary
+		// These errors need an explicit retry delay, because their HTTP status does not mark them as temporary.
+		c.SetRetryAfter(gateway.Busy, err.RetryAfter)
 	}
 	return c.codec.EncodeError(err, c.ID)
 }

@@ -18,6 +18,7 @@ func TargetOf(r *http.Request, body []byte, home engine.Namespace) (action strin
 	req := sqsRequest(r)
 	req.Body = body
 
+	// Decoding errors are ignored, because an invalid request may still name its action and its target.
 	if isSignedFor(r, sns.Service) {
 		call, _ := snsCodec.Decode(&req)
 		target.Name = topicOf(call.Input)
@@ -26,7 +27,8 @@ func TargetOf(r *http.Request, body []byte, home engine.Namespace) (action strin
 		return string(call.Operation), target
 	}
 
-	call, _ := sqs.Decode(sqs.Service.Detect(&req), &req, false)
+	const anyPath = false
+	call, _ := sqs.Decode(sqs.Service.Detect(&req), &req, anyPath)
 	url := gateway.WithoutEndpointToken(sqs.Queue(call))
 	target.Name, _ = compat.Caller{Account: home.Account, Region: home.Region}.ParseQueueURL(url)
 	return string(call.Operation), target

@@ -207,7 +207,11 @@ func (fns *Functions) open(f eventsource.Function) (Port, error) {
 }
 
 // close closes the listener and the server. It frees the address even if Serve has not started.
-func (p Port) close() error { return errors.Join(ignoreClosed(p.Listener.Close()), p.server.Close()) }
+func (p Port) close() error {
+	listenerErr := ignoreClosed(p.Listener.Close())
+	serverErr := p.server.Close()
+	return errors.Join(listenerErr, serverErr)
+}
 
 // Ports returns the functions that are being served.
 func (fns *Functions) Ports() []Port {

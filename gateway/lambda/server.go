@@ -118,7 +118,9 @@ func (s *Server) Close() error {
 		// Close the listener first, so that a reconnecting worker reaches the replacement server.
 		err = ignoreClosed(l.Close())
 	}
-	return errors.Join(err, ignoreClosed(s.server.Shutdown(context.Background())))
+
+	shutdownErr := s.server.Shutdown(context.Background())
+	return errors.Join(err, ignoreClosed(shutdownErr))
 }
 
 func ignoreClosed(err error) error {

@@ -68,14 +68,14 @@ func (s *Service) metadataOf(ctx context.Context, issuer *keyring.Issuer, keyID 
 	entry, _ := s.providers.LoadOrStore(key, &provider{fetching: make(chan struct{}, 1)})
 	p := entry.(*provider)
 
-	known := p.cached.Load()
-	if known == nil || known.keysWithID(keyID) == nil || s.Now().Sub(known.fetchedAt) >= maxAge {
-		known = s.refresh(ctx, p, issuer)
+	meta := p.cached.Load()
+	if meta == nil || meta.keysWithID(keyID) == nil || s.Now().Sub(meta.fetchedAt) >= maxAge {
+		meta = s.refresh(ctx, p, issuer)
 	}
-	if known.err != nil && known.keysWithID(keyID) == nil {
-		return nil, fmt.Errorf("%w: %s: %w", ErrUnreachable, issuer.Name, known.err)
+	if meta.err != nil && meta.keysWithID(keyID) == nil {
+		return nil, fmt.Errorf("%w: %s: %w", ErrUnreachable, issuer.Name, meta.err)
 	}
-	return known, nil
+	return meta, nil
 }
 
 // refresh fetches and caches an issuer's metadata, unless the last attempt was within minAge. If the fetch

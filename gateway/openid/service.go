@@ -138,7 +138,8 @@ func parse(text string) (unverifiedToken, error) {
 	text = strings.TrimSpace(text) // a file may end with a line break
 	signed, err := jose.ParseSignedCompact(text, algorithms)
 	if err != nil {
-		return unverifiedToken{}, ErrMalformed // its error may quote the token
+		// The parser's error is dropped, because it may quote the token.
+		return unverifiedToken{}, ErrMalformed
 	}
 
 	var claims struct {
@@ -154,13 +155,14 @@ func parse(text string) (unverifiedToken, error) {
 
 // verify checks a token's signature, issuer, times and subject. The caller checks its audience.
 func (s *Service) verify(ctx context.Context, issuer *keyring.Issuer, token unverifiedToken) (*verifiedToken, error) {
-	known, err := s.metadataOf(ctx, issuer, token.keyID)
+	meta, err := s.metadataOf(ctx, issuer, token.keyID)
 	if err != nil {
 		return nil, err
 	}
 
 	config := &oidc.Config{SupportedSigningAlgs: []string{token.algorithm}, SkipClientIDCheck: true, Now: s.Now}
-	verified, err := oidc.NewVerifier(issuer.URL, &oidc.StaticKeySet{PublicKeys: known.keysWithID(token.keyID)}, config).Verify(ctx, token.text)
+	keySet := &oidc.StaticKeySet{PublicKeys: meta.keysWithID(token.keyID)}
+	verified, err := oidc.NewVerifier(issuer.URL, keySet, config).Verify(ctx, token.text)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}

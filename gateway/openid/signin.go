@@ -79,7 +79,10 @@ func (s *Service) StartSignIn(ctx context.Context, issuerName, redirectURI strin
 		return "", "", err
 	}
 
-	url = client.AuthCodeURL(s.derive("state", a), oidc.Nonce(s.derive("nonce", a)), oauth2.S256ChallengeOption(s.derive("verifier", a)))
+	state := s.derive("state", a)
+	nonce := s.derive("nonce", a)
+	verifier := s.derive("verifier", a)
+	url = client.AuthCodeURL(state, oidc.Nonce(nonce), oauth2.S256ChallengeOption(verifier))
 	return url, a.Cookie, nil
 }
 
@@ -116,6 +119,7 @@ func (s *Service) FinishSignIn(ctx context.Context, c Callback) (*keyring.Key, e
 	}
 	key, err := s.Federation.SignIn(keyring.SessionRequest{Claims: who.claims, Name: who.name, Now: s.Now(), Duration: c.Duration})
 	if err != nil {
+		// SignIn fails only with keyring.ErrNoGroup. NoGroupError adds the user and the groups.
 		return nil, &NoGroupError{Name: who.name, Subject: who.claims.Subject, Claim: issuer.GroupsClaim, Groups: who.claims.Groups}
 	}
 	return key, nil
@@ -147,7 +151,8 @@ func constantTimeEqual(a, b string) bool {
 }
 
 func (s *Service) oauthClient(ctx context.Context, issuer *keyring.Issuer, a Attempt) (*oauth2.Config, error) {
-	known, err := s.metadataOf(ctx, issuer, "")
+	const anyKeyID = ""
+	meta, err := s.metadataOf(ctx, issuer, anyKeyID)
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +160,7 @@ func (s *Service) oauthClient(ctx context.Context, issuer *keyring.Issuer, a Att
 	client := &oauth2.Config{
 		ClientID:     issuer.ClientID,
 		ClientSecret: issuer.ClientSecret.Reveal(),
-		Endpoint:     known.endpoint,
+		Endpoint:     meta.endpoint,
 		RedirectURL:  a.RedirectURI,
 		Scopes:       append([]string{oidc.ScopeOpenID}, issuer.Scopes...),
 	}
@@ -172,16 +177,23 @@ func (s *Service) redeem(ctx context.Context, issuer *keyring.Issuer, c Callback
 		return unverifiedToken{}, err
 	}
 
-	ctx, cancel := context.WithTimeout(oidc.ClientContext(ctx, clientFor(issuer, "")), callTimeout)
+	const noTokenFile = ""
+	ctx = oidc.ClientContext(ctx, clientFor(issuer, noTokenFile))
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	tokens, err := client.Exchange(ctx, c.Code, oauth2.VerifierOption(s.derive("verifier", c.Attempt)))
-	if rejection, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // its text may quote the code or the secret
+
+	verifier := s.derive("verifier", c.Attempt)
+	tokens, err := client.Exchange(ctx, c.Code, oauth2.VerifierOption(verifier))
+	// Report only the status and the error code, because the full text may quote the authorization code or the
+	// secret.
+	if rejection, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
 		return unverifiedToken{}, fmt.Errorf("%w: it returned %d %.40q", ErrCodeRejected, rejection.Response.StatusCode, rejection.ErrorCode)
 	}
 	if err != nil {
 		return unverifiedToken{}, fmt.Errorf("%w: %s: %.300w", ErrUnreachable, issuer.Name, err)
 	}
 
+	// A missing ID token leaves text empty, which parse rejects.
 	text, _ := tokens.Extra("id_token").(string)
 	return parse(text)
 }

@@ -33,7 +33,9 @@ func readErrorBody(response *http.Response, abort context.CancelFunc) string {
 	if !strings.HasPrefix(strings.ToLower(response.Header.Get("Content-Type")), "text/html") {
 		return strings.TrimSpace(readStart(response.Body, engine.MaxErrorBytes))
 	}
-	text := html.UnescapeString(markup.ReplaceAllString(readStart(response.Body, maxPageBytes), " "))
+
+	page := readStart(response.Body, maxPageBytes)
+	text := html.UnescapeString(markup.ReplaceAllString(page, " "))
 	return strings.Join(strings.Fields(text), " ")
 }
 

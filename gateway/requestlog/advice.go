@@ -33,7 +33,8 @@ func (c *Call) Advice(places func(name string, isTopic bool) []engine.Namespace)
 
 	// A policy that names a region or an account denies a call to the wrong place, and SNS rejects it as invalid.
 	resource, isTopic := c.resource()
-	mayBeElsewhere := f.isNotFound() || f.isDenial() || isTopic && f.Code == "InvalidParameter"
+	isInvalidForSNS := isTopic && f.Code == "InvalidParameter"
+	mayBeElsewhere := f.isNotFound() || f.isDenial() || isInvalidForSNS
 	if !mayBeElsewhere || !c.namesResource() {
 		return advice
 	}

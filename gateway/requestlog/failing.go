@@ -141,8 +141,8 @@ func (f *failures) forgetNotFound(created engine.QueueName, isTopic bool) {
 		for key, streaks := range table {
 			if key.resource == created.Name && key.isTopic == isTopic {
 				table[key] = slices.DeleteFunc(streaks, func(s streak) bool {
-					missing, _ := s.latest.resource()
-					return missing == created && s.latest.Failure.isNotFound()
+					resource, _ := s.latest.resource()
+					return resource == created && s.latest.Failure.isNotFound()
 				})
 			}
 		}
@@ -268,10 +268,15 @@ func (l *Log) FailingCalls(places func(name string, isTopic bool) []engine.Names
 
 // interleave orders calls as [Log.FailingCalls] describes.
 func interleave(calls []diagnose.FailingCall) []diagnose.FailingCall {
+	type incidentKey struct {
+		caller string
+		code   string
+	}
+
 	rounds := make([][]diagnose.FailingCall, 2*len(calls))
-	seen := map[[2]string]int{}
+	seen := map[incidentKey]int{}
 	for _, c := range calls {
-		incident := [2]string{cmp.Or(c.Private.Caller, c.Private.Address), c.Code}
+		incident := incidentKey{caller: cmp.Or(c.Private.Caller, c.Private.Address), code: c.Code}
 		round := seen[incident]
 		seen[incident]++
 		if !c.Authenticated {

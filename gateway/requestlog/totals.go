@@ -94,9 +94,9 @@ func (l *Log) Actions() map[string]ActionTotals {
 	defer l.mu.Unlock()
 	actions := make(map[string]ActionTotals, len(l.actions))
 	for name, a := range l.actions {
-		own := *a
-		own.Errors = maps.Clone(a.Errors)
-		actions[name] = own
+		snapshot := *a
+		snapshot.Errors = maps.Clone(a.Errors)
+		actions[name] = snapshot
 	}
 	return actions
 }

@@ -27,7 +27,8 @@ func (api *API) acknowledge(r *request) (any, error) {
 	}
 
 	single := in.Handle != nil
-	if single == (in.Handles != nil) {
+	multiple := in.Handles != nil
+	if (single && multiple) || (!single && !multiple) {
 		return nil, jsonapi.Invalid("Give either receiptHandle or receiptHandles.")
 	}
 	if single {

@@ -70,7 +70,8 @@ func (api *API) throttleLive(r *request, forged bool) error {
 	err := jsonapi.Throttled(engine.LimitQueuesAPI, "This address is over its limit of %d %s per second.", rate, what)
 	err.RetryAfter = wait
 	if forged {
-		err.Cause = nil // anyone could otherwise cause a notice
+		// The cause would raise a notice, which a caller with a forged request must not be able to do.
+		err.Cause = nil
 	}
 	return err
 }

@@ -123,7 +123,7 @@ func (api *API) listSources(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return api.list(r, page, false)
+	return api.list(r, page, withoutCounts)
 }
 
 // list converts a page of queues to a response, with message counts if counted is true.

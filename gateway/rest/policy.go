@@ -55,7 +55,8 @@ func (r *request) setPolicy(document string) error {
 		r.exchange.Entry.Cause = errors.New(policy.Warning)
 	}
 
-	return g.Update(r.ctx, true, func(q *engine.Queue) error {
+	const setModified = true
+	return g.Update(r.ctx, setModified, func(q *engine.Queue) error {
 		if policy.Wildcard && compat.HasCustomerKey(q) {
 			return invalidPolicy(textWildcard)
 		}

@@ -48,6 +48,12 @@ type counts struct {
 	OldestAge int   `json:"oldestMessageAgeSeconds"`
 }
 
+// Values for the counted parameter of describe and list.
+const (
+	withCounts    = true
+	withoutCounts = false
+)
+
 // describe returns the JSON form of a queue with the fields that the caller may read. It includes message
 // counts if counted is true.
 func (api *API) describe(r *request, q *engine.Queue, counted bool) (queueObject, error) {

@@ -68,7 +68,7 @@ func (api *API) createQueue(r *request) (any, error) {
 	}
 
 	r.exchange.SetHeader("Location", pathOf(r.queue))
-	return api.describe(r, r.queue, true)
+	return api.describe(r, r.queue, withCounts)
 }
 
 func pathOf(q *engine.Queue) string {
@@ -80,7 +80,7 @@ func (api *API) getQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return api.describe(r, g.Queue, true)
+	return api.describe(r, g.Queue, withCounts)
 }
 
 func (*API) getCounts(r *request) (any, error) {
@@ -122,7 +122,7 @@ func (api *API) updateQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return api.describe(r, q, true)
+	return api.describe(r, q, withCounts)
 }
 
 // update changes a queue, and returns it as it is afterwards.

@@ -79,7 +79,10 @@ func (e *edit) checkKey(q *engine.Queue) error {
 	if !e.Key.Given || !compat.HasCustomerKey(q) {
 		return nil
 	}
-	if policy, _ := compat.CheckPolicy(compat.PolicyOf(q), false); policy.Wildcard {
+
+	// The policy was validated when it was stored, and is only examined for a wildcard.
+	const enforcePolicies = false
+	if policy, _ := compat.CheckPolicy(compat.PolicyOf(q), enforcePolicies); policy.Wildcard {
 		return invalidPolicy(textWildcard)
 	}
 	return nil

@@ -142,8 +142,9 @@ func (c *accountClient) Do(ctx context.Context, service *protocol.Service, call 
 // credential and KMS failures, a DeniedError for a missing permission, and otherwise a protocol error. It
 // marks rejected credentials for renewal.
 func (c *accountClient) convertError(service *protocol.Service, err error) error {
-	if own, ok := errors.AsType[*engine.Error](err); ok { // from the credentials or the transport
-		return own
+	// The credentials provider and the transport return engine errors, which need no conversion.
+	if engineErr, ok := errors.AsType[*engine.Error](err); ok {
+		return engineErr
 	}
 	if invalid, ok := errors.AsType[smithy.InvalidParamsError](err); ok {
 		return protocol.InvalidParameterValue.New(invalid.Error())

@@ -78,7 +78,8 @@ func connect(a upstream.Address, transports Transports, profiles *Profiles) (*cl
 	}
 
 	c := &client{queueURL: a.URL, region: a.Region, signer: v4.NewSigner()}
-	c.endpoint = u.Scheme + "://" + u.Host + strings.TrimSuffix(path.Dir(path.Dir(u.EscapedPath())), "/") + "/"
+	basePath := path.Dir(path.Dir(u.EscapedPath()))
+	c.endpoint = u.Scheme + "://" + u.Host + strings.TrimSuffix(basePath, "/") + "/"
 	c.identityEndpoint = c.endpoint
 	if parts := awsHost.FindStringSubmatch(u.Hostname()); parts != nil {
 		c.isAWS = true

@@ -1,7 +1,6 @@
 package upstream
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -186,7 +185,10 @@ func (c *client) Receive(ctx context.Context, p upstream.Poll) ([]upstream.Recei
 func (m message) toReceived(now time.Time) upstream.Received {
 	timeOf := func(name string) time.Time {
 		ms, _ := strconv.ParseInt(m.Attributes[name], 10, 64) // 0 if missing
-		return time.UnixMilli(cmp.Or(max(ms, 0), now.UnixMilli())).UTC()
+		if ms <= 0 {
+			ms = now.UnixMilli()
+		}
+		return time.UnixMilli(ms).UTC()
 	}
 
 	receives, _ := strconv.ParseInt(m.Attributes["ApproximateReceiveCount"], 10, 32) // 0 if missing

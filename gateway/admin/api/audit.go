@@ -16,7 +16,8 @@ func AuditRead(x *gateway.Exchange) error {
 	if rejection == nil {
 		return nil
 	}
-	return errors.Join(jsonapi.Errorf(rejection.Status, "audit_log_failing", "%s", rejection.Text), errors.New(rejection.Detail))
+	response := jsonapi.Errorf(rejection.Status, "audit_log_failing", "%s", rejection.Text)
+	return errors.Join(response, errors.New(rejection.Detail))
 }
 
 // auditResponse writes the audit entry for a GET response that contains message bodies, before the

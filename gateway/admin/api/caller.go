@@ -37,10 +37,10 @@ func (r *request) identify() error {
 		r.readOnly = r.api.engine.HasAuthorizer()
 	} else {
 		r.operator = r.api.options.AuthorizeOperate(r.ctx, id, r.exchange.Info()) == nil
-		own := *id.Principal.(*auth.Identity)
-		own.EveryAccount = r.operator
+		identity := *id.Principal.(*auth.Identity)
+		identity.EveryAccount = r.operator
 		r.who.ID = id.ID
-		r.who.Identity = &own
+		r.who.Identity = &identity
 	}
 
 	// For the log.

@@ -87,10 +87,12 @@ func followedPage(r *request) (page, error) {
 		}
 	}
 
-	if (view == "queue") != (queue != "") {
+	isQueueView, hasQueue := view == "queue", queue != ""
+	if isQueueView != hasQueue {
 		return nil, jsonapi.Invalid("The view queue needs the parameter queue, and no other view takes it.")
 	}
-	if (view == "topic") != (topic != "") {
+	isTopicView, hasTopic := view == "topic", topic != ""
+	if isTopicView != hasTopic {
 		return nil, jsonapi.Invalid("The view topic needs the parameter topic, and no other view takes it.")
 	}
 	return pages[view](r)
@@ -194,12 +196,14 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 		if c.rev.whole != since.whole || waitIsOver || r.api.isStopping() {
 			return c, nil
 		}
-		if woken { // by a queue that is not on the page
+		// The page is unchanged, so the commit that ended the wait concerned a queue that it does not show.
+		if woken {
 			next = now.Add(changeInterval)
 		}
 
 		// Wake periodically: elapsed time, a full disk and new workers cause no commit.
-		ctx, cancel := r.waitContext(earliest(s.view.Now.Truncate(monitor.Step).Add(monitor.Step), end))
+		nextStep := s.view.Now.Truncate(monitor.Step).Add(monitor.Step)
+		ctx, cancel := r.waitContext(earliest(nextStep, end))
 		err = r.api.engine.AwaitChange(ctx, s.view.Revision)
 		cancel()
 		woken = err == nil

@@ -13,7 +13,8 @@ func dismissNotice(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := r.open(engine.ActionInspect); err != nil { // for the response
+	// The response describes the queue, so the caller must also be allowed to inspect it.
+	if _, err := r.open(engine.ActionInspect); err != nil {
 		return nil, err
 	}
 
@@ -38,7 +39,8 @@ func dismissNotice(r *request) (any, error) {
 		return nil, jsonapi.Errorf(http.StatusConflict, "no_notice", "The queue does not have the notice %s now.", in.Code)
 	}
 
-	err = g.Update(r.ctx, false, func(q *engine.Queue) error {
+	const setModified = false
+	err = g.Update(r.ctx, setModified, func(q *engine.Queue) error {
 		q.Dismissed = seen.Dismiss(in.Code, q.Dismissed, s.view.Now)
 		return nil
 	})

@@ -82,11 +82,11 @@ func policyRequest(r *request, q explain.Question, resource policy.Resource) (*p
 		return nil, jsonapi.Invalid("Give %d condition keys at most.", maxConditionKeys)
 	}
 
-	var known []*keyring.Principal
+	var principals []*keyring.Principal
 	if r.api.options.Principals != nil {
-		known = r.api.options.Principals()
+		principals = r.api.options.Principals()
 	}
-	asked, err := q.Request(known, r.exchange.Info().Time())
+	asked, err := q.Request(principals, r.exchange.Info().Time())
 	if err != nil {
 		return nil, jsonapi.Invalid("%s", jsonapi.Sentence(err.Error()))
 	}

@@ -100,7 +100,8 @@ func exportMessages(r *request) (any, error) {
 	r.audit("exported %d messages, whole: %t", e.count, err == nil)
 	if err != nil && e.w != nil {
 		e.part = *bytes.NewBufferString(truncationMarker)
-		return nil, errors.Join(err, e.flush())
+		flushErr := e.flush()
+		return nil, errors.Join(err, flushErr)
 	}
 	return nil, err
 }

@@ -74,6 +74,7 @@ func (e *export) addLarge(r *request, g engine.Grant, m *engine.Peeked) error {
 	if err != nil {
 		if begun { // close the cell, so that the quote of truncationMarker stays open
 			e.part.WriteString(`"`)
+			// The export has already failed with err, so a failed flush adds nothing.
 			_ = e.flush()
 		}
 		return err

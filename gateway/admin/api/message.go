@@ -19,7 +19,7 @@ func getMessage(r *request) (any, error) {
 		return nil, err
 	}
 
-	known := knownReceives(r, g, m)
+	receives := knownReceives(r, g, m)
 	expires := m.Sent.Add(g.Retention)
 	d := apitypes.MessageDetail{
 		Message:         rowOf(m),
@@ -30,18 +30,18 @@ func getMessage(r *request) (any, error) {
 		FirstReceivedAt: wallStamp(m.FirstReceived),
 		LastReceivedAt:  stamp(m.LastReceived),
 		ExpiresAt:       stamp(expires),
-		Events:          timeline(m, senderName(r, g, m.Sender), known, expires),
+		Events:          timeline(m, senderName(r, g, m.Sender), receives, expires),
 		Can:             r.permissions(g.Queue),
 	}
 	d.Start, d.FirstBytes = previewLarge(r, g, m)
 	d.Content = contentOf(m)
-	d.Decoding = r.decodingOf(m, true)
+	d.Decoding = r.decodingOf(m, withDecodedText)
 	d.Payload = payload.Extract(m.Body)
 	if m.Large == nil && !m.Redacted && m.ReadError == nil {
 		d.MD5 = m.BodyMD5()
 	}
 
-	d.Why, err = whyNotDelivered(r, g, m, known[m.Receives].Who, d.MaxReceiveCount)
+	d.Why, err = whyNotDelivered(r, g, m, receives[m.Receives].Who, d.MaxReceiveCount)
 	if err != nil {
 		return nil, err
 	}

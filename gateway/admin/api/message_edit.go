@@ -60,7 +60,8 @@ func releaseMessage(r *request) (any, error) {
 }
 
 func deadLetterMessage(r *request) (any, error) {
-	g, err := r.openToEdit(engine.ActionReceive) // the caller may be able to read the dead-letter queue
+	// This needs the permission to receive, because the caller may be able to read the dead-letter queue.
+	g, err := r.openToEdit(engine.ActionReceive)
 	if err != nil {
 		return nil, err
 	}
@@ -201,7 +202,8 @@ func messageSource(r *request) (engine.QueueName, error) {
 // openDestination returns a grant for sending to the queue that messages will be moved to. It fails if the
 // queue does not exist or the caller may not send to it.
 func openDestination(r *request, name engine.QueueName) (engine.Grant, error) {
-	if !compat.IsQueueName(name.Name) { // a denial would log the text
+	// Check the name before authorizing, because a denial would write arbitrary text to the log.
+	if !compat.IsQueueName(name.Name) {
 		return engine.Grant{}, errNoTarget(name)
 	}
 

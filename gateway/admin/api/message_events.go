@@ -18,15 +18,15 @@ const maxShownReceives = 50
 // knownReceives returns a message's receive events, keyed by receive count. The store has the times of the
 // first and last receive, and all other details come from this node's request log.
 func knownReceives(r *request, g engine.Grant, m *engine.Peeked) map[int]apitypes.Event {
-	known := make(map[int]apitypes.Event)
+	receives := make(map[int]apitypes.Event)
 	if m.Receives == 0 {
-		return known
+		return receives
 	}
 
 	if m.ReceivesHere > 0 {
-		known[m.Receives] = apitypes.Event{At: stamp(m.LastReceived), What: "received", Count: m.Receives}
+		receives[m.Receives] = apitypes.Event{At: stamp(m.LastReceived), What: "received", Count: m.Receives}
 	}
-	known[1] = apitypes.Event{At: wallStamp(m.FirstReceived), What: "received", Count: 1}
+	receives[1] = apitypes.Event{At: wallStamp(m.FirstReceived), What: "received", Count: 1}
 
 	// Name another queue's receivers only if the caller may look at that queue.
 	mayName := map[engine.QueueID]bool{g.ID: true}
@@ -51,7 +51,8 @@ func knownReceives(r *request, g engine.Grant, m *engine.Peeked) map[int]apitype
 		case c.Number == m.Receives && m.State == engine.StateInFlight:
 			e.Ended = "" // this receive is still in flight
 		case c.End == requestlog.InFlight, c.Queue != g.ID && c.Until.After(m.Arrived):
-			e.Ended = "released" // through another node, or made a dead letter by an operator
+			// This node did not see the receive end: another node released the message, or an operator dead-lettered it.
+			e.Ended = "released"
 		case c.End == requestlog.Released:
 			e.Ended = "released"
 			e.Held = held
@@ -60,9 +61,9 @@ func knownReceives(r *request, g engine.Grant, m *engine.Peeked) map[int]apitype
 			e.Ended = "timed_out"
 			e.Held = math.Round(held)
 		}
-		known[c.Number] = e
+		receives[c.Number] = e
 	}
-	return known
+	return receives
 }
 
 // senderName looks up the display name for a principal ID among the queue's recent callers. It falls back

@@ -47,6 +47,12 @@ func rowOf(m *engine.Peeked) apitypes.Message {
 	return row
 }
 
+// Values for the full parameter of decodingOf.
+const (
+	withDecodedText = true
+	summaryOnly     = false
+)
+
 // decodingOf returns the summary of an encoded or enveloped body and, if full is set, its decoded text. It is
 // zero for a redacted or truncated body. One response has about [engine.MaxPeekBytes] of decoded text at most.
 func (r *request) decodingOf(m *engine.Peeked, full bool) apitypes.Decoding {

@@ -147,7 +147,8 @@ func purgeQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := r.open(engine.ActionInspect); err != nil { // for the response
+	// The response describes the queue, so the caller must also be allowed to inspect it.
+	if _, err := r.open(engine.ActionInspect); err != nil {
 		return nil, err
 	}
 

@@ -63,15 +63,15 @@ func exportFile(r *request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		known, err := r.api.options.Files.TopicNamespaces(r.ctx, r.who)
+		candidates, err := r.api.options.Files.TopicNamespaces(r.ctx, r.who)
 		if err != nil {
 			return nil, err
 		}
 		for space := range s.view.Namespaces() {
-			known[space] = true
+			candidates[space] = true
 		}
 
-		for space := range known {
+		for space := range candidates {
 			if space != r.space && r.api.engine.AuthorizeList(r.ctx, r.who, space) == nil {
 				spaces = append(spaces, space)
 			}

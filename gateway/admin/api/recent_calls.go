@@ -61,7 +61,8 @@ func listCalls(r *request) (any, error) {
 	find := strings.ToLower(r.query.Get("find"))
 	for i := 0; i < len(recent) && len(list.Calls) < limit; i++ {
 		c := &recent[i]
-		seen := c.Rev <= after && after <= latest // a later cursor is another node's
+		// A cursor beyond the latest revision comes from another node, so it hides no calls.
+		seen := c.Rev <= after && after <= latest
 		passesErrorFilter := !failed || c.Failed()
 		passesSlowFilter := !slow || c.Took > slowCall
 		if !seen && passesErrorFilter && passesSlowFilter && callMentions(c, find) {
@@ -98,7 +99,8 @@ func awaitCalls(r *request) (uint64, error) {
 	}
 
 	now := r.api.engine.Clock().Now()
-	pause, endPause := r.waitContext(time.UnixMilli(min(int64(at), now.UnixMilli())).Add(time.Second))
+	pauseStart := time.UnixMilli(min(int64(at), now.UnixMilli()))
+	pause, endPause := r.waitContext(pauseStart.Add(time.Second))
 	defer endPause()
 	over, endWait := r.waitContext(now.Add(wait))
 	defer endWait()

@@ -50,7 +50,7 @@ func (a *API) taskOf(t *triage.Task) apitypes.Task {
 
 func listTasks(r *request) (any, error) {
 	queue := r.query.Get("queue")
-	sources, own, err := moveSources(r, queue)
+	sources, deadLetterQueue, err := moveSources(r, queue)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func listTasks(r *request) (any, error) {
 	list := apitypes.TaskList{Tasks: []apitypes.Task{}, Can: r.permissions()}
 	for i := range tasks {
 		t := r.api.taskOf(&tasks[i])
-		movesBack := tasks[i].Kind == triage.Move && t.Destination == "" && t.Source == own
+		movesBack := tasks[i].Kind == triage.Move && t.Destination == "" && t.Source == deadLetterQueue
 		if queue == "" || t.Source == queue || t.Destination == queue || slices.Contains(t.Targets, queue) || movesBack {
 			list.Tasks = append(list.Tasks, t)
 		}
@@ -103,8 +103,8 @@ func cancelTask(r *request) (any, error) {
 const maxMoveSources = 100
 
 // moveSources returns the queues whose SQS move tasks should be listed: the largest dead-letter queues,
-// the given queue, and that queue's dead-letter queue, whose name is also returned as own.
-func moveSources(r *request, queue string) (names []string, own string, err error) {
+// the given queue, and that queue's dead-letter queue, whose name is also returned as deadLetterQueue.
+func moveSources(r *request, queue string) (names []string, deadLetterQueue string, err error) {
 	s, err := viewFor(r, time.Second)
 	if err != nil {
 		return nil, "", err
@@ -113,8 +113,8 @@ func moveSources(r *request, queue string) (names []string, own string, err erro
 	if q := s.view.Find(r.named(queue)); s.sees(q) {
 		names = append(names, queue)
 		if q.Queue.Redrive != nil {
-			own = q.Queue.Redrive.Target.Name
-			names = append(names, own)
+			deadLetterQueue = q.Queue.Redrive.Target.Name
+			names = append(names, deadLetterQueue)
 		}
 	}
 
@@ -130,5 +130,5 @@ func moveSources(r *request, queue string) (names []string, own string, err erro
 	}
 
 	slices.Sort(names)
-	return slices.Compact(names), own, nil
+	return slices.Compact(names), deadLetterQueue, nil
 }

@@ -60,7 +60,8 @@ func convertTimes(v reflect.Value, skew engine.Skew) {
 		if v.Type().Elem().Kind() == reflect.Uint8 {
 			return
 		}
-		v.Set(reflect.AppendSlice(reflect.MakeSlice(v.Type(), 0, v.Len()), v))
+		empty := reflect.MakeSlice(v.Type(), 0, v.Len())
+		v.Set(reflect.AppendSlice(empty, v))
 		for i := range v.Len() {
 			convertTimes(v.Index(i), skew)
 		}

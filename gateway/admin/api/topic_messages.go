@@ -149,7 +149,7 @@ func listRecentMessages(r *request) (any, error) {
 		out.Messages = append(out.Messages, apitypes.RecentMessage{
 			Published: r.publishedOf(g.Name, m),
 			Message:   topicMessageOf(m.Message),
-			Decoding:  r.decodingOf(&engine.Peeked{Message: engine.Message{Body: m.Body}}, true),
+			Decoding:  r.decodingOf(&engine.Peeked{Message: engine.Message{Body: m.Body}}, withDecodedText),
 		})
 	}
 	return out, nil

@@ -129,7 +129,8 @@ func dismissTopicNotice(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := r.authorizeSeeTopic(); err != nil { // for the response
+	// The response describes the topic, so the caller must also be allowed to see it.
+	if err := r.authorizeSeeTopic(); err != nil {
 		return nil, err
 	}
 

@@ -33,7 +33,13 @@ func topologyPage(r *request) (page, error) {
 	return func(s *callerView, c *renderedPage) {
 		p := pager[*monitor.Queue]{listQuery: query}
 		w := &apitypes.Topology{Queues: []apitypes.TopologyQueue{}, Faults: []apitypes.Misconfiguration{}}
-		listed := map[[2]string]bool{} // one fix of a target serves all its sources
+
+		// Each fault of a target is listed once, because one fix serves all its sources.
+		type targetFault struct {
+			fault  string
+			target string
+		}
+		listed := map[targetFault]bool{}
 		for _, q := range s.queues() {
 			name := q.Queue.Name.Name
 			onlyTarget := len(q.Sources) > 0 && q.Queue.Redrive == nil
@@ -53,7 +59,7 @@ func topologyPage(r *request) (page, error) {
 			if !faulty || len(w.Faults) == maxNestedItems {
 				continue
 			}
-			key := [2]string{string(fault), q.Queue.Redrive.Target.Name}
+			key := targetFault{fault: string(fault), target: q.Queue.Redrive.Target.Name}
 			if !listed[key] {
 				listed[key] = true
 				w.Faults = append(w.Faults, s.fault(q, fault))

@@ -89,15 +89,19 @@ func (o *Options) queues(s sink) {
 
 // failingCalls omits the resource, because callers choose its name.
 func failingCalls(s sink, view *monitor.View) {
-	counts := map[[2]string]float64{}
+	type series struct {
+		action string
+		code   string
+	}
+	counts := map[series]float64{}
 	for i := range view.FailingCalls {
 		if c := &view.FailingCalls[i]; c.Authenticated {
-			counts[[2]string{cmp.Or(c.Action, "unknown"), c.Code}]++
+			counts[series{action: cmp.Or(c.Action, "unknown"), code: c.Code}]++
 		}
 	}
 	report := s.metric("queues_failing_calls")
 	for labels, n := range counts {
-		report(n, labels[:]...)
+		report(n, labels.action, labels.code)
 	}
 }
 

@@ -1,7 +1,6 @@
 package testbench
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -49,7 +48,12 @@ func (b *Bench) moveClock(r *request) (any, error) {
 	if in.Advance == nil && in.Freeze == nil {
 		return nil, jsonapi.Invalid(`Send {"advance":"31s"}, {"freeze":true} or both.`)
 	}
-	d, err := parseDuration("advance", *cmp.Or(in.Advance, new(durationText("0s"))), maxAdvance)
+
+	advance := durationText("0s")
+	if in.Advance != nil {
+		advance = *in.Advance
+	}
+	d, err := parseDuration("advance", advance, maxAdvance)
 	if err != nil {
 		return nil, err
 	}

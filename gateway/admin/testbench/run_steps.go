@@ -167,7 +167,8 @@ func (run *clockRun) findPushed() {
 // is no work left (idle), it must wait for a client (blocked), the step would exceed run.limit
 // (overLimit), or changed is closed (again).
 func (run *clockRun) step(next clock.Next, changed <-chan struct{}) outcome {
-	run.findPushed() // again: a new subscription has found its queue by now
+	// Repeat the search at each step, because a new subscription may only now have found its queue.
+	run.findPushed()
 	run.consumersBack = run.consumersBack || !slices.ContainsFunc(run.queues, run.awaitsConsumer)
 	busy := next.Paced || slices.ContainsFunc(run.queues, func(q engine.QueueStats) bool { return !run.isIdle(q) })
 	needsTime := next.Paced || slices.ContainsFunc(run.queues, run.needsTime)

@@ -83,16 +83,17 @@ func (r *request) await(check func(engine.QueueStats) (missing string, err error
 		now := res.Queues[0]
 		if over || now.Queue != last.Queue || now.Counts != last.Counts || now.Totals != last.Totals {
 			last = now
-			missing, err := check(now)
+			unmetCondition, err := check(now)
 			if err != nil {
 				return err
 			}
 
-			if missing == "" {
+			if unmetCondition == "" {
 				return nil
 			}
-			if over { // not 408 or 504, which clients retry by themselves
-				return jsonapi.Errorf(http.StatusExpectationFailed, "timeout", "Waited %s on queue %s for %s.", timeout, q.Name.Name, missing)
+			// A timeout has the status 417, because clients automatically retry 408 and 504.
+			if over {
+				return jsonapi.Errorf(http.StatusExpectationFailed, "timeout", "Waited %s on queue %s for %s.", timeout, q.Name.Name, unmetCondition)
 			}
 		}
 

@@ -41,8 +41,8 @@ func (p Params) Parse(rawQuery string) (Query, error) {
 }
 
 func (p Params) unknown(name string) error {
-	known := strings.Join(slices.Concat(p.Single, p.Repeated), ", ")
-	return Invalid("This call has no parameter %.40q. It takes: %s.", name, cmp.Or(known, "none"))
+	accepted := strings.Join(slices.Concat(p.Single, p.Repeated), ", ")
+	return Invalid("This call has no parameter %.40q. It takes: %s.", name, cmp.Or(accepted, "none"))
 }
 
 // Given returns the value of a parameter, or nil if the parameter is absent.
