@@ -119,7 +119,8 @@ type reset struct {
 }
 
 // clearTopics deletes or empties the topics in scope. A topic that still matches the configuration file is
-// only emptied, so that its subscriptions keep their ARNs and stay confirmed.
+// only emptied, so that its subscriptions keep their ARNs and stay confirmed. A topic that cannot be compared
+// with the file is also only emptied, and the error is returned.
 func (r *reset) clearTopics(ctx context.Context, topics *topic.Service) error {
 	matches := func(n topic.Name) bool { return r.Name == "" && r.matches(engine.QueueName(n)) }
 	if r.file == nil {
@@ -132,7 +133,10 @@ func (r *reset) clearTopics(ctx context.Context, topics *topic.Service) error {
 			return false
 		}
 		declared, wholly, err := r.file.CoversTopic(ctx, n)
-		failure = cmp.Or(failure, err)
+		if err != nil {
+			failure = cmp.Or(failure, err)
+			return false
+		}
 		r.applyFile = r.applyFile || declared
 		return !wholly
 	}
