@@ -100,7 +100,9 @@ func writePackages(args []string) error {
 		if !known {
 			return fmt.Errorf("there is no package for %s", name)
 		}
-		if err := errors.Join(r.writeNPMProgram(p, program), r.writeWheel(p, program)); err != nil {
+		npmErr := r.writeNPMProgram(p, program)
+		wheelErr := r.writeWheel(p, program)
+		if err := errors.Join(npmErr, wheelErr); err != nil {
 			return err
 		}
 		built = append(built, p)

@@ -37,7 +37,9 @@ func writeNotices(w io.Writer, targets []string) error {
 		"IBM Plex Sans": {"gateway/admin/console/assets/plex-sans-license.txt"},
 	}
 	for _, target := range targets {
-		if err := errors.Join(n.addGo(target), n.addCLibrary(target)); err != nil {
+		goErr := n.addGo(target)
+		libraryErr := n.addCLibrary(target)
+		if err := errors.Join(goErr, libraryErr); err != nil {
 			return fmt.Errorf("%s: %w", target, err)
 		}
 	}

@@ -95,7 +95,9 @@ func (c *contents) writeTarball(path string) error {
 			return err
 		}
 	}
-	if err := errors.Join(archive.Close(), compressed.Close()); err != nil {
+	archiveErr := archive.Close()
+	compressErr := compressed.Close()
+	if err := errors.Join(archiveErr, compressErr); err != nil {
 		return err
 	}
 

@@ -140,7 +140,9 @@ func (r *reader) checkAlarms(f *File) {
 	}
 
 	for _, e := range f.ChannelEntries(engine.Namespace{}) {
-		if (e.Value.URL == Secret{}) == (e.Value.Topic == "") {
+		hasURL := e.Value.URL != Secret{}
+		hasTopic := e.Value.Topic != ""
+		if (hasURL && hasTopic) || (!hasURL && !hasTopic) {
 			r.failAt(e.at, "a channel needs either a url or a topic")
 		}
 	}

@@ -13,6 +13,13 @@ import (
 	"queues/engine/topic"
 )
 
+// subscriberEndpoint identifies a subscriber within its topic. Only one field is set.
+type subscriberEndpoint struct {
+	queue    string
+	function string
+	url      Secret
+}
+
 // checkTopics validates topics and subscribers by SNS's rules. queues holds the queues that the file
 // declares.
 func (r *reader) checkTopics(f *File, queues map[engine.QueueName]bool) {
@@ -24,7 +31,7 @@ func (r *reader) checkTopics(f *File, queues map[engine.QueueName]bool) {
 		declared[e.Name] = true
 		r.checkTopicSettings(e)
 
-		seen := map[[2]any]bool{}
+		seen := map[subscriberEndpoint]bool{}
 		for i, s := range e.Subscriptions {
 			at := e.at.to("subscriptions", itemKey(i))
 			if s == nil || !r.checkSubscriber(e, s, at) {
@@ -37,7 +44,7 @@ func (r *reader) checkTopics(f *File, queues map[engine.QueueName]bool) {
 				}
 			}
 
-			endpoint := [2]any{s.Queue + " " + s.Function, s.URL}
+			endpoint := subscriberEndpoint{queue: s.Queue, function: s.Function, url: s.URL}
 			if seen[endpoint] && !s.HasHiddenParts() {
 				r.failAt(at, "the topic already has this subscriber: to match more messages, combine the two filters with $or")
 			}
@@ -84,6 +91,8 @@ func (r *reader) checkTopicSettings(e TopicEntry) {
 
 // explainSNSError returns the message of an SNS validation error, or a clearer message if SNS gives no reason.
 func explainSNSError(attribute string, err error) string {
+	// The errors repeat SNS's texts, so they are recognized by text. SNS rejects some values with only the
+	// attribute's name, and a policy that it cannot split into statements with "null".
 	switch err.Error() {
 	case attribute:
 		return attribute + " is too long, or has characters that SNS does not accept"
@@ -101,13 +110,15 @@ func (r *reader) checkSubscriber(e TopicEntry, s *Subscriber, at path) bool {
 		r.failAt(at, "a subscriber needs exactly one of queue, url and function")
 		return false
 	}
-	if s.Queue == "" && s.Function == "" && s.URL == (Secret{}) { // the grammar has rejected it, or it is empty
+	// The endpoint is empty, or the grammar has already rejected its value.
+	if s.Queue == "" && s.Function == "" && s.URL == (Secret{}) {
 		if keys[0] == "url" {
 			r.failAt(at.to("url"), "%v", errURL)
 		}
 		return false
 	}
 
+	// A dead-letter queue that is not given as an ARN has no region, so the placeholder region applies.
 	deadLetters, _ := compat.ParseQueueARN(s.DeadLetterQueue)
 	sub := s.Subscription(withPlaceholders(e.Name, deadLetters.Region))
 	if s.URL.isReference() {

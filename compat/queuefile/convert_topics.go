@@ -33,7 +33,7 @@ func isOmittable(name, value string) bool {
 // and default values. skipped names the attributes that a file cannot hold.
 func FromTopicAttributes(name topic.Name, attributes, tags map[string]string) (t *Topic, skipped []string) {
 	t = &Topic{Attributes: map[string]string{}, Tags: tags}
-	known := topicAttributesShape().fields
+	supported := topicAttributesShape().fields
 	for _, attribute := range slices.Sorted(maps.Keys(attributes)) {
 		value := attributes[attribute]
 		switch {
@@ -43,7 +43,7 @@ func FromTopicAttributes(name topic.Name, attributes, tags map[string]string) (t
 			continue
 		case attribute == topic.Policy && json.Valid([]byte(value)):
 			t.Policy = json.RawMessage(value)
-		case known[attribute] != nil:
+		case supported[attribute] != nil:
 			t.Attributes[attribute] = value
 		default:
 			skipped = append(skipped, attribute)

@@ -15,7 +15,8 @@ func Marshal(f *File) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return yaml.Dump(nodeOf(decoder(string(data)), grammar()),
+	root := nodeOf(decoder(string(data)), grammar())
+	return yaml.Dump(root,
 		yaml.WithCompactSeqIndent(false), yaml.WithQuotePreference(yaml.QuoteDouble), yaml.WithLineWidth(-1))
 }
 
@@ -30,7 +31,8 @@ func nodeOf(d *json.Decoder, s *shape) *yaml.Node {
 		if s.kind == boolean {
 			v = strings.ToLower(v)
 		}
-		if (s.kind == integer || s.kind == boolean || s.kind == document) && json.Valid([]byte(v)) { // an attribute
+		// Attributes are always strings. Write a number, boolean or document as that type instead.
+		if (s.kind == integer || s.kind == boolean || s.kind == document) && json.Valid([]byte(v)) {
 			return nodeOf(decoder(v), &shape{})
 		}
 

@@ -287,8 +287,8 @@ var synonyms = map[string]string{
 
 // suggestion returns a hint for an unknown key, such as "did you mean timeout?".
 func (s *shape) suggestion(key string) string {
-	if own := map[string]string{attrPolicy: "policy", attrRedrive: "redrive"}[key]; own != "" && s.asText {
-		return "write it as " + own + ", beside attributes"
+	if fileKey := map[string]string{attrPolicy: "policy", attrRedrive: "redrive"}[key]; fileKey != "" && s.asText {
+		return "write it as " + fileKey + ", beside attributes"
 	}
 
 	for _, name := range []string{withoutUnit(key), synonyms[withoutUnit(key)]} {
@@ -302,14 +302,14 @@ func (s *shape) suggestion(key string) string {
 		return `a queue's "consumer" pushes its messages to a URL; to feed it from a topic, list it in that topic's "subscriptions"`
 	}
 
-	known := slices.Sorted(maps.Keys(s.fields))
-	similar := slices.DeleteFunc(slices.Clone(known), func(name string) bool {
+	validKeys := slices.Sorted(maps.Keys(s.fields))
+	similar := slices.DeleteFunc(slices.Clone(validKeys), func(name string) bool {
 		return !strings.EqualFold(name[:min(len(name), 4)], key[:min(len(key), 4)])
 	})
 	if len(similar) > 0 {
 		return "did you mean " + strings.Join(similar, " or ") + "?"
 	}
-	return "the keys are " + strings.Join(known, ", ")
+	return "the keys are " + strings.Join(validKeys, ", ")
 }
 
 // encode returns compact JSON. It does not escape < and &, because the size of a policy is limited.

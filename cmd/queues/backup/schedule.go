@@ -111,7 +111,11 @@ func (s *Schedule) attempt(ctx context.Context) (wait time.Duration, err error) 
 		return 0, err
 	}
 	work := filepath.Join(s.Dir, workName)
-	defer func() { err = errors.Join(err, os.RemoveAll(work), unlock()) }()
+	defer func() {
+		removeErr := os.RemoveAll(work)
+		unlockErr := unlock()
+		err = errors.Join(err, removeErr, unlockErr)
+	}()
 
 	files, err := List(s.Dir)
 	if err != nil {
@@ -134,24 +138,24 @@ func (s *Schedule) attempt(ctx context.Context) (wait time.Duration, err error) 
 	s.update(func() { s.status.SharesDisk = isKnown && max(free-dataFree, dataFree-free) < 4<<20 })
 
 	// An empty file, which claimAndRename can leave, must not take the place of a backup.
-	own := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return f.series != s.Series || f.size == 0 })
-	if len(own) > 0 && s.status.Newest.IsZero() {
+	series := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return f.series != s.Series || f.size == 0 })
+	if len(series) > 0 && s.status.Newest.IsZero() {
 		// If every start took a backup, a restart loop would replace the whole series within minutes.
-		age := start.Sub(own[0].taken)
-		s.update(func() { s.status.Newest, s.since = own[0].taken, start.Add(-max(age, 0)) })
+		age := start.Sub(series[0].taken)
+		s.update(func() { s.status.Newest, s.since = series[0].taken, start.Add(-max(age, 0)) })
 		if age >= 0 && age < s.Interval { // a negative age means that the clock was set back
 			return s.Interval - age, nil
 		}
 	}
 
 	var cleanupErr error
-	if len(own) > 0 && own[0].taken.After(s.status.Newest) {
-		cleanupErr = fmt.Errorf("no old backup was deleted, because another server with a snapshot of this data wrote %s; give each server its own --backups directory", own[0].Path)
-		own = nil
+	if len(series) > 0 && series[0].taken.After(s.status.Newest) {
+		cleanupErr = fmt.Errorf("no old backup was deleted, because another server with a snapshot of this data wrote %s; give each server its own --backups directory", series[0].Path)
+		series = nil
 	}
 
 	// This frees space on a full disk after Keep was lowered. A failure must not prevent the backup.
-	own, pruneErr := prune(own, s.Keep)
+	series, pruneErr := prune(series, s.Keep)
 	path, err := s.add(ctx, files, work, start)
 	if err != nil {
 		return 0, err
@@ -159,7 +163,7 @@ func (s *Schedule) attempt(ctx context.Context) (wait time.Duration, err error) 
 
 	s.update(func() { s.status.Newest, s.since = start.Truncate(time.Second), start })
 	s.Log.Info("a backup is verified", slog.String("file", path), slog.Duration("took", time.Since(start).Round(time.Millisecond)))
-	_, err = prune(own, s.Keep-1)
+	_, err = prune(series, s.Keep-1)
 	return max(s.Interval-time.Since(start), 1), errors.Join(cleanupErr, pruneErr, err)
 }
 
@@ -172,7 +176,11 @@ func (s *Schedule) lock() (unlock func() error, err error) {
 	if err := system.TryLock(file); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot lock %s; another process may be writing a backup to it: %w", s.Dir, err), file.Close())
 	}
-	return func() error { return errors.Join(system.Unlock(file), file.Close()) }, nil
+	return func() error {
+		unlockErr := system.Unlock(file)
+		closeErr := file.Close()
+		return errors.Join(unlockErr, closeErr)
+	}, nil
 }
 
 // add writes a backup to the directory work, verifies it, and installs it after the existing files.
@@ -182,7 +190,9 @@ func (s *Schedule) add(ctx context.Context, files []File, work string, now time.
 	if err != nil {
 		return "", err
 	}
-	if err := errors.Join(s.write(ctx, partial), partial.Close()); err != nil {
+	writeErr := s.write(ctx, partial)
+	closeErr := partial.Close()
+	if err := errors.Join(writeErr, closeErr); err != nil {
 		return "", err
 	}
 

@@ -71,7 +71,7 @@ func (c benchCommand) Run(ctx context.Context, env Env) error {
 		o.KeyID, o.Secret, o.Token = os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")
 	}
 
-	display := terminal.New(env.Err, env.ErrWidth, false)
+	display := terminal.New(env.Err, env.ErrWidth, noColor)
 	display.Progress(0, 0, "Measuring for %v", c.Duration)
 	result, failed := bench.Run(ctx, o)
 	if c.Region == "" && failed != nil && strings.Contains(failed.Error(), "--allow-region") {

@@ -82,7 +82,7 @@ func (c encryptionListCommand) Run(env Env) error {
 	}
 	printLines(env.Err, warnings...)
 
-	out := terminal.New(env.Out, 0, false)
+	out := terminal.New(env.Out, 0, noColor)
 	table := tabwriter.NewWriter(env.Out, 0, 0, 2, ' ', 0)
 	if !c.JSON {
 		_, _ = fmt.Fprintln(table, "NAME\tALIASES\tACCOUNT\tVERSIONS\tNEWEST\tSTATE") // Flush has the error

@@ -66,11 +66,11 @@ func (c postgresRenewCommand) Run(ctx context.Context, env Env) error {
 }
 
 // prepare opens the database and calls [server.PrepareRestored].
-func (c postgresRenewCommand) prepare(ctx context.Context, o postgres.Options) (none server.PausedCounts, _ error) {
+func (c postgresRenewCommand) prepare(ctx context.Context, o postgres.Options) (server.PausedCounts, error) {
 	o.ExpiryGrace = server.ExpiryGrace // as at the start of a node
 	store, err := postgres.Open(ctx, o)
 	if err != nil {
-		return none, err
+		return server.PausedCounts{}, err
 	}
 	paused, err := server.PrepareRestored(ctx, store, store.Clock().Now(), c.Resume)
 	return paused, errors.Join(err, store.Close())

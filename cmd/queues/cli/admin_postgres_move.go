@@ -52,7 +52,8 @@ func (c postgresMoveCommand) Run(ctx context.Context, env Env) error {
 		case err != nil && engine.ErrorCode(err) == engine.OutcomeUnknown:
 			return fmt.Errorf("%w\nthe move may have completed; run this command again, and if it reports that the schema has queues, everything was moved", err)
 		case err != nil:
-			return fmt.Errorf("nothing was moved to %s: %w", c.database(), errors.Join(err, unmark()))
+			unmarkErr := unmark()
+			return fmt.Errorf("nothing was moved to %s: %w", c.database(), errors.Join(err, unmarkErr))
 		}
 
 		result := map[string]any{"store": c.database().String(), "queues": moved.Queues, "messages": moved.Messages, "sizeBytes": moved.Bytes}

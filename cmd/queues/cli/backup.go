@@ -100,7 +100,9 @@ func (c backupCreateCommand) fetch(ctx context.Context, path string, stderr io.W
 	if size, _, err = c.download(ctx, system.NewSyncingWriter(file), stderr); err != nil {
 		return 0, err
 	}
-	if err := errors.Join(file.Sync(), file.Close()); err != nil {
+	syncErr := file.Sync()
+	closeErr := file.Close()
+	if err := errors.Join(syncErr, closeErr); err != nil {
 		return 0, err
 	}
 
@@ -134,10 +136,11 @@ func (c backupCreateCommand) download(ctx context.Context, w, stderr io.Writer) 
 	hash := sha256.New()
 	progress := newByteProgress(stderr, size)
 	defer progress.end()
-	body := io.TeeReader(resp.Body, io.MultiWriter(hash, progress, writerFunc(func(b []byte) (int, error) {
+	resetStall := writerFunc(func(b []byte) (int, error) {
 		stall.Reset(backupStall)
 		return len(b), nil
-	})))
+	})
+	body := io.TeeReader(resp.Body, io.MultiWriter(hash, progress, resetStall))
 
 	interrupted := func(err error) error {
 		return fmt.Errorf("the backup was interrupted after %s of %s: %w", megabytes(progress.done), megabytes(size), cmp.Or(context.Cause(ctx), err))

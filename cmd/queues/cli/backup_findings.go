@@ -119,7 +119,8 @@ func findings(err error) []string {
 
 	text := err.Error()
 	if e, ok := err.(*engine.Error); ok { //nolint:errorlint // this very one
-		text = e.Text // its advice is to run this check
+		// Omit the error's advice, which is to run this check.
+		text = e.Text
 		if e.Err != nil {
 			text += ": " + e.Err.Error()
 		}

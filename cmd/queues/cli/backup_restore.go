@@ -81,7 +81,7 @@ func (c backupRestoreCommand) restore(ctx context.Context, env Env, o sqlite.Opt
 	})
 
 	info, statErr := os.Stat(c.File)
-	defer showActivity(terminal.New(env.Err, env.ErrWidth, false), func() string {
+	defer showActivity(terminal.New(env.Err, env.ErrWidth, noColor), func() string {
 		if statErr != nil { // the size of a pipe is unknown
 			return "Restoring: " + megabytes(copied.Load()) + " read"
 		}

@@ -58,12 +58,13 @@ func (c backupVerifyCommand) Run(ctx context.Context, env Env) error {
 	if hasNoData(dir) {
 		return c.verifyBackupsIn(ctx, env, dir)
 	}
-	return c.verify(env, c.Path, func() error { return explainCheckError(dir, true, sqlite.Check(ctx, dir)) })
+	const isDirectory = true
+	return c.verify(env, c.Path, func() error { return explainCheckError(dir, isDirectory, sqlite.Check(ctx, dir)) })
 }
 
 // verify runs one check and reports its result. It prints nothing if the check could not run.
 func (c backupVerifyCommand) verify(env Env, source string, check func() error) error {
-	stop := showActivity(terminal.New(env.Err, env.ErrWidth, false), func() string { return "Verifying " + source })
+	stop := showActivity(terminal.New(env.Err, env.ErrWidth, noColor), func() string { return "Verifying " + source })
 	err := check()
 	stop()
 
@@ -78,7 +79,8 @@ func (c backupVerifyCommand) verify(env Env, source string, check func() error) 
 }
 
 func (c backupVerifyCommand) verifyFile(ctx context.Context, env Env, path string) error {
-	return c.verify(env, path, func() error { return explainCheckError(path, false, sqlite.CheckFile(ctx, path)) })
+	const isDirectory = false
+	return c.verify(env, path, func() error { return explainCheckError(path, isDirectory, sqlite.CheckFile(ctx, path)) })
 }
 
 // verifyBackupsIn checks every backup in a directory. A corrupt backup determines the exit code,
@@ -117,7 +119,8 @@ func (c backupVerifyCommand) checkDatabase(ctx context.Context, stderr io.Writer
 		return nil
 	}
 
-	if _, coded := errors.AsType[*engine.Error](err); coded || ctx.Err() != nil { // findings have no code
+	// Findings of corruption have no error code, so an error with a code means that the check could not run.
+	if _, coded := errors.AsType[*engine.Error](err); coded || ctx.Err() != nil {
 		return notChecked(fmt.Errorf("%s could not be checked: %w", c.Database, err))
 	}
 	if postgres.FixableByDeletingQueues(err) {
@@ -144,8 +147,8 @@ func dataDirectoryOf(path string, info fs.FileInfo) (dir string, ok bool) {
 		return path, true
 	}
 	dir = filepath.Dir(path)
-	own, err := os.Stat(filepath.Join(dir, sqlite.DataName))
-	if err != nil || !os.SameFile(own, info) {
+	dataFile, err := os.Stat(filepath.Join(dir, sqlite.DataName))
+	if err != nil || !os.SameFile(dataFile, info) {
 		return "", false
 	}
 	_, err = os.Stat(filepath.Join(dir, sqlite.LockName))

@@ -163,7 +163,8 @@ func (s *session) printAlarmWarnings(ctx context.Context, p reconcile.Plan) {
 func (ff *fileFlags) read(s *session, at apitypes.Server, scope project.Scope) (*queuefile.File, error) {
 	r, found, err := readSource(s.errOut, ff.File, project.Options{Account: at.Account, Region: at.Region, Parameters: ff.Parameter, Scope: scope})
 	if err == nil {
-		ff.File = found.Chosen.Path // it names the owner, and the paths of secrets are relative to it
+		// Keep the chosen path, because it names the owner and the paths of secrets are relative to it.
+		ff.File = found.Chosen.Path
 		r.Notes = append(r.Notes, r.File.WarnIfEmpty(ff.File)...)
 	}
 

@@ -101,7 +101,7 @@ func writeConfigFile(stdout io.Writer, file *queuefile.File, asJSON bool) error 
 	if err != nil {
 		return err
 	}
-	if err := printConfig(terminal.New(stdout, terminal.Columns(stdout), false), string(data), asJSON); err != nil {
+	if err := printConfig(terminal.New(stdout, terminal.Columns(stdout), noColor), string(data), asJSON); err != nil {
 		return err
 	}
 	// Flags and AWS can supply invalid values. Report them now instead of when a server starts.

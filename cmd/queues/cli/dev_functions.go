@@ -143,6 +143,7 @@ func (d *devFunctions) statDirectory(declared declaredFunction) fs.FileInfo {
 	if err != nil {
 		return nil
 	}
+	// A directory that cannot be examined counts as missing, and info is then nil.
 	info, _ := os.Stat(program.Dir)
 	return info
 }

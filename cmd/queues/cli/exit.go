@@ -57,7 +57,9 @@ func require(ok bool, format string, args ...any) error {
 func printLines(w io.Writer, texts ...string) {
 	for _, text := range texts {
 		for line := range strings.Lines(text) {
-			_, _ = fmt.Fprintf(w, "queues: %s\n", terminal.Escape(strings.ReplaceAll(strings.TrimSuffix(line, "\n"), "\t", "  ")))
+			line = strings.TrimSuffix(line, "\n")
+			line = strings.ReplaceAll(line, "\t", "  ")
+			_, _ = fmt.Fprintf(w, "queues: %s\n", terminal.Escape(line))
 		}
 	}
 }

@@ -22,7 +22,8 @@ import (
 // function's variables override Lambda's, except the address and the region.
 func (f *function) environment(address string) []string {
 	j := f.worker.joined
-	defaults := append(lambda.DefaultEnvironment(f.worker.request.Name), "LAMBDA_TASK_ROOT="+f.program.Dir, "PYTHONUNBUFFERED=1") // its output is a pipe
+	// Without PYTHONUNBUFFERED, Python would hold back the function's output, because it goes to a pipe.
+	defaults := append(lambda.DefaultEnvironment(f.worker.request.Name), "LAMBDA_TASK_ROOT="+f.program.Dir, "PYTHONUNBUFFERED=1")
 
 	direct := cmp.Or(os.Getenv("no_proxy"), os.Getenv("NO_PROXY"))
 	if direct != "*" {

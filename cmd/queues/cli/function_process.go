@@ -66,7 +66,8 @@ func (f *function) newProcess(ctx context.Context) (*functionProcess, error) {
 	}
 	response := w.joined.ResponseOptions()
 	if f.program.IsQueueModule() {
-		response.ItemFailures = eventsource.ItemFailuresOn // that is how its retry() reports
+		// A queue module's retry() reports its messages as batch item failures.
+		response.ItemFailures = eventsource.ItemFailuresOn
 	}
 
 	i.server = lambda.New(lambda.Options{
@@ -204,7 +205,9 @@ func (s functionSlot) Deliver(ctx context.Context, b consumer.Batch) consumer.Re
 		r.Text = "the function was killed at its timeout of " + b.Deadline.Sub(b.Sent).String()
 	default:
 		if ctx.Err() == nil {
-			sleep(p.Alive(), exitGrace) // its connection closes first, and its own exit status says more than our signal
+			// A process closes its connection before it exits. Wait for the exit, because the process's own exit
+			// status explains more than the signal that Stop would send.
+			sleep(p.Alive(), exitGrace)
 		}
 		p.Stop(exitGrace)
 		r.Kind = consumer.Crashed

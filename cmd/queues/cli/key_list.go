@@ -49,7 +49,7 @@ func (c keyListCommand) Run(ctx context.Context, env Env) error {
 	if !c.JSON {
 		return printKeyTable(env.Out, rows)
 	}
-	out := terminal.New(env.Out, 0, false)
+	out := terminal.New(env.Out, 0, noColor)
 	for _, row := range rows {
 		out.JSON(row)
 	}

@@ -23,18 +23,21 @@ func bodyText(m *apitypes.Message) string {
 // numbers. It returns nil for other bodies, including truncated JSON.
 func bodyParts(m *apitypes.Message) (parts []string) {
 	var compact bytes.Buffer
-	if json.Compact(&compact, []byte(cmp.Or(m.Summary, bodyText(m)))) != nil || compact.Bytes()[0] != '{' {
+	body := cmp.Or(m.Summary, bodyText(m))
+	if json.Compact(&compact, []byte(body)) != nil || compact.Bytes()[0] != '{' {
 		return nil
 	}
 
 	d := json.NewDecoder(&compact)
-	_, _ = d.Token() // valid JSON decodes without errors
+	// Compact has validated the JSON, so none of the decoder's calls can fail.
+	_, _ = d.Token()
 	for d.More() {
 		var value json.RawMessage
 		name, _ := d.Token()
 		_ = d.Decode(&value)
 		text := string(value)
-		_ = json.Unmarshal(value, &text) // unquotes a string, and leaves all else
+		// Unmarshal unquotes a string. Any other value leaves text unchanged, so the error is ignored.
+		_ = json.Unmarshal(value, &text)
 		parts = append(parts, name.(string)+" "+text)
 	}
 	return parts
@@ -42,8 +45,8 @@ func bodyParts(m *apitypes.Message) (parts []string) {
 
 // bodyLine formats the body for a list, omitting the common parts.
 func bodyLine(m *apitypes.Message, common []string) string {
-	own := slices.DeleteFunc(bodyParts(m), func(part string) bool { return slices.Contains(common, part) })
-	return cmp.Or(strings.Join(own, "  "), m.Summary, bodyText(m))
+	distinct := slices.DeleteFunc(bodyParts(m), func(part string) bool { return slices.Contains(common, part) })
+	return cmp.Or(strings.Join(distinct, "  "), m.Summary, bodyText(m))
 }
 
 // commonParts returns the parts that all bodies share. Omitting them leaves a narrow

@@ -17,6 +17,12 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
+// Values for the dryRun parameter of a switch or detach request.
+const (
+	asDryRun = true
+	forReal  = false
+)
+
 // migrateCommand is "queues migrate".
 type migrateCommand struct {
 	Status migrateStatusCommand `cmd:"" default:"withargs" suggest:"list" help:"Show the stages of the queues and topics, their problems and the next commands."`
@@ -113,7 +119,9 @@ func (c *migrateAttachCommand) confirmPolicy(ctx context.Context, s *session) er
 
 	err = s.Get(ctx, upstreamPath(c.Name), nil, &apitypes.Upstream{})
 	if adminclient.CodeOf(err) != "upstream_not_found" {
-		return err // nil if only the profile or region can change
+		// If err is nil, the queue is already attached. Only its profile or region can change, which needs no
+		// confirmation.
+		return err
 	}
 
 	s.errOut.Say(terminal.Warn, "%s", upstream.PolicyWarning)

@@ -51,13 +51,15 @@ func (c *migrateDetachCommand) Run(ctx context.Context, s *session) error {
 	}
 
 	queues, err := c.selectQueues(ctx, s)
-	return errors.Join(err, c.detachQueues(ctx, s, queues))
+	// The queues that were selected are detached even if part of the selection failed.
+	detachErr := c.detachQueues(ctx, s, queues)
+	return errors.Join(err, detachErr)
 }
 
 // detachQueues checks the queues, and detaches those that pass after one confirmation.
 func (c *migrateDetachCommand) detachQueues(ctx context.Context, s *session, queues []apitypes.Upstream) error {
 	ready, refusals := s.checkEach(ctx, queueNames(queues), func(name string) error {
-		return s.Call(ctx, http.MethodDelete, upstreamPath(name), c.query(true), nil, &struct{}{})
+		return s.Call(ctx, http.MethodDelete, upstreamPath(name), c.query(asDryRun), nil, &struct{}{})
 	})
 	if len(ready) == 0 || ctx.Err() != nil {
 		return refusals
@@ -69,7 +71,7 @@ func (c *migrateDetachCommand) detachQueues(ctx context.Context, s *session, que
 	}
 
 	_, failures := tryEach(ctx, ready, func(name string) error {
-		if err := s.Call(ctx, http.MethodDelete, upstreamPath(name), c.query(false), nil, &struct{}{}); err != nil {
+		if err := s.Call(ctx, http.MethodDelete, upstreamPath(name), c.query(forReal), nil, &struct{}{}); err != nil {
 			return err
 		}
 		s.done(map[string]any{"queue": name, "removed": true}, "Detached %s on the server at %s.", name, s.Address())
@@ -123,7 +125,7 @@ func (c *migrateDetachCommand) detachAccount(ctx context.Context, s *session) er
 	// The detach syncs again, because AWS can change while the question is open.
 	var accepted []string
 	if !c.Yes {
-		plan, err := c.syncAndDetach(ctx, s, true)
+		plan, err := c.syncAndDetach(ctx, s, asDryRun)
 		if err != nil {
 			return err
 		}
@@ -138,7 +140,7 @@ func (c *migrateDetachCommand) detachAccount(ctx context.Context, s *session) er
 		}
 	}
 
-	got, err := c.syncAndDetach(ctx, s, false)
+	got, err := c.syncAndDetach(ctx, s, forReal)
 	if err != nil {
 		return err
 	}

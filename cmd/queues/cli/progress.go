@@ -19,7 +19,7 @@ type byteProgress struct {
 }
 
 func newByteProgress(stderr io.Writer, totalBytes int64) *byteProgress {
-	return &byteProgress{display: terminal.New(stderr, terminal.Columns(stderr), false), start: time.Now(), total: totalBytes}
+	return &byteProgress{display: terminal.New(stderr, terminal.Columns(stderr), noColor), start: time.Now(), total: totalBytes}
 }
 
 // Write counts the bytes.

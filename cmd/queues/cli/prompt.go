@@ -9,7 +9,8 @@ import (
 
 // ask prompts the user and returns the reply.
 func (s *streams) ask(format string, args ...any) (string, error) {
-	s.errOut.Write(s.errOut.Paint(terminal.Bold, terminal.Escape(fmt.Sprintf(format, args...))) + " ")
+	question := terminal.Escape(fmt.Sprintf(format, args...))
+	s.errOut.Write(s.errOut.Paint(terminal.Bold, question) + " ")
 	answer, err := s.in.ReadString('\n')
 	if err != nil {
 		s.errOut.BlankLine()

@@ -78,7 +78,7 @@ func (c *runCommand) subscription(p *push.Pusher) (sub subscription.Subscription
 	if !strings.Contains(c.URL, "://") {
 		sub.Endpoint = "http://" + c.URL
 	}
-	if err := p.CheckEndpoint(sub.Endpoint, true); err != nil {
+	if err := p.CheckEndpoint(sub.Endpoint, sub.Trusted); err != nil {
 		return sub, usage("--url: %w", err)
 	}
 

@@ -53,7 +53,9 @@ func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, filter url.
 		return exported{}, errors.New("the export has no Queues-Until header; check whether a proxy removes it")
 	}
 
-	return saved, errors.Join(file.Sync(), system.SyncDirectory(filepath.Dir(path)))
+	fileErr := file.Sync()
+	directoryErr := system.SyncDirectory(filepath.Dir(path))
+	return saved, errors.Join(fileErr, directoryErr)
 }
 
 // export writes the messages that a filter chooses, and calls progress with the lines so far.

@@ -161,7 +161,8 @@ func (s *sender) sendLines(ctx context.Context) error {
 		}
 
 		line, readErr := in.ReadSlice('\n')
-		if readErr != nil && !errors.Is(readErr, io.EOF) && !errors.Is(readErr, bufio.ErrBufferFull) { // add rejects a line that long
+		// ErrBufferFull means that the line is too long, which add reports.
+		if readErr != nil && !errors.Is(readErr, io.EOF) && !errors.Is(readErr, bufio.ErrBufferFull) {
 			return readErr
 		}
 

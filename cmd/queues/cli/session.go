@@ -134,7 +134,9 @@ func (s *session) conclude(ctx context.Context, f *Flags, err error) error {
 	case exitUsage:
 		return err
 	}
-	return errors.New(strings.TrimSpace(s.errorText(ctx, err, f) + "\n" + terminal.Escape(s.advice(ctx, err, f))))
+	text := s.errorText(ctx, err, f)
+	advice := terminal.Escape(s.advice(ctx, err, f))
+	return errors.New(strings.TrimSpace(text + "\n" + advice))
 }
 
 // useServerClock makes the session compute ages with the server's clock, which tests can advance.

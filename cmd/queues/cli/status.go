@@ -185,7 +185,8 @@ func (s *session) problems(list *queueList, at apitypes.Server) []problem {
 	for _, q := range list.Queues {
 		for _, n := range q.value.Problems {
 			cause := q.value.Name
-			if linked, ok := strings.CutPrefix(n.Link, "/q/"); ok { // it may be the dead-letter queue
+			// The notice may link to another queue, such as the dead-letter queue, which then has the details.
+			if linked, ok := strings.CutPrefix(n.Link, "/q/"); ok {
 				cause, _, _ = strings.Cut(linked, "/")
 			}
 			found = append(found, problem{Kind: "queue", Name: q.value.Name, Code: n.Code, Text: s.notice(n), details: "show " + cause})

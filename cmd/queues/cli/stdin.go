@@ -38,17 +38,17 @@ type interruptible struct {
 func (i interruptible) Read(p []byte) (int, error) {
 	var n int
 	// The read may outlive p.
-	own := make([]byte, len(p))
+	buffer := make([]byte, len(p))
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		n, err = i.r.Read(own)
+		n, err = i.r.Read(buffer)
 		done <- err
 	}()
 
 	select {
 	case err := <-done:
-		return copy(p, own[:n]), err
+		return copy(p, buffer[:n]), err
 	case <-i.ctx.Done():
 		return 0, context.Cause(i.ctx)
 	}

@@ -9,6 +9,9 @@ import (
 	"queues/cmd/queues/cli/internal/terminal"
 )
 
+// noColor is the color argument of [terminal.New] for plain output.
+const noColor = false
+
 // streams are a command's input and output.
 type streams struct {
 	in *bufio.Reader
@@ -59,7 +62,7 @@ type jsonFlag struct {
 
 // report prints result as JSON if --json is set, and otherwise the formatted text.
 func (f jsonFlag) report(w io.Writer, result any, format string, args ...any) error {
-	out := terminal.New(w, 0, false)
+	out := terminal.New(w, 0, noColor)
 	if f.JSON {
 		out.JSON(result)
 	} else {

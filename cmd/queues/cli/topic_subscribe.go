@@ -170,11 +170,11 @@ func (c *topicSubscribeCommand) update(ctx context.Context, s *session, t *apity
 
 // reportNewSubscription prints the subscription that a topic has gained, and why it may not get messages yet.
 func (s *session) reportNewSubscription(before *apitypes.TopicDetail, after verbatim[apitypes.TopicDetail]) {
-	known := map[string]bool{}
+	existingIDs := map[string]bool{}
 	for _, sub := range before.Subscriptions {
-		known[sub.ID] = true
+		existingIDs[sub.ID] = true
 	}
-	i := slices.IndexFunc(after.value.Subscriptions, func(sub apitypes.TopicSubscription) bool { return !known[sub.ID] })
+	i := slices.IndexFunc(after.value.Subscriptions, func(sub apitypes.TopicSubscription) bool { return !existingIDs[sub.ID] })
 	if i < 0 {
 		s.done(after, "Topic %s already has this subscription.", before.Name)
 		return

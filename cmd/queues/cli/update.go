@@ -87,12 +87,12 @@ func tagChanges(set map[string]string, remove []string) map[string]*string {
 func (s *session) checkRetention(ctx context.Context, queue string, retention *int) error {
 	trial := apitypes.QueueUpdate{DryRun: true}
 	trial.Settings.RetentionSeconds = retention
-	var would apitypes.QueueUpdated
-	if err := s.Send(ctx, http.MethodPatch, queuePath(queue), trial, &would); err != nil {
+	var preview apitypes.QueueUpdated
+	if err := s.Send(ctx, http.MethodPatch, queuePath(queue), trial, &preview); err != nil {
 		return err
 	}
 
-	for _, effect := range would.Effects {
+	for _, effect := range preview.Effects {
 		if effect.Warning {
 			return usage("%s\nnothing was changed; pass --force to accept the loss of these messages", terminal.Escape(effect.Text))
 		}

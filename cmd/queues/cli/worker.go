@@ -89,9 +89,9 @@ func (w *worker) join(ctx context.Context) (j relay.Joined, err error) {
 	request.Problem, _ = w.problem.Load().(string)
 	err = w.api.Send(ctx, http.MethodPut, w.path, request, &j)
 
-	missing := adminclient.CodeOf(err) == "queue_not_found"
+	queueNotFound := adminclient.CodeOf(err) == "queue_not_found"
 	wasFunction := w.joined.Consumer != "" && !w.joined.Temporary
-	if wasFunction && (j.Temporary || missing) { // do not fall back to an unrelated queue of the same name
+	if wasFunction && (j.Temporary || queueNotFound) { // do not fall back to an unrelated queue of the same name
 		return j, fmt.Errorf("the server no longer has the function %s", w.request.Name)
 	}
 
@@ -258,7 +258,8 @@ func (w *worker) step(taking, working context.Context, t consumer.Target) error 
 	batch := packed.Unpack(time.Now())
 	result := slot.Deliver(working, batch)
 	if result.Kind != consumer.Answered && working.Err() != nil {
-		return working.Err() // leave releases it
+		// The batch is released when the worker leaves.
+		return working.Err()
 	}
 	if result.Kind == consumer.Crashed && taking.Err() != nil {
 		return taking.Err() // whatever stops this command may stop its function too, so the messages have not failed

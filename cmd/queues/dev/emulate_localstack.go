@@ -145,7 +145,8 @@ func (c *Config) adoptListenAddresses(v variables) {
 
 // usablePorts returns the ports that can serve the API, and warns about the others.
 func (c *Config) usablePorts(ports []string) (usable []string) {
-	_, adminPort, _ := net.SplitHostPort(c.Admin) // without --admin, the admin port gives way
+	// Without --admin, the split fails and adminPort is empty, so no port is reserved for the admin API.
+	_, adminPort, _ := net.SplitHostPort(c.Admin)
 	for _, port := range ports {
 		number, err := strconv.ParseUint(port, 10, 16)
 		switch {
@@ -182,11 +183,13 @@ func (c *Config) adoptPersistence(v variables) {
 
 	switch {
 	case flociKeeps("SQS") || flociKeeps("SNS"):
-		c.persistIn("FLOCI_STORAGE_MODE", resolveIn("/app", cmp.Or(v.get("FLOCI_STORAGE_PERSISTENT_PATH"), flociVolume)))
+		dir := cmp.Or(v.get("FLOCI_STORAGE_PERSISTENT_PATH"), flociVolume)
+		c.persistIn("FLOCI_STORAGE_MODE", resolveIn("/app", dir))
 	case v.isOn("PERSISTENCE", "PERSIST_STATE"):
 		c.persistIn("PERSISTENCE", volumes...)
 	case v.get("DATA_DIR") != "" && v.get("PERSISTENCE") == "":
-		c.persistIn("DATA_DIR", append([]string{resolveIn("/opt/code/localstack", v.get("DATA_DIR"))}, volumes...)...)
+		dir := resolveIn("/opt/code/localstack", v.get("DATA_DIR"))
+		c.persistIn("DATA_DIR", append([]string{dir}, volumes...)...)
 	}
 }
 

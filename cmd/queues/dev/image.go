@@ -117,13 +117,15 @@ func (s *session) openImage() (err error) {
 // trustOwnCertificate writes imageCAFile, and returns the variables that make the SDKs, curl and Python use
 // it. Hooks expect HTTPS to work, because LocalStack has a publicly trusted certificate.
 func (c *Config) trustOwnCertificate() []string {
-	own, err := selfSigned()
+	certificate, err := selfSigned()
 	if err != nil {
 		return nil // each handshake reports the error
 	}
-	system, _ := os.ReadFile("/etc/ssl/certs/ca-certificates.crt")
+	// If the system's certificates cannot be read, the file contains only the server's certificate.
+	systemRoots, _ := os.ReadFile("/etc/ssl/certs/ca-certificates.crt")
 	path := filepath.Join(c.Root, imageCAFile)
-	if os.WriteFile(path, append(system, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.Certificate[0]})...), 0o644) != nil {
+	encoded := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Certificate[0]})
+	if os.WriteFile(path, append(systemRoots, encoded...), 0o644) != nil {
 		return nil // openImage has warned about the directory
 	}
 	return []string{"AWS_CA_BUNDLE=" + path, "REQUESTS_CA_BUNDLE=" + path, "SSL_CERT_FILE=" + path}

@@ -86,11 +86,11 @@ func hasPath(file *os.File, path string) bool {
 	if err != nil {
 		return false
 	}
-	named, err := os.Stat(path)
+	atPath, err := os.Stat(path)
 	if err != nil {
 		return false
 	}
-	return os.SameFile(opened, named)
+	return os.SameFile(opened, atPath)
 }
 
 // makePrivate restricts a regular file's permissions to its owner. Pipes and devices are not changed.

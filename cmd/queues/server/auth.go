@@ -52,7 +52,8 @@ func (c *credentials) endpointTokens() func(string, netip.Addr) (*gateway.Identi
 		}
 
 		id := endpointIdentityOf(owner)
-		id.KeyID = strings.Clone(keyring.TokenID(token)) // the rate limiter keeps it
+		// The rate limiter keeps the ID. Copy it, so that the limiter does not keep the whole token in memory.
+		id.KeyID = strings.Clone(keyring.TokenID(token))
 		id.Rate = c.config.rateOf(&keyring.Key{Credential: keyring.Credential{Owner: owner}})
 		return id, nil
 	}
@@ -206,8 +207,8 @@ func (c *credentials) isOperator(ctx context.Context, who engine.Principal) bool
 	if c.authorizer == nil {
 		return !fromInternet(who.Request)
 	}
-	id, known := who.Identity.(*auth.Identity)
-	return known && who.Request != nil && c.authorizer.AuthorizeOperate(ctx, id, who.Request) == nil
+	id, hasIdentity := who.Identity.(*auth.Identity)
+	return hasIdentity && who.Request != nil && c.authorizer.AuthorizeOperate(ctx, id, who.Request) == nil
 }
 
 // fromInternet reports whether a request's source IP address is public.

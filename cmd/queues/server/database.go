@@ -64,7 +64,8 @@ func (d Database) isVerified() bool {
 	first := &pgconn.FallbackConfig{Host: config.Host, Port: config.Port, TLSConfig: config.TLSConfig}
 	for _, route := range append(config.Fallbacks, first) {
 		network, _ := pgconn.NetworkAddress(route.Host, route.Port)
-		verified := route.TLSConfig != nil && !route.TLSConfig.InsecureSkipVerify // verify-ca skips it too, and checks no name
+		// The driver also sets InsecureSkipVerify for sslmode=verify-ca, which does not check the host name.
+		verified := route.TLSConfig != nil && !route.TLSConfig.InsecureSkipVerify
 		if network != "unix" && !verified {
 			return false
 		}

@@ -105,7 +105,9 @@ func (w *logWriter) Write(text []byte) (int, error) {
 
 	capacity := w.maxBytes
 	if w.gapLines > 0 {
-		capacity /= 2 // one large gap says more than many small ones
+		// After dropping a line, let half of the buffer drain, because a log with one large gap is more useful
+		// than a log with many small gaps.
+		capacity /= 2
 	}
 	if w.bytes+len(text) > capacity {
 		w.gapLines++

@@ -21,14 +21,14 @@ func (s *Server) newPusher() (*push.Pusher, error) {
 }
 
 func (s *Server) ownAddresses() []net.Addr {
-	own := []net.Addr{s.listener.Addr()}
+	addresses := []net.Addr{s.listener.Addr()}
 	if s.adminListener != nil {
-		own = append(own, s.adminListener.Addr())
+		addresses = append(addresses, s.adminListener.Addr())
 	}
 	for _, l := range s.functionListeners() {
-		own = append(own, l.Addr())
+		addresses = append(addresses, l.Addr())
 	}
-	return own
+	return addresses
 }
 
 func (c Config) validatePush() error {

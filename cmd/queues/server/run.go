@@ -68,7 +68,8 @@ func (s *Server) Run(ctx context.Context) error {
 	stopBackups()
 	recordStop()
 
-	err = errors.Join(err, shutdownErr, s.Close())
+	closeErr := s.Close()
+	err = errors.Join(err, shutdownErr, closeErr)
 	for range running {
 		err = errors.Join(err, <-ended)
 	}

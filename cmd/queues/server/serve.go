@@ -27,7 +27,8 @@ func Serve(ctx context.Context, config Config) error {
 	}
 
 	ports, err := activation.Receive()
-	if err := errors.Join(err, config.inheritPorts(ports)); err != nil {
+	inheritErr := config.inheritPorts(ports)
+	if err := errors.Join(err, inheritErr); err != nil {
 		return err
 	}
 
@@ -86,7 +87,10 @@ func DryRun(ctx context.Context, config Config, stdout io.Writer) error {
 		notes = append(notes, config.source().DeniedTopics(ctx, files.authorizer, time.Now())...)
 	}
 	logConfigWarnings(log, notes)
-	if err := errors.Join(fileErr, settingsErr, keysErr, files.openEncryptionKeys(), files.openCertificate(), files.close()); err != nil {
+	encryptionErr := files.openEncryptionKeys()
+	certificateErr := files.openCertificate()
+	closeErr := files.close()
+	if err := errors.Join(fileErr, settingsErr, keysErr, encryptionErr, certificateErr, closeErr); err != nil {
 		return err
 	}
 

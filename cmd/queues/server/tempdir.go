@@ -34,6 +34,7 @@ func removeStaleDirs(parent string, now time.Time) {
 	if err != nil {
 		return
 	}
+	// The cleanup is best effort, so it continues with the names that were read before an error.
 	names, _ := dir.Readdirnames(maxNames)
 	_ = dir.Close()
 

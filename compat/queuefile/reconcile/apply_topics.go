@@ -63,7 +63,8 @@ func (p *planner) putTopic(ctx context.Context, t *topicStep) error {
 			return err
 		}
 		t.id = made.ID.String()
-		created = isNew // or another caller was first, perhaps with other settings
+		// If another caller created the topic first, its settings may differ, so it is updated below.
+		created = isNew
 	}
 
 	if !created {

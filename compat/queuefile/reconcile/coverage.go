@@ -31,7 +31,7 @@ func (watcher *Watcher) Covers(ctx context.Context, q *engine.Queue) (declared, 
 	defaults := settingsOf(&plain, nil)
 
 	for key, value := range settingsOf(q, sub) {
-		if _, named := r.Settings[key]; !named && value != defaults[key] {
+		if _, inFile := r.Settings[key]; !inFile && value != defaults[key] {
 			return true, false, nil
 		}
 	}
@@ -63,11 +63,11 @@ func (watcher *Watcher) CoversTopic(ctx context.Context, name topic.Name) (decla
 	}
 
 	for _, sub := range t.Subscriptions() {
-		_, named, err := watcher.recordOf(ctx, sub.ID)
+		_, inFile, err := watcher.recordOf(ctx, sub.ID)
 		if err != nil {
 			return true, false, err
 		}
-		if !named || sub.State != topic.Confirmed {
+		if !inFile || sub.State != topic.Confirmed {
 			return true, false, nil
 		}
 	}

@@ -96,7 +96,7 @@ func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *qu
 	plain.Functions = func() []eventsource.Function { return nil }
 	e := &exporter{Service: &plain, who: ServerCaller(home).Who, showsURLs: true, keepsUpstreams: true}
 
-	known, err := s.TopicNamespaces(ctx, e.who)
+	namespaces, err := s.TopicNamespaces(ctx, e.who)
 	if err != nil {
 		return nil, err
 	}
@@ -105,11 +105,11 @@ func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *qu
 		return nil, err
 	}
 	for _, q := range stats.Queues {
-		known[q.Queue.Name.Namespace] = true
+		namespaces[q.Queue.Name.Namespace] = true
 	}
 
 	byName := func(a, b engine.Namespace) int { return strings.Compare(a.Account+a.Region, b.Account+b.Region) }
-	if f, err = e.file(ctx, home, slices.SortedFunc(maps.Keys(known), byName)); err != nil {
+	if f, err = e.file(ctx, home, slices.SortedFunc(maps.Keys(namespaces), byName)); err != nil {
 		return nil, err
 	}
 

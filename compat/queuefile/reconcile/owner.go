@@ -8,12 +8,17 @@ import (
 )
 
 // droppedSettings returns the keys of the settings that the configuration file used to declare for r, that
-// are not in named, and that still differ from their defaults. They are returned in pruned, to be reset,
+// are not in declaredKeys, and that still differ from their defaults. They are returned in pruned, to be reset,
 // if the request has Prune set, and otherwise in left.
-func (p *planner) droppedSettings(r *resource, named []string, have, defaults settings) (pruned, left []string) {
+func (p *planner) droppedSettings(r *resource, declaredKeys []string, current, defaults settings) (pruned, left []string) {
 	old := p.records[r.id]
-	keys := slices.DeleteFunc(slices.AppendSeq(slices.Clone(old.Left), maps.Keys(old.Settings)), func(key string) bool {
-		return old.Owner != p.owner || slices.Contains(named, key) || have[key] == defaults[key]
+	keys := slices.Clone(old.Left)
+	keys = slices.AppendSeq(keys, maps.Keys(old.Settings))
+	keys = slices.DeleteFunc(keys, func(key string) bool {
+		ownedByOther := old.Owner != p.owner
+		stillDeclared := slices.Contains(declaredKeys, key)
+		isDefault := current[key] == defaults[key]
+		return ownedByOther || stillDeclared || isDefault
 	})
 	slices.Sort(keys)
 	if p.request.Prune {
@@ -23,10 +28,10 @@ func (p *planner) droppedSettings(r *resource, named []string, have, defaults se
 }
 
 // claim decides whether the configuration file becomes the owner of a resource or shares it with another
-// file, and sets res.newRecord if the ownership record must change. named holds the settings that the file
+// file, and sets res.newRecord if the ownership record must change. declared holds the settings that the file
 // declares. left lists the settings that were removed from the file but remain in effect, which cause a
 // warning.
-func (p *planner) claim(res *resource, named settings, left []string) {
+func (p *planner) claim(res *resource, declared settings, left []string) {
 	old := p.records[res.id]
 	r := record{
 		Kind:     res.kind,
@@ -34,7 +39,7 @@ func (p *planner) claim(res *resource, named settings, left []string) {
 		Unnamed:  p.unnamed,
 		Home:     p.home,
 		Queue:    res.name,
-		Settings: named,
+		Settings: declared,
 		Left:     left,
 		Sharers:  without(old.Sharers, p.owner),
 		Granted:  old.Granted,
@@ -47,14 +52,16 @@ func (p *planner) claim(res *resource, named settings, left []string) {
 		// A file that gains an "owner" line must also keep the resources that it declares without settings.
 		gainedOwner := old.Unnamed && !p.unnamed && len(old.Settings) == 0
 		switch {
-		case len(named) > 0 || gainedOwner:
+		case len(declared) > 0 || gainedOwner:
 			p.noteTakeover(res, old.Owner)
 			if !old.Unnamed {
 				r.Sharers = append(r.Sharers, old.Owner)
 			}
 		case p.unnamed || slices.Contains(old.Sharers, p.owner) || !res.mayConfigure():
 			return
-		default: // so that files can share a dead-letter queue or a topic
+		default:
+			// A file that declares no settings leaves the owner unchanged, so that files can share a
+			// dead-letter queue or a topic.
 			r = old
 			r.Sharers = append(slices.Clone(old.Sharers), p.owner)
 		}
@@ -91,7 +98,8 @@ func (p *planner) noteLeft(r *resource, what string) {
 // declare, and adds a note that names those files.
 func (p *planner) releaseShared(res *resource) {
 	p.released = append(p.released, res)
-	p.note(res, "the file no longer declares this %s. It is still declared by %s.", res.kind, strings.Join(without(p.records[res.id].owners(), p.owner), ", "))
+	otherOwners := without(p.records[res.id].owners(), p.owner)
+	p.note(res, "the file no longer declares this %s. It is still declared by %s.", res.kind, strings.Join(otherOwners, ", "))
 }
 
 // release updates a resource's ownership record to say that this configuration file no longer declares it.

@@ -102,7 +102,10 @@ func withoutPath(subscriber string) string {
 	if !isURL {
 		return subscriber
 	}
-	return scheme + "://" + rest[:strings.IndexAny(rest+"/", "/?")]
+	if end := strings.IndexAny(rest, "/?"); end >= 0 {
+		return scheme + "://" + rest[:end]
+	}
+	return subscriber
 }
 
 // Summary returns one line that lists up to 20 changes for the log, without the values of settings.

@@ -129,13 +129,13 @@ func (p *planner) loadQueue(ctx context.Context, s *queueStep) (err error) {
 // keys returns the keys of the queue settings that the file declares.
 func (s *queueStep) keys() []string {
 	keys := settingKeys(s.Attributes, s.Tags)
-	for key, named := range map[string]bool{
+	for key, isDeclared := range map[string]bool{
 		keyPolicy:       s.Policy != nil,
 		keyRedrive:      s.Redrive != nil,
 		keySubscription: s.Subscription != nil,
 		keyUpstream:     s.Upstream != nil,
 	} {
-		if named {
+		if isDeclared {
 			keys = append(keys, key)
 		}
 	}
@@ -175,7 +175,8 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 	}
 
 	owned := want.only(s.keys())
-	if s.setsSubscription && have[keySubscription] == want[keySubscription] { // settings omit secrets
+	// Settings omit secrets, so if a changed subscription has equal settings, a secret has changed.
+	if s.setsSubscription && have[keySubscription] == want[keySubscription] {
 		have[keySubscription] = "a secret"
 		want[keySubscription] = "another secret"
 	}

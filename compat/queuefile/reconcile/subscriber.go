@@ -145,9 +145,9 @@ func (p *planner) findSubscribers(t *topicStep) error {
 // numbers of them.
 func (p *planner) matchRedactedURLs(ctx context.Context, t *topicStep) error {
 	wanted := map[string][]*subscriberStep{}
-	named := map[*topic.Subscription]bool{}
+	matched := map[*topic.Subscription]bool{}
 	for _, s := range t.subscribers {
-		named[s.existing] = true
+		matched[s.existing] = true
 		if s.declared.HasHiddenParts() {
 			wanted[s.wanted.Endpoint] = append(wanted[s.wanted.Endpoint], s)
 		}
@@ -160,7 +160,7 @@ func (p *planner) matchRedactedURLs(ctx context.Context, t *topicStep) error {
 			if err != nil {
 				return err
 			}
-			if sub.Protocol.IsHTTP() && sub.State != topic.Deleted && !named[sub] {
+			if sub.Protocol.IsHTTP() && sub.State != topic.Deleted && !matched[sub] {
 				exported := queuefile.HideSecrets(url)
 				if wanted[exported] == nil { // an export by a non-operator also hides the path
 					exported = consumer.RedactURL(url)

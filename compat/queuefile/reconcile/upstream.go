@@ -9,6 +9,9 @@ import (
 	"queues/engine/upstream"
 )
 
+// withoutForce is the force argument for the removal of an upstream, which a file never forces.
+const withoutForce = false
+
 // upstreamOf returns the status of a queue's own upstream, or nil. Files do not describe the
 // upstreams that come from an attached account.
 func (s *Service) upstreamOf(ctx context.Context, q *engine.Queue) (*upstream.Status, error) {
@@ -94,7 +97,7 @@ func (p *planner) planDroppedUpstream(ctx context.Context, r *resource, q *engin
 // files are also applied unattended.
 func (p *planner) checkDetach(ctx context.Context, r *resource, u *upstream.Status) error {
 	if p.Upstreams.OnlyProxies() && u.Stage == upstream.Proxy {
-		return p.rejectIfInvalid(r, p.Upstreams.CheckRemoval(ctx, p.caller.Who, u.Queue, false))
+		return p.rejectIfInvalid(r, p.Upstreams.CheckRemoval(ctx, p.caller.Who, u.Queue, withoutForce))
 	}
 
 	p.reject(r, `a file cannot detach an upstream, because that needs confirmation: keep "upstream" in the file until you have run "queues migrate detach %s"`, u.Queue.Name)
@@ -102,7 +105,7 @@ func (p *planner) checkDetach(ctx context.Context, r *resource, u *upstream.Stat
 }
 
 func (p *planner) removeUpstream(ctx context.Context, name engine.QueueName) error {
-	return ignoreCode(p.Upstreams.Remove(ctx, p.caller.Who, name, false), engine.UpstreamNotFound)
+	return ignoreCode(p.Upstreams.Remove(ctx, p.caller.Who, name, withoutForce), engine.UpstreamNotFound)
 }
 
 func (p *planner) rejectIfInvalid(r *resource, err error) error {

@@ -155,7 +155,8 @@ func (watcher *Watcher) apply(ctx context.Context, w *configfile.Watcher) error 
 	watcher.retryDelay = 0
 	watcher.applied = l
 	watcher.file.Store(l.file)
-	watcher.owner.Store(new(cmp.Or(l.file.Owner, filepath.Base(watcher.Source.Path))))
+	owner := cmp.Or(l.file.Owner, filepath.Base(watcher.Source.Path))
+	watcher.owner.Store(&owner)
 
 	for _, note := range l.notes {
 		if note.IsDetail {

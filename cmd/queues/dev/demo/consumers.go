@@ -60,13 +60,13 @@ func StartWorker(ctx context.Context, console, queue, function string) error {
 		return err
 	}
 
-	own := &http.Client{Transport: &http.Transport{}} // the server identifies a worker by its connection
+	workerClient := &http.Client{Transport: &http.Transport{}} // the server identifies a worker by its connection
 	call := func(method, path, body string) (id string, err error) {
 		r, err := http.NewRequestWithContext(ctx, method, "http://"+found.Target+"/2018-06-01/runtime/invocation/"+path, strings.NewReader(body))
 		if err != nil {
 			return "", err
 		}
-		response, err := own.Do(r)
+		response, err := workerClient.Do(r)
 		if err != nil {
 			return "", err
 		}

@@ -30,12 +30,17 @@ func (s *Shop) createAlarms(ctx context.Context) error {
 		rule := fmt.Sprintf(`{"queues":%q,"metric":"ApproximateAgeOfOldestMessage","above":%.0f}`, queue, age.Seconds())
 		return Admin(ctx, http.MethodPut, s.Console+"/api/alarms/"+name, rule, nil)
 	}
-	return errors.Join(create("old-messages", "image-resize", 5*time.Minute), create("late-invoices", "invoices", 30*time.Minute))
+	resizeErr := create("old-messages", "image-resize", 5*time.Minute)
+	invoicesErr := create("late-invoices", "invoices", 30*time.Minute)
+	return errors.Join(resizeErr, invoicesErr)
 }
 
 // pastDays simulates the history before the last hour.
 func (s *Shop) pastDays(ctx context.Context) error {
-	return errors.Join(s.hoursUntil(ctx, yesterdayStart), s.yesterday(ctx), s.hoursUntil(ctx, 2*time.Hour))
+	earlierErr := s.hoursUntil(ctx, yesterdayStart)
+	yesterdayErr := s.yesterday(ctx)
+	laterErr := s.hoursUntil(ctx, 2*time.Hour)
+	return errors.Join(earlierErr, yesterdayErr, laterErr)
 }
 
 // hoursUntil simulates the history up to end before the present. It sends only one batch per queue and

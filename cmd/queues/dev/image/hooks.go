@@ -65,7 +65,8 @@ func (h *Hooks) Run(ctx context.Context, stage string) {
 		state := "SUCCESSFUL"
 		if output, err := h.execute(ctx, script); err != nil {
 			state = "ERROR"
-			h.options.Log.Error("an init hook failed", slog.String("hook", script.path), slog.Any("error", cmp.Or(context.Cause(ctx), err)), slog.String("output", output))
+			cause := cmp.Or(context.Cause(ctx), err)
+			h.options.Log.Error("an init hook failed", slog.String("hook", script.path), slog.Any("error", cause), slog.String("output", output))
 		}
 		h.locked(func() { script.state = state })
 	}
@@ -106,7 +107,9 @@ func (h *Hooks) execute(ctx context.Context, script *hook) (output string, err e
 // hasAWSConfig reports whether the AWS CLI has a configuration file, whose region
 // AWS_DEFAULT_REGION would override.
 func hasAWSConfig() bool {
-	_, err := os.Stat(cmp.Or(os.Getenv("AWS_CONFIG_FILE"), filepath.Join(os.Getenv("HOME"), ".aws", "config")))
+	defaultPath := filepath.Join(os.Getenv("HOME"), ".aws", "config")
+	path := cmp.Or(os.Getenv("AWS_CONFIG_FILE"), defaultPath)
+	_, err := os.Stat(path)
 	return err == nil
 }
 

@@ -92,6 +92,7 @@ func (m *MiniStack) Start() error {
 
 // Resume starts MiniStack if it has saved data, because its mappings and schedules must work without a request.
 func (m *MiniStack) Resume() {
+	// A directory that is missing or unreadable has no data to resume.
 	if saved, _ := os.ReadDir(m.options.StateDir); len(saved) > 0 {
 		_ = m.Start() // it logs a failure
 	}

@@ -247,7 +247,8 @@ func kindOf(path string, data []byte) kind {
 // checkFormat returns an error if a file's format is unsupported, or does not accept the given parameters.
 func checkFormat(path string, data []byte, k kind, o Options) error {
 	if k != ownFile && !bytes.HasPrefix(data, []byte("#!")) {
-		data = nil // it may quote another format
+		// Ignore the contents, because a file may quote text that looks like an unsupported format.
+		data = nil
 	}
 
 	err := checkSupported(path, data)

@@ -19,6 +19,12 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
+// Values for the keep parameter of [topic.Service.Reset].
+const (
+	deleteTopics = false
+	emptyTopics  = true
+)
+
 // State holds the server components whose state a test can change.
 type State struct {
 	Recent  *recent.Store
@@ -44,7 +50,11 @@ func (s scope) matches(n engine.QueueName) bool {
 	if n.Hidden() {
 		return false
 	}
-	return (s.Account == "" || s.Account == n.Account) && (s.Region == "" || s.Region == n.Region) && (s.Name == "" || s.Name == n.Name)
+
+	accountMatches := s.Account == "" || s.Account == n.Account
+	regionMatches := s.Region == "" || s.Region == n.Region
+	nameMatches := s.Name == "" || s.Name == n.Name
+	return accountMatches && regionMatches && nameMatches
 }
 
 // Reset deletes the queues that match the non-empty fields of name, or only empties them if keepQueues is
@@ -141,10 +151,10 @@ func (r *reset) clearTopics(ctx context.Context, topics *topic.Service) error {
 		return !wholly
 	}
 
-	if err := topics.Reset(ctx, mustGo, false); err != nil {
+	if err := topics.Reset(ctx, mustGo, deleteTopics); err != nil {
 		return err
 	}
-	emptyErr := topics.Reset(ctx, matches, true)
+	emptyErr := topics.Reset(ctx, matches, emptyTopics)
 	return cmp.Or(failure, emptyErr)
 }
 

@@ -126,7 +126,11 @@ func (c converter) text(from *ast.Text) string {
 	if from.IsRaw() {
 		return string(from.Value(c.source))
 	}
-	value := string(util.ResolveEntityNames(util.ResolveNumericReferences(util.UnescapePunctuations(from.Value(c.source)))))
+
+	resolved := util.UnescapePunctuations(from.Value(c.source))
+	resolved = util.ResolveNumericReferences(resolved)
+	resolved = util.ResolveEntityNames(resolved)
+	value := string(resolved)
 	if from.SoftLineBreak() || from.HardLineBreak() {
 		return value + " "
 	}

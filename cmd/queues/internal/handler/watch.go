@@ -103,7 +103,8 @@ func (w *Watcher) sourcesOf(event fsnotify.Event) ([]string, error) {
 func (w *Watcher) add(root string) (sources []string, err error) {
 	watched := len(w.notify.WatchList())
 	if root == w.program.Dir {
-		root += string(filepath.Separator) // it may be a link
+		// The root may be a symbolic link, which WalkDir follows only if the path ends in a separator.
+		root += string(filepath.Separator)
 	}
 
 	err = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
@@ -154,9 +155,9 @@ func (w *Watcher) isSource(path string) bool {
 // isUnchanged reports whether a file has the same content as at the previous call, and records its current
 // hash.
 func (w *Watcher) isUnchanged(path string) bool {
-	before, known := w.digests[path]
+	before, hasDigest := w.digests[path]
 	w.digests[path] = digestOf(path)
-	return known && w.digests[path] == before
+	return hasDigest && w.digests[path] == before
 }
 
 // digestOf returns a file's SHA-256 hash, or zero if the file cannot be read.

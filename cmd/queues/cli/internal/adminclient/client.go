@@ -40,7 +40,8 @@ func New(address, token string) (*Client, error) {
 		return nil, fmt.Errorf("--server: invalid address %q; use HOST:PORT, such as 127.0.0.1:9325", address)
 	}
 
-	if u.Hostname() == "" || net.ParseIP(u.Hostname()).IsUnspecified() { // as the server's own --admin may be
+	// Accept a wildcard address such as ":9325", because users may copy the server's --admin value.
+	if u.Hostname() == "" || net.ParseIP(u.Hostname()).IsUnspecified() {
 		u.Host = net.JoinHostPort("localhost", u.Port())
 	}
 

@@ -26,7 +26,9 @@ func (s *Screen) Progress(done, total int64, format string, args ...any) {
 
 	if total > 0 {
 		size := min(24, s.width/5)
-		full := int(float64(size) * min(max(float64(done)/float64(total), 0), 1))
+		fraction := float64(done) / float64(total)
+		clamped := min(max(fraction, 0), 1)
+		full := int(float64(size) * clamped)
 		text = strings.Repeat("█", full) + strings.Repeat("░", size-full) + " " + text
 	}
 	s.Write(Clip(text, s.width-1))

@@ -120,25 +120,26 @@ func intrinsic(n *yaml.Node) (name string, argument *yaml.Node) {
 
 // call evaluates the named intrinsic function with the argument n.
 func (t *template) call(name string, n *yaml.Node) (any, error) {
-	var text, second string
 	switch name {
 	case UnknownTag[1:]:
 		return nil, unknownError(n.Value)
 	case InvalidTag[1:]:
 		return nil, invalidError(n.Value)
 	case "ImportValue":
-		if err := t.decode(n, &text); err != nil {
+		var exportName string
+		if err := t.decode(n, &exportName); err != nil {
 			return nil, err
 		}
-		return t.sharedValue(exportKind, text)
+		return t.sharedValue(exportKind, exportName)
 	case "GetStackOutput":
 		return t.stackOutput(n)
 	case "Ref", "GetAtt":
 		if n.Kind != yaml.SequenceNode {
-			if err := t.decode(n, &text); err != nil {
+			var target string
+			if err := t.decode(n, &target); err != nil {
 				return nil, err
 			}
-			return t.reference(text)
+			return t.reference(target)
 		}
 
 		var parts []string
@@ -163,29 +164,33 @@ func (t *template) call(name string, n *yaml.Node) (any, error) {
 		}
 		return strconv.FormatBool(holds), nil
 	case "Join":
+		var delimiter string
 		var items []string
-		if err := t.arguments(n, &text, &items); err != nil {
+		if err := t.arguments(n, &delimiter, &items); err != nil {
 			return nil, err
 		}
-		if !t.Spend(t.at(n), len(text)*len(items)) {
+		if !t.Spend(t.at(n), len(delimiter)*len(items)) {
 			return nil, errLimit
 		}
-		return strings.Join(items, text), nil
+		return strings.Join(items, delimiter), nil
 	case "Split":
-		if err := t.arguments(n, &text, &second); err != nil {
+		var delimiter, source string
+		if err := t.arguments(n, &delimiter, &source); err != nil {
 			return nil, err
 		}
-		return strings.Split(second, text), nil
+		return strings.Split(source, delimiter), nil
 	case "Select":
+		var index string
 		var items []any
-		if err := t.arguments(n, &text, &items); err != nil {
+		if err := t.arguments(n, &index, &items); err != nil {
 			return nil, err
 		}
-		if i, err := strconv.Atoi(text); err == nil && i >= 0 && i < len(items) {
+		if i, err := strconv.Atoi(index); err == nil && i >= 0 && i < len(items) {
 			return items[i], nil
 		}
-		return nil, fmt.Errorf("the list of Fn::Select has no item %q", text)
+		return nil, fmt.Errorf("the list of Fn::Select has no item %q", index)
 	case "Base64":
+		var text string
 		if err := t.decode(n, &text); err != nil {
 			return nil, err
 		}
@@ -217,7 +222,12 @@ func (t *template) logic(name string, n *yaml.Node) (bool, error) {
 	if name == "And" {
 		return !slices.Contains(values, "false"), nil
 	}
-	return slices.Contains(values, "true") == (name == "Or"), nil
+
+	anyTrue := slices.Contains(values, "true")
+	if name == "Not" {
+		return !anyTrue, nil
+	}
+	return anyTrue, nil
 }
 
 func (t *template) condition(name string) (bool, error) {
@@ -279,12 +289,12 @@ var placeholder = regexp.MustCompile(`\$\{([^}]*)\}`)
 
 // substitute evaluates Fn::Sub.
 func (t *template) substitute(n *yaml.Node) (any, error) {
-	var own map[string]any
+	var variables map[string]any
 	if n.Kind == yaml.SequenceNode {
 		if len(n.Content) != 2 {
 			return nil, fmt.Errorf("line %d: %w", n.Line, errShape)
 		}
-		if err := t.decode(n.Content[1], &own); err != nil {
+		if err := t.decode(n.Content[1], &variables); err != nil {
 			return nil, err
 		}
 		n = n.Content[0]
@@ -303,7 +313,7 @@ func (t *template) substitute(n *yaml.Node) (any, error) {
 			return "${" + literal + "}", nil
 		}
 		name = strings.TrimSpace(name)
-		if value := own[name]; value != nil {
+		if value := variables[name]; value != nil {
 			return value, nil
 		}
 		return t.reference(name)

@@ -44,8 +44,8 @@ func (t *template) addLayers(p *queuefile.Program, layers *yaml.Node, runtime st
 		return
 	}
 
-	if own := p.Environment[variable]; own != "" {
-		paths = append(paths, own)
+	if configured := p.Environment[variable]; configured != "" {
+		paths = append(paths, configured)
 	}
 	p.Environment[variable] = strings.Join(paths, string(filepath.ListSeparator))
 }

@@ -13,6 +13,12 @@ import (
 	"queues/engine/base/arn"
 )
 
+// shortIDKey is a resource's type and its logical ID without the CDK's hash.
+type shortIDKey struct {
+	resourceType string
+	id           string
+}
+
 // maxNameLength is Lambda's limit, which is lower than the limits of SQS and SNS.
 const maxNameLength = 64
 
@@ -61,7 +67,7 @@ func (t *template) generatedName(id string) string {
 // shortID returns a logical ID without the CDK's hash, unless that would be ambiguous.
 func (t *template) shortID(id string) string {
 	short := cdkSuffix.ReplaceAllString(id, "")
-	if !t.isAssembly || short == "" || t.shortIDs[t.typeOf(id)+" "+short] > 1 {
+	if !t.isAssembly || short == "" || t.shortIDs[shortIDKey{resourceType: t.typeOf(id), id: short}] > 1 {
 		return id
 	}
 	return short

@@ -66,7 +66,7 @@ type template struct {
 	// synonyms maps SAM's references, such as Worker.Alias, to logical IDs.
 	synonyms map[string]string
 	// shortIDs counts the resources by type and logical ID without the CDK's hash.
-	shortIDs map[string]int
+	shortIDs map[shortIDKey]int
 	// hasMacros reports whether a macro or a plugin could change the template, so that an apparent mistake may be valid.
 	hasMacros bool
 }
@@ -90,7 +90,7 @@ func isMessagingType(kind string) bool {
 func (t *template) indexResources() {
 	t.resources = map[string]*yaml.Node{}
 	t.synonyms = map[string]string{}
-	t.shortIDs = map[string]int{}
+	t.shortIDs = map[shortIDKey]int{}
 	t.hasMacros = t.isService || usesMacros(t.root)
 
 	for id, resource := range configfile.Fields(configfile.Field(t.root, "Resources")) {
@@ -100,7 +100,8 @@ func (t *template) indexResources() {
 		}
 		t.entries = append(t.entries, entry{id: id, resource: resource})
 		t.resources[id.Value] = resource
-		t.shortIDs[t.typeOf(id.Value)+" "+cdkSuffix.ReplaceAllString(id.Value, "")]++
+		short := cdkSuffix.ReplaceAllString(id.Value, "")
+		t.shortIDs[shortIDKey{resourceType: t.typeOf(id.Value), id: short}]++
 	}
 }
 

@@ -24,7 +24,8 @@ func (d *Draft) Finish() (*queuefile.File, []configfile.Problem, error) {
 
 	file := d.emptyFile()
 	for _, q := range slices.SortedFunc(maps.Values(d.queues), func(a, b *Queue) int { return strings.Compare(a.ARN, b.ARN) }) {
-		if _, err := compat.CheckPolicy(q.attributes["Policy"], false); err != nil {
+		const enforcePolicies = false
+		if _, err := compat.CheckPolicy(q.attributes["Policy"], enforcePolicies); err != nil {
 			d.skipPolicy(&q.resource, q.Name, cmp.Or[error](err.Cause, errors.New(err.Message)))
 		}
 

@@ -53,7 +53,7 @@ func (d *Draft) expand(path string, n *yaml.Node) *yaml.Node {
 	if merged == nil {
 		return &out
 	}
-	own := out
+	unmerged := out
 	sources := []*yaml.Node{merged}
 	if merged.Kind == yaml.SequenceNode {
 		sources = merged.Content
@@ -61,7 +61,7 @@ func (d *Draft) expand(path string, n *yaml.Node) *yaml.Node {
 
 	out.Content = nil
 	seen := map[string]bool{"<<": true}
-	for _, source := range append([]*yaml.Node{&own}, sources...) {
+	for _, source := range append([]*yaml.Node{&unmerged}, sources...) {
 		for key, value := range configfile.Fields(source) {
 			if !seen[key.Value] {
 				seen[key.Value] = true

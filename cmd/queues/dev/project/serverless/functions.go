@@ -33,13 +33,16 @@ func (s *service) addFunction(stack string, key, function *yaml.Node) {
 	set(properties, "Runtime", runtime)
 	set(properties, "Timeout", inherited("timeout", defaultTimeout))
 	set(properties, "ReservedConcurrentExecutions", configfile.Field(function, "reservedConcurrency"))
-	set(properties, "Layers", optional(cmp.Or(configfile.Field(function, "layers"), s.section("provider", "layers"))))
+	layers := cmp.Or(configfile.Field(function, "layers"), s.section("provider", "layers"))
+	set(properties, "Layers", optional(layers))
 
 	method, directory := s.build(runtime.Value, configfile.Text(function, "handler"))
 	// module belongs to the plugin serverless-python-requirements.
 	set(properties, "CodeUri", cmp.Or(configfile.Field(function, "module"), scalar(key, directory)))
 
-	variables := s.merged(list(key, optional(s.section("provider", "environment")), optional(configfile.Field(function, "environment"))))
+	providerVariables := optional(s.section("provider", "environment"))
+	functionVariables := optional(configfile.Field(function, "environment"))
+	variables := s.merged(list(key, providerVariables, functionVariables))
 	set(properties, "Environment", singleField("Variables", variables))
 	set(properties, "Events", s.events(key, configfile.Field(function, "events")))
 	set(properties, "EventInvokeConfig", invokeConfig(function))
@@ -81,7 +84,8 @@ func invokeConfig(function *yaml.Node) *yaml.Node {
 	destinations := mapping(function)
 	for outcome, target := range configfile.Fields(configfile.Field(function, "destinations")) {
 		if target.Tag != "!!null" {
-			set(destinations, capitalized(outcome.Value), singleField("Destination", cmp.Or(configfile.Field(target, "arn"), target)))
+			destination := cmp.Or(configfile.Field(target, "arn"), target)
+			set(destinations, capitalized(outcome.Value), singleField("Destination", destination))
 		}
 	}
 
@@ -234,7 +238,9 @@ func (s *service) snsEvent(event *yaml.Node) *yaml.Node {
 	}
 
 	properties := mapping(event)
-	set(properties, "Topic", cmp.Or(configfile.Field(event, "arn"), s.topic(configfile.Field(event, "topicName"), event)))
+	byARN := configfile.Field(event, "arn")
+	byName := s.topic(configfile.Field(event, "topicName"), event)
+	set(properties, "Topic", cmp.Or(byARN, byName))
 	for key, value := range configfile.Fields(event) {
 		switch key.Value {
 		case "arn", "topicName", "displayName":

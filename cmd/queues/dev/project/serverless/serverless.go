@@ -76,7 +76,9 @@ func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 	}
 	s.extendAll()
 
-	maps.Copy(s.used, cloudformation.ReadService(d, path, template, cmp.Or(s.text("provider", "stackName"), stack), options))
+	stackName := cmp.Or(s.text("provider", "stackName"), stack)
+	usedParameters := cloudformation.ReadService(d, path, template, stackName, options)
+	maps.Copy(s.used, usedParameters)
 	for name := range options {
 		if !s.used[name] {
 			d.Note(top, "the parameter %q is not used by any queue, topic or function", name)
