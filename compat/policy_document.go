@@ -26,8 +26,7 @@ type PolicyDocument struct {
 // changePolicy atomically changes a queue's policy. A policy left without statements is
 // removed.
 func changePolicy(ctx context.Context, q engine.Grant, change func(*PolicyDocument) *protocol.Error) *protocol.Error {
-	const setModified = true
-	failure := q.Update(ctx, setModified, func(q *engine.Queue) error {
+	failure := q.Update(ctx, engine.SetModified, func(q *engine.Queue) error {
 		p, err := openPolicy(q)
 		if err != nil {
 			return err

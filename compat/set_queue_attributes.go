@@ -39,8 +39,7 @@ func (s *Service) setQueueAttributes(ctx context.Context, c Caller, in *sqs.SetQ
 		return Result{}, err
 	}
 
-	const setModified = true
-	failure := q.Update(ctx, setModified, func(q *engine.Queue) error {
+	failure := q.Update(ctx, engine.SetModified, func(q *engine.Queue) error {
 		if err := edit.apply(&q.Settings); err != nil {
 			return err
 		}

@@ -25,8 +25,7 @@ func (s *Service) tagQueue(ctx context.Context, c Caller, in *sqs.TagQueueInput)
 		return Result{}, err
 	}
 
-	const setModified = false
-	failure := q.Update(ctx, setModified, func(q *engine.Queue) error {
+	failure := q.Update(ctx, engine.KeepModified, func(q *engine.Queue) error {
 		if q.Tags == nil {
 			q.Tags = make(map[string]string, len(in.Tags))
 		}

@@ -24,8 +24,7 @@ func (s *Service) untagQueue(ctx context.Context, c Caller, in *sqs.UntagQueueIn
 		return Result{}, err
 	}
 
-	const setModified = false
-	failure := q.Update(ctx, setModified, func(q *engine.Queue) error {
+	failure := q.Update(ctx, engine.KeepModified, func(q *engine.Queue) error {
 		for _, key := range in.TagKeys {
 			delete(q.Tags, key)
 		}

@@ -162,6 +162,12 @@ func (a Action) allowsUpdate() bool {
 	return false
 }
 
+// Values for the touch parameter of [Grant.Update].
+const (
+	SetModified  = true
+	KeepModified = false
+)
+
 // Update atomically changes the queue's settings and tags. change edits a copy of the queue. It must be
 // fast, must not call the engine, and may run more than once. If it fails, Update returns its error. If
 // touch is true, Update also sets Modified.

@@ -34,8 +34,8 @@ func NewCertificate(commonName string) (certificate, key []byte, err error) {
 	template := &x509.Certificate{
 		SerialNumber:          big.NewInt(1),
 		Subject:               pkix.Name{CommonName: commonName},
-		NotBefore:             time.Unix(0, 0),
-		NotAfter:              time.Unix(1<<32, 0), // also valid under synctest, whose clock starts in 2000
+		NotBefore:             time.Unix(0, 0), // synctest's clock starts in 2000
+		NotAfter:              time.Unix(1<<32, 0),
 		DNSNames:              []string{"localhost"},
 		IPAddresses:           []net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback},
 		IsCA:                  true,

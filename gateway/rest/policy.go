@@ -55,8 +55,7 @@ func (r *request) setPolicy(document string) error {
 		r.exchange.Entry.Cause = errors.New(policy.Warning)
 	}
 
-	const setModified = true
-	return g.Update(r.ctx, setModified, func(q *engine.Queue) error {
+	return g.Update(r.ctx, engine.SetModified, func(q *engine.Queue) error {
 		if policy.Wildcard && compat.HasCustomerKey(q) {
 			return invalidPolicy(textWildcard)
 		}

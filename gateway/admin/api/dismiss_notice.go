@@ -39,8 +39,7 @@ func dismissNotice(r *request) (any, error) {
 		return nil, jsonapi.Errorf(http.StatusConflict, "no_notice", "The queue does not have the notice %s now.", in.Code)
 	}
 
-	const setModified = false
-	err = g.Update(r.ctx, setModified, func(q *engine.Queue) error {
+	err = g.Update(r.ctx, engine.KeepModified, func(q *engine.Queue) error {
 		q.Dismissed = seen.Dismiss(in.Code, q.Dismissed, s.view.Now)
 		return nil
 	})
