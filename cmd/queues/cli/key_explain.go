@@ -102,7 +102,7 @@ func (c keyExplainCommand) request(ctx context.Context) (*policy.Request, error)
 		return nil, fmt.Errorf("specify the %s after the action", explain.ResourceType(service))
 	}
 
-	// If c.Who is not an ARN, from is empty, so the principal's account and the given region apply.
+	// If c.Who is not a topic's ARN, from is empty, so the principal's account and the given region apply.
 	from, _ := topics.ParseTopicARN(c.Who)
 	name, err := c.resourceName(service, engine.Namespace{Account: cmp.Or(from.Account, r.Principal.Account), Region: cmp.Or(from.Region, c.Region)})
 	if err != nil {
