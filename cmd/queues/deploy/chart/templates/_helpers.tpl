@@ -1,6 +1,6 @@
 {{/* .Chart.Name is the alias if a parent chart sets one, so two aliases select different pods. */}}
 {{- define "queues.name" -}}
-{{ .Values.nameOverride | default .Chart.Name | trunc 63 | trimSuffix "-" }}
+{{ .Values.nameOverride | default (lower .Chart.Name) | trunc 63 | trimSuffix "-" }}
 {{- end }}
 
 {{/* The name of every object, by the same rule as in "helm create". */}}
