@@ -187,7 +187,11 @@ func TestProxyOfTheEnvironmentIsIgnored(t *testing.T) {
 func TestPrivateAuthority(t *testing.T) {
 	s, _ := receiver(t)
 	s.StartTLS()
-	wantResult(t, New(Options{}), subscribed(s.URL, true), consumer.Unreached, "--push-ca")
+
+	// The system's verifier rejects the certificate too, but macOS may give another reason.
+	wantResult(t, New(Options{}), subscribed(s.URL, true), consumer.Unreached, "the certificate")
+	wantResult(t, New(Options{Roots: x509.NewCertPool()}), subscribed(s.URL, true), consumer.Unreached, "--push-ca")
+
 	roots := x509.NewCertPool()
 	roots.AddCert(s.Certificate())
 	p := New(Options{Roots: roots})

@@ -3,6 +3,7 @@ package server
 import (
 	"encoding/json"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -36,6 +37,19 @@ func keysFor(t *testing.T) (file, operator, other string) {
 	return file, issue("operator", `"Action":"queue:Operate"`), issue("other", `"Action":"*"`)
 }
 
+// exposedListener returns a listener on loopback that reports the address 0.0.0.0. Really listening there would
+// expose the test's server, and make a firewall ask the developer for permission.
+func exposedListener(t *testing.T) net.Listener {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+
+	return portAt{Listener: listener, address: strings.Replace(listener.Addr().String(), "127.0.0.1", "0.0.0.0", 1)}
+}
+
 // An address that others can reach needs access keys, and each protection that is
 // off there has a warning.
 func TestReachableWithKeys(t *testing.T) {
@@ -48,6 +62,8 @@ func TestReachableWithKeys(t *testing.T) {
 	}
 
 	c.Insecure = true
+	c.Listener = exposedListener(t)
+	c.AdminListener = exposedListener(t)
 	open := run(t, c)
 	open.awaitOutput(t, "anyone who can reach the server has full access")
 	open.awaitOutput(t, "whoever reaches the admin port may read and change every queue")
@@ -61,6 +77,8 @@ func TestReachableWithKeys(t *testing.T) {
 	c = onFreePorts(t)
 	c.Listen = "0.0.0.0:0"
 	c.Admin = "0.0.0.0:0"
+	c.Listener = exposedListener(t)
+	c.AdminListener = exposedListener(t)
 	c.Keys, _, _ = keysFor(t)
 	guarded := run(t, c)
 	guarded.awaitOutput(t, "the connections are not encrypted")

@@ -64,6 +64,7 @@ func TestStrictListsAllThatIsMissing(t *testing.T) {
 	c := onFreePorts(t)
 	c.Strict = true
 	c.Listen = "0.0.0.0:0"
+	c.Listener = exposedListener(t)
 	c.TrustedProxies = []string{"10.0.0.0/8"}
 	_, err := New(c)
 	wantLines(t, err, "--tls-cert", "--keys", "--encryption-keys")

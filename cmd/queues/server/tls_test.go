@@ -64,7 +64,7 @@ func TestServeTLS(t *testing.T) {
 	}
 
 	wantExit(t, 0, "copy.db: ", "backup", "create", "--server", r.AdminAddr(), filepath.Join(dir, "copy.db"))
-	wantExit(t, 1, "certificate signed by unknown authority", "backup", "create", "--server", "https://"+r.AdminAddr(), filepath.Join(dir, "other.db"))
+	wantExit(t, 1, "cannot verify the certificate", "backup", "create", "--server", "https://"+r.AdminAddr(), filepath.Join(dir, "other.db"))
 }
 
 // Unusable TLS settings are rejected at startup.
