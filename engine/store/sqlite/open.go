@@ -196,6 +196,7 @@ func (o *Options) directoryOptions() datafile.Options {
 	return datafile.Options{
 		Dir:             o.Dir,
 		Synced:          o.Sync == Full,
+		SkipReserveFile: o.Sync == Off,
 		Rules:           rowRules(),
 		Configure:       o.configureWriter,
 		OnRestore:       o.onRestore,

@@ -12,10 +12,9 @@ import (
 	"queues/engine"
 )
 
-// TestSeparateReserveFile uses a separate reserve file, as on systems without
-// preallocation. It is emptied when the disk is full, and refilled later.
-func TestSeparateReserveFile(t *testing.T) {
-	t.Parallel()
+// openWithoutPreallocation opens a store as on a file system that needs a separate reserve file.
+func openWithoutPreallocation(t *testing.T, mode SyncMode) (*fixture, *faults) {
+	t.Helper()
 	fs := &faults{}
 	fs.arm("reserve", errors.ErrUnsupported)
 	fs.stop = func(point string) {
@@ -23,8 +22,26 @@ func TestSeparateReserveFile(t *testing.T) {
 			fs.arm("", nil) // allocating the file succeeds
 		}
 	}
-	f := open(t, withFaults(fs))
+	f := open(t, withFaults(fs), func(o *Options) { o.Sync = mode })
 	fs.stop = nil
+	return f, fs
+}
+
+func TestSyncOffWritesNoReserveFile(t *testing.T) {
+	t.Parallel()
+	f, _ := openWithoutPreallocation(t, Off)
+	f.send(f.create("q"), 1)
+
+	if _, err := os.Stat(filepath.Join(f.o.Dir, reserveName)); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("Stat of the reserve file returned %v, want no such file", err)
+	}
+}
+
+// TestSeparateReserveFile uses a separate reserve file, as on systems without
+// preallocation. It is emptied when the disk is full, and refilled later.
+func TestSeparateReserveFile(t *testing.T) {
+	t.Parallel()
+	f, fs := openWithoutPreallocation(t, Normal)
 
 	wantReserve := func(want int64) {
 		t.Helper()

@@ -28,7 +28,10 @@ type Options struct {
 	Dir string
 	// Synced says that every transaction is on disk before the next is written.
 	Synced bool
-	Rules  Rules
+	// SkipReserveFile keeps [Reserve.Take] from writing a separate reserve file, which is too costly for
+	// disposable data. Preallocation is cheap, and still happens where the file system supports it.
+	SkipReserveFile bool
+	Rules           Rules
 	// Configure applies the writer's per-connection settings.
 	Configure func(*sqlitedb.Conn) error
 	// OnRestore, if not nil, changes a restored copy before it is moved into place.
