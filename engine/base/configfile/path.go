@@ -96,11 +96,22 @@ func checkDirectory(dir, entry string, info fs.FileInfo) error {
 	case !othersCanWrite(in):
 		return nil
 	case in.Mode()&fs.ModeSticky == 0:
-		return fmt.Errorf("others can write the directory %s, and so replace its files: remove that permission with \"chmod go-w %s\"", dir, dir)
+		return fmt.Errorf("others can write the directory %s, and so replace its files: %s", dir, restrictAdvice(dir, in))
 	case info != nil && isForeign(info):
 		return fmt.Errorf("%s belongs to user %d, in a directory where any user can create files: move it to a private directory", entry, ownerOf(info))
 	}
 	return nil
+}
+
+// restrictAdvice says how to keep other users from writing a file or directory.
+func restrictAdvice(path string, info fs.FileInfo) string {
+	advice := `remove that permission with "chmod go-w ` + path + `"`
+
+	// A file system without Unix permissions reports this mode for everything, and ignores chmod.
+	if info.Mode().Perm() == fs.ModePerm {
+		advice += " (if that has no effect, as on a Windows drive in WSL, keep the file in your Linux home directory instead)"
+	}
+	return advice
 }
 
 // othersCanWrite reports whether anyone but the owner can write a file or directory. A group with the same
@@ -148,8 +159,8 @@ func (resolved resolvedPath) read(path string) (data []byte, warnings []string, 
 	case !info.Mode().IsRegular():
 		return nil, nil, fmt.Errorf("%s is not a file", path)
 	case othersCanWrite(info):
-		return nil, nil, fmt.Errorf("others can write %s, and so grant themselves access: remove that permission with \"chmod go-w %s\", "+
-			"and check it for unknown entries", path, path)
+		return nil, nil, fmt.Errorf("others can write %s, and so grant themselves access: %s, and check it for unknown entries",
+			path, restrictAdvice(path, info))
 	}
 
 	if system.Mode(info)&0o004 != 0 {

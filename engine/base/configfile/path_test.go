@@ -59,3 +59,18 @@ func TestForeignFileInStickyDirectoryIsRejected(t *testing.T) {
 		t.Errorf("checkDirectory for a file of another user = %v, want an error that names the owner", err)
 	}
 }
+
+func TestAdviceCoversFileSystemsThatIgnoreChmod(t *testing.T) {
+	t.Parallel()
+	for mode, want := range map[fs.FileMode]bool{0o777: true, 0o757: false} {
+		dir := t.TempDir()
+		if err := os.Chmod(dir, mode); err != nil {
+			t.Fatal(err)
+		}
+
+		_, _, err := Read(dir + "/keys.yaml")
+		if err == nil || strings.Contains(err.Error(), "home directory") != want {
+			t.Errorf("Read in a directory with mode %o = %v; want an error, with advice on the home directory: %t", mode, err, want)
+		}
+	}
+}
