@@ -10,12 +10,16 @@ import (
 
 	"go.uber.org/goleak"
 
+	"queues/engine/base/envtest"
 	"queues/engine/base/polltest"
 	"queues/gateway/certificate"
 	"queues/gateway/gatewaytest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	envtest.Isolate()
+	goleak.VerifyTestMain(m)
+}
 
 // files holds a certificate and key behind a symbolic link, which is swapped for each update as in a
 // Kubernetes secret volume.

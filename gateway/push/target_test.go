@@ -19,6 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"queues/engine"
+	"queues/engine/base/envtest"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/gateway/push/verify"
@@ -26,7 +27,10 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files")
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	envtest.Isolate()
+	goleak.VerifyTestMain(m)
+}
 
 const (
 	secretA = "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="

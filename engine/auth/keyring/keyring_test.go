@@ -14,9 +14,13 @@ import (
 
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/policy"
+	"queues/engine/base/envtest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	envtest.Isolate()
+	goleak.VerifyTestMain(m)
+}
 
 var noon = time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 

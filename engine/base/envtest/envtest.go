@@ -1,5 +1,5 @@
 // Package envtest hides the developer's own settings from tests, so that no credentials, profile or endpoint can
-// lead a test to AWS or to a real server.
+// lead a test to AWS or to a real server, and no proxy or umask changes its result.
 package envtest
 
 import (
@@ -24,14 +24,21 @@ func Environ() []string {
 	return env
 }
 
-// Isolate removes the settings of AWS and Queues from this process, and is meant for TestMain. It keeps the
-// variables QUEUES_TEST_*, which configure the tests themselves.
+// Isolate removes the settings of AWS, Queues and HTTP proxies from this process, and calls [ResetUmask]. It is
+// meant for TestMain. It keeps the variables QUEUES_TEST_*, which configure the tests themselves.
 func Isolate() {
+	ResetUmask()
+
 	// Unsetenv and Setenv fail only for an invalid name or value.
 	for _, variable := range os.Environ() {
 		if name, _, _ := strings.Cut(variable, "="); isSetting(name) && !strings.HasPrefix(name, "QUEUES_TEST_") {
 			_ = os.Unsetenv(name)
 		}
+	}
+
+	for _, name := range []string{"HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"} {
+		_ = os.Unsetenv(name)
+		_ = os.Unsetenv(strings.ToLower(name))
 	}
 
 	for name, value := range overrides {

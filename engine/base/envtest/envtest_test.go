@@ -30,6 +30,7 @@ func TestHidesDevelopersSettings(t *testing.T) {
 		"AWS_CONFIG_FILE":                     {inChild: os.DevNull, withRealAWS: "mine", afterIsolate: os.DevNull},
 		"QUEUES_SERVER":                       {},
 		"QUEUES_TEST_POSTGRES":                {afterIsolate: "mine"},
+		"https_proxy":                         {inChild: "mine", withRealAWS: "mine"},
 		"OTHER":                               {inChild: "mine", withRealAWS: "mine", afterIsolate: "mine"},
 	} {
 		t.Run(name, func(t *testing.T) {

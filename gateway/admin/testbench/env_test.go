@@ -14,13 +14,17 @@ import (
 
 	"queues/cmd/queues/dev"
 	"queues/cmd/queues/server"
+	"queues/engine/base/envtest"
 	"queues/gateway/admin/testbench"
 	"queues/gateway/gatewaytest/openapitest"
 )
 
 var contract = openapitest.MustLoad(testbench.OpenAPI)
 
-func TestMain(m *testing.M) { os.Exit(contract.Run(m)) }
+func TestMain(m *testing.M) {
+	envtest.Isolate()
+	os.Exit(contract.Run(m))
+}
 
 // env is a whole "queues dev" on loopback.
 type env struct {

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"queues/engine/base/envtest"
 )
 
 var (
@@ -26,6 +28,8 @@ var (
 // Main runs the tests, stops the shared servers, checks for leaked goroutines, and returns the exit status.
 // On PostgreSQL it skips the tests that match one of the patterns in sqliteOnly.
 func Main(m *testing.M, sqliteOnly ...string) int {
+	envtest.ResetUmask() // not Isolate, because the conformance tests can run on AWS
+
 	// The tests mostly wait, so more of them can run at once than there are CPUs.
 	_ = flag.Set("test.parallel", "8")
 	flag.Parse()

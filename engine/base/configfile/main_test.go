@@ -1,0 +1,12 @@
+package configfile
+
+import (
+	"testing"
+
+	"queues/engine/base/envtest"
+)
+
+func TestMain(m *testing.M) {
+	envtest.Isolate()
+	m.Run()
+}

@@ -1,0 +1,4 @@
+package envtest
+
+// ResetUmask does nothing, because Windows has no umask.
+func ResetUmask() {}

@@ -1,0 +1,12 @@
+package openid_test
+
+import (
+	"testing"
+
+	"queues/engine/base/envtest"
+)
+
+func TestMain(m *testing.M) {
+	envtest.Isolate()
+	m.Run()
+}
