@@ -84,8 +84,10 @@ func namedPipe(t *testing.T, c Config) string {
 }
 
 func TestImageRunsHooksInOrder(t *testing.T) {
-	bin := mounted(t, "python3", "#!/bin/sh\necho python in $AWS_DEFAULT_REGION")
-	noErrors(t, os.Chmod(filepath.Join(bin, "python3"), 0o700))
+	// The image has these interpreters, but a developer's machine may not.
+	bin := t.TempDir()
+	noErrors(t, os.WriteFile(filepath.Join(bin, "python3"), []byte("#!/bin/sh\necho python in $AWS_DEFAULT_REGION"), 0o700))
+	noErrors(t, os.WriteFile(filepath.Join(bin, "bash"), []byte("#!/bin/sh\nINTERPRETER=bash /bin/sh \"$1\""), 0o700))
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 	t.Setenv("AWS_CONFIG_FILE", filepath.Join(bin, "missing"))
 	t.Setenv("AWS_ENDPOINT_URL", "")
@@ -98,7 +100,7 @@ func TestImageRunsHooksInOrder(t *testing.T) {
 		readyHooks+"2.py", "",
 		readyHooks+"3.sh", "echo overridden",
 		"/etc/floci/init/ready.d/3.sh", "echo floci in $AWS_DEFAULT_REGION",
-		"/docker-entrypoint-initaws.d/3.sh", "#!/bin/false\nwords=(legacy); echo ${words[0]}",
+		"/docker-entrypoint-initaws.d/3.sh", "#!/bin/false\necho legacy in $INTERPRETER",
 		readyHooks+"0/nested.sh", "printf 'no newline'",
 		readyHooks+"..data/1.sh", "echo hidden",
 		readyHooks+"notes.txt", "echo text",
@@ -106,7 +108,7 @@ func TestImageRunsHooksInOrder(t *testing.T) {
 	noErrors(t, os.Mkdir(filepath.Join(c.Root, readyHooks, "mistyped.sh"), 0o700))
 
 	s := transcribe(t, c)
-	want := "billing http://" + s.Addr() + "\nno such bucket\npython in us-east-1\nfloci in us-east-1\nlegacy\ngenerated\nno newline\nReady.\n"
+	want := "billing http://" + s.Addr() + "\nno such bucket\npython in us-east-1\nfloci in us-east-1\nlegacy in bash\ngenerated\nno newline\nReady.\n"
 	if got := s.awaitStdout(t, "Ready."); got != want {
 		t.Errorf("got the output %q, want %q", got, want)
 	}
@@ -123,7 +125,7 @@ func TestImageRunsHooksInOrder(t *testing.T) {
 
 func TestImageServesDuringHooksAndIsReadyAfterThem(t *testing.T) {
 	t.Parallel()
-	c := imageConfig(t, readyHooks+"1.sh", "echo waiting; cat $ROOT/pipe", readyHooks+"2.sh", "sleep 1000 &")
+	c := imageConfig(t, readyHooks+"1.sh", "#!/bin/sh\necho waiting; cat $ROOT/pipe", readyHooks+"2.sh", "#!/bin/sh\nsleep 1000 &")
 	c.TestBench = true
 	pipe := namedPipe(t, c)
 	s := transcribe(t, c)
@@ -159,7 +161,7 @@ func TestImageWarnsOfAnIgnoredAttribute(t *testing.T) {
 func TestImageHooksTrustItsCertificate(t *testing.T) {
 	t.Setenv("AWS_CA_BUNDLE", "")
 	noErrors(t, os.Unsetenv("AWS_CA_BUNDLE"))
-	s := transcribe(t, imageConfig(t, readyHooks+"1.sh", "cat $AWS_CA_BUNDLE"))
+	s := transcribe(t, imageConfig(t, readyHooks+"1.sh", "#!/bin/sh\ncat $AWS_CA_BUNDLE"))
 
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(s.awaitStdout(t, "Ready.")))
@@ -172,10 +174,10 @@ func TestImageHooksTrustItsCertificate(t *testing.T) {
 func TestImageStopKillsHooksAndTheirJobs(t *testing.T) {
 	t.Parallel()
 	c := imageConfig(t,
-		readyHooks+"1.sh", "sleep 1000 >$ROOT/pipe &",
-		readyHooks+"2.sh", "trap '' TERM; echo stuck; sleep 1000",
-		readyHooks+"3.sh", "echo unreachable",
-		"/etc/localstack/init/shutdown.d/1.sh", "echo goodbye",
+		readyHooks+"1.sh", "#!/bin/sh\nsleep 1000 >$ROOT/pipe &",
+		readyHooks+"2.sh", "#!/bin/sh\ntrap '' TERM; echo stuck; sleep 1000",
+		readyHooks+"3.sh", "#!/bin/sh\necho unreachable",
+		"/etc/localstack/init/shutdown.d/1.sh", "#!/bin/sh\necho goodbye",
 	)
 	pipe := namedPipe(t, c)
 
@@ -273,7 +275,7 @@ func TestImagePersistsInTheVolume(t *testing.T) {
 
 func TestImageMentionsPersistedDataAfterHookFails(t *testing.T) {
 	t.Setenv("PERSISTENCE", "1")
-	c := imageConfig(t, readyHooks+"1.sh", "exit 1")
+	c := imageConfig(t, readyHooks+"1.sh", "#!/bin/sh\nexit 1")
 	noErrors(t, run(t, c).end())
 	run(t, c).awaitOutput(t, "kept from an earlier run")
 }
