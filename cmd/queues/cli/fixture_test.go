@@ -124,10 +124,16 @@ func (f *fixture) start() {
 	f.stop = sync.OnceFunc(func() {
 		f.app.Store(nil)
 		cancel()
+
+		// OnceFunc would turn t.Fatal into a panic.
 		if f.pollsUpstreams {
-			f.must(a.Close())
+			if err := a.Close(); err != nil {
+				f.t.Errorf("closing the server: %v", err)
+			}
 		}
-		f.must(<-ended)
+		if err := <-ended; err != nil {
+			f.t.Errorf("stopping the server: %v", err)
+		}
 	})
 }
 
@@ -212,6 +218,9 @@ func typed(input string) cli.Env {
 	return cli.Env{In: strings.NewReader(input), OutWidth: 100, ErrWidth: 100, Interactive: true}
 }
 
+// commandTimeout only ends a test that would otherwise hang. It is long enough for a busy machine.
+const commandTimeout = 3 * time.Minute
+
 // process is a running command.
 type process struct {
 	w         *fixture
@@ -220,6 +229,7 @@ type process struct {
 	err       gatewaytest.Log
 	interrupt func()
 	exit      chan int
+	awaited   bool // by wantExit
 }
 
 // run starts a command. Arguments with spaces follow the line.
@@ -228,7 +238,7 @@ func (f *fixture) run(env cli.Env, line string, more ...string) *process {
 	run, err := cli.ParseClientCommand(append(strings.Fields(line+" --server "+f.proxy.URL), more...))
 	f.must(err)
 
-	ctx, cancel := context.WithTimeout(f.t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(f.t.Context(), commandTimeout)
 	command := strings.Join(append([]string{"queues", line}, more...), " ")
 	p := &process{w: f, command: command, interrupt: cancel, exit: make(chan int, 1)}
 	env.Out = &p.out
@@ -239,6 +249,11 @@ func (f *fixture) run(env cli.Env, line string, more ...string) *process {
 		defer cancel()
 		p.exit <- run(ctx, env)
 	}()
+	f.t.Cleanup(func() {
+		if f.t.Failed() && !p.awaited {
+			f.t.Logf("%s printed:\n%s%s", command, &p.out, &p.err)
+		}
+	})
 	return p
 }
 
@@ -246,6 +261,7 @@ func (f *fixture) run(env cli.Env, line string, more ...string) *process {
 func (p *process) wantExit(want int, texts ...string) *process {
 	p.w.t.Helper()
 	got := <-p.exit
+	p.awaited = true
 	said := p.out.String() + p.err.String()
 	if got != want {
 		p.w.t.Fatalf("%s: exit %d, want %d:\n%s", p.command, got, want, said)

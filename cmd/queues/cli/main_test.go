@@ -103,7 +103,7 @@ func (h *handler) next(texts ...string) *call {
 			}
 		}
 		return c
-	case <-time.After(time.Minute):
+	case <-time.After(commandTimeout):
 		h.t.Fatal("timed out waiting for a request to the handler")
 		return nil
 	}
@@ -125,11 +125,6 @@ func (c *call) answer(status int, body string) {
 // awaitOutput waits until the running command has printed text.
 func (p *process) awaitOutput(text string) *process {
 	p.w.t.Helper()
-	defer func() {
-		if p.w.t.Failed() {
-			p.w.t.Log(p.out.String() + p.err.String())
-		}
-	}()
 	polltest.Until(p.w.t, text, func() bool { return strings.Contains(p.out.String()+p.err.String(), text) })
 	return p
 }

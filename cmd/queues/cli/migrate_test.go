@@ -40,7 +40,8 @@ func newMove(t *testing.T, queues ...string) move {
 // newMoveWithKeys returns empty servers, of which the first has the access keys that attaching an account requires.
 func newMoveWithKeys(t *testing.T) move {
 	t.Helper()
-	m := move{aws: newFixture(t, server.Config{})}
+	// On a busy machine, generating the signing key could take longer than a forwarded Publish may.
+	m := move{aws: newFixture(t, server.Config{TopicSignatures: new(false)})}
 	keys := filepath.Join(t.TempDir(), "keys.yaml")
 	issue := func(r keyring.Request, role string) string {
 		r.Account, r.Roles.Names = "000000000000", []string{role}
