@@ -75,7 +75,7 @@ func TestOpensEmptyFiles(t *testing.T) {
 // messages can be received and removed, which frees space.
 func TestOpensOnFullDisk(t *testing.T) {
 	t.Parallel()
-	f := open(t, func(o *Options) { o.Sync = Normal }) // with Off, only Linux has a reserve
+	f := open(t)
 	q := f.create("q")
 	f.send(q, 3)
 	f.finish()

@@ -27,13 +27,13 @@ func openWithoutPreallocation(t *testing.T, mode SyncMode) (*fixture, *faults) {
 	return f, fs
 }
 
-func TestSyncOffWritesNoReserveFile(t *testing.T) {
+func TestSyncOffDoesNotFillReserveFile(t *testing.T) {
 	t.Parallel()
 	f, _ := openWithoutPreallocation(t, Off)
 	f.send(f.create("q"), 1)
 
-	if _, err := os.Stat(filepath.Join(f.o.Dir, reserveName)); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("Stat of the reserve file returned %v, want no such file", err)
+	if got, err := sizeOf(filepath.Join(f.o.Dir, reserveName)); err != nil || got != 1 {
+		t.Errorf("the reserve has %d bytes (%v), want 1", got, err)
 	}
 }
 

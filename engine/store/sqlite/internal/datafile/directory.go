@@ -28,7 +28,7 @@ type Options struct {
 	Dir string
 	// Synced says that every transaction is on disk before the next is written.
 	Synced bool
-	// SkipReserveFile keeps [Reserve.Take] from writing a separate reserve file, which is too costly for
+	// SkipReserveFile keeps [Reserve.Take] from filling a separate reserve file, which is too costly for
 	// disposable data. Preallocation is cheap, and still happens where the file system supports it.
 	SkipReserveFile bool
 	Rules           Rules
