@@ -97,7 +97,7 @@ func TestHundredMessagesAreStoredTogetherOrNotAtAll(t *testing.T) {
 	e.send(q, append(most, `{"body":""}`)...).wantError(400, "invalid_request", "error.details.index", 99)
 	e.send(q, append(most, bodyOf(49_000))...).wantError(429, "storage_limit")
 	e.call("GET", q+"/counts", "").want(200, "visible", 0)
-	e.send(q, append(most, plain)...).want(200, "messages.99.sequence", 100)
+	e.send(q, append(most, plain)...).want(200, "messages.99.sequence", "100")
 	e.call("GET", q+"/counts", "").want(200, "visible", 100)
 }
 

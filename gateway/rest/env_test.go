@@ -3,7 +3,6 @@ package rest
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -16,6 +15,7 @@ import (
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/auth/policy"
+	"queues/engine/base/jsontest"
 	"queues/engine/enginetest"
 	"queues/engine/store/storetest"
 	"queues/gateway"
@@ -165,32 +165,10 @@ type response struct {
 	call string
 }
 
-// get prints the value at a path such as "queues.0.name". A * stands for each element.
+// get prints the value at a path such as "queues.0.name".
 func (r response) get(path string) string {
-	var value any
-	d := json.NewDecoder(strings.NewReader(r.Body.String()))
-	d.UseNumber()
-	d.Decode(&value)
-	return fmt.Sprint(walk(value, strings.Split(path, ".")))
-}
-
-func walk(value any, path []string) any {
-	if len(path) == 0 {
-		return value
-	}
-	switch v := value.(type) {
-	case map[string]any:
-		return walk(v[path[0]], path[1:])
-	case []any:
-		for i := range v {
-			v[i] = walk(v[i], path[1:])
-			if path[0] == strconv.Itoa(i) {
-				return v[i]
-			}
-		}
-		return v
-	}
-	return nil
+	r.t.Helper()
+	return jsontest.Text(r.t, r.Body.Bytes(), path)
 }
 
 // want checks the response's status and fields. pairs alternates JSON paths and expected values.
@@ -199,10 +177,12 @@ func (r response) want(status int, pairs ...any) response {
 	if r.Code != status {
 		r.t.Errorf("%.500s = %d %.500s, want %d", r.call, r.Code, r.Body, status)
 	}
-	for i := 0; i < len(pairs); i += 2 {
-		if got := r.get(pairs[i].(string)); got != fmt.Sprint(pairs[i+1]) {
-			r.t.Errorf("%.500s: %s = %s, want %v in %.500s", r.call, pairs[i], got, pairs[i+1], r.Body)
-		}
+	if len(pairs) == 0 {
+		return r // the response may have no body
+	}
+
+	if err := jsontest.Check(r.Body.Bytes(), pairs...); err != nil {
+		r.t.Errorf("%.500s: %v in %.500s", r.call, err, r.Body)
 	}
 	return r
 }

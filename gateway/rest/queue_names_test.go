@@ -46,7 +46,12 @@ func (e *env) everyQueueRoute(queue string, say func(response) string) (answers 
 	return append(answers, say(e.raw(e.request("DELETE", project+"/"+queue, ""))))
 }
 
-func statusOf(a response) string { return fmt.Sprint(a.Code, " ", a.get("error.code")) }
+func statusOf(a response) string {
+	if a.Body.Len() == 0 {
+		return fmt.Sprint(a.Code)
+	}
+	return fmt.Sprint(a.Code, " ", a.get("error.code"))
+}
 
 func errorOf(a response) string { return fmt.Sprint(a.Code, " ", a.get("error.message")) }
 

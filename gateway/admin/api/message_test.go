@@ -90,7 +90,7 @@ func TestEveryReasonWhyAMessageIsNotDelivered(t *testing.T) {
 				t.Errorf("why.text = %q, want it to contain %q", text, tc.text)
 			}
 			if tc.code == "behind_group" {
-				got.wantFields("why.message", sent[0].Sequence)
+				got.wantFields("why.message", fmt.Sprint(sent[0].Sequence))
 			}
 		})
 	}

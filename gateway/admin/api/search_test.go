@@ -41,7 +41,7 @@ func TestMessagesAreListedAndFound(t *testing.T) {
 		"where=n%3D2":                 1,
 		"find=" + sent[1].ID.String(): 1,
 	} {
-		e.get(path+query).wantFields("messages.*.sequence", []uint64{sent[want].Sequence})
+		e.get(path+query).wantFields("messages.*.sequence", []string{fmt.Sprint(sent[want].Sequence)})
 	}
 	e.get(path+"from=other").wantFields("messages.#", 0)
 	e.get(path+"after=18446744073709551615").wantFields("messages.#", 0)
