@@ -143,7 +143,7 @@ linters:
       - path: (_test\.go|^integration/|^cmd/)
         linters: [forbidigo]
         text: slog
-      - path: (_test\.go|^gateway/gatewaytest/)
+      - path: (_test\.go|^gateway/gatewaytest/|/servertest/)
         linters: [noctx, bodyclose, errcheck, nilerr, sqlclosecheck]
 formatters:
   enable: [gofumpt]

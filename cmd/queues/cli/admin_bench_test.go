@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/bench"
+	"queues/cmd/queues/internal/servertest"
 )
 
 func TestBench(t *testing.T) {
@@ -51,7 +52,7 @@ func TestBench(t *testing.T) {
 
 func wantNoQueue(t *testing.T, r *running) {
 	t.Helper()
-	if status, body := r.call(t, "ListQueues", `{}`); status != 200 || strings.Contains(body, "queues-bench") {
+	if status, body := r.Call(t, "ListQueues", `{}`); status != 200 || strings.Contains(body, "queues-bench") {
 		t.Errorf("ListQueues returned %d %s, want 200 without the benchmark's queue", status, body)
 	}
 }
@@ -85,8 +86,8 @@ func TestBenchIsStopped(t *testing.T) {
 
 	look := time.NewTicker(time.Millisecond)
 	defer look.Stop()
-	for deadline := time.After(waitTimeout); ; {
-		if _, body := r.call(t, "ListQueues", `{"QueueNamePrefix":"queues-bench-"}`); strings.Contains(body, "/queues-bench-") {
+	for deadline := time.After(servertest.Timeout); ; {
+		if _, body := r.Call(t, "ListQueues", `{"QueueNamePrefix":"queues-bench-"}`); strings.Contains(body, "/queues-bench-") {
 			break
 		}
 		select {

@@ -19,8 +19,8 @@ import (
 func TestBackupThroughAPipe(t *testing.T) {
 	c := onFreePorts(t)
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"kept"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"kept"}`, 200, "")
 
 	code, stream, said := execute(t, "backup", "create", "--server", r.AdminAddr(), "-")
 	if code != 0 || !strings.Contains(said, fmt.Sprintf("%x", sha256.Sum256([]byte(stream)))) {
@@ -52,7 +52,7 @@ func TestBackupThroughAPipe(t *testing.T) {
 	}
 
 	restore(stream, 0, "start the server")
-	run(t, c).wantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, `"Body":"kept"`)
+	run(t, c).WantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, `"Body":"kept"`)
 }
 
 func TestBackupNeverCompletesAnAlteredStream(t *testing.T) {

@@ -23,14 +23,14 @@ func TestBackupCheckRestore(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"kept"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"kept"}`, 200, "")
 
 	dir := t.TempDir()
 	file := filepath.Join(dir, "copy.db")
 	wantExit(t, 0, "copy.db: ", "backup", "create", "--server", r.AdminAddr(), file)
 	wantExit(t, 1, "not overwritten", "backup", "create", "--server", r.AdminAddr(), file)
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"too late"}`, 200, "")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"too late"}`, 200, "")
 	info, err := os.Stat(file)
 	noErrors(t, err)
 	if info.Mode().Perm() != 0o600 {
@@ -41,7 +41,7 @@ func TestBackupCheckRestore(t *testing.T) {
 	wantExit(t, 3, "in use", "backup", "verify", c.Data)
 	wantExit(t, 3, "in use", "backup", "verify", filepath.Join(c.Data, "queues.db"))
 	wantExit(t, 1, "in use", "backup", "restore", file, "--data", c.Data)
-	if err := r.end(t); err != nil {
+	if err := r.End(t); err != nil {
 		t.Fatalf("Run() = %v, want nil", err)
 	}
 	wantExit(t, 0, "no problems", "backup", "verify", c.Data)
@@ -51,8 +51,8 @@ func TestBackupCheckRestore(t *testing.T) {
 	wantExit(t, 0, "start the server", "backup", "restore", file, "--data", c.Data)
 	wantExit(t, 0, "no problems", "backup", "verify", c.Data)
 	second := run(t, c)
-	second.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs","MaxNumberOfMessages":10}`, 200, `"Body":"kept"`)
-	second.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, `{}`)
+	second.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs","MaxNumberOfMessages":10}`, 200, `"Body":"kept"`)
+	second.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, `{}`)
 }
 
 // A backup that fails says why, and leaves nothing.

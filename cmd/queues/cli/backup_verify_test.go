@@ -49,7 +49,7 @@ func TestCheckExplainsItsResult(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
 	good := filepath.Join(t.TempDir(), "copy.db")
 	wantExit(t, 0, "", "backup", "create", "--server", r.AdminAddr(), good)
 	whole, err := os.ReadFile(good)
@@ -115,8 +115,8 @@ func brokenFolder(t *testing.T) string {
 	t.Helper()
 	c := onFreePorts(t)
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
-	if err := r.end(t); err != nil {
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	if err := r.End(t); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Remove(filepath.Join(c.Data, "queues.db")); err != nil {

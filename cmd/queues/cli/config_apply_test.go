@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 func TestPlanApplyExport(t *testing.T) {
@@ -15,7 +17,7 @@ func TestPlanApplyExport(t *testing.T) {
 	wantExit(t, 1, "create orders\n  DelaySeconds: 1\n", "config", "plan", file, admin, "--table", "--check")
 	wantExit(t, 0, "Changed 4 queues", "config", "apply", file, admin, "--table")
 
-	r.wantSQS(t, "SetQueueAttributes", `{"QueueUrl":"orders","Attributes":{"DelaySeconds":"7"}}`, 200, "")
+	r.WantSQS(t, "SetQueueAttributes", `{"QueueUrl":"orders","Attributes":{"DelaySeconds":"7"}}`, 200, "")
 	wantExit(t, 0, "DelaySeconds is 7, but shop says 1.", "show", "orders", admin, "--table")
 	wantExit(t, 0, "update orders\n  DelaySeconds: 7 -> 1\n", "config", "plan", file, admin, "--table")
 
@@ -23,18 +25,18 @@ func TestPlanApplyExport(t *testing.T) {
 	wantExit(t, 0, `{"changes":[]`, "config", "plan", withConfigFile(t, exported).ConfigFile, admin, "--check")
 
 	wantExit(t, 0, "delete orders-dead", "config", "apply", withConfigFile(t, "{owner: shop, queues: {}}").ConfigFile, admin, "--prune", "--table")
-	r.wantSQS(t, "GetQueueUrl", `{"QueueName":"orders"}`, 400, "")
+	r.WantSQS(t, "GetQueueUrl", `{"QueueName":"orders"}`, 400, "")
 }
 
 func TestImportedFileCannotPrune(t *testing.T) {
 	t.Parallel()
 	r := run(t, onFreePorts(t))
 	file := filepath.Join(t.TempDir(), "elasticmq.conf")
-	noErrors(t, saveText(file, "queues { a {} }\n"))
+	noErrors(t, servertest.SaveText(file, "queues { a {} }\n"))
 	wantExit(t, 0, "create", "config", "apply", file, "--server", r.AdminAddr())
-	noErrors(t, saveText(file, "queues {}\n"))
+	noErrors(t, servertest.SaveText(file, "queues {}\n"))
 	wantExit(t, 1, "queues config convert", "config", "apply", file, "--prune", "--server", r.AdminAddr())
-	r.wantSQS(t, "GetQueueUrl", `{"QueueName":"a"}`, 200, "")
+	r.WantSQS(t, "GetQueueUrl", `{"QueueName":"a"}`, 200, "")
 }
 
 func TestConfigFileRaisesLimits(t *testing.T) {

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 const (
@@ -94,14 +96,14 @@ func TestImportedQueuesReturnFromExportAWS(t *testing.T) {
 		t.Errorf("the export of the prefix carts-live is\n%s\nwant its dead-letter queue Dead, but not the queue Audit", got)
 	}
 
-	r.wantSQS(t, "DeleteQueue", `{"QueueUrl":"http://localhost/000000000000/Dead"}`, http.StatusOK, "")
+	r.WantSQS(t, "DeleteQueue", `{"QueueUrl":"http://localhost/000000000000/Dead"}`, http.StatusOK, "")
 	if got, notes := export("carts"); !strings.Contains(got, "Dead: {}") || !strings.Contains(notes, "Dead no longer exists") {
 		t.Errorf("the export of the prefix carts is\n%s%s\nwant the deleted queue Dead with default settings, and a note that it no longer exists", got, notes)
 	}
 
 	const overOnePage = 101
 	for i := range overOnePage {
-		r.wantSQS(t, "CreateQueue", fmt.Sprintf(`{"QueueName":"page-%d"}`, i), http.StatusOK, "")
+		r.WantSQS(t, "CreateQueue", fmt.Sprintf(`{"QueueName":"page-%d"}`, i), http.StatusOK, "")
 	}
 	if got, _ := export("page"); strings.Count(got, "page-") != overOnePage {
 		t.Errorf("exported %d queues, want %d", strings.Count(got, "page-"), overOnePage)
@@ -228,12 +230,12 @@ func TestInputThatIsALink(t *testing.T) {
 	home := t.TempDir()
 	in := func(name string) string { return filepath.Join(home, name) }
 	noErrors(t,
-		saveText(in("private/a.conf"), "queues { "+secret+" {} }"),
-		saveText(in("download/.hidden"), "queues { "+secret+" {} }"),
+		servertest.SaveText(in("private/a.conf"), "queues { "+secret+" {} }"),
+		servertest.SaveText(in("download/.hidden"), "queues { "+secret+" {} }"),
 		os.Symlink("../private/a.conf", in("download/outside.conf")),
 		os.Symlink(".hidden", in("download/hidden.conf")),
 		os.Symlink("../private", in("download/folder")),
-		saveText(in("map/..2026_01/init.conf"), "queues { orders {} }"),
+		servertest.SaveText(in("map/..2026_01/init.conf"), "queues { orders {} }"),
 		os.Symlink("..2026_01", in("map/..data")),
 		os.Symlink("..data/init.conf", in("map/init.conf")))
 
@@ -266,7 +268,7 @@ func TestPlanShowsNoHeaderValueOrSigningSecret(t *testing.T) {
 		{setting: "signingSecret: {env: SHOP_TOKEN}", value: secret, want: "must be whsec_"},
 	} {
 		t.Setenv("SHOP_TOKEN", test.value)
-		noErrors(t, saveText(outside, test.value))
+		noErrors(t, servertest.SaveText(outside, test.value))
 		file := withConfigFile(t, "queues: {q: {consumer: {url: 'https://hooks.example/a', "+test.setting+"}}}\n").ConfigFile
 		_, stdout, stderr := execute(t, "config", "plan", file, admin)
 		if output := stdout + stderr; strings.Contains(output, secret) || !strings.Contains(output, test.want) {
@@ -290,7 +292,7 @@ func TestApplyNeedsTrustForTheShellsVariables(t *testing.T) {
 	t.Setenv("SHOP_STAGE", "qa")
 	admin := "--server=" + run(t, onFreePorts(t)).AdminAddr()
 	path := filepath.Join(t.TempDir(), "init.conf")
-	noErrors(t, saveText(path, "queues { jobs { tags { stage = jobs-${SHOP_STAGE} } } }"))
+	noErrors(t, servertest.SaveText(path, "queues { jobs { tags { stage = jobs-${SHOP_STAGE} } } }"))
 	wantExit(t, 1, "the variable SHOP_STAGE", "config", "apply", path, admin)
 	wantExit(t, 0, "jobs-qa", "config", "apply", path, admin, "--trust")
 }
@@ -303,7 +305,7 @@ func TestApplyAcceptsEscapedEmojiInJSON(t *testing.T) {
 		"stack.json":  `{"Resources": {"B": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "b", "DisplayName": "\ud83d\ude00"}}}}`,
 	} {
 		path := filepath.Join(t.TempDir(), name)
-		noErrors(t, saveText(path, text))
+		noErrors(t, servertest.SaveText(path, text))
 		wantExit(t, 0, "\U0001F600", "config", "apply", path, admin)
 	}
 }

@@ -4,6 +4,9 @@ import (
 	"context"
 	"strings"
 	"testing"
+
+	"queues/cmd/queues/internal/servertest"
+	"queues/gateway/gatewaytest"
 )
 
 // nowhere is a database at a port on which nothing listens.
@@ -74,12 +77,12 @@ func TestUnreachableDatabase(t *testing.T) {
 	wantExit(t, exitFailed, "refused", "serve", "--dry-run", "--store", nowhere)
 
 	ctx, stop := context.WithCancel(t.Context())
-	r := &running{output: &output{}}
+	out := &gatewaytest.Log{}
 	code := make(chan int, 1)
 	go func() {
-		code <- Execute(ctx, []string{"serve", "--listen=127.0.0.1:0", "--admin=off", "--store", nowhere}, r.output, r.output)
+		code <- Execute(ctx, []string{"serve", "--listen=127.0.0.1:0", "--admin=off", "--store", nowhere}, out, out)
 	}()
-	r.awaitOutput(t, "waiting for the database")
+	servertest.AwaitLine(t, out, "waiting for the database")
 	stop()
 	if got := <-code; got != exitFailed {
 		t.Errorf("queues serve, interrupted while waiting for the database: exit %d, want %d", got, exitFailed)

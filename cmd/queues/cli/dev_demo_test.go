@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine/base/polltest"
+	"queues/gateway/gatewaytest"
 )
 
 func TestDemoRejectsPersistentData(t *testing.T) {
@@ -36,13 +38,13 @@ func TestOpenStartsTheBrowserAtTheConsole(t *testing.T) {
 
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	r := &running{output: &output{}}
+	out := &gatewaytest.Log{}
 	code := make(chan int, 1)
 	go func() {
-		code <- Execute(ctx, []string{"dev", "--open", "--port=0", "--admin=127.0.0.1:0"}, r.output, r.output)
+		code <- Execute(ctx, []string{"dev", "--open", "--port=0", "--admin=127.0.0.1:0"}, out, out)
 	}()
 
-	want := strings.TrimPrefix(r.awaitOutput(t, "  Console      "), "  Console      ")
+	want := strings.TrimPrefix(servertest.AwaitLine(t, out, "  Console      "), "  Console      ")
 	polltest.Until(t, "a browser at "+want, func() bool {
 		got, _ := os.ReadFile(opened)
 		return string(got) == want
@@ -50,6 +52,6 @@ func TestOpenStartsTheBrowserAtTheConsole(t *testing.T) {
 
 	stop()
 	if got := <-code; got != exitOK {
-		t.Errorf("queues dev --open: exit %d, want 0:\n%s", got, r.output)
+		t.Errorf("queues dev --open: exit %d, want 0:\n%s", got, out)
 	}
 }

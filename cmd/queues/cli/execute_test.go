@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"queues/cmd/queues/server"
+	"queues/gateway/gatewaytest"
 )
 
 // Help and version go to standard output and succeed.
@@ -40,7 +41,7 @@ func TestExecute(t *testing.T) {
 	defer taken.Close()
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	var stdout, stderr output
+	var stdout, stderr gatewaytest.Log
 
 	if code := Execute(ctx, []string{"dev", "--listen=127.0.0.1:0", "--admin=off"}, &stdout, &stderr); code != exitOK {
 		t.Errorf("stopped at once: code %d, want 0: %s", code, &stderr)
@@ -64,7 +65,7 @@ func TestStopSignals(t *testing.T) {
 func TestExitCodesOfRemoteCommands(t *testing.T) {
 	t.Parallel()
 	r := run(t, onFreePorts(t))
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "jobs")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "jobs")
 	admin := "--server=" + r.AdminAddr()
 	wantExit(t, 0, `"name":"jobs"`, "list", admin)
 	wantExit(t, 1, "queue_not_found", "show", "other", admin)

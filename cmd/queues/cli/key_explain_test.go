@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 // The decision is explained from files, and with the policy of a running server.
@@ -14,7 +16,7 @@ func TestExplainPolicy(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs","Attributes":{"Policy":"{\"Version\":\"2012-10-17\",\"Statement\":[{\"Sid\":\"Closed\",\"Effect\":\"Deny\",\"Principal\":\"*\",\"Action\":\"sqs:SendMessage\"}]}"}}`, 200, "jobs")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs","Attributes":{"Policy":"{\"Version\":\"2012-10-17\",\"Statement\":[{\"Sid\":\"Closed\",\"Effect\":\"Deny\",\"Principal\":\"*\",\"Action\":\"sqs:SendMessage\"}]}"}}`, 200, "jobs")
 	const closed = `{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"sns:Publish"}]}`
 	created, err := http.PostForm("http://"+r.Addr(), url.Values{
 		"Action":                   {"CreateTopic"},
@@ -27,7 +29,7 @@ func TestExplainPolicy(t *testing.T) {
 	}
 	created.Body.Close()
 
-	keys, _, _ := keysFor(t)
+	keys, _, _ := servertest.CreateKeys(t)
 	const ordersARN = "arn:aws:sns:us-east-1:000000000000:orders"
 	admits := filepath.Join(t.TempDir(), "admits.json")
 	const ofOrders = `{"Statement":{"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Action":"sqs:*","Condition":{"ArnEquals":{"aws:SourceArn":"` + ordersARN + `"}}}}`

@@ -17,6 +17,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"queues/cmd/queues/cli"
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine/base/envtest"
 	"queues/engine/base/polltest"
 )
@@ -26,6 +28,7 @@ func TestMain(m *testing.M) {
 		beAFunction(os.Args[2])
 	}
 	envtest.Isolate()
+	servertest.Main = cli.Execute
 
 	// net/http waits half a second when it closes a connection, to deliver the last response.
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))

@@ -7,6 +7,8 @@ import (
 	"os"
 	"strconv"
 	"testing"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 func TestStatusFailsUnlessReady(t *testing.T) {
@@ -33,7 +35,7 @@ func TestStatusOfProcessUsesItsAddresses(t *testing.T) {
 
 func TestStatusSucceedsWithoutPermission(t *testing.T) {
 	c := onFreePorts(t)
-	c.Keys, _, _ = keysFor(t)
+	c.Keys, _, _ = servertest.CreateKeys(t)
 	r := run(t, c)
 	wantExit(t, exitOK, `{"ready":true,"problems":[]}`, "status", "--server", r.AdminAddr())
 	t.Setenv(tokenVariable, "invalid")

@@ -4,12 +4,14 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 func TestFileCommandsPrintJSON(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("QUEUES_SERVER", run(t, withConfigFile(t, `queues: {"1": {tags: {"2": "3"}}}`)).AdminAddr())
-	noErrors(t, saveText("queues.yaml", "queues: {jobs: }"))
+	noErrors(t, servertest.SaveText("queues.yaml", "queues: {jobs: }"))
 	for _, step := range []struct {
 		line string
 		want string

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/cmd/queues/server"
 	"queues/gateway/awsapi"
 )
@@ -31,9 +32,9 @@ func TestLikeElasticMQConfiguration(t *testing.T) {
 	for conf, arn := range map[string]string{full: "sqs:eu-central-1:123456789012:jobs", "queues { jobs {} }": "sqs:elasticmq:000000000000:jobs"} {
 		c := devLike(t, awsapi.ElasticMQ)
 		c.Root = mounted(t, "/opt/elasticmq.conf", conf)
-		s := transcribe(t, c)
-		s.wantResponse(arn, "GET /queue/jobs"+askARN, signedAs("x", "us-east-1"))
-		if err := s.end(); err != nil || !strings.HasPrefix(s.stdout.String(), "=== ElasticMQ server (Queues ") {
+		s := run(t, c)
+		s.WantResponse(t, arn, "GET /queue/jobs"+askARN, servertest.SignedAs("x", "us-east-1"))
+		if err := s.End(t); err != nil || !strings.HasPrefix(s.stdout.String(), "=== ElasticMQ server (Queues ") {
 			t.Errorf("Run() = %v and printed %q, want nil and ElasticMQ's ready line", err, s.stdout)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/gateway/awsapi"
 )
 
@@ -44,12 +45,12 @@ func TestHostVariablesDetermineQueueURLs(t *testing.T) {
 	} {
 		t.Run(test.env, func(t *testing.T) {
 			setVariables(t, test.env)
-			s := transcribe(t, devLike(t, awsapi.LocalStack))
+			s := run(t, devLike(t, awsapi.LocalStack))
 			_, port, _ := net.SplitHostPort(s.Addr())
 			withPort := strings.NewReplacer("PORT", port).Replace
 			url := "http://" + withPort(test.want) + "/000000000000/jobs"
-			s.wantResponse(">"+url+"<", "GET /?Action=CreateQueue&QueueName=jobs", "Host: "+withPort(test.host), signedAs("test", test.region))
-			s.wantResponse("sqs:"+test.region, "GET /"+askARN+"&QueueUrl="+url, signedAs("test", test.region))
+			s.WantResponse(t, ">"+url+"<", "GET /?Action=CreateQueue&QueueName=jobs", "Host: "+withPort(test.host), servertest.SignedAs("test", test.region))
+			s.WantResponse(t, "sqs:"+test.region, "GET /"+askARN+"&QueueUrl="+url, servertest.SignedAs("test", test.region))
 		})
 	}
 }
@@ -58,15 +59,15 @@ func TestHostVariableDeterminesLinks(t *testing.T) {
 	setVariables(t, "LOCALSTACK_HOST=aws.example:4566 SNS_CERT_URL_HOST=certs.example")
 	c := devLike(t, awsapi.LocalStack)
 	c.Declare = "queues: {jobs: {}}\ntopics: {news: {}}"
-	s := transcribe(t, c)
-	s.wantResponse("200 ", subscribeJobs)
-	s.wantResponse("200 ", "GET /?Action=Publish&Message=a&TopicArn="+newsARN, "Host: aws.example:4566")
-	s.wantResponse("http://aws.example:4566/?Action=Unsubscribe", listJobs)
-	s.wantResponse("https://certs.example/SimpleNotificationService-", listJobs)
+	s := run(t, c)
+	s.WantResponse(t, "200 ", subscribeJobs)
+	s.WantResponse(t, "200 ", "GET /?Action=Publish&Message=a&TopicArn="+newsARN, "Host: aws.example:4566")
+	s.WantResponse(t, "http://aws.example:4566/?Action=Unsubscribe", listJobs)
+	s.WantResponse(t, "https://certs.example/SimpleNotificationService-", listJobs)
 
 	c = devLike(t, awsapi.LocalStack)
 	c.PublicURL = "http://public:1"
-	transcribe(t, c).wantResponse(">http://public:1/000000000000/jobs<", "GET /?Action=CreateQueue&QueueName=jobs")
+	run(t, c).WantResponse(t, ">http://public:1/000000000000/jobs<", "GET /?Action=CreateQueue&QueueName=jobs")
 }
 
 // The commands check their flags before they read other settings, so this test starts at the command line.
@@ -95,19 +96,19 @@ func TestInvalidVariablesDoNotStopTheServer(t *testing.T) {
 
 func TestCooldownAndOriginVariables(t *testing.T) {
 	setVariables(t, "SQS_DELAY_PURGE_RETRY=1 EXTRA_CORS_ALLOWED_ORIGINS=app://.,http://localhost:3000")
-	s := transcribe(t, devLike(t, awsapi.LocalStack))
-	s.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
-	s.wantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 200, "")
-	s.wantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 403, "PurgeQueueInProgress")
-	s.wantSQS(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 200, "")
-	s.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
-	s.wantResponse("200 ", "GET /?Action=ListQueues", "Origin: http://localhost:3000")
-	s.wantResponse("403 ", "GET /?Action=ListQueues", "Origin: https://other.example")
+	s := run(t, devLike(t, awsapi.LocalStack))
+	s.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	s.WantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 200, "")
+	s.WantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 403, "PurgeQueueInProgress")
+	s.WantSQS(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 200, "")
+	s.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	s.WantResponse(t, "200 ", "GET /?Action=ListQueues", "Origin: http://localhost:3000")
+	s.WantResponse(t, "403 ", "GET /?Action=ListQueues", "Origin: https://other.example")
 
 	setVariables(t, "DISABLE_CORS_CHECKS=1")
-	s = transcribe(t, devLike(t, awsapi.LocalStack))
-	s.wantResponse("200 ", "GET /?Action=ListQueues", "Origin: https://other.example")
-	s.awaitOutput(t, "every website that you visit")
+	s = run(t, devLike(t, awsapi.LocalStack))
+	s.WantResponse(t, "200 ", "GET /?Action=ListQueues", "Origin: https://other.example")
+	s.AwaitOutput(t, "every website that you visit")
 }
 
 func TestDryRunNamesWhatIsNotCarriedOver(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/gateway/awsapi"
 )
 
@@ -22,7 +23,7 @@ const (
 )
 
 // signed returns a complete Authorization header.
-func signed(service string) string { return signedFor(service) + ", Signature=0" }
+func signed(service string) string { return servertest.SignedFor(service) + ", Signature=0" }
 
 // bucketSettings has the buckets of the fake emulator, and their responses to GetBucketCors.
 var bucketSettings = map[string]string{
@@ -65,42 +66,41 @@ func fakeEmulator(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func forwardToFakeEmulator(t *testing.T) *transcript {
+func forwardToFakeEmulator(t *testing.T) *running {
 	t.Parallel()
 	target := httptest.NewServer(http.HandlerFunc(fakeEmulator))
 	t.Cleanup(target.Close)
 	c := devLike(t, awsapi.LocalStack)
 	c.Forward = []string{target.URL}
 	c.AllowOrigin = []string{"http://localhost:3000"}
-	return transcribe(t, c)
+	return run(t, c)
 }
 
 // wantHeader compares all values of a response header, joined by commas.
-func (tr *transcript) wantHeader(name, want, line string, headers ...string) {
-	tr.t.Helper()
-	response := tr.send(line, headers...)
-	response.Body.Close()
+func (r *running) wantHeader(t *testing.T, name, want, line string, headers ...string) {
+	t.Helper()
+	response, _ := r.SendLine(t, line, headers...)
 	if got := strings.Join(response.Header.Values(name), ","); got != want || response.StatusCode != http.StatusOK {
-		tr.t.Errorf("%s %q: got %s with %s %q, want 200 with %q", line, headers, response.Status, name, got, want)
+		t.Errorf("%s %q: got %s with %s %q, want 200 with %q", line, headers, response.Status, name, got, want)
 	}
 }
 
 func TestForeignPagesShowObjectsWithoutReadingThem(t *testing.T) {
 	s := forwardToFakeEmulator(t)
-	s.wantResponse(forwarded, "GET /private/a.gif", embedded)
-	s.wantResponse(forwarded, "GET /private/a.gif?X-Amz-Credential=a%2F20270101%2Feu-west-1%2Fs3%2Faws4_request&response-content-type=image/gif", embedded)
-	s.wantResponse(forwarded, "GET /a.gif", "Host: private.s3.localhost.localstack.cloud", "User-Agent: Mozilla/5.0")
-	s.wantHeader("Access-Control-Allow-Origin", "", "GET /private/a.gif", embedded)
-	s.wantHeader("Access-Control-Allow-Origin", "", "GET /private/a.gif") // a browser may cache the response
-	s.wantHeader("X-Content-Type-Options", "nosniff", "GET /private/.env", embedded)
+	s.WantResponse(t, forwarded, "GET /private/a.gif", embedded)
+	s.WantResponse(t, forwarded, "GET /private/a.gif?X-Amz-Credential=a%2F20270101%2Feu-west-1%2Fs3%2Faws4_request&response-content-type=image/gif", embedded)
+	s.WantResponse(t, forwarded, "GET /a.gif", "Host: private.s3.localhost.localstack.cloud", "User-Agent: Mozilla/5.0")
+	s.wantHeader(t, "Access-Control-Allow-Origin", "", "GET /private/a.gif", embedded)
+	s.wantHeader(t, "Access-Control-Allow-Origin", "", "GET /private/a.gif") // a browser may cache the response
+	s.wantHeader(t, "X-Content-Type-Options", "nosniff", "GET /private/.env", embedded)
 
-	s.wantResponse("403 ", "GET /private/.env?response-content-type=text/java%73cript;%", embedded)
-	s.wantResponse("403 ", "GET /private/", embedded)
-	s.wantResponse("403 ", "GET /private/a.gif", foreignPage)
-	s.wantResponse("--allow-origin", "POST /private a", foreignPage)
-	s.wantResponse("403 ", "OPTIONS /private/a", foreignPage, "Access-Control-Request-Method: PUT")
+	s.WantResponse(t, "403 ", "GET /private/.env?response-content-type=text/java%73cript;%", embedded)
+	s.WantResponse(t, "403 ", "GET /private/", embedded)
+	s.WantResponse(t, "403 ", "GET /private/a.gif", foreignPage)
+	s.WantResponse(t, "--allow-origin", "POST /private a", foreignPage)
+	s.WantResponse(t, "403 ", "OPTIONS /private/a", foreignPage, "Access-Control-Request-Method: PUT")
 	for _, path := range []string{"/_aws/ses", "/restapis/a", "/tasks/a", "/_ministack/lambda-code/a", "/private/a?X-Amz-Credential=a/b/c/lambda/aws4_request"} {
-		s.wantResponse("403 ", "GET "+path, embedded)
+		s.WantResponse(t, "403 ", "GET "+path, embedded)
 	}
 }
 
@@ -114,35 +114,35 @@ func TestForwardRejectsDNSRebinding(t *testing.T) {
 		"url.lambda-url.evil.example":             "/",
 		"localhost.localstack.cloud.evil.example": "/restapis/api/stage/_user_request_/a",
 	} {
-		s.wantResponse("public name", "GET "+path, "Host: "+host)
-		s.wantResponse("public name", "GET "+path, "Host: "+host, signed("s3"), "Accept-Encoding: gzip, deflate")
-		s.wantResponse("public name", "PUT "+path, "Host: "+host, "Origin: http://"+host)
+		s.WantResponse(t, "public name", "GET "+path, "Host: "+host)
+		s.WantResponse(t, "public name", "GET "+path, "Host: "+host, signed("s3"), "Accept-Encoding: gzip, deflate")
+		s.WantResponse(t, "public name", "PUT "+path, "Host: "+host, "Origin: http://"+host)
 	}
-	s.wantResponse("a name in .local", "GET /private/a", "Host: evil.local", "Referer: http://evil.local/")
-	s.wantResponse(forwarded, "GET /private/a", "Host: laptop.local")
+	s.WantResponse(t, "a name in .local", "GET /private/a", "Host: evil.local", "Referer: http://evil.local/")
+	s.WantResponse(t, forwarded, "GET /private/a", "Host: laptop.local")
 }
 
 func TestBucketCORSRulesAdmitWebsites(t *testing.T) {
 	s := forwardToFakeEmulator(t)
 	const asksToPut = "Access-Control-Request-Method: PUT"
-	s.wantResponse("200", "OPTIONS /uploads/a", shopPage, asksToPut, "Access-Control-Request-Headers: X-Amz-Date, x-amz-acl")
-	s.wantResponse(forwarded, "PUT /uploads/a", shopPage, signed("s3"))
-	s.wantResponse(forwarded, "PUT /a", shopPage, "Host: uploads.s3.localhost")
-	s.wantResponse(forwarded, "PUT /uploads/a", shopPage, "X-Amz-Copy-Source: /uploads/b")
-	s.wantHeader("Access-Control-Allow-Origin", "https://www.shop.example", "GET /uploads/a", shopPage)
-	s.wantResponse("application/octet-stream", "PUT /uploads/a Action=CreateStack", shopPage, "Content-Type: application/x-www-form-urlencoded")
+	s.WantResponse(t, "200", "OPTIONS /uploads/a", shopPage, asksToPut, "Access-Control-Request-Headers: X-Amz-Date, x-amz-acl")
+	s.WantResponse(t, forwarded, "PUT /uploads/a", shopPage, signed("s3"))
+	s.WantResponse(t, forwarded, "PUT /a", shopPage, "Host: uploads.s3.localhost")
+	s.WantResponse(t, forwarded, "PUT /uploads/a", shopPage, "X-Amz-Copy-Source: /uploads/b")
+	s.wantHeader(t, "Access-Control-Allow-Origin", "https://www.shop.example", "GET /uploads/a", shopPage)
+	s.WantResponse(t, "application/octet-stream", "PUT /uploads/a Action=CreateStack", shopPage, "Content-Type: application/x-www-form-urlencoded")
 
-	s.wantResponse("403 ", "OPTIONS /uploads/a", shopPage, asksToPut, "Access-Control-Request-Headers: other")
-	s.wantResponse("403 ", "PUT /uploads/a", "Origin: https://www.shop.example.evil.example")
-	s.wantResponse("403 ", "DELETE /uploads/a", shopPage)
-	s.wantResponse("403 ", "GET /private/a", shopPage)
-	s.wantResponse("403 ", "GET /uploads/a", shopPage, "Host: private.localhost")
+	s.WantResponse(t, "403 ", "OPTIONS /uploads/a", shopPage, asksToPut, "Access-Control-Request-Headers: other")
+	s.WantResponse(t, "403 ", "PUT /uploads/a", "Origin: https://www.shop.example.evil.example")
+	s.WantResponse(t, "403 ", "DELETE /uploads/a", shopPage)
+	s.WantResponse(t, "403 ", "GET /private/a", shopPage)
+	s.WantResponse(t, "403 ", "GET /uploads/a", shopPage, "Host: private.localhost")
 
-	s.wantResponse("403 ", "PUT /uploads/a", shopPage, "X-Amz-Copy-Source: private/a")
-	s.wantResponse("403 ", "PUT /uploads/a?x-amz-%43opy-source=private/a;", shopPage)
-	s.wantResponse("403 ", "PUT /uploads/?notification", shopPage)
-	s.wantResponse("403 ", "PUT /?replication", shopPage, "Host: uploads.s3.localhost")
-	s.wantResponse("403 ", "DELETE /open?policy", shopPage)
+	s.WantResponse(t, "403 ", "PUT /uploads/a", shopPage, "X-Amz-Copy-Source: private/a")
+	s.WantResponse(t, "403 ", "PUT /uploads/a?x-amz-%43opy-source=private/a;", shopPage)
+	s.WantResponse(t, "403 ", "PUT /uploads/?notification", shopPage)
+	s.WantResponse(t, "403 ", "PUT /?replication", shopPage, "Host: uploads.s3.localhost")
+	s.WantResponse(t, "403 ", "DELETE /open?policy", shopPage)
 }
 
 func TestNoPageReachesServicesThatRunCode(t *testing.T) {
@@ -180,7 +180,7 @@ func TestNoPageReachesServicesThatRunCode(t *testing.T) {
 		{"POST /_aws/execute-api/api/..%2F..%2F..%2F_ministack/reset"},
 	} {
 		for _, origin := range []string{foreignPage, allowedPage} {
-			if got := s.ask(request[0], append(request[1:], origin)...); !strings.HasPrefix(got, "40") {
+			if got := s.Ask(t, request[0], append(request[1:], origin)...); !strings.HasPrefix(got, "40") {
 				t.Errorf("%q from %s: got %s, want a refusal", request, origin, got)
 			}
 		}
@@ -197,12 +197,12 @@ func TestAllowedPagesUseDataServices(t *testing.T) {
 		{"POST / Action=SendEmail", signed("ses"), "Content-Type: application/x-www-form-urlencoded"},
 		{"GET /_aws/ses"},
 	} {
-		s.wantHeader("Access-Control-Allow-Origin", "http://localhost:3000", request[0], append(request[1:], allowedPage)...)
-		s.wantResponse("403 ", request[0], append(request[1:], foreignPage)...)
+		s.wantHeader(t, "Access-Control-Allow-Origin", "http://localhost:3000", request[0], append(request[1:], allowedPage)...)
+		s.WantResponse(t, "403 ", request[0], append(request[1:], foreignPage)...)
 	}
-	s.wantResponse("200", "OPTIONS /new-bucket", allowedPage, "Access-Control-Request-Method: PUT")
-	s.wantResponse(forwarded, "GET /private/a", "Sec-Fetch-Site: none")
-	s.wantResponse(forwarded, "GET /_aws/ses", "Sec-Fetch-Site: none")
+	s.WantResponse(t, "200", "OPTIONS /new-bucket", allowedPage, "Access-Control-Request-Method: PUT")
+	s.WantResponse(t, forwarded, "GET /private/a", "Sec-Fetch-Site: none")
+	s.WantResponse(t, forwarded, "GET /_aws/ses", "Sec-Fetch-Site: none")
 }
 
 func TestPagesCallTheApplicationsAPIs(t *testing.T) {
@@ -211,35 +211,35 @@ func TestPagesCallTheApplicationsAPIs(t *testing.T) {
 	const functionHost = "Host: url.lambda-url.eu-west-1.localhost.localstack.cloud:4566"
 	const form = "Content-Type: application/x-www-form-urlencoded"
 
-	s.wantResponse("got POST localhost:4566/_aws/execute-api/api/stage/a%2Fb?Action=c", "POST /restapis/api/stage/_user_request_/a%2Fb?Action=c d", local, foreignPage, form)
-	s.wantResponse("got OPTIONS localhost:4566/_aws/execute-api/api/stage/a", "OPTIONS /_aws/execute-api/api/stage/a", local, foreignPage, "Access-Control-Request-Method: PUT")
-	s.wantResponse("got GET localhost/_aws/execute-api/api/health api.execute-api.localhost", "GET /health", "Host: api.execute-api.localhost", embedded)
-	s.wantResponse("got POST localhost:4566/_aws/lambda-url/url/ ", "POST / Action=ListQueues", functionHost, form)
-	s.wantResponse("got POST localhost:4566/_aws/lambda-url/url/_ministack/reset", "POST /_ministack/reset", functionHost, foreignPage)
+	s.WantResponse(t, "got POST localhost:4566/_aws/execute-api/api/stage/a%2Fb?Action=c", "POST /restapis/api/stage/_user_request_/a%2Fb?Action=c d", local, foreignPage, form)
+	s.WantResponse(t, "got OPTIONS localhost:4566/_aws/execute-api/api/stage/a", "OPTIONS /_aws/execute-api/api/stage/a", local, foreignPage, "Access-Control-Request-Method: PUT")
+	s.WantResponse(t, "got GET localhost/_aws/execute-api/api/health api.execute-api.localhost", "GET /health", "Host: api.execute-api.localhost", embedded)
+	s.WantResponse(t, "got POST localhost:4566/_aws/lambda-url/url/ ", "POST / Action=ListQueues", functionHost, form)
+	s.WantResponse(t, "got POST localhost:4566/_aws/lambda-url/url/_ministack/reset", "POST /_ministack/reset", functionHost, foreignPage)
 
 	// The API's own headers pass unchanged.
-	s.wantHeader("Access-Control-Allow-Origin", "*", "POST /", functionHost, allowedPage)
-	s.wantHeader("Access-Control-Allow-Credentials", "", "POST /", functionHost, foreignPage)
+	s.wantHeader(t, "Access-Control-Allow-Origin", "*", "POST /", functionHost, allowedPage)
+	s.wantHeader(t, "Access-Control-Allow-Credentials", "", "POST /", functionHost, foreignPage)
 }
 
 func TestWebsiteHostServesOnlyItsBucket(t *testing.T) {
 	s := forwardToFakeEmulator(t)
 	const ownPage = "Origin: http://site.s3-website.localhost:4566"
-	s.wantResponse("got GET localhost:4566/site/page ", "GET /page", websiteHost, embedded)
-	s.wantResponse("got GET localhost:4566/site/docs/home.html ", "GET /docs/", websiteHost)
-	s.wantResponse(forwarded, "GET /app.js", "Host: site.s3-website.localhost.localstack.cloud", "Origin: http://site.s3-website.localhost.localstack.cloud")
-	s.wantResponse("403 ", "GET /page", websiteHost, foreignPage)
+	s.WantResponse(t, "got GET localhost:4566/site/page ", "GET /page", websiteHost, embedded)
+	s.WantResponse(t, "got GET localhost:4566/site/docs/home.html ", "GET /docs/", websiteHost)
+	s.WantResponse(t, forwarded, "GET /app.js", "Host: site.s3-website.localhost.localstack.cloud", "Origin: http://site.s3-website.localhost.localstack.cloud")
+	s.WantResponse(t, "403 ", "GET /page", websiteHost, foreignPage)
 
 	// A script of the website can look like any other client.
-	s.wantResponse("got GET localhost:4566/site/home.html ", "GET /?Action=ListQueues", websiteHost, signed("sqs"))
-	s.wantResponse("got GET localhost:4566/site/home.html ", "GET /t/ENDPAAAAAAAAAAAAAAAA_a/?Action=ListQueues", websiteHost)
-	s.wantResponse("got GET localhost:4566/site/v1/queues ", "GET /v1/queues", websiteHost)
-	s.wantResponse("got GET localhost:4566/site/_aws/ses ", "GET /_aws/ses", websiteHost)
-	s.wantResponse("403 ", "GET /", websiteHost, "X-Amz-Target: AmazonSQS.ListQueues")
-	s.wantResponse("403 ", "GET /..%2Fprivate/a", websiteHost)
-	s.wantResponse("403 ", "GET /functions", "Host: 2015-03-31.s3-website.localhost")
-	s.wantResponse("405 ", "POST / {}", websiteHost, ownPage, "X-Amz-Target: AmazonSQS.ListQueues")
-	s.wantResponse("405 ", "PUT /page", websiteHost, ownPage)
+	s.WantResponse(t, "got GET localhost:4566/site/home.html ", "GET /?Action=ListQueues", websiteHost, signed("sqs"))
+	s.WantResponse(t, "got GET localhost:4566/site/home.html ", "GET /t/ENDPAAAAAAAAAAAAAAAA_a/?Action=ListQueues", websiteHost)
+	s.WantResponse(t, "got GET localhost:4566/site/v1/queues ", "GET /v1/queues", websiteHost)
+	s.WantResponse(t, "got GET localhost:4566/site/_aws/ses ", "GET /_aws/ses", websiteHost)
+	s.WantResponse(t, "403 ", "GET /", websiteHost, "X-Amz-Target: AmazonSQS.ListQueues")
+	s.WantResponse(t, "403 ", "GET /..%2Fprivate/a", websiteHost)
+	s.WantResponse(t, "403 ", "GET /functions", "Host: 2015-03-31.s3-website.localhost")
+	s.WantResponse(t, "405 ", "POST / {}", websiteHost, ownPage, "X-Amz-Target: AmazonSQS.ListQueues")
+	s.WantResponse(t, "405 ", "PUT /page", websiteHost, ownPage)
 }
 
 func TestForwardedPagesDoNotShareTheServersOrigin(t *testing.T) {
@@ -255,11 +255,11 @@ func TestForwardedPagesDoNotShareTheServersOrigin(t *testing.T) {
 		"application/pdf":            "",
 		"video/mp4":                  "",
 	} {
-		s.wantHeader(policy, want, "GET /private/a", "Accept: "+contentType)
+		s.wantHeader(t, policy, want, "GET /private/a", "Accept: "+contentType)
 	}
-	s.wantHeader(policy, sandbox, "GET /private/a", embedded)
-	s.wantHeader(policy, sandbox, "GET /_aws/lambda-url/url/")
-	s.wantHeader(policy, sandbox, "GET /a", "Host: private.s3-website.localhost") // it has no website configuration
-	s.wantHeader(policy, "", "GET /a", websiteHost)
-	s.wantHeader(policy, "", "GET /", "Host: url.lambda-url.us-east-1.localhost")
+	s.wantHeader(t, policy, sandbox, "GET /private/a", embedded)
+	s.wantHeader(t, policy, sandbox, "GET /_aws/lambda-url/url/")
+	s.wantHeader(t, policy, sandbox, "GET /a", "Host: private.s3-website.localhost") // it has no website configuration
+	s.wantHeader(t, policy, "", "GET /a", websiteHost)
+	s.wantHeader(t, policy, "", "GET /", "Host: url.lambda-url.us-east-1.localhost")
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/gateway/awsapi"
 )
 
@@ -18,11 +19,11 @@ func TestForwardWarnsThatEventsCannotArrive(t *testing.T) {
 	t.Cleanup(target.Close)
 	c := devLike(t, awsapi.LocalStack)
 	c.Forward = []string{target.URL}
-	s := transcribe(t, c)
-	s.wantResponse("200", "PUT /files?notification", signedFor("s3"))
-	s.awaitOutput(t, `bucket notifications will not arrive" advice="use the queues-dev image`)
-	s.wantResponse("200", "POST / {}", signedFor("events"), "X-Amz-Target: AWSEvents.PutTargets")
-	s.awaitOutput(t, "EventBridge rules will not arrive")
+	s := run(t, c)
+	s.WantResponse(t, "200", "PUT /files?notification", servertest.SignedFor("s3"))
+	s.AwaitOutput(t, `bucket notifications will not arrive" advice="use the queues-dev image`)
+	s.WantResponse(t, "200", "POST / {}", servertest.SignedFor("events"), "X-Amz-Target: AWSEvents.PutTargets")
+	s.AwaitOutput(t, "EventBridge rules will not arrive")
 }
 
 func TestForward(t *testing.T) {
@@ -43,20 +44,20 @@ func TestForward(t *testing.T) {
 
 	c := devLike(t, awsapi.LocalStack)
 	c.Forward = []string{"s3=" + target("s3"), target("rest")}
-	s := transcribe(t, c)
+	s := run(t, c)
 
-	s.wantResponse("s3 for", "PUT /files/a%20b a", signedFor("s3"))
-	s.wantResponse("s3 for files.s3.localhost", "GET /", "Host: files.s3.localhost")
-	s.wantResponse("s3 for", "GET /files//a%2Fb?AWSAccessKeyId=a;b")
+	s.WantResponse(t, "s3 for", "PUT /files/a%20b a", servertest.SignedFor("s3"))
+	s.WantResponse(t, "s3 for files.s3.localhost", "GET /", "Host: files.s3.localhost")
+	s.WantResponse(t, "s3 for", "GET /files//a%2Fb?AWSAccessKeyId=a;b")
 
-	s.wantResponse("rest for", "POST / {}", signedFor("kms"), "X-Amz-Target: TrentService.ListKeys")
-	s.wantResponse("rest for", "GET /_aws/ses?email=a")
-	s.wantResponse("rest for", "PUT /_ministack/cfn-response/token {}")
-	s.wantResponse("rest for", "PUT /_ministack/cfn-signal/token {}")
+	s.WantResponse(t, "rest for", "POST / {}", servertest.SignedFor("kms"), "X-Amz-Target: TrentService.ListKeys")
+	s.WantResponse(t, "rest for", "GET /_aws/ses?email=a")
+	s.WantResponse(t, "rest for", "PUT /_ministack/cfn-response/token {}")
+	s.WantResponse(t, "rest for", "PUT /_ministack/cfn-signal/token {}")
 
-	s.wantResponse("This is Queues", "POST /_ministack/reset", "Host: files.s3.localhost")
-	s.wantResponse("<ListQueuesResult", "GET /?Action=ListQueues")
-	s.wantResponse(`"services": {"s3": "running", "sns"`, "GET /_localstack/health")
+	s.WantResponse(t, "This is Queues", "POST /_ministack/reset", "Host: files.s3.localhost")
+	s.WantResponse(t, "<ListQueuesResult", "GET /?Action=ListQueues")
+	s.WantResponse(t, `"services": {"s3": "running", "sns"`, "GET /_localstack/health")
 
 	mu.Lock()
 	defer mu.Unlock()
@@ -71,9 +72,9 @@ func TestForwardToAServerThatIsDown(t *testing.T) {
 	t.Parallel()
 	c := devLike(t, awsapi.LocalStack)
 	c.Forward = []string{"s3=http://127.0.0.1:1"}
-	s := transcribe(t, c)
-	s.wantResponse("502 application/xml", "GET /files/a", signedFor("s3"))
-	s.wantResponse(`"services": {"sns"`, "GET /_localstack/health")
+	s := run(t, c)
+	s.WantResponse(t, "502 application/xml", "GET /files/a", servertest.SignedFor("s3"))
+	s.WantResponse(t, `"services": {"sns"`, "GET /_localstack/health")
 	wantExit(t, 2, "unknown flag --forward", "serve", "--forward", c.Forward[0])
 	wantExit(t, 2, "remove the access keys", "dev", "--forward", c.Forward[0], "--keys", "keys.yaml")
 }

@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/cmd/queues/server"
 	"queues/gateway/awsapi"
 )
@@ -38,7 +39,7 @@ func init() {
 		signal.Notify(stopped, syscall.SIGTERM)
 		go func() {
 			<-stopped
-			saveText(filepath.Join(state, "saved"), "buckets")
+			servertest.SaveText(filepath.Join(state, "saved"), "buckets")
 			os.Exit(0)
 		}()
 	}
@@ -64,7 +65,7 @@ func imageConfig(t *testing.T, files ...string) Config {
 	defer syscall.ForkLock.RUnlock()
 	noErrors(t, os.WriteFile(c.MiniStackLauncher, fmt.Appendf(nil, "#!/bin/sh\n: >$0.started\nexec '%s' act-as-ministack\n", os.Args[0]), 0o700))
 	for i := 0; i < len(files); i += 2 {
-		noErrors(t, saveText(filepath.Join(c.Root, files[i]), strings.ReplaceAll(files[i+1], "$ROOT", c.Root)))
+		noErrors(t, servertest.SaveText(filepath.Join(c.Root, files[i]), strings.ReplaceAll(files[i+1], "$ROOT", c.Root)))
 	}
 	return c
 }
@@ -72,9 +73,8 @@ func imageConfig(t *testing.T, files ...string) Config {
 // awaitStdout waits for a line of standard output, and returns all standard output.
 func (r *running) awaitStdout(t *testing.T, text string) string {
 	t.Helper()
-	stdout := &running{output: r.stdout}
-	stdout.awaitOutput(t, text)
-	return stdout.output.String()
+	servertest.AwaitLine(t, r.stdout, text)
+	return r.stdout.String()
 }
 
 func namedPipe(t *testing.T, c Config) string {
@@ -107,15 +107,15 @@ func TestImageRunsHooksInOrder(t *testing.T) {
 	)
 	noErrors(t, os.Mkdir(filepath.Join(c.Root, readyHooks, "mistyped.sh"), 0o700))
 
-	s := transcribe(t, c)
+	s := run(t, c)
 	want := "billing http://" + s.Addr() + "\nno such bucket\npython in us-east-1\nfloci in us-east-1\nlegacy in bash\ngenerated\nno newline\nReady.\n"
 	if got := s.awaitStdout(t, "Ready."); got != want {
 		t.Errorf("got the output %q, want %q", got, want)
 	}
-	s.awaitOutput(t, `1.sh error="exit status 1" output="no such bucket"`)
-	s.awaitOutput(t, `init hooks failed" hooks="1.sh, mistyped.sh" advice="fix the errors above and restart the container"`)
-	s.awaitOutput(t, "the source of a mount does not exist")
-	s.wantResponse(`"1.sh", "state": "ERROR"}, {"stage": "READY", "name": "2.py", "state": "SUCCESSFUL"`, "GET /_localstack/init/ready")
+	s.AwaitOutput(t, `1.sh error="exit status 1" output="no such bucket"`)
+	s.AwaitOutput(t, `init hooks failed" hooks="1.sh, mistyped.sh" advice="fix the errors above and restart the container"`)
+	s.AwaitOutput(t, "the source of a mount does not exist")
+	s.WantResponse(t, `"1.sh", "state": "ERROR"}, {"stage": "READY", "name": "2.py", "state": "SUCCESSFUL"`, "GET /_localstack/init/ready")
 
 	settings, err := os.ReadFile(filepath.Join(c.Root, imageEnvFile))
 	if want := "endpoint=http://" + s.Addr() + "\nregion=us-east-1\naccount=000000000000\n"; string(settings) != want {
@@ -128,40 +128,40 @@ func TestImageServesDuringHooksAndIsReadyAfterThem(t *testing.T) {
 	c := imageConfig(t, readyHooks+"1.sh", "#!/bin/sh\necho waiting; cat $ROOT/pipe", readyHooks+"2.sh", "#!/bin/sh\nsleep 1000 &")
 	c.TestBench = true
 	pipe := namedPipe(t, c)
-	s := transcribe(t, c)
+	s := run(t, c)
 
 	s.awaitStdout(t, "waiting")
-	s.wantResponse(`"initScripts": "initializing"`, "GET /_localstack/health")
-	s.wantResponse(`{"completed": false, "scripts": [{"stage": "READY", "name": "1.sh", "state": "RUNNING"}, {"stage": "READY", "name": "2.sh", "state": "UNKNOWN"}]}`, "GET /_localstack/init/ready")
-	s.wantResponse(`"ready":false`, "GET /_floci/init")
-	s.wantResponse("503 ", "GET /_localstack/ready")
-	s.wantResponse("503 ", "GET /_ministack/ready")
-	s.wantResponse("200 ", "GET /_ministack/health")
-	s.wantAdmin(t, "GET /health/ready", "", 503, "init hooks")
-	s.wantSQS(t, "CreateQueue", `{"QueueName":"from-hook"}`, 200, "")
+	s.WantResponse(t, `"initScripts": "initializing"`, "GET /_localstack/health")
+	s.WantResponse(t, `{"completed": false, "scripts": [{"stage": "READY", "name": "1.sh", "state": "RUNNING"}, {"stage": "READY", "name": "2.sh", "state": "UNKNOWN"}]}`, "GET /_localstack/init/ready")
+	s.WantResponse(t, `"ready":false`, "GET /_floci/init")
+	s.WantResponse(t, "503 ", "GET /_localstack/ready")
+	s.WantResponse(t, "503 ", "GET /_ministack/ready")
+	s.WantResponse(t, "200 ", "GET /_ministack/health")
+	s.WantAdmin(t, "GET /health/ready", "", 503, "init hooks")
+	s.WantSQS(t, "CreateQueue", `{"QueueName":"from-hook"}`, 200, "")
 
 	noErrors(t, os.WriteFile(pipe, []byte("done\n"), 0o600))
 	s.awaitStdout(t, "Ready.")
-	s.wantResponse("200 ", "GET /_localstack/ready")
-	s.wantResponse("200 ", "GET /_ministack/ready")
-	s.wantAdmin(t, "GET /health/ready", "", 200, "")
-	s.wantSQS(t, "CreateQueue", `{"QueueName":"from-test"}`, 200, "")
-	s.wantAdmin(t, "POST /test/reset", "{}", 204, "")
-	s.wantSQS(t, "ListQueues", `{}`, 200, `["http://`+s.Addr()+`/000000000000/from-hook"]`)
+	s.WantResponse(t, "200 ", "GET /_localstack/ready")
+	s.WantResponse(t, "200 ", "GET /_ministack/ready")
+	s.WantAdmin(t, "GET /health/ready", "", 200, "")
+	s.WantSQS(t, "CreateQueue", `{"QueueName":"from-test"}`, 200, "")
+	s.WantAdmin(t, "POST /test/reset", "{}", 204, "")
+	s.WantSQS(t, "ListQueues", `{}`, 200, `["http://`+s.Addr()+`/000000000000/from-hook"]`)
 }
 
 func TestImageWarnsOfAnIgnoredAttribute(t *testing.T) {
 	t.Parallel()
-	s := transcribe(t, imageConfig(t))
+	s := run(t, imageConfig(t))
 	const policy = `{\"deadLetterTargetArn\":\"arn:aws:sqs:us-east-1:000000000000:dead\",\"maxReceiveCount\":1}`
-	s.wantSQS(t, "CreateQueue", `{"QueueName":"a.fifo","Attributes":{"FifoQueue":"true","RedrivePolicy":"`+policy+`"}}`, 200, "")
-	s.awaitOutput(t, "level=WARN msg=request action=CreateQueue")
+	s.WantSQS(t, "CreateQueue", `{"QueueName":"a.fifo","Attributes":{"FifoQueue":"true","RedrivePolicy":"`+policy+`"}}`, 200, "")
+	s.AwaitOutput(t, "level=WARN msg=request action=CreateQueue")
 }
 
 func TestImageHooksTrustItsCertificate(t *testing.T) {
 	t.Setenv("AWS_CA_BUNDLE", "")
 	noErrors(t, os.Unsetenv("AWS_CA_BUNDLE"))
-	s := transcribe(t, imageConfig(t, readyHooks+"1.sh", "#!/bin/sh\ncat $AWS_CA_BUNDLE"))
+	s := run(t, imageConfig(t, readyHooks+"1.sh", "#!/bin/sh\ncat $AWS_CA_BUNDLE"))
 
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(s.awaitStdout(t, "Ready.")))
@@ -187,7 +187,7 @@ func TestImageStopKillsHooksAndTheirJobs(t *testing.T) {
 	noErrors(t, err)
 	defer job.Close()
 
-	noErrors(t, r.end())
+	noErrors(t, r.End(t))
 	_, err = io.ReadAll(job) // returns once the job has been killed
 	noErrors(t, err)
 	if got, want := r.awaitStdout(t, "goodbye"), "stuck\ngoodbye\n"; got != want {
@@ -200,27 +200,27 @@ func TestImageStartsMiniStackOnFirstUse(t *testing.T) {
 	const form = "Content-Type: application/x-www-form-urlencoded"
 	c := imageConfig(t)
 	c.Account = "111122223333"
-	s := transcribe(t, c)
+	s := run(t, c)
 
-	s.wantResponse(`"s3": "running"`, "GET /_localstack/health")
-	s.wantResponse(`"s3":"running"`, "GET /_floci/health")
-	s.wantResponse("200 ", "GET /")
-	s.wantResponse("<Account>111122223333<", "POST / Action=GetCallerIdentity", signedFor("sts"), form)
-	s.wantResponse("403 ", "PUT /files/a", "Origin: https://evil.example")
+	s.WantResponse(t, `"s3": "running"`, "GET /_localstack/health")
+	s.WantResponse(t, `"s3":"running"`, "GET /_floci/health")
+	s.WantResponse(t, "200 ", "GET /")
+	s.WantResponse(t, "<Account>111122223333<", "POST / Action=GetCallerIdentity", servertest.SignedFor("sts"), form)
+	s.WantResponse(t, "403 ", "PUT /files/a", "Origin: https://evil.example")
 	if _, err := os.Stat(c.MiniStackLauncher + ".started"); err == nil {
 		t.Fatal("MiniStack started before it was needed")
 	}
 
-	s.wantResponse("MiniStack for 111122223333 at http://"+s.Addr(), "PUT /files", signedFor("s3"))
-	s.wantResponse("got Action=AssumeRole", "POST / Action=AssumeRole", signedFor("sts"), form)
-	s.wantResponse("got Action=GetCallerIdentity", "POST / Action=GetCallerIdentity", signedFor("sts"), form, "X-Amz-Security-Token: role")
+	s.WantResponse(t, "MiniStack for 111122223333 at http://"+s.Addr(), "PUT /files", servertest.SignedFor("s3"))
+	s.WantResponse(t, "got Action=AssumeRole", "POST / Action=AssumeRole", servertest.SignedFor("sts"), form)
+	s.WantResponse(t, "got Action=GetCallerIdentity", "POST / Action=GetCallerIdentity", servertest.SignedFor("sts"), form, "X-Amz-Security-Token: role")
 
-	s.wantResponse("502 ", "PUT /crash")
-	s.awaitOutput(t, `output="out of memory"`)
-	s.wantResponse("restart the container", "PUT /files")
-	s.wantResponse("503 ", "GET /_localstack/health")
-	s.wantAdmin(t, "GET /health/ready", "", 503, "MiniStack has stopped")
-	s.wantResponse("200 ", "GET /?Action=ListQueues")
+	s.WantResponse(t, "502 ", "PUT /crash")
+	s.AwaitOutput(t, `output="out of memory"`)
+	s.WantResponse(t, "restart the container", "PUT /files")
+	s.WantResponse(t, "503 ", "GET /_localstack/health")
+	s.WantAdmin(t, "GET /health/ready", "", 503, "MiniStack has stopped")
+	s.WantResponse(t, "200 ", "GET /?Action=ListQueues")
 }
 
 func TestImageWithAccessKeysForwardsNothing(t *testing.T) {
@@ -228,9 +228,9 @@ func TestImageWithAccessKeysForwardsNothing(t *testing.T) {
 	c := imageConfig(t)
 	c.Keys = filepath.Join(t.TempDir(), "keys.yaml")
 	wantExit(t, exitOK, "", "key", "create", "root", "--keys", c.Keys)
-	s := transcribe(t, c)
-	s.wantResponse("UnsupportedService", "PUT /files", signedFor("s3"))
-	s.awaitOutput(t, "MiniStack does not work with access keys")
+	s := run(t, c)
+	s.WantResponse(t, "UnsupportedService", "PUT /files", servertest.SignedFor("s3"))
+	s.AwaitOutput(t, "MiniStack does not work with access keys")
 }
 
 func TestImageServesHTTPSAndElasticMQsPort(t *testing.T) {
@@ -250,11 +250,11 @@ func TestImageServesHTTPSAndElasticMQsPort(t *testing.T) {
 
 	// Only ElasticMQ accepts any path, and copies it into queue URLs.
 	const create = "GET /context?Action=CreateQueue&QueueName=a"
-	r.wantAt(t, localStack, create, "", 400, "InvalidAction")
-	r.wantAt(t, r.Addr(), create, "", 200, "/context/000000000000/a")
+	r.WantAt(t, localStack, create, "", 400, "InvalidAction")
+	r.WantAt(t, r.Addr(), create, "", 200, "/context/000000000000/a")
 
-	r.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
-	if _, got := r.send(t, "GET", "https://"+localStack+"/?Action=ListQueues", ""); !strings.Contains(got, "https://"+localStack+"/000000000000/a") {
+	r.Client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
+	if _, got := r.Send(t, "GET", "https://"+localStack+"/?Action=ListQueues", ""); !strings.Contains(got, "https://"+localStack+"/000000000000/a") {
 		t.Errorf("ListQueues returned %s, want the queue's HTTPS URL", got)
 	}
 }
@@ -263,21 +263,21 @@ func TestImagePersistsInTheVolume(t *testing.T) {
 	t.Setenv("PERSISTENCE", "1")
 	c := imageConfig(t)
 	r := run(t, c)
-	r.wantAt(t, r.Addr(), "PUT /files", "", 200, "MiniStack")
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"kept"}`, 200, "")
-	noErrors(t, r.end())
+	r.WantAt(t, r.Addr(), "PUT /files", "", 200, "MiniStack")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"kept"}`, 200, "")
+	noErrors(t, r.End(t))
 
 	r = run(t, c)
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "kept")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "kept")
 	r.awaitStdout(t, `loaded "buckets"`) // without a request for another service
 }
 
 func TestImageMentionsPersistedDataAfterHookFails(t *testing.T) {
 	t.Setenv("PERSISTENCE", "1")
 	c := imageConfig(t, readyHooks+"1.sh", "#!/bin/sh\nexit 1")
-	noErrors(t, run(t, c).end())
-	run(t, c).awaitOutput(t, "kept from an earlier run")
+	noErrors(t, run(t, c).End(t))
+	run(t, c).AwaitOutput(t, "kept from an earlier run")
 }
 
 func TestImageAppliesSettings(t *testing.T) {

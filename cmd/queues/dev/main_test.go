@@ -6,7 +6,7 @@ import (
 	"go.uber.org/goleak"
 
 	"queues/cmd/queues/cli"
-	"queues/cmd/queues/dev"
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine/base/envtest"
 )
 
@@ -14,6 +14,6 @@ import (
 // response.
 func TestMain(m *testing.M) {
 	envtest.Isolate()
-	dev.Execute = cli.Execute
+	servertest.Main = cli.Execute
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 }

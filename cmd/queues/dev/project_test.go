@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 func TestOtherServicesAreSummarizedWithoutWarnings(t *testing.T) {
@@ -20,7 +22,7 @@ func TestDevTakesTheAccountOfItsProject(t *testing.T) {
 	t.Parallel()
 	c := devLike(t, "")
 	c.ConfigFile = mounted(t, "queues.yaml", "account: '111122223333'\nqueues: {jobs: {}}")
-	run(t, c).wantSQS(t, "GetQueueUrl", `{"QueueName":"jobs"}`, 200, "/111122223333/jobs")
+	run(t, c).WantSQS(t, "GetQueueUrl", `{"QueueName":"jobs"}`, 200, "/111122223333/jobs")
 }
 
 func TestCloudAssemblyIsReloadedAfterItWasDeleted(t *testing.T) {
@@ -29,26 +31,26 @@ func TestCloudAssemblyIsReloadedAfterItWasDeleted(t *testing.T) {
 	c.ConfigFile = mounted(t, "cdk.json", "{}")
 	out := filepath.Join(c.ConfigFile, "cdk.out")
 	saveStack := func(queue string) error {
-		return saveText(filepath.Join(out, "a.json"), `{"Resources": {"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "`+queue+`"}}}}`)
+		return servertest.SaveText(filepath.Join(out, "a.json"), `{"Resources": {"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "`+queue+`"}}}}`)
 	}
 	const manifest = `{"version": "48.0.0", "artifacts": {"A": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "a.json"}}}}`
 
-	noErrors(t, saveStack("first"), saveText(filepath.Join(out, "manifest.json"), manifest))
+	noErrors(t, saveStack("first"), servertest.SaveText(filepath.Join(out, "manifest.json"), manifest))
 	r := run(t, c)
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"first","MessageBody":"kept"}`, 200, "")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"first","MessageBody":"kept"}`, 200, "")
 
 	noErrors(t, os.RemoveAll(out))
-	r.awaitOutput(t, "cdk synth")
-	noErrors(t, saveStack("second"), saveText(filepath.Join(out, "manifest.json"), manifest))
-	r.awaitOutput(t, "create second")
+	r.AwaitOutput(t, "cdk synth")
+	noErrors(t, saveStack("second"), servertest.SaveText(filepath.Join(out, "manifest.json"), manifest))
+	r.AwaitOutput(t, "create second")
 	noErrors(t, saveStack("third"))
-	r.awaitOutput(t, "create third")
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"first"}`, 200, "kept")
+	r.AwaitOutput(t, "create third")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"first"}`, 200, "kept")
 }
 
 func TestChosenProjectIsNamed(t *testing.T) {
 	t.Chdir(mounted(t, "queues.yaml", "queues: {jobs: {}}"))
-	noErrors(t, saveText("serverless.yml", serverlessWith("mails")))
+	noErrors(t, servertest.SaveText("serverless.yml", serverlessWith("mails")))
 	const chosen = "queues.yaml (Queues configuration)"
 
 	text := startupOutput(t, "")
@@ -63,7 +65,7 @@ func TestChosenProjectIsNamed(t *testing.T) {
 
 	r := run(t, devLike(t, ""))
 	wantExit(t, exitOK, "Reading "+chosen, "config", "apply", ".", "--server", r.AdminAddr())
-	r.wantSQS(t, "GetQueueUrl", `{"QueueName":"jobs"}`, 200, "")
+	r.WantSQS(t, "GetQueueUrl", `{"QueueName":"jobs"}`, 200, "")
 	wantExit(t, exitOK, "not read: serverless.yml", "config", "convert", ".")
 	wantExit(t, exitFailed, "no project found", "dev", "--dry-run", t.TempDir())
 }
@@ -74,18 +76,18 @@ func TestReloadKeepsTheTestClock(t *testing.T) {
 	c.TestBench = true
 	c.ConfigFile = mounted(t, "queues.yaml", "queues: {jobs: {}}")
 	r := run(t, c)
-	r.wantAdmin(t, "POST /test/clock", `{"freeze":true}`, 200, "")
-	r.wantAdmin(t, "POST /test/clock", `{"advance":"720h"}`, 200, "") // a message with the real time would have expired
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"delayed","DelaySeconds":900}`, 200, "")
+	r.WantAdmin(t, "POST /test/clock", `{"freeze":true}`, 200, "")
+	r.WantAdmin(t, "POST /test/clock", `{"advance":"720h"}`, 200, "") // a message with the real time would have expired
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"delayed","DelaySeconds":900}`, 200, "")
 
-	noErrors(t, saveText(filepath.Join(c.ConfigFile, "queues.yaml"), "queues: {jobs: {tags: {a: b}}, added: {messages: [{body: seed}]}}"))
-	r.awaitOutput(t, "create added")
+	noErrors(t, servertest.SaveText(filepath.Join(c.ConfigFile, "queues.yaml"), "queues: {jobs: {tags: {a: b}}, added: {messages: [{body: seed}]}}"))
+	r.AwaitOutput(t, "create added")
 
-	r.wantAdmin(t, "POST /test/clock", `{"advance":"899s"}`, 200, "")
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "{}")
-	r.wantAdmin(t, "POST /test/clock", `{"advance":"1s"}`, 200, "")
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "delayed")
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"added","VisibilityTimeout":0}`, 200, "seed")
+	r.WantAdmin(t, "POST /test/clock", `{"advance":"899s"}`, 200, "")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "{}")
+	r.WantAdmin(t, "POST /test/clock", `{"advance":"1s"}`, 200, "")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, "delayed")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"added","VisibilityTimeout":0}`, 200, "seed")
 }
 
 func TestQueuesWithoutAFile(t *testing.T) {
@@ -97,7 +99,7 @@ func TestQueuesWithoutAFile(t *testing.T) {
 		if text == template {
 			c.Parameter = map[string]string{"Stage": "qa"}
 		}
-		run(t, c).wantSQS(t, "GetQueueUrl", `{"QueueName":"jobs-qa.fifo"}`, 200, "")
+		run(t, c).WantSQS(t, "GetQueueUrl", `{"QueueName":"jobs-qa.fifo"}`, 200, "")
 	}
 }
 
@@ -105,7 +107,7 @@ func TestDevDefaultsToTheConfigFilesRegion(t *testing.T) {
 	t.Parallel()
 	c := devLike(t, "")
 	c.Declare = "region: eu-north-1\nqueues: {jobs: {}}"
-	transcribe(t, c).wantResponse("/jobs<", "GET /?Action=ListQueues")
+	run(t, c).WantResponse(t, "/jobs<", "GET /?Action=ListQueues")
 	wantExit(t, exitOK, "its queues are in eu-north-1", "dev", "--dry-run", "--region", "us-west-2", "--declare", c.Declare)
 }
 

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 // projectInHome writes a project into a home directory that has private files, and returns the path
@@ -61,7 +63,7 @@ func TestProjectNeedsTrustForPrivateInputs(t *testing.T) {
 			}
 
 			c.Trust = true
-			run(t, c).wantSQS(t, "ListQueues", `{}`, 200, `/hunter2"]`)
+			run(t, c).WantSQS(t, "ListQueues", `{}`, 200, `/hunter2"]`)
 		})
 	}
 }
@@ -78,7 +80,7 @@ func TestProjectLoadsWithoutUnrelatedInputs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := devLike(t, "")
 			c.ConfigFile = projectInHome(t, test.file, test.text)
-			run(t, c).wantSQS(t, "GetQueueUrl", `{"QueueName":"jobs"}`, 200, "")
+			run(t, c).WantSQS(t, "GetQueueUrl", `{"QueueName":"jobs"}`, 200, "")
 		})
 	}
 }
@@ -120,7 +122,7 @@ namespaces:
 					t.Errorf("%s with Trust=%t: the export is\n%s\nwant topics, and the URL only with Trust", path, trust, exported)
 				}
 				if !trust {
-					r.awaitOutput(t, "Skipped the project's deliveries to URLs")
+					r.AwaitOutput(t, "Skipped the project's deliveries to URLs")
 					wantExit(t, exitFailed, "pass --trust", "config", "apply", filepath.Dir(file), "--server", r.AdminAddr())
 				}
 			}
@@ -134,6 +136,6 @@ func TestReloadedProjectStaysUntrusted(t *testing.T) {
 	c := devLike(t, "")
 	c.ConfigFile = filepath.Dir(file)
 	r := run(t, c)
-	noErrors(t, saveText(file, "queues: {jobs: {consumer: {url: 'http://127.0.0.1:1', headers: {A: {file: ../.password}}}}}\n"))
-	r.awaitOutput(t, "skipped the consumer of the queue jobs")
+	noErrors(t, servertest.SaveText(file, "queues: {jobs: {consumer: {url: 'http://127.0.0.1:1', headers: {A: {file: ../.password}}}}}\n"))
+	r.AwaitOutput(t, "skipped the consumer of the queue jobs")
 }

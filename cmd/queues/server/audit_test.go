@@ -4,12 +4,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 // wantLine waits for a line of the log that has the first text, and checks it for the others.
 func (r *running) wantLine(t *testing.T, first string, others ...string) {
 	t.Helper()
-	line := r.awaitOutput(t, first)
+	line := r.AwaitOutput(t, first)
 	for _, want := range others {
 		if !strings.Contains(line, want) {
 			t.Errorf("the log line is %s, want %s in it", line, want)
@@ -23,7 +25,7 @@ func TestAdminDenialsAreLogged(t *testing.T) {
 	c := onFreePorts(t)
 	c.LogLevel = "info"
 	var token string
-	c.Keys, _, token = keysFor(t)
+	c.Keys, _, token = servertest.CreateKeys(t)
 	r := run(t, c)
 
 	for i := range 50 {
@@ -36,10 +38,10 @@ func TestAdminDenialsAreLogged(t *testing.T) {
 	r.wantLine(t, "action=signIn", "status=401", "remote=127.0.0.1", "The token is not accepted")
 	r.wantLine(t, "action=api", "status=401", "need a token")
 	r.wantLine(t, "action=backup", "status=403", "user/other", "queue:Operate")
-	if err := r.end(t); err != nil {
+	if err := r.End(t); err != nil {
 		t.Fatal(err)
 	}
-	log := r.output.String()
+	log := r.Output.String()
 	if strings.Count(log, "msg=request ") != 4 || !strings.Contains(log, "repeated=49") || strings.Contains(log, "guess") {
 		t.Errorf("want three denials, a count of the repeats and no token, got:\n%s", log)
 	}
@@ -51,8 +53,8 @@ func TestReadsAndChangesAreLogged(t *testing.T) {
 	c := onFreePorts(t)
 	c.LogLevel = "error"
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "jobs")
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"a private text"}`, 200, "MessageId")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "jobs")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"a private text"}`, 200, "MessageId")
 	for path, action := range map[string]string{
 		"/messages?find=private": "listMessages",
 		"/messages/1":            "getMessage",
@@ -68,12 +70,12 @@ func TestReadsAndChangesAreLogged(t *testing.T) {
 	wantExit(t, exitOK, "", "backup", "create", "--server", r.AdminAddr(), filepath.Join(t.TempDir(), "copy.db"))
 	r.wantLine(t, "a backup was made")
 
-	r.wantSQS(t, "SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"SqsManagedSseEnabled":"false","VisibilityTimeout":"45","DelaySeconds":"0"}}`, 200, "")
+	r.WantSQS(t, "SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"SqsManagedSseEnabled":"false","VisibilityTimeout":"45","DelaySeconds":"0"}}`, 200, "")
 	r.wantLine(t, "setting=SqsManagedSseEnabled", "queue=jobs", "old=true new=false")
 	r.wantLine(t, "setting=VisibilityTimeout", "old=30 new=45")
-	r.wantSQS(t, "TagQueue", `{"QueueUrl":"jobs","Tags":{"team":"shop"}}`, 200, "")
+	r.WantSQS(t, "TagQueue", `{"QueueUrl":"jobs","Tags":{"team":"shop"}}`, 200, "")
 	r.wantLine(t, "setting=tag:team", `old="" new=shop`)
-	if log := r.output.String(); strings.Contains(log, "private") || strings.Contains(log, "DelaySeconds") {
+	if log := r.Output.String(); strings.Contains(log, "private") || strings.Contains(log, "DelaySeconds") {
 		t.Errorf("the log is\n%s\nwant neither the body nor the unchanged DelaySeconds", log)
 	}
 }

@@ -16,29 +16,29 @@ import (
 func TestLostAuditLinesAreCounted(t *testing.T) {
 	t.Parallel()
 	r, log := runAudited(t, onFreePorts(t))
-	r.wantAdmin(t, "POST /api/queues", `{"name":"jobs"}`, 201, "")
-	r.wantAdmin(t, "GET /api/queues/jobs/messages", "", 200, "")
-	r.wantAdmin(t, "GET /metrics", "", 200, "\nqueues_audit_log_failing 0")
+	r.WantAdmin(t, "POST /api/queues", `{"name":"jobs"}`, 201, "")
+	r.WantAdmin(t, "GET /api/queues/jobs/messages", "", 200, "")
+	r.WantAdmin(t, "GET /metrics", "", 200, "\nqueues_audit_log_failing 0")
 
 	log.broken.Store(true)
-	r.wantAdmin(t, "GET /api/queues/jobs/messages", "", 503, "audit_log_failing")
-	r.awaitOutput(t, "the audit log cannot be written")
+	r.WantAdmin(t, "GET /api/queues/jobs/messages", "", 503, "audit_log_failing")
+	r.AwaitOutput(t, "the audit log cannot be written")
 	for r.audit.Status().Lost == 0 {
 		r.audit.Changes.Info("test")
 	}
 
-	r.wantAdmin(t, "GET /health/ready", "", 200, "")
-	r.wantAdmin(t, "GET /metrics", "", 200, "\nqueues_audit_log_failing 1")
-	r.wantAdmin(t, "GET /api/server", "", 200, `"code":"audit_log","text":"The audit log cannot be written`)
+	r.WantAdmin(t, "GET /health/ready", "", 200, "")
+	r.WantAdmin(t, "GET /metrics", "", 200, "\nqueues_audit_log_failing 1")
+	r.WantAdmin(t, "GET /api/server", "", 200, `"code":"audit_log","text":"The audit log cannot be written`)
 	if notice := r.status().AlarmNotices(); len(notice) == 0 || notice[0].Code != "audit_log" {
 		t.Errorf("AlarmNotices() = %v, want the notice audit_log", notice)
 	}
 
 	log.repair(t, r)
 	lost := regexp.MustCompile(`"lines":(\d+)`).FindStringSubmatch(log.want(t, `"event":"lost"`))[1]
-	r.wantAdmin(t, "GET /metrics", "", 200, "\nqueues_audit_lines_lost_total "+lost+"\n")
-	r.wantAdmin(t, "GET /api/server", "", 200, "Lines lost since this node started: "+lost+".")
-	r.wantAdmin(t, "GET /api/queues/jobs/messages", "", 200, "")
+	r.WantAdmin(t, "GET /metrics", "", 200, "\nqueues_audit_lines_lost_total "+lost+"\n")
+	r.WantAdmin(t, "GET /api/server", "", 200, "Lines lost since this node started: "+lost+".")
+	r.WantAdmin(t, "GET /api/queues/jobs/messages", "", 200, "")
 }
 
 // Only the first reader waits for a blocked output, and not for long.
@@ -76,7 +76,7 @@ func TestAuditFileIsPrivateAndFollowsItsPath(t *testing.T) {
 
 	noErrors(t, r.audit.Confirm("before"), os.Rename(c.AuditLog, c.AuditLog+".1"))
 	r.hangUp()
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 
 	for path, want := range map[string][]string{c.AuditLog + ".1": {"earlier", "started", "before"}, c.AuditLog: {"reopened"}} {
 		text, readErr := os.ReadFile(path)

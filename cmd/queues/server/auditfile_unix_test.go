@@ -19,7 +19,7 @@ func TestAuditLogInAPipe(t *testing.T) {
 	c.AuditLog = filepath.Join(t.TempDir(), "pipe")
 	noErrors(t, syscall.Mkfifo(c.AuditLog, 0o600))
 	r := run(t, c)
-	r.wantAdmin(t, "GET /api/queues/jobs/messages", "", 503, "audit_log_failing")
+	r.WantAdmin(t, "GET /api/queues/jobs/messages", "", 503, "audit_log_failing")
 
 	pipe, err := os.OpenFile(c.AuditLog, os.O_RDWR, 0)
 	noErrors(t, err)
@@ -27,10 +27,10 @@ func TestAuditLogInAPipe(t *testing.T) {
 		t.Errorf("read %q from the pipe, want the event started", line)
 	}
 	r.awaitAudit(t)
-	r.wantAdmin(t, "GET /api/queues/jobs/messages", "", 200, "")
+	r.WantAdmin(t, "GET /api/queues/jobs/messages", "", 200, "")
 
 	noErrors(t, pipe.Close())
-	r.wantAdmin(t, "GET /api/queues/jobs/messages", "", 503, "audit_log_failing")
-	noErrors(t, r.end(t))
-	r.awaitOutput(t, "the end of the audit log is lost")
+	r.WantAdmin(t, "GET /api/queues/jobs/messages", "", 503, "audit_log_failing")
+	noErrors(t, r.End(t))
+	r.AwaitOutput(t, "the end of the audit log is lost")
 }

@@ -10,13 +10,15 @@ import (
 	"syscall"
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine/auth/keyring"
 	"queues/engine/base/polltest"
+	"queues/gateway/gatewaytest"
 )
 
 // auditLines is the standard output of a server with "--audit-log -". While it is broken, writes fail.
 type auditLines struct {
-	output
+	gatewaytest.Log
 	broken atomic.Bool
 }
 
@@ -24,7 +26,7 @@ func (l *auditLines) Write(p []byte) (int, error) {
 	if l.broken.Load() {
 		return 0, syscall.EPIPE
 	}
-	return l.output.Write(p)
+	return l.Log.Write(p)
 }
 
 // runAudited starts a server whose own log shows only errors.
@@ -95,7 +97,7 @@ func TestSignInsAndDenialsAreAudited(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
 	var token, operator string
-	c.Keys, operator, token = keysFor(t)
+	c.Keys, operator, token = servertest.CreateKeys(t)
 	r, log := runAudited(t, c)
 	keyID := `"key_id":"` + keyring.TokenID(token) + `"`
 
@@ -116,8 +118,8 @@ func TestSignInsAndDenialsAreAudited(t *testing.T) {
 	// A request's line follows its response, and only a stranger's first failure gets one.
 	log.await(t, `"action":"signIn"`, `"principal":"anonymous"`, `"result":"denied"`)
 	r.browse(t, "GET", "/api/queues", "Authorization", "AWS AKIAOFSOMEBODYELSE:x")
-	r.wantSQS(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 403, "")
-	noErrors(t, r.end(t))
+	r.WantSQS(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 403, "")
+	noErrors(t, r.End(t))
 
 	log.want(t, `"action":"signIn"`, "user/other", keyID, `"remote":"127.0.0.1"`, `"result":"ok"`)
 	log.want(t, `"action":"signOut"`, "user/other", keyID, `"result":"ok"`)
@@ -139,35 +141,35 @@ func TestChangesAreAuditedWithOldAndNewValues(t *testing.T) {
 	const topic = "TopicArn=arn:aws:sns:us-east-1:000000000000:news"
 	long := strings.Repeat("x", 3000) // the server's own log cuts such a value
 
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs","Attributes":{"DelaySeconds":"7"}}`, 200, "")
-	r.wantSQS(t, "SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"VisibilityTimeout":"45"}}`, 200, "")
-	r.wantSQS(t, "PurgeQueue", `{"QueueUrl":"/111122223333/missing"}`, 400, "")
-	r.wantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs?/111122223333/decoy"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs","Attributes":{"DelaySeconds":"7"}}`, 200, "")
+	r.WantSQS(t, "SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"VisibilityTimeout":"45"}}`, 200, "")
+	r.WantSQS(t, "PurgeQueue", `{"QueueUrl":"/111122223333/missing"}`, 400, "")
+	r.WantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs?/111122223333/decoy"}`, 200, "")
 	sns.want("Subscribe&Protocol=sqs&Endpoint=arn:aws:sqs:us-east-1:000000000000:jobs&TopicArn=arn:aws:sns:us-east-1:111122223333:x", 404, "")
-	r.wantAt(t, r.Addr(), "PATCH /v1/projects/default/queues/jobs", `{"delaySeconds":8}`, 200, "")
+	r.WantAt(t, r.Addr(), "PATCH /v1/projects/default/queues/jobs", `{"delaySeconds":8}`, 200, "")
 
-	r.wantAdmin(t, "POST /api/queues/jobs/subscription", `{"endpoint":"https://example.com/in?key=S3CRET1","headers":{"Token":"S3CRET2"}}`, 201, "")
-	r.wantAdmin(t, "PATCH /api/queues/jobs/subscription", `{"headers":{"Token":"S3CRET3"}}`, 200, "")
-	r.wantAdmin(t, "POST /api/queues/jobs/subscription/rotate-secret", "", 200, "whsec_")
-	r.wantAdmin(t, "DELETE /api/queues/jobs/subscription", "", 204, "")
+	r.WantAdmin(t, "POST /api/queues/jobs/subscription", `{"endpoint":"https://example.com/in?key=S3CRET1","headers":{"Token":"S3CRET2"}}`, 201, "")
+	r.WantAdmin(t, "PATCH /api/queues/jobs/subscription", `{"headers":{"Token":"S3CRET3"}}`, 200, "")
+	r.WantAdmin(t, "POST /api/queues/jobs/subscription/rotate-secret", "", 200, "whsec_")
+	r.WantAdmin(t, "DELETE /api/queues/jobs/subscription", "", 204, "")
 
-	r.wantAdmin(t, "PUT /api/queues/jobs/upstream", `{"url":"http://127.0.0.1:1/111122223333/jobs","region":"eu-west-1"}`, 200, "")
-	r.wantAdmin(t, "DELETE /api/queues/jobs/upstream?force=true", "", 204, "")
+	r.WantAdmin(t, "PUT /api/queues/jobs/upstream", `{"url":"http://127.0.0.1:1/111122223333/jobs","region":"eu-west-1"}`, 200, "")
+	r.WantAdmin(t, "DELETE /api/queues/jobs/upstream?force=true", "", 204, "")
 
-	r.wantAdmin(t, "PUT /api/channels/team", `{"url":"https://example.com/S3CRET4"}`, 200, "")
-	r.wantAdmin(t, "PUT /api/channels/team", `{"url":"https://example.com/S3CRET5"}`, 200, "")
-	r.wantAdmin(t, "PUT /api/alarms/backlog", `{"queues":"jobs","metric":"ApproximateNumberOfMessagesVisible","above":1}`, 200, "")
-	r.wantAdmin(t, "PUT /api/alarms/backlog", `{"queues":"jobs","metric":"ApproximateNumberOfMessagesVisible","above":2}`, 200, "")
-	r.wantAdmin(t, "DELETE /api/alarms/backlog", "", 204, "")
+	r.WantAdmin(t, "PUT /api/channels/team", `{"url":"https://example.com/S3CRET4"}`, 200, "")
+	r.WantAdmin(t, "PUT /api/channels/team", `{"url":"https://example.com/S3CRET5"}`, 200, "")
+	r.WantAdmin(t, "PUT /api/alarms/backlog", `{"queues":"jobs","metric":"ApproximateNumberOfMessagesVisible","above":1}`, 200, "")
+	r.WantAdmin(t, "PUT /api/alarms/backlog", `{"queues":"jobs","metric":"ApproximateNumberOfMessagesVisible","above":2}`, 200, "")
+	r.WantAdmin(t, "DELETE /api/alarms/backlog", "", 204, "")
 
 	sns.want("CreateTopic&Name=news", 200, "")
 	sns.want("SetTopicAttributes&AttributeName=DisplayName&AttributeValue=News&"+topic, 200, "")
 	sns.want("DeleteTopic&"+topic, 200, "")
 
-	r.wantSQS(t, "SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"Policy":"{\"Id\":\"`+long+`\",\"Statement\":`+
+	r.WantSQS(t, "SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"Policy":"{\"Id\":\"`+long+`\",\"Statement\":`+
 		`{\"Effect\":\"Deny\",\"Principal\":\"*\",\"Action\":\"sqs:SendMessage\",\"Resource\":\"*\"}}"}}`, 200, "")
-	r.wantSQS(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 200, "")
-	noErrors(t, r.end(t))
+	r.WantSQS(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 200, "")
+	noErrors(t, r.End(t))
 
 	change := log.want(t, `"event":"changed","queue":"jobs"`, `"setting":"VisibilityTimeout","old":"30","new":"45"`, `"remote":"127.0.0.1"`)
 	log.want(t, `"event":"request"`, `"action":"SetQueueAttributes"`, `"result":"ok"`, regexp.MustCompile(`"request_id":"[^"]+"`).FindString(change))
@@ -203,14 +205,14 @@ func TestReloadsAreAudited(t *testing.T) {
 	c := withEncryptionKeys(t)
 	c.ConfigFile = withConfigFile(t, "queues: {jobs: {attributes: {DelaySeconds: 1}}}\n").ConfigFile
 	var token string
-	c.Keys, _, token = keysFor(t)
+	c.Keys, _, token = servertest.CreateKeys(t)
 	r, log := runAudited(t, c)
 
-	noErrors(t, saveText(c.ConfigFile, "queues: {jobs: {attributes: {DelaySeconds: 2}}}\nfunctions: {mail: {listen: '127.0.0.1:0'}}\n"))
+	noErrors(t, servertest.SaveText(c.ConfigFile, "queues: {jobs: {attributes: {DelaySeconds: 2}}}\nfunctions: {mail: {listen: '127.0.0.1:0'}}\n"))
 	wantExit(t, exitOK, "", "key", "disable", keyring.TokenID(token), "--keys", c.Keys)
 	wantExit(t, exitOK, "", "key", "create", "late", "--keys", c.Keys)
 	r.changeKeys(t, "disable", "own")
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 
 	log.want(t, `"event":"created","queue":"jobs"`, `"principal":"server"`, "queues.yaml")
 	log.want(t, `"setting":"DelaySeconds","old":"1","new":"2"`, `"principal":"server"`, "queues.yaml")
@@ -231,12 +233,12 @@ func TestReloadsAreAudited(t *testing.T) {
 func TestUnauthenticatedUnsubscribingCannotFloodTheLogs(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
-	c.Keys, _, _ = keysFor(t)
+	c.Keys, _, _ = servertest.CreateKeys(t)
 	r, log := runAudited(t, c)
 	snsCaller{t: t, r: r}.want("Unsubscribe&SubscriptionArn="+ordersARN+":11111111-1111-1111-1111-111111111111", 200, "UnsubscribeResponse")
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 	log.wantNone(t, "Unsubscribe")
-	if got := r.output.String(); strings.Contains(got, "Unsubscribe") {
+	if got := r.Output.String(); strings.Contains(got, "Unsubscribe") {
 		t.Errorf("the server's log is\n%s\nwant no line about Unsubscribe", got)
 	}
 }

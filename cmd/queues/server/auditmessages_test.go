@@ -10,8 +10,8 @@ import (
 func (r *running) invoke(t *testing.T) string {
 	t.Helper()
 	invocations := "http://" + r.functions.Ports()[0].Listener.Addr().String() + "/2018-06-01/runtime/invocation/"
-	next, event := r.send(t, "GET", invocations+"next", "")
-	r.send(t, "POST", invocations+next.Header.Get("Lambda-Runtime-Aws-Request-Id")+"/response", "{}")
+	next, event := r.Send(t, "GET", invocations+"next", "")
+	r.Send(t, "POST", invocations+next.Header.Get("Lambda-Runtime-Aws-Request-Id")+"/response", "{}")
 	return event
 }
 
@@ -23,7 +23,7 @@ func TestMessagesAreAuditedOnRequest(t *testing.T) {
 		c.Declare = "queues: {jobs: {functions: {work: }}}\ntopics: {news: }\n"
 		r, log := runAudited(t, c)
 		sqs := func(action, more string) string {
-			_, response := r.call(t, action, `{"QueueUrl":"jobs"`+more+`}`)
+			_, response := r.Call(t, action, `{"QueueUrl":"jobs"`+more+`}`)
 			return response
 		}
 		const messages = "POST /v1/projects/default/queues/jobs/messages"
@@ -37,14 +37,14 @@ func TestMessagesAreAuditedOnRequest(t *testing.T) {
 		responses["ReceiveMessage"] = sqs("ReceiveMessage", "")
 		sqs("ReceiveMessage", "")
 		responses["SendMessageBatch"] = sqs("SendMessageBatch", `,"Entries":[{"Id":"a","MessageBody":"`+canary+`"}]`)
-		responses["ReceiveMessages"] = r.wantAt(t, r.Addr(), messages+"/receive", "{}", 200, "")
-		responses["SendMessages"] = r.wantAt(t, r.Addr(), messages, `{"messages":[{"body":"`+canary+`"}]}`, 200, "")
+		responses["ReceiveMessages"] = r.WantAt(t, r.Addr(), messages+"/receive", "{}", 200, "")
+		responses["SendMessages"] = r.WantAt(t, r.Addr(), messages, `{"messages":[{"body":"`+canary+`"}]}`, 200, "")
 		responses["NextInvocation"] = r.invoke(t)
-		responses["SendBytes"] = r.wantAt(t, r.Addr(), messages+"/bytes", canary, 200, "")
+		responses["SendBytes"] = r.WantAt(t, r.Addr(), messages+"/bytes", canary, 200, "")
 		responses["Publish"] = sns.want("Publish&Message="+canary+publish, 200, "")
 		responses["PublishBatch"] = sns.want("PublishBatch"+entry+"Id=a"+entry+"Message="+canary+publish, 200, "")
 		log.repair(t, r)
-		noErrors(t, r.end(t))
+		noErrors(t, r.End(t))
 
 		for action, response := range responses {
 			if isOn {
@@ -67,18 +67,18 @@ func TestEachReadIsAudited(t *testing.T) {
 	c.Dev = true // for LocalStack's listing
 	c.Declare = "jobs"
 	r, log := runAudited(t, c)
-	id := messageIDIn(r.wantAdmin(t, "POST /api/queues/jobs/messages", `{"messages":[{"body":"`+canary+`"}]}`, 200, ""))
+	id := messageIDIn(r.WantAdmin(t, "POST /api/queues/jobs/messages", `{"messages":[{"body":"`+canary+`"}]}`, 200, ""))
 	const listing = "/_aws/sqs/messages/us-east-1/000000000000/jobs"
 
 	for _, path := range []string{"/messages?find=" + canary, "/messages?find=" + canary, "/messages/1", "/messages/1/body", "/recent", "/messages.jsonl"} {
-		r.wantAdmin(t, "GET /api/queues/jobs"+path, "", 200, canary)
+		r.WantAdmin(t, "GET /api/queues/jobs"+path, "", 200, canary)
 	}
-	r.wantAt(t, r.Addr(), "GET "+listing, "", 200, "")
+	r.WantAt(t, r.Addr(), "GET "+listing, "", 200, "")
 
 	log.broken.Store(true)
-	r.wantAt(t, r.Addr(), "GET "+listing, "", 503, "")
+	r.WantAt(t, r.Addr(), "GET "+listing, "", 503, "")
 	log.repair(t, r)
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 
 	for _, action := range []string{"listMessages", "getMessage", "getMessageBody", "listRecentOfQueue", "ListMessages"} {
 		log.want(t, `"event":"read"`, `"action":"`+action+`"`, `"queue":"jobs"`, `"message_ids":["`+id+`"]`)

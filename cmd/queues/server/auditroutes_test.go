@@ -86,7 +86,7 @@ func (r *running) try(t *testing.T, route, more string) (called string, status i
 		path += more
 		body = ""
 	}
-	resp, response := r.send(t, method, "http://"+r.AdminAddr()+path, body)
+	resp, response := r.Send(t, method, "http://"+r.AdminAddr()+path, body)
 	return called, resp.StatusCode, response
 }
 
@@ -99,12 +99,12 @@ func TestEveryAdminRouteIsAudited(t *testing.T) {
 	r, log := runAudited(t, c)
 
 	const message = `{"body":"{\"word\":\"` + canary + `\"}"}`
-	r.wantAdmin(t, "POST /api/queues", `{"name":"jobs"}`, 201, "")
-	r.wantAdmin(t, "POST /api/queues", `{"name":"other"}`, 201, "")
-	cursor := regexp.MustCompile(`"next":"([^"]+)"`).FindStringSubmatch(r.wantAdmin(t, "GET /api/queues/jobs/tail", "", 200, ""))[1]
-	r.wantAdmin(t, "POST /api/queues/jobs/messages", `{"messages":[`+message+`,`+message+`]}`, 200, "")
-	r.wantAdmin(t, "POST /api/topics", `{"name":"news"}`, 201, "")
-	r.wantAdmin(t, "POST /api/topics/news/messages", message, 200, "")
+	r.WantAdmin(t, "POST /api/queues", `{"name":"jobs"}`, 201, "")
+	r.WantAdmin(t, "POST /api/queues", `{"name":"other"}`, 201, "")
+	cursor := regexp.MustCompile(`"next":"([^"]+)"`).FindStringSubmatch(r.WantAdmin(t, "GET /api/queues/jobs/tail", "", 200, ""))[1]
+	r.WantAdmin(t, "POST /api/queues/jobs/messages", `{"messages":[`+message+`,`+message+`]}`, 200, "")
+	r.WantAdmin(t, "POST /api/topics", `{"name":"news"}`, 201, "")
+	r.WantAdmin(t, "POST /api/topics/news/messages", message, 200, "")
 
 	read := func(route string) (string, int, string) {
 		return r.try(t, route, strings.Replace(readsBodies[route], "CURSOR", cursor, 1))
@@ -152,7 +152,7 @@ func TestEveryAdminRouteIsAudited(t *testing.T) {
 	}
 
 	log.repair(t, r)
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 	for _, called := range changes {
 		if log.find(`"event":"request"`, fieldsOf(called)) == "" {
 			t.Errorf("%s is not in the audit log: audit it, or add it to readsBodies or unaudited", called)
@@ -170,15 +170,15 @@ func fieldsOf(called string) string {
 func TestWorkersAreAuditedAndSurviveAnAuditFailure(t *testing.T) {
 	t.Parallel()
 	r, log := runAudited(t, onFreePorts(t))
-	r.wantAdmin(t, "POST /api/queues", `{"name":"jobs"}`, 201, "")
-	id := messageIDIn(r.wantAdmin(t, "POST /api/queues/jobs/messages", `{"messages":[{"body":"`+canary+`"}]}`, 200, ""))
+	r.WantAdmin(t, "POST /api/queues", `{"name":"jobs"}`, 201, "")
+	id := messageIDIn(r.WantAdmin(t, "POST /api/queues/jobs/messages", `{"messages":[{"body":"`+canary+`"}]}`, 200, ""))
 
 	log.broken.Store(true)
-	r.wantAdmin(t, "PUT /api/workers/w", `{"name":"jobs","format":"function"}`, 200, "")
-	r.wantAdmin(t, "POST /api/workers/w/next?waitSeconds=25", "", 200, id)
-	r.wantAdmin(t, "DELETE /api/workers/w", "", 200, "")
+	r.WantAdmin(t, "PUT /api/workers/w", `{"name":"jobs","format":"function"}`, 200, "")
+	r.WantAdmin(t, "POST /api/workers/w/next?waitSeconds=25", "", 200, id)
+	r.WantAdmin(t, "DELETE /api/workers/w", "", 200, "")
 	log.repair(t, r)
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 
 	log.want(t, `"action":"putWorker"`, `"queue":"jobs"`, "works for")
 	log.want(t, `"action":"nextBatch"`, `"queue":"jobs"`, id)
@@ -191,7 +191,7 @@ func TestProfilesAreAudited(t *testing.T) {
 	if status != 200 {
 		t.Errorf("%s returned %d, want 200", called, status)
 	}
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 	log.want(t, `"event":"read"`, fieldsOf(called))
 	log.want(t, `"event":"request"`, `"action":"profile"`)
 }

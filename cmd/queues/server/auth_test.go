@@ -6,36 +6,12 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
-)
 
-// keysFor creates a keys file with a root key, an operator's token and a non-operator's
-// token.
-func keysFor(t *testing.T) (file, operator, other string) {
-	t.Helper()
-	dir := t.TempDir()
-	file = filepath.Join(dir, "keys.yaml")
-	issue := func(name, statement string) string {
-		args := []string{"key", "create", name, "--keys", file}
-		if statement != "" {
-			policy := filepath.Join(dir, name+".json")
-			if err := os.WriteFile(policy, []byte(`{"Version":"2012-10-17","Statement":{"Effect":"Allow",`+statement+`,"Resource":"*"}}`), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			args = append(args, "--token", "--policy", policy)
-		}
-		code, stdout, stderr := execute(t, args...)
-		if code != exitOK {
-			t.Fatalf("queues key create %s: exit %d, want 0:\n%s", name, code, stderr)
-		}
-		return strings.TrimSpace(stdout)
-	}
-	issue("root", "")
-	return file, issue("operator", `"Action":"queue:Operate"`), issue("other", `"Action":"*"`)
-}
+	"queues/cmd/queues/internal/servertest"
+)
 
 // exposedListener returns a listener on loopback that reports the address 0.0.0.0. Really listening there would
 // expose the test's server, and make a firewall ask the developer for permission.
@@ -65,25 +41,25 @@ func TestReachableWithKeys(t *testing.T) {
 	c.Listener = exposedListener(t)
 	c.AdminListener = exposedListener(t)
 	open := run(t, c)
-	open.awaitOutput(t, "anyone who can reach the server has full access")
-	open.awaitOutput(t, "whoever reaches the admin port may read and change every queue")
-	open.awaitOutput(t, "any credentials are accepted")
+	open.AwaitOutput(t, "anyone who can reach the server has full access")
+	open.AwaitOutput(t, "whoever reaches the admin port may read and change every queue")
+	open.AwaitOutput(t, "any credentials are accepted")
 
 	// Others can reach loopback through a proxy.
 	c = onFreePorts(t)
 	c.TrustedProxies = []string{"127.0.0.1"}
-	run(t, c).awaitOutput(t, "anyone who can reach the server has full access")
+	run(t, c).AwaitOutput(t, "anyone who can reach the server has full access")
 
 	c = onFreePorts(t)
 	c.Listen = "0.0.0.0:0"
 	c.Admin = "0.0.0.0:0"
 	c.Listener = exposedListener(t)
 	c.AdminListener = exposedListener(t)
-	c.Keys, _, _ = keysFor(t)
+	c.Keys, _, _ = servertest.CreateKeys(t)
 	guarded := run(t, c)
-	guarded.awaitOutput(t, "the connections are not encrypted")
-	guarded.awaitOutput(t, "controlled by access keys")
-	if log := guarded.output.String(); strings.Contains(log, "there are no access keys") || strings.Contains(log, "no key belongs") {
+	guarded.AwaitOutput(t, "the connections are not encrypted")
+	guarded.AwaitOutput(t, "controlled by access keys")
+	if log := guarded.Output.String(); strings.Contains(log, "there are no access keys") || strings.Contains(log, "no key belongs") {
 		t.Errorf("the log is\n%s\nwant no warning about missing access keys", log)
 	}
 
@@ -92,7 +68,7 @@ func TestReachableWithKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	page.Header.Set("Accept", "text/html")
-	resp, err := guarded.client.Do(page)
+	resp, err := guarded.Client.Do(page)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +77,7 @@ func TestReachableWithKeys(t *testing.T) {
 		t.Errorf("GET / from a browser returned %s %s, %v; want a page that asks for an access key", resp.Status, text, err)
 	}
 
-	if status, body := guarded.call(t, "ListQueues", "{}"); status != http.StatusForbidden || !strings.Contains(body, "AccessDeniedException") {
+	if status, body := guarded.Call(t, "ListQueues", "{}"); status != http.StatusForbidden || !strings.Contains(body, "AccessDeniedException") {
 		t.Errorf("unsigned ListQueues returned %d %s, want 403 AccessDeniedException", status, body)
 	}
 }
@@ -109,22 +85,22 @@ func TestReachableWithKeys(t *testing.T) {
 func TestKeysOfAnotherAccountCauseAWarning(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
-	c.Keys, _, _ = keysFor(t)
+	c.Keys, _, _ = servertest.CreateKeys(t)
 	c.Account = "123456789012"
-	run(t, c).awaitOutput(t, "no key belongs to the server's account")
+	run(t, c).AwaitOutput(t, "no key belongs to the server's account")
 }
 
 // A file that is emptied later lets nobody in.
 func TestEmptyKeysFileStillRequiresAccessKeys(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
-	c.Keys, _, _ = keysFor(t)
+	c.Keys, _, _ = servertest.CreateKeys(t)
 	r := run(t, c)
 	if err := os.WriteFile(c.Keys, []byte("principals:\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r.awaitOutput(t, "principals=0")
-	if status, body := r.call(t, "ListQueues", "{}"); status != http.StatusForbidden {
+	r.AwaitOutput(t, "principals=0")
+	if status, body := r.Call(t, "ListQueues", "{}"); status != http.StatusForbidden {
 		t.Errorf("unsigned ListQueues returned %d %s, want 403", status, body)
 	}
 }
@@ -138,22 +114,22 @@ func TestSIGHUPReloadsKeys(t *testing.T) {
 			c := onFreePorts(t)
 			want := "no files to reload"
 			if guarded {
-				c.Keys, _, _ = keysFor(t)
+				c.Keys, _, _ = servertest.CreateKeys(t)
 				want = "loaded the keys"
 			}
 			r := run(t, c)
 			r.log.Info("before")
-			r.awaitOutput(t, "msg=before")
-			before := strings.Count(r.output.String(), want)
+			r.AwaitOutput(t, "msg=before")
+			before := strings.Count(r.Output.String(), want)
 
 			hangups := make(chan os.Signal, 1)
 			hangups <- syscall.SIGHUP
 			close(hangups)
 			r.reloadOn(hangups)
 			r.log.Info("after")
-			r.awaitOutput(t, "msg=after")
+			r.AwaitOutput(t, "msg=after")
 
-			if got := strings.Count(r.output.String(), want); got != before+1 {
+			if got := strings.Count(r.Output.String(), want); got != before+1 {
 				t.Errorf("%d lines say %q, want %d", got, want, before+1)
 			}
 		})
@@ -165,7 +141,7 @@ func TestTokens(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
 	var operator, other string
-	c.Keys, operator, other = keysFor(t)
+	c.Keys, operator, other = servertest.CreateKeys(t)
 	r := run(t, c)
 
 	for name, test := range map[string]struct {
@@ -194,7 +170,7 @@ func TestTokens(t *testing.T) {
 			req.Header.Set("X-Forwarded-For", test.forwarded)
 		}
 
-		resp, err := r.client.Do(req)
+		resp, err := r.Client.Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -209,7 +185,7 @@ func TestTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	req.Header.Set("X-Forwarded-For", "10.1.1.1")
-	resp, err := r.client.Do(req)
+	resp, err := r.Client.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -237,7 +213,7 @@ func TestKeyInEnvironment(t *testing.T) {
 	c := onFreePorts(t)
 	c.KeyInEnvironment = true
 	r := run(t, c)
-	if status, body := r.call(t, "ListQueues", "{}"); status != http.StatusForbidden {
+	if status, body := r.Call(t, "ListQueues", "{}"); status != http.StatusForbidden {
 		t.Errorf("unsigned ListQueues returned %d %s, want 403", status, body)
 	}
 }

@@ -17,9 +17,9 @@ func TestRestoredAndCopiedServersKeepTheOriginalsBackups(t *testing.T) {
 	backUp := func() {
 		t.Helper()
 		r := run(t, c)
-		r.awaitOutput(t, "a backup is verified")
-		r.wantAdmin(t, "GET /metrics", "", 200, "\nqueues_backup_interval_seconds 3600")
-		noErrors(t, r.end(t))
+		r.AwaitOutput(t, "a backup is verified")
+		r.WantAdmin(t, "GET /metrics", "", 200, "\nqueues_backup_interval_seconds 3600")
+		noErrors(t, r.End(t))
 	}
 	backUp()
 	first, err := backup.Newest(c.Backups)
@@ -44,10 +44,10 @@ func TestMissingBackupDirectoryIsANotice(t *testing.T) {
 	c := onFreePorts(t)
 	c.Backups = filepath.Join(t.TempDir(), "unmounted")
 	r := run(t, c)
-	r.awaitOutput(t, "a scheduled backup failed")
+	r.AwaitOutput(t, "a scheduled backup failed")
 	r.wantServerNotice(t, "backup")
-	r.wantAdmin(t, "GET /metrics", "", 200, "\nqueues_backup_consecutive_failures 1")
-	r.wantAdmin(t, "GET /health/ready", "", 200, "ok")
+	r.WantAdmin(t, "GET /metrics", "", 200, "\nqueues_backup_consecutive_failures 1")
+	r.WantAdmin(t, "GET /health/ready", "", 200, "ok")
 	wantExit(t, exitFailed, "create or mount", "serve", "--dry-run", "--backups", c.Backups)
 }
 

@@ -91,18 +91,18 @@ func TestDevLogsOnlyCreationsAndFailures(t *testing.T) {
 			r := run(t, Config{Dev: true, Terminal: isTerminal, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0"})
 			wantExit(t, exitOK, "jobs", "create", "jobs", "--dead-letter-queue", "dead", "--server", r.AdminAddr())
 			wantExit(t, exitOK, "jobs", "show", "dead", "--server", r.AdminAddr())
-			r.wantSQS(t, "SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"DelaySeconds":"1"}}`, 200, "")
-			r.wantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"m"}`, 200, "")
-			r.wantSQS(t, "SendMessage", `{"QueueUrl":"missing","MessageBody":"m"}`, 400, "")
-			noErrors(t, r.end(t), r.Close())
+			r.WantSQS(t, "SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"DelaySeconds":"1"}}`, 200, "")
+			r.WantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"m"}`, 200, "")
+			r.WantSQS(t, "SendMessage", `{"QueueUrl":"missing","MessageBody":"m"}`, 400, "")
+			noErrors(t, r.End(t), r.Close())
 
 			var queues []string
-			for _, match := range regexp.MustCompile(`queue=(\w+)|p50_ms`).FindAllStringSubmatch(r.output.String(), -1) {
+			for _, match := range regexp.MustCompile(`queue=(\w+)|p50_ms`).FindAllStringSubmatch(r.Output.String(), -1) {
 				queues = append(queues, match[1])
 			}
 			slices.Sort(queues)
 			if !slices.Equal(queues, []string{"dead", "jobs", "missing"}) {
-				t.Errorf("want two creations and a failure, got:\n%s", r.output.String())
+				t.Errorf("want two creations and a failure, got:\n%s", r.Output.String())
 			}
 		})
 	}
@@ -112,9 +112,9 @@ func TestDevLogsChangesBrieflyAndOnlyAtItsLevel(t *testing.T) {
 	t.Parallel()
 	for level, wantsLine := range map[string]bool{"info": true, "warn": false} {
 		r := run(t, Config{Dev: true, Terminal: true, LogLevel: level, Listen: "127.0.0.1:0", Admin: "127.0.0.1:0"})
-		r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
-		noErrors(t, r.end(t), r.Close())
-		text := r.output.String()
+		r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+		noErrors(t, r.End(t), r.Close())
+		text := r.Output.String()
 		if strings.Contains(text, "  CreateQueue  queue=jobs\n") != wantsLine || strings.Contains(text, "request_id") {
 			t.Errorf("the log at level %s is\n%s\nwant no request_id, and a brief line for CreateQueue: %t", level, text, wantsLine)
 		}

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -11,47 +10,41 @@ import (
 	"sync"
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine/base/polltest"
 )
-
-func noErrors(t *testing.T, errs ...error) {
-	t.Helper()
-	if err := errors.Join(errs...); err != nil {
-		t.Fatal(err)
-	}
-}
 
 func withConfigFile(t *testing.T, text string) Config {
 	c := onFreePorts(t)
 	c.ConfigFile = filepath.Join(t.TempDir(), "queues.yaml")
-	noErrors(t, saveText(c.ConfigFile, text))
+	noErrors(t, servertest.SaveText(c.ConfigFile, text))
 	return c
 }
 
 func (r *running) wantFileFailing(t *testing.T, failing int) {
 	t.Helper()
 	want := fmt.Sprint(`queues_file_failing{file="config"} `, failing)
-	polltest.Until(t, want, func() bool { return strings.Contains(r.wantAdmin(t, "GET /metrics", "", 200, ""), want) })
+	polltest.Until(t, want, func() bool { return strings.Contains(r.WantAdmin(t, "GET /metrics", "", 200, ""), want) })
 }
 
 func TestConfigFileIsReloaded(t *testing.T) {
 	t.Parallel()
 	c := withConfigFile(t, "queues: {first: }\n")
 	r := run(t, c)
-	r.wantSQS(t, "GetQueueUrl", `{"QueueName":"first"}`, 200, "")
+	r.WantSQS(t, "GetQueueUrl", `{"QueueName":"first"}`, 200, "")
 	in := func(name string) string { return filepath.Join(filepath.Dir(c.ConfigFile), name) }
 
-	noErrors(t, saveText(in("new"), "queues: {renamed: }\n"), os.Rename(c.ConfigFile, in("old")), os.Rename(in("new"), c.ConfigFile))
-	r.awaitOutput(t, "create renamed")
+	noErrors(t, servertest.SaveText(in("new"), "queues: {renamed: }\n"), os.Rename(c.ConfigFile, in("old")), os.Rename(in("new"), c.ConfigFile))
+	r.AwaitOutput(t, "create renamed")
 
 	// Kubernetes swaps a link to a directory.
 	noErrors(t, os.Remove(c.ConfigFile), os.Symlink("..data/queues.yaml", c.ConfigFile))
-	r.awaitOutput(t, "could not be applied")
+	r.AwaitOutput(t, "could not be applied")
 	for _, name := range []string{"v1", "v2"} {
-		noErrors(t, saveText(in(name+"/queues.yaml"), "queues: {"+name+": }\n"), os.Symlink(name, in("..tmp")), os.Rename(in("..tmp"), in("..data")))
-		r.awaitOutput(t, "create "+name)
+		noErrors(t, servertest.SaveText(in(name+"/queues.yaml"), "queues: {"+name+": }\n"), os.Symlink(name, in("..tmp")), os.Rename(in("..tmp"), in("..data")))
+		r.AwaitOutput(t, "create "+name)
 	}
-	r.wantSQS(t, "GetQueueUrl", `{"QueueName":"first"}`, 200, "")
+	r.WantSQS(t, "GetQueueUrl", `{"QueueName":"first"}`, 200, "")
 }
 
 func TestInvalidConfigFileChangesNothing(t *testing.T) {
@@ -61,12 +54,12 @@ func TestInvalidConfigFileChangesNothing(t *testing.T) {
 	r := run(t, c)
 	refused := func(text, why string) {
 		t.Helper()
-		noErrors(t, saveText(c.ConfigFile, text))
-		r.awaitOutput(t, why)
+		noErrors(t, servertest.SaveText(c.ConfigFile, text))
+		r.AwaitOutput(t, why)
 		r.wantFileFailing(t, 1)
 		wantExit(t, 0, why, "show", "a", "--server", r.AdminAddr())
-		r.wantSQS(t, "GetQueueAttributes", `{"QueueUrl":"a","AttributeNames":["All"]}`, 200, "1209600")
-		r.wantSQS(t, "GetQueueUrl", `{"QueueName":"b"}`, 400, "")
+		r.WantSQS(t, "GetQueueAttributes", `{"QueueUrl":"a","AttributeNames":["All"]}`, 200, "1209600")
+		r.WantSQS(t, "GetQueueUrl", `{"QueueName":"b"}`, 400, "")
 	}
 
 	refused(strings.TrimSuffix(good, "9600\n"), "end it with a line break")
@@ -75,8 +68,8 @@ func TestInvalidConfigFileChangesNothing(t *testing.T) {
 	wantExit(t, 1, "queues.yaml:6:7", "dev", "--config", c.ConfigFile)
 	wantExit(t, 1, "queues.yaml:6:7", "config", "plan", c.ConfigFile, "--server", r.AdminAddr())
 
-	noErrors(t, saveText(c.ConfigFile, good+"  mended:\n...\n"))
-	r.awaitOutput(t, "create mended")
+	noErrors(t, servertest.SaveText(c.ConfigFile, good+"  mended:\n...\n"))
+	r.AwaitOutput(t, "create mended")
 	r.wantFileFailing(t, 0)
 	wantExit(t, 0, "the configuration file", "dev", "--dry-run", "--config", c.ConfigFile)
 	refused(good+"  b:\n", "end it with the line")
@@ -86,24 +79,24 @@ func TestConfigFileStartsConsumers(t *testing.T) {
 	t.Parallel()
 	const file = "queues:\n  a: {consumer: {url: {file: url}}}\n  %s: {functions: {work: {listen: %q}}}\n"
 	c := withConfigFile(t, fmt.Sprintf(file, "b", "127.0.0.1:0"))
-	c.Keys, _, _ = keysFor(t) // the server needs no permission
+	c.Keys, _, _ = servertest.CreateKeys(t) // the server needs no permission
 	c.Declare = "queues: {a: {functions: {flagged: {}}}}"
 	url := filepath.Join(filepath.Dir(c.ConfigFile), "url")
-	noErrors(t, saveText(url, "http://127.0.0.1:1/first"))
+	noErrors(t, servertest.SaveText(url, "http://127.0.0.1:1/first"))
 	r := run(t, c)
 	for _, text := range []string{"127.0.0.1:1/first", "work:", "flagged:"} {
 		wantExit(t, 0, text, "config", "export", "--server", r.AdminAddr())
 	}
 
-	noErrors(t, saveText(url, "http://127.0.0.1:1/second"))
-	r.awaitOutput(t, "update a consumer")
+	noErrors(t, servertest.SaveText(url, "http://127.0.0.1:1/second"))
+	r.AwaitOutput(t, "update a consumer")
 
 	// A port that is taken is tried again.
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
-	noErrors(t, err, saveText(c.ConfigFile, fmt.Sprintf(file, "c", taken.Addr())))
-	r.awaitOutput(t, "is in use")
+	noErrors(t, err, servertest.SaveText(c.ConfigFile, fmt.Sprintf(file, "c", taken.Addr())))
+	r.AwaitOutput(t, "is in use")
 	taken.Close()
-	r.awaitOutput(t, "b: the file no longer declares")
+	r.AwaitOutput(t, "b: the file no longer declares")
 	wantExit(t, 0, taken.Addr().String(), "config", "export", "--server", r.AdminAddr())
 }
 
@@ -131,7 +124,7 @@ func startOnRing(t *testing.T, nodes ...Config) {
 	for _, r := range servers {
 		wantExit(t, 0, `{"changes":[]}`, "config", "plan", file, "--server", r.AdminAddr())
 		wantExit(t, 0, `"settings":["RedrivePolicy","consumer"],"differences":[]`, "show", "q9", "--server", r.AdminAddr())
-		r.wantSQS(t, "GetQueueAttributes", `{"QueueUrl":"q9","AttributeNames":["RedrivePolicy"]}`, 200, ":q0")
+		r.WantSQS(t, "GetQueueAttributes", `{"QueueUrl":"q9","AttributeNames":["RedrivePolicy"]}`, 200, ":q0")
 	}
 }
 
@@ -151,15 +144,15 @@ func TestConfigFileErrorPreventsOnlyTheFirstStart(t *testing.T) {
 
 	c.MaxQueues = 2
 	r := run(t, c)
-	r.wantSQS(t, "DeleteQueue", `{"QueueUrl":"b"}`, 200, "")
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"other"}`, 200, "")
-	noErrors(t, r.end(t), r.Close())
+	r.WantSQS(t, "DeleteQueue", `{"QueueUrl":"b"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"other"}`, 200, "")
+	noErrors(t, r.End(t), r.Close())
 
 	c.Cooldowns = new(false) // the limit stands in for the cooldown, which would take a minute
 	r = run(t, c)
 	r.wantFileFailing(t, 1)
-	r.wantSQS(t, "DeleteQueue", `{"QueueUrl":"other"}`, 200, "")
-	r.awaitOutput(t, "create b")
+	r.WantSQS(t, "DeleteQueue", `{"QueueUrl":"other"}`, 200, "")
+	r.AwaitOutput(t, "create b")
 	r.wantFileFailing(t, 0)
 }
 
@@ -175,7 +168,7 @@ func TestDeclareAddsToQueues(t *testing.T) {
 			c.Data = data
 			c.ConfigFile = filepath.Join(t.TempDir(), name)
 			c.Declare = "queues: {jobs: {functions: {work: {}}}, added: {}}"
-			noErrors(t, saveText(c.ConfigFile, text))
+			noErrors(t, servertest.SaveText(c.ConfigFile, text))
 			r := run(t, c)
 			for _, want := range []string{"DelaySeconds", "work:", "added:"} {
 				wantExit(t, exitOK, want, "config", "export", "--server", r.AdminAddr())
@@ -193,12 +186,12 @@ func TestSeedsOfTheConfigFile(t *testing.T) {
 	c.Declare = file
 	r := run(t, c)
 	r.fileWatcher.Reload()
-	r.wantSQS(t, "GetQueueAttributes", `{"QueueUrl":"jobs.fifo","AttributeNames":["ApproximateNumberOfMessages"]}`, 200, `"2"`)
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs.fifo","MessageAttributeNames":["All"]}`, 200, `"Body":"{\"n\":1}"`)
+	r.WantSQS(t, "GetQueueAttributes", `{"QueueUrl":"jobs.fifo","AttributeNames":["ApproximateNumberOfMessages"]}`, 200, `"2"`)
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs.fifo","MessageAttributeNames":["All"]}`, 200, `"Body":"{\"n\":1}"`)
 
 	r = run(t, withConfigFile(t, file))
-	r.awaitOutput(t, "its messages are skipped")
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs.fifo"}`, 200, "{}")
+	r.AwaitOutput(t, "its messages are skipped")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs.fifo"}`, 200, "{}")
 	wantExit(t, exitFailed, "MessageGroupId", "dev", "--dry-run", "--declare", "queues: {a.fifo: {messages: [{body: b}]}}")
 }
 
@@ -212,15 +205,15 @@ func TestReloadUnsubscribesOnlyInDevelopment(t *testing.T) {
 			r := run(t, c)
 			wantExit(t, 0, "jobs", "topic", "publish", orders, "first", "--server", r.AdminAddr())
 
-			noErrors(t, saveText(c.ConfigFile, "queues: {reloaded: }\ntopics: {orders: }\n"))
-			r.awaitOutput(t, "create reloaded")
+			noErrors(t, servertest.SaveText(c.ConfigFile, "queues: {reloaded: }\ntopics: {orders: }\n"))
+			r.AwaitOutput(t, "create reloaded")
 			// The function stays subscribed because it has a backlog.
 			wantExit(t, 0, "busy", "topic", "publish", orders, "second", "--server", r.AdminAddr())
 			want := `"2"`
 			if isDev {
 				want = `"1"`
 			}
-			r.wantSQS(t, "GetQueueAttributes", `{"QueueUrl":"jobs","AttributeNames":["ApproximateNumberOfMessages"]}`, 200, want)
+			r.WantSQS(t, "GetQueueAttributes", `{"QueueUrl":"jobs","AttributeNames":["ApproximateNumberOfMessages"]}`, 200, want)
 		})
 	}
 }
@@ -238,24 +231,24 @@ func checkResetAfterReload(t *testing.T, c Config) {
 	c.TestBench = true
 	c.Region = "us-east-1"
 	c.ConfigFile = withConfigFile(t, "queues: {removed: {}}\n").ConfigFile
-	save := func(text string) { noErrors(t, saveText(c.ConfigFile, text+"\n")) }
+	save := func(text string) { noErrors(t, servertest.SaveText(c.ConfigFile, text+"\n")) }
 	r := run(t, c)
 
 	save("queues: {added: {}}")
-	r.awaitOutput(t, "create added")
-	r.wantSQS(t, "GetQueueUrl", `{"QueueName":"removed"}`, 200, "")
+	r.AwaitOutput(t, "create added")
+	r.WantSQS(t, "GetQueueUrl", `{"QueueName":"removed"}`, 200, "")
 
-	r.wantSQS(t, "DeleteQueue", `{"QueueUrl":"added"}`, 200, "")
-	r.wantAdmin(t, "POST /test/reset", "{}", 204, "")
-	r.wantSQS(t, "GetQueueUrl", `{"QueueName":"removed"}`, 400, "")
-	r.wantSQS(t, "GetQueueUrl", `{"QueueName":"added"}`, 200, "")
+	r.WantSQS(t, "DeleteQueue", `{"QueueUrl":"added"}`, 200, "")
+	r.WantAdmin(t, "POST /test/reset", "{}", 204, "")
+	r.WantSQS(t, "GetQueueUrl", `{"QueueName":"removed"}`, 400, "")
+	r.WantSQS(t, "GetQueueUrl", `{"QueueName":"added"}`, 200, "")
 
 	// A reset cannot recreate a changed queue while the project is invalid, so the next reload must.
-	r.wantSQS(t, "TagQueue", `{"QueueUrl":"added","Tags":{"of":"a test"}}`, 200, "")
+	r.WantSQS(t, "TagQueue", `{"QueueUrl":"added","Tags":{"of":"a test"}}`, 200, "")
 	save("queues: [")
 	r.wantFileFailing(t, 1)
-	r.wantAdmin(t, "POST /test/reset", "{}", 409, "file_not_applied")
+	r.WantAdmin(t, "POST /test/reset", "{}", 409, "file_not_applied")
 	save("queues: {added: {}}")
 	r.wantFileFailing(t, 0)
-	r.wantSQS(t, "ListQueueTags", `{"QueueUrl":"added"}`, 200, "{}")
+	r.WantSQS(t, "ListQueueTags", `{"QueueUrl":"added"}`, 200, "{}")
 }

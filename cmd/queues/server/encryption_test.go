@@ -56,38 +56,38 @@ func TestOperatorsSeeAMissingKey(t *testing.T) {
 		q   = "/api/queues/q"
 		why = `The encryption key \"own\" is disabled.`
 	)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"{\"a\":\"kept\"}"}`, 200, "")
-	r.wantAdmin(t, "GET "+q+"/messages?find=kept", "", 200, "kept")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"{\"a\":\"kept\"}"}`, 200, "")
+	r.WantAdmin(t, "GET "+q+"/messages?find=kept", "", 200, "kept")
 	wantExit(t, exitOK, "Encrypted by     own", "show", "q", "--table", "--server", r.AdminAddr())
 
 	r.changeKeys(t, "disable", "own")
-	r.awaitOutput(t, "messages under a data key cannot be read")
-	r.wantAdmin(t, "GET "+q, "", 200, "Sends fail. Receives skip messages that cannot be decrypted, and those messages still expire. "+why)
+	r.AwaitOutput(t, "messages under a data key cannot be read")
+	r.WantAdmin(t, "GET "+q, "", 200, "Sends fail. Receives skip messages that cannot be decrypted, and those messages still expire. "+why)
 
-	r.wantSQS(t, "SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"SqsManagedSseEnabled":"true"}}`, 200, "")
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 400, "KmsDisabled")
-	r.wantAdmin(t, "GET /metrics", "", 200, `code="key_unavailable"`)
+	r.WantSQS(t, "SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"SqsManagedSseEnabled":"true"}}`, 200, "")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 400, "KmsDisabled")
+	r.WantAdmin(t, "GET /metrics", "", 200, `code="key_unavailable"`)
 	wantExit(t, exitOK, "Receives skip messages", "list", "--table", "--server", r.AdminAddr())
 	wantExit(t, exitOK, "The message cannot be read", "show", "q", "1", "--table", "--server", r.AdminAddr())
 
-	r.wantAdmin(t, "GET "+q+"/messages", "", 200, `"unreadable":"`+why)
-	r.wantAdmin(t, "GET "+q+"/messages.jsonl", "", 200, `"unreadable":"`+why)
-	r.wantAdmin(t, "GET "+q+"/messages.jsonl?format=csv", "", 200, `"unreadable"`)
-	r.wantAdmin(t, "GET "+q+"/messages/1/body", "", 403, "encryption_key_unavailable")
-	r.wantAdmin(t, "POST "+q+"/messages/1/redrive", `{"destination":"q","message":{"body":"other"}}`, 403, why)
-	r.wantAdmin(t, "POST "+q+"/redrive", `{"all":true,"destination":"q","set":["a=other"]}`, 200, `"reason":"unreadable"`)
-	r.wantAdmin(t, "POST "+q+"/redrive", `{"all":true,"destination":"q"}`, 200, `"count":1`)
+	r.WantAdmin(t, "GET "+q+"/messages", "", 200, `"unreadable":"`+why)
+	r.WantAdmin(t, "GET "+q+"/messages.jsonl", "", 200, `"unreadable":"`+why)
+	r.WantAdmin(t, "GET "+q+"/messages.jsonl?format=csv", "", 200, `"unreadable"`)
+	r.WantAdmin(t, "GET "+q+"/messages/1/body", "", 403, "encryption_key_unavailable")
+	r.WantAdmin(t, "POST "+q+"/messages/1/redrive", `{"destination":"q","message":{"body":"other"}}`, 403, why)
+	r.WantAdmin(t, "POST "+q+"/redrive", `{"all":true,"destination":"q","set":["a=other"]}`, 200, `"reason":"unreadable"`)
+	r.WantAdmin(t, "POST "+q+"/redrive", `{"all":true,"destination":"q"}`, 200, `"count":1`)
 
 	r.changeKeys(t, "enable", "own")
-	if got := r.wantAdmin(t, "GET "+q, "", 200, ""); strings.Contains(got, "key_unavailable") {
+	if got := r.WantAdmin(t, "GET "+q, "", 200, ""); strings.Contains(got, "key_unavailable") {
 		t.Errorf("GET %s after enabling the key returned %s, want no notice key_unavailable", q, got)
 	}
 
 	os.WriteFile(r.config.EncryptionKeys, []byte("keys: ["), 0o600)
-	r.awaitOutput(t, "the previous keys stay in use")
-	r.wantAdmin(t, "GET /metrics", "", 200, `queues_file_failing{file="encryption_keys"} 1`)
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
+	r.AwaitOutput(t, "the previous keys stay in use")
+	r.WantAdmin(t, "GET /metrics", "", 200, `queues_file_failing{file="encryption_keys"} 1`)
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
 }
 
 func TestRecentForgetsWhenAKeyIsDisabled(t *testing.T) {
@@ -97,20 +97,20 @@ func TestRecentForgetsWhenAKeyIsDisabled(t *testing.T) {
 	c.Recent = new(true)
 	r := run(t, c)
 
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
-	r.wantAdmin(t, "POST /api/topics", `{"name":"t"}`, 201, "")
-	r.wantAdmin(t, "POST /api/topics/t/subscriptions", `{"queue":"q"}`, 201, "")
-	r.wantAdmin(t, "POST /api/topics/t/messages", `{"body":"secret"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.WantAdmin(t, "POST /api/topics", `{"name":"t"}`, 201, "")
+	r.WantAdmin(t, "POST /api/topics/t/subscriptions", `{"queue":"q"}`, 201, "")
+	r.WantAdmin(t, "POST /api/topics/t/messages", `{"body":"secret"}`, 200, "")
 
 	lists := []string{"GET /api/queues/q/recent", "GET /api/topics/t/messages"}
 	for _, list := range lists {
-		r.wantAdmin(t, list, "", 200, "secret")
+		r.WantAdmin(t, list, "", 200, "secret")
 	}
 
 	r.changeKeys(t, "disable", "own")
-	r.awaitOutput(t, "messages under a data key cannot be read")
+	r.AwaitOutput(t, "messages under a data key cannot be read")
 	for _, list := range lists {
-		r.wantAdmin(t, list, "", 200, `"messages":[]`)
+		r.WantAdmin(t, list, "", 200, `"messages":[]`)
 	}
 }
 
@@ -120,16 +120,16 @@ func TestTailForgetsWhenAKeyIsDisabled(t *testing.T) {
 	c.TestBench = false
 	c.Recent = new(false)
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
-	cursor := regexp.MustCompile(`"next":"([^"]+)"`).FindStringSubmatch(r.wantAdmin(t, "GET /api/queues/q/tail", "", 200, ""))[1]
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	cursor := regexp.MustCompile(`"next":"([^"]+)"`).FindStringSubmatch(r.WantAdmin(t, "GET /api/queues/q/tail", "", 200, ""))[1]
 	tail := "GET /api/queues/q/tail?after=" + cursor
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"secret"}`, 200, "")
-	r.wantAdmin(t, tail, "", 200, "secret")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"secret"}`, 200, "")
+	r.WantAdmin(t, tail, "", 200, "secret")
 
 	r.changeKeys(t, "disable", "own")
-	r.awaitOutput(t, "messages under a data key cannot be read")
-	r.wantAdmin(t, tail, "", 200, `"messages":[]`)
-	r.wantAdmin(t, tail, "", 200, `"gap":true`)
+	r.AwaitOutput(t, "messages under a data key cannot be read")
+	r.WantAdmin(t, tail, "", 200, `"messages":[]`)
+	r.WantAdmin(t, tail, "", 200, `"gap":true`)
 }
 
 func TestBenchHistoryForgetsWhenAKeyIsDisabled(t *testing.T) {
@@ -138,12 +138,12 @@ func TestBenchHistoryForgetsWhenAKeyIsDisabled(t *testing.T) {
 	c.TestBench = true
 	c.Recent = new(false)
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"secret"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"secret"}`, 200, "")
 
 	r.changeKeys(t, "disable", "own")
-	r.awaitOutput(t, "messages under a data key cannot be read")
-	r.wantAdmin(t, "GET /test/queues/q/history", "", 200, `Z"}]}`) // the event ends with its time
+	r.AwaitOutput(t, "messages under a data key cannot be read")
+	r.WantAdmin(t, "GET /test/queues/q/history", "", 200, `Z"}]}`) // the event ends with its time
 }
 
 func TestAnAlarmTellsThatTheServersKeyIsDisabled(t *testing.T) {
@@ -155,13 +155,13 @@ func TestAnAlarmTellsThatTheServersKeyIsDisabled(t *testing.T) {
 	}))
 	defer webhook.Close()
 	r := run(t, withEncryptionKeys(t))
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q"}`, 200, "")
-	r.wantAdmin(t, "PUT /api/channels/team", `{"url":"`+webhook.URL+`"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q"}`, 200, "")
+	r.WantAdmin(t, "PUT /api/channels/team", `{"url":"`+webhook.URL+`"}`, 200, "")
 
 	r.changeKeys(t, "disable", "server")
-	r.wantAdmin(t, "PUT /api/alarms/trouble", `{"notices":"all","notify":["team"]}`, 200, "")
-	r.wantAdmin(t, "POST /test/clock", `{"advance":"1m"}`, 200, "")
-	r.wantAdmin(t, "GET /api/alarms", "", 200, `"state":"firing"`)
+	r.WantAdmin(t, "PUT /api/alarms/trouble", `{"notices":"all","notify":["team"]}`, 200, "")
+	r.WantAdmin(t, "POST /test/clock", `{"advance":"1m"}`, 200, "")
+	r.WantAdmin(t, "GET /api/alarms", "", 200, `"state":"firing"`)
 	if notification := <-got; !strings.Contains(notification, "key_unavailable") {
 		t.Errorf("the webhook received %s, want the notice key_unavailable", notification)
 	}
@@ -172,11 +172,11 @@ func TestPurgeKeepsWhatItCannotSave(t *testing.T) {
 	r := run(t, withEncryptionKeys(t))
 	file := filepath.Join(t.TempDir(), "saved.jsonl")
 	purge := []string{"purge", "q", "--yes", "--save", file, "--server", r.AdminAddr()}
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"precious"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"precious"}`, 200, "")
 
 	r.changeKeys(t, "disable", "own")
-	r.awaitOutput(t, "messages under a data key cannot be read")
+	r.AwaitOutput(t, "messages under a data key cannot be read")
 	wantExit(t, exitFailed, "could not be saved.\nqueues: "+`Message 1 cannot be read. The encryption key "own" is disabled.`, purge...)
 
 	r.changeKeys(t, "enable", "own")
@@ -191,19 +191,19 @@ func TestRestartWithoutTheKeyFileRefusesSendsAndSaysSo(t *testing.T) {
 	const why = "the server has no key file"
 	c := withEncryptionKeys(t)
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
-	r.wantAdmin(t, "GET /metrics", "", 200, "queues_encryption_key_missing 0")
-	r.end(t)
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.WantAdmin(t, "GET /metrics", "", 200, "queues_encryption_key_missing 0")
+	r.End(t)
 
 	c.EncryptionKeys = ""
 	r = run(t, c)
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"private"}`, 400, "KmsNotFound")
-	r.awaitOutput(t, why)
-	r.wantAdmin(t, "GET /health/ready", "", 503, why)
-	r.wantAdmin(t, "GET /api/server", "", 200, why)
-	r.wantAdmin(t, "GET /api/queues/q", "", 200, "Sends fail.")
-	r.wantAdmin(t, "GET /metrics", "", 200, "queues_encryption_key_missing 1")
-	r.wantAdmin(t, "GET /metrics", "", 200, "queues_ready 0")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"private"}`, 400, "KmsNotFound")
+	r.AwaitOutput(t, why)
+	r.WantAdmin(t, "GET /health/ready", "", 503, why)
+	r.WantAdmin(t, "GET /api/server", "", 200, why)
+	r.WantAdmin(t, "GET /api/queues/q", "", 200, "Sends fail.")
+	r.WantAdmin(t, "GET /metrics", "", 200, "queues_encryption_key_missing 1")
+	r.WantAdmin(t, "GET /metrics", "", 200, "queues_ready 0")
 }
 
 // A busy queue has no empty receive, and a dead-letter queue no receive at all.
@@ -211,19 +211,19 @@ func TestUnreadableMessagesAreNoticedWithoutAnEmptyReceive(t *testing.T) {
 	t.Parallel()
 	r := run(t, withEncryptionKeys(t))
 	const q = "GET /api/queues/q"
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"old"}`, 200, "")
-	r.wantSQS(t, "SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"SqsManagedSseEnabled":"true"}}`, 200, "")
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"new"}`, 200, "")
-	r.wantAdmin(t, q, "", 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"old"}`, 200, "")
+	r.WantSQS(t, "SetQueueAttributes", `{"QueueUrl":"q","Attributes":{"SqsManagedSseEnabled":"true"}}`, 200, "")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"new"}`, 200, "")
+	r.WantAdmin(t, q, "", 200, "")
 
 	r.changeKeys(t, "disable", "own")
-	r.wantAdmin(t, q, "", 200, "Receives skip messages")
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "new")
-	r.wantAdmin(t, "GET /metrics", "", 200, `code="key_unavailable"`)
+	r.WantAdmin(t, q, "", 200, "Receives skip messages")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "new")
+	r.WantAdmin(t, "GET /metrics", "", 200, `code="key_unavailable"`)
 
 	r.changeKeys(t, "enable", "own")
-	if got := r.wantAdmin(t, q, "", 200, ""); strings.Contains(got, "key_unavailable") {
+	if got := r.WantAdmin(t, q, "", 200, ""); strings.Contains(got, "key_unavailable") {
 		t.Errorf("%s after enabling the key returned %s, want no notice key_unavailable", q, got)
 	}
 }
@@ -232,8 +232,8 @@ func TestRewrapKeepsMessagesReadable(t *testing.T) {
 	t.Parallel()
 	c := withEncryptionKeys(t)
 	r := run(t, c)
-	send := func(body string) { r.wantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"`+body+`"}`, 200, "") }
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
+	send := func(body string) { r.WantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"`+body+`"}`, 200, "") }
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own"}}`, 200, "")
 	send("kept")
 
 	rewrap := []string{"admin", "encryption", "rewrap", "--table", "--server", r.AdminAddr()}
@@ -244,10 +244,10 @@ func TestRewrapKeepsMessagesReadable(t *testing.T) {
 	r.changeKeys(t, "enable", "own")
 	wantExit(t, exitOK, "own: the newest version is 2. Data keys rewrapped: 1.\n  Versions that the store no longer needs: 1\n", rewrap...)
 
-	r.end(t)
+	r.End(t)
 	text, _ := os.ReadFile(c.EncryptionKeys)
 	os.WriteFile(c.EncryptionKeys, regexp.MustCompile(` +- version: 1\n.*\n.*\n`).ReplaceAll(text, nil), 0o600)
-	run(t, c).wantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
+	run(t, c).WantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "kept")
 }
 
 const signingSecret = "whsec_c2VjcmV0LXNpZ25pbmctc2VjcmV0LXNpZ25pbmc="
@@ -255,7 +255,7 @@ const signingSecret = "whsec_c2VjcmV0LXNpZ25pbmctc2VjcmV0LXNpZ25pbmc="
 // subscribe gives a new queue "pushed" a subscription with secrets.
 func (r *running) subscribe(t *testing.T, endpoint string) {
 	t.Helper()
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"pushed"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"pushed"}`, 200, "")
 	q, err := r.engine.LookupName(t.Context(), engine.QueueName{Namespace: r.Home(), Name: "pushed"})
 	if err != nil {
 		t.Fatal(err)
@@ -288,12 +288,12 @@ func TestEncryptedSubscriptionWaitsForItsKey(t *testing.T) {
 	if got := stored()[0].Version; got != version {
 		t.Errorf("the same declaration was stored again: got version %d, want %d", got, version)
 	}
-	r.end(t)
+	r.End(t)
 
 	right, _ := os.ReadFile(c.EncryptionKeys)
 	c.EncryptionKeys = withEncryptionKeys(t).EncryptionKeys
 	r = run(t, c)
-	r.awaitOutput(t, "encrypted under a key that this node lacks")
+	r.AwaitOutput(t, "encrypted under a key that this node lacks")
 	admin := "--server=" + r.AdminAddr()
 	wantExit(t, exitOK, "paused (unreadable)", "consumer", "list", "--table", admin)
 	wantExit(t, exitOK, `"code":"consumer_paused"`, "consumer", "list", admin)
@@ -302,7 +302,7 @@ func TestEncryptedSubscriptionWaitsForItsKey(t *testing.T) {
 
 	os.WriteFile(c.EncryptionKeys, right, 0o600)
 	r.hangUp()
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"pushed","MessageBody":"m"}`, 200, "")
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"pushed","MessageBody":"m"}`, 200, "")
 	if got := <-headers; got != "secret-header" {
 		t.Errorf("the endpoint received the header %q, want secret-header", got)
 	}
@@ -336,17 +336,17 @@ func TestNoPlainTextInAnyFile(t *testing.T) {
 			}
 
 			r := run(t, c)
-			r.wantSQS(t, "CreateQueue", `{"QueueName":"q","tags":{"queues:max-size":"2MiB"}}`, 200, "")
-			r.wantSQS(t, "CreateQueue", `{"QueueName":"q.fifo","Attributes":{"FifoQueue":"true","ContentBasedDeduplication":"true","KmsMasterKeyId":"own"}}`, 200, "")
+			r.WantSQS(t, "CreateQueue", `{"QueueName":"q","tags":{"queues:max-size":"2MiB"}}`, 200, "")
+			r.WantSQS(t, "CreateQueue", `{"QueueName":"q.fifo","Attributes":{"FifoQueue":"true","ContentBasedDeduplication":"true","KmsMasterKeyId":"own"}}`, 200, "")
 			message := fmt.Sprintf(`"MessageBody":%q,"MessageGroupId":"g","MessageAttributes":{"secret-name":{"DataType":"String.secret-type","StringValue":"secret-value"}},`+
 				`"MessageSystemAttributes":{"AWSTraceHeader":{"DataType":"String","StringValue":"secret-trace"}}}`, body)
 			for _, start := range []string{`{"QueueUrl":"q",`, `{"QueueUrl":"q.fifo",`, `{"QueueUrl":"q.fifo","MessageDeduplicationId":"secret-dedup",`} {
-				r.wantSQS(t, "SendMessage", start+message, 200, "")
+				r.WantSQS(t, "SendMessage", start+message, 200, "")
 			}
-			r.wantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"`+large+`"}`, 200, "")
-			r.wantAdmin(t, "POST /api/queues/q/redrive", `{"where":["a=secret-body","a=secret-filter"],"destination":"q","first":true,"set":["a=secret-edit"]}`, 200, `"moved":1`)
-			r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"q.fifo","MessageAttributeNames":["All"]}`, 200, "secret-value")
-			r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, large)
+			r.WantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"`+large+`"}`, 200, "")
+			r.WantAdmin(t, "POST /api/queues/q/redrive", `{"where":["a=secret-body","a=secret-filter"],"destination":"q","first":true,"set":["a=secret-edit"]}`, 200, `"moved":1`)
+			r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"q.fifo","MessageAttributeNames":["All"]}`, 200, "secret-value")
+			r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, large)
 
 			r.subscribe(t, "http://127.0.0.1:1/?secret-query")
 
@@ -354,9 +354,9 @@ func TestNoPlainTextInAnyFile(t *testing.T) {
 			wantExit(t, exitOK, "", "backup", "create", filepath.Join(root, "backup"), "--server", r.AdminAddr())
 			files := map[string][]byte{}
 			readAll(root, "running ", files)
-			r.end(t)
+			r.End(t)
 			readAll(root, "stopped ", files)
-			files["log"] = []byte(r.output.String())
+			files["log"] = []byte(r.Output.String())
 
 			for _, name := range []string{"running queues.db-wal", "stopped queues.db", "stopped backup"} {
 				found := bytes.Contains(files[name], []byte("secret-body"))

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 // Nothing listens on port 1, so the deliveries fail.
@@ -25,7 +27,7 @@ func TestViewersAndLogsDoNotSeeEndpointSecrets(t *testing.T) {
 	c.Keys = filepath.Join(t.TempDir(), "keys.yaml")
 
 	policy := filepath.Join(t.TempDir(), "policy.json")
-	noErrors(t, saveText(policy, `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":["sqs:*","sns:*","queue:Operate"],"Resource":"*"}}`))
+	noErrors(t, servertest.SaveText(policy, `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":["sqs:*","sns:*","queue:Operate"],"Resource":"*"}}`))
 	operator := newPrincipalClient(t, c.Keys, "operator --policy "+policy)
 	_, token, _ := execute(t, "key", "create", "operator", "--token", "--keys", c.Keys)
 	operator.token = strings.TrimSpace(token)
@@ -58,7 +60,7 @@ func TestViewersAndLogsDoNotSeeEndpointSecrets(t *testing.T) {
 		"topology":   viewer.wantAdmin("GET /api/topology", "", 200, "jobs"),
 		"plan":       viewer.wantAdmin("POST /api/file", plan("queues: {jobs: }\ntopics: {orders: }\n"), 200, redacted),
 		"export":     export.Text,
-		"log":        r.output.String(),
+		"log":        r.Output.String(),
 	} {
 		if strings.Contains(got, "S3CRET") {
 			t.Errorf("%s: got %s, want no secret", name, got)
@@ -95,11 +97,11 @@ func TestKnowsOwnURL(t *testing.T) {
 func TestFileWithHTTPSubscriberNeedsPublicURL(t *testing.T) {
 	t.Parallel()
 	c := withConfigFile(t, "queues: {other: }\n")
-	c.Keys, _, _ = keysFor(t)
+	c.Keys, _, _ = servertest.CreateKeys(t)
 	c.TrustedProxies = []string{"10.0.0.1"}
 	r := run(t, c)
-	noErrors(t, saveText(c.ConfigFile, fileWithSecretURLs))
+	noErrors(t, servertest.SaveText(c.ConfigFile, fileWithSecretURLs))
 	r.hangUp()
-	r.wantAdmin(t, "GET /api/server", "", 200, "--public-url")
-	r.wantAdmin(t, "GET /api/queues/jobs", "", 404, "")
+	r.WantAdmin(t, "GET /api/server", "", 200, "--public-url")
+	r.WantAdmin(t, "GET /api/queues/jobs", "", 404, "")
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine/auth/keyring"
 )
 
@@ -44,7 +45,7 @@ func TestEndpointTokenIdentifiesAnIAMRole(t *testing.T) {
 		return aws.Config{
 			Region:           "eu-west-1",
 			BaseEndpoint:     new("https://" + h.r.Addr() + "/base/t/" + token),
-			HTTPClient:       h.r.client,
+			HTTPClient:       h.r.Client,
 			RetryMaxAttempts: 1,
 			Credentials:      awscredentials.NewStaticCredentialsProvider("ASIAONLYKNOWNTOAWS00", "secret", "session"),
 		}
@@ -92,7 +93,7 @@ func TestEndpointTokenIsRestrictedAndNeverRevealed(t *testing.T) {
 	from := func(address, scheme string) []string {
 		return []string{"X-Forwarded-For", address, "X-Forwarded-Proto", scheme}
 	}
-	signed := func(service string) []string { return strings.SplitN(signedFor(service), ": ", 2) }
+	signed := func(service string) []string { return strings.SplitN(servertest.SignedFor(service), ": ", 2) }
 	asBearer := []string{"Authorization", "Bearer " + token}
 	const list = "Action=ListQueues"
 	const send = "Action=SendMessage&MessageBody=a"
@@ -138,21 +139,21 @@ func TestEndpointTokenIsRestrictedAndNeverRevealed(t *testing.T) {
 		{"admin port", admin + "/t/" + token, list, nil, "admin port"},
 	} {
 		headers := append([]string{"Content-Type", "application/x-www-form-urlencoded"}, call.headers...)
-		response, body := r.send(t, "POST", call.url, call.form, headers...)
+		response, body := r.Send(t, "POST", call.url, call.form, headers...)
 		if !strings.Contains(body, call.want) {
 			t.Errorf("%s: got %s, want %q in it", call.name, body, call.want)
 		}
 		outputs["response to "+call.name] = fmt.Sprint(response.Header, body)
 	}
 
-	_, outputs["welcome page"] = r.send(t, "GET", endpoint, "", "Accept", "text/html")
-	_, outputs["request log"] = r.send(t, "GET", admin+"/api/calls", "", "Authorization", "Bearer "+bearer)
-	outputs["metrics"] = r.wantAdmin(t, "GET /metrics", "", 200, "jobs")
-	noErrors(t, r.end(t))
+	_, outputs["welcome page"] = r.Send(t, "GET", endpoint, "", "Accept", "text/html")
+	_, outputs["request log"] = r.Send(t, "GET", admin+"/api/calls", "", "Authorization", "Bearer "+bearer)
+	outputs["metrics"] = r.WantAdmin(t, "GET /metrics", "", 200, "jobs")
+	noErrors(t, r.End(t))
 	audit, err := os.ReadFile(c.AuditLog)
 	noErrors(t, err)
 	outputs["audit log"] = string(audit)
-	outputs["log"] = r.output.String()
+	outputs["log"] = r.Output.String()
 
 	for name, want := range map[string]string{"request log": "SendMessage", "audit log": keyring.TokenID(token), "log": "assumed-role/shop"} {
 		if !strings.Contains(outputs[name], want) {

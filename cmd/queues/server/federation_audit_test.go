@@ -24,17 +24,17 @@ func TestFederationIsAudited(t *testing.T) {
 	f.postSTS(t, url.Values{"RoleArn": {rolePrefix + "none"}})
 
 	origin := "http://" + f.AdminAddr()
-	resp, body := f.send(t, "POST", origin+"/api/session/start", `{"issuer":"company"}`, "Origin", origin)
+	resp, body := f.Send(t, "POST", origin+"/api/session/start", `{"issuer":"company"}`, "Origin", origin)
 	var started struct{ URL string }
 	noErrors(t, json.Unmarshal([]byte(body), &started))
 	cookie, _, _ := strings.Cut(resp.Header.Get("Set-Cookie"), "; ")
 	code, state := f.provider.Authorize(started.URL, openidtest.Claims{"sub": "u-1", "groups": "sre"})
 	callback := fmt.Sprintf(`{"issuer":"company","code":%q,"state":%q}`, code, state)
-	f.send(t, "POST", origin+"/api/session/finish", callback, "Origin", origin, "Cookie", cookie)
-	f.send(t, "POST", origin+"/api/session/finish", callback, "Origin", origin)
+	f.Send(t, "POST", origin+"/api/session/finish", callback, "Origin", origin, "Cookie", cookie)
+	f.Send(t, "POST", origin+"/api/session/finish", callback, "Origin", origin)
 
 	f.write(t, "keys.yaml", strings.NewReplacer("ISSUER", f.provider.URL, "group: sre", "group: sales").Replace(trustingKeys))
-	noErrors(t, f.credentials.keys.Reload(), f.end(t))
+	noErrors(t, f.credentials.keys.Reload(), f.End(t))
 
 	pod := `"subject":"` + podSubject + `","key_id":"` + keys.AccessKeyID + `"`
 	log.want(t, `"action":"AssumeRoleWithWebIdentity"`, pod, `"result":"ok"`)

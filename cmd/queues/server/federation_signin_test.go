@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/gateway/openid/openidtest"
 )
 
@@ -16,7 +17,7 @@ func TestSignInThroughAProvider(t *testing.T) {
 	f := federate(t)
 	origin := "http://" + f.AdminAddr()
 	step := func(name, body string, headers ...string) (*http.Response, string) {
-		return f.send(t, "POST", origin+"/api/session/"+name, body, append([]string{"Origin", origin}, headers...)...)
+		return f.Send(t, "POST", origin+"/api/session/"+name, body, append([]string{"Origin", origin}, headers...)...)
 	}
 	visit := func(group string) (callback, cookie string) {
 		resp, body := step("start", `{"issuer":"company"}`)
@@ -61,10 +62,10 @@ func TestSignInThroughAProvider(t *testing.T) {
 		t.Errorf("the session cookie has the attributes %s, want %s", attributes, want)
 	}
 
-	if resp, body := f.send(t, "POST", origin+"/api/queues", `{"name":"jobs"}`, "Origin", origin, "Cookie", session); resp.StatusCode >= 300 {
+	if resp, body := f.Send(t, "POST", origin+"/api/queues", `{"name":"jobs"}`, "Origin", origin, "Cookie", session); resp.StatusCode >= 300 {
 		t.Errorf("POST /api/queues with the session returned %s %s, want a success", resp.Status, body)
 	}
-	if line := f.awaitOutput(t, "signed in"); !strings.Contains(line, "assumed-role/worker/ada@example.com issuer=company subject=u-1") {
+	if line := f.AwaitOutput(t, "signed in"); !strings.Contains(line, "assumed-role/worker/ada@example.com issuer=company subject=u-1") {
 		t.Errorf("the log has %q, want the session worker/ada@example.com, the issuer company and the subject u-1", line)
 	}
 }
@@ -78,14 +79,14 @@ func TestDeniedPersonIsAudited(t *testing.T) {
 	r.browse(t, "POST", "/api/session", "Authorization", "Bearer guess")
 	log.await(t, `"result":"denied"`)
 
-	resp, body := r.send(t, "POST", origin+"/api/session/start", `{"issuer":"company"}`, "Origin", origin)
+	resp, body := r.Send(t, "POST", origin+"/api/session/start", `{"issuer":"company"}`, "Origin", origin)
 	var started struct{ URL string }
 	noErrors(t, json.Unmarshal([]byte(body), &started))
 	cookie, _, _ := strings.Cut(resp.Header.Get("Set-Cookie"), ";")
 	code, state := f.provider.Authorize(started.URL, openidtest.Claims{"sub": "u-2", "email": "bob@example.com", "groups": "sales"})
 	callback := fmt.Sprintf(`{"issuer":"company","code":%q,"state":%q}`, code, state)
-	r.send(t, "POST", origin+"/api/session/finish", callback, "Origin", origin, "Cookie", cookie)
-	noErrors(t, r.end(t))
+	r.Send(t, "POST", origin+"/api/session/finish", callback, "Origin", origin, "Cookie", cookie)
+	noErrors(t, r.End(t))
 
 	log.want(t, `"action":"signIn"`, `"principal":"anonymous"`, `"subject":"u-2"`, `"result":"denied"`, "bob@example.com")
 }
@@ -94,11 +95,11 @@ func TestDeniedPersonIsAudited(t *testing.T) {
 func TestSignInRespectsRequireTLS(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
-	c.Keys, _, _ = keysFor(t)
+	c.Keys, _, _ = servertest.CreateKeys(t)
 	c.RequireTLS = true
 	c.TrustedProxies = []string{"127.0.0.1"}
 	r := run(t, c)
-	if resp, body := r.send(t, "POST", "http://"+r.AdminAddr()+"/api/session/finish", "{}"); !strings.Contains(body, "over TLS only") {
+	if resp, body := r.Send(t, "POST", "http://"+r.AdminAddr()+"/api/session/finish", "{}"); !strings.Contains(body, "over TLS only") {
 		t.Errorf("POST /api/session/finish without TLS returned %s %s, want an error that requires TLS", resp.Status, body)
 	}
 }

@@ -35,7 +35,7 @@ func TestPodNeedsOnlyItsTokenAndTheEndpoints(t *testing.T) {
 	}
 
 	ctx := t.Context()
-	settings, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(f.client))
+	settings, err := config.LoadDefaultConfig(ctx, config.WithHTTPClient(f.Client))
 	noErrors(t, err)
 	client := sqs.NewFromConfig(settings)
 	queue, err := client.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: new("jobs")})
@@ -83,8 +83,8 @@ func TestTemporaryCredentials(t *testing.T) {
 	noErrors(t, err)
 	expired := aws.Credentials{AccessKeyID: old.ID, SecretAccessKey: old.Secret.Reveal(), SessionToken: old.SessionToken.Reveal()}
 	f.wantList(t, "after an hour", expired, "The security token included in the request is expired")
-	noErrors(t, f.end(t)) // the log is complete only now
-	if log := f.output.String(); strings.Contains(log, keys.SessionToken) || strings.Contains(log, keys.SecretAccessKey) {
+	noErrors(t, f.End(t)) // the log is complete only now
+	if log := f.Output.String(); strings.Contains(log, keys.SessionToken) || strings.Contains(log, keys.SecretAccessKey) {
 		t.Errorf("the log is\n%s\nwant neither the session token nor the secret key", log)
 	}
 
@@ -188,9 +188,9 @@ func TestResponsesOfAssumeRole(t *testing.T) {
 		}
 	}
 
-	noErrors(t, f.end(t)) // the log is complete only now
-	f.awaitOutput(t, "subject system:node")
-	if log := f.output.String(); strings.Contains(log, "SECRET") || strings.Contains(log, "eyJ") {
+	noErrors(t, f.End(t)) // the log is complete only now
+	f.AwaitOutput(t, "subject system:node")
+	if log := f.Output.String(); strings.Contains(log, "SECRET") || strings.Contains(log, "eyJ") {
 		t.Errorf("the log is\n%s\nwant no web identity token", log)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/gateway/openid/openidtest"
 )
 
@@ -70,7 +71,7 @@ func newFederated(t *testing.T) *federated {
 func (f *federated) write(t *testing.T, name, text string) string {
 	t.Helper()
 	path := filepath.Join(filepath.Dir(f.settings.Keys), name)
-	noErrors(t, saveText(path, text))
+	noErrors(t, servertest.SaveText(path, text))
 	return path
 }
 
@@ -83,7 +84,7 @@ func (f *federated) sdk(keys aws.Credentials) aws.Config {
 	return aws.Config{
 		Region:           "us-east-1",
 		BaseEndpoint:     new("http://" + f.Addr()),
-		HTTPClient:       f.client,
+		HTTPClient:       f.Client,
 		RetryMaxAttempts: 1,
 		Credentials:      awscredentials.StaticCredentialsProvider{Value: keys},
 	}
@@ -124,6 +125,6 @@ func (f *federated) postSTS(t *testing.T, changes url.Values) (int, string) {
 		"WebIdentityToken": {f.podToken()},
 	}
 	maps.Copy(form, changes)
-	resp, body := f.send(t, "POST", "http://"+f.Addr(), form.Encode(), "Content-Type", "application/x-www-form-urlencoded")
+	resp, body := f.Send(t, "POST", "http://"+f.Addr(), form.Encode(), "Content-Type", "application/x-www-form-urlencoded")
 	return resp.StatusCode, body
 }

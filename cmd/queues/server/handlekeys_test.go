@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine"
 )
 
@@ -52,7 +53,7 @@ func (r *running) wantBodyAccess(t *testing.T, handle string, want bool) {
 	t.Helper()
 	req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+r.Addr()+"/live/v1/body", nil)
 	req.Header.Set("Queues-Receipt-Handle", handle)
-	res, err := r.client.Do(req)
+	res, err := r.Client.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +74,7 @@ func TestACopyOfTheDataForgesNoHandle(t *testing.T) {
 			c := onFreePorts(t)
 			switch file { // without a file the forgery works, which shows that it is a good one
 			case "keys":
-				c.Keys, _, _ = keysFor(t)
+				c.Keys, _, _ = servertest.CreateKeys(t)
 			case "encryption":
 				c = withEncryptionKeys(t)
 			}
@@ -89,7 +90,7 @@ func TestACopyOfTheDataForgesNoHandle(t *testing.T) {
 				wantExit(t, exitOK, "have a new secret", rotate...)
 			}
 			after := r.handle(t, "after")
-			r.end(t)
+			r.End(t)
 
 			r = run(t, c)
 			r.wantBodyAccess(t, before, true)

@@ -15,7 +15,7 @@ func (s *shop) startUpstream(declare string) string {
 	c := onFreePorts(s.t)
 	c.Declare = declare
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: run(s.t, c).Addr()})
-	forward.Transport = s.client.Transport
+	forward.Transport = s.Client.Transport
 	upstream := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if s.upstreamIsDown.Load() || s.upstreamFailsSends.Load() && strings.Contains(r.Header.Get("X-Amz-Target"), "Send") {
 			w.WriteHeader(http.StatusServiceUnavailable)
@@ -26,7 +26,7 @@ func (s *shop) startUpstream(declare string) string {
 	s.t.Cleanup(func() {
 		s.upstreamIsDown.Store(true)
 		upstream.CloseClientConnections() // the server would wait for its long polls
-		noErrors(s.t, s.end(s.t))
+		noErrors(s.t, s.End(s.t))
 		upstream.Close()
 	})
 	return upstream.URL

@@ -136,7 +136,7 @@ func TestIncidentsOfASmallMachine(t *testing.T) {
 					s.command(fmt.Sprint("consumer create q", i, " --batch-size 1 --timeout 10m --url ", endpoint.URL))
 					s.command(fmt.Sprint("send q", i, " job"))
 				}
-				s.awaitOutput(s.t, "limit=pushes")
+				s.AwaitOutput(s.t, "limit=pushes")
 			},
 		},
 		"UpstreamPolls": {
@@ -156,7 +156,7 @@ func TestIncidentsOfASmallMachine(t *testing.T) {
 						}
 					})
 				}
-				s.awaitOutput(s.t, "limit=upstream_polls")
+				s.AwaitOutput(s.t, "limit=upstream_polls")
 				s.whileTimePasses(polls.Wait)
 			},
 			fix: func(s *shop) {

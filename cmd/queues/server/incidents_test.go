@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine"
 	"queues/engine/monitor/alarm"
 	"queues/gateway/admin/apitypes"
@@ -380,10 +381,10 @@ func TestIncidentsOfLimits(t *testing.T) {
 			code:      "limit_reached",
 			text:      "--max-connections",
 			traffic: func(s *shop) {
-				defer func(usual *http.Client) { s.client = usual }(s.client)
+				defer func(usual *http.Client) { s.Client = usual }(s.Client)
 				for range 4 {
-					s.client = &http.Client{Transport: &http.Transport{}}
-					defer s.client.CloseIdleConnections()
+					s.Client = &http.Client{Transport: &http.Transport{}}
+					defer s.Client.CloseIdleConnections()
 					s.work()
 				}
 			},
@@ -462,7 +463,7 @@ func TestIncidentsOfWithheldMessages(t *testing.T) {
 			configure: func(c *Config) { c.EncryptionKeys = withEncryptionKeys(t).EncryptionKeys },
 			cause: func(s *shop) {
 				path := filepath.Join(s.t.TempDir(), "queues.yaml")
-				noErrors(s.t, saveText(path, "queues: {jobs: {attributes: {KmsMasterKeyId: own}}}"))
+				noErrors(s.t, servertest.SaveText(path, "queues: {jobs: {attributes: {KmsMasterKeyId: own}}}"))
 				s.command("config apply " + path)
 				s.changeKeys(s.t, "disable", "own")
 			},

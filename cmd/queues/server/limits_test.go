@@ -214,7 +214,7 @@ func TestDeletesOverdrawTheRateOfAKey(t *testing.T) {
 		return call{fmt.Sprintf("http://%s/v1/projects/default/queues/jobs/messages/%s", r.Addr(), action), "{}", []string{"Authorization", "Bearer " + bearer}}
 	}
 	isThrottled := func(c call) bool {
-		_, text := r.send(t, "POST", c.address, c.body, c.headers...)
+		_, text := r.Send(t, "POST", c.address, c.body, c.headers...)
 		return strings.Contains(text, "requests per second")
 	}
 

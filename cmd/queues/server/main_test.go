@@ -9,6 +9,7 @@ import (
 
 	"queues/cmd/queues/cli"
 	"queues/cmd/queues/dev"
+	"queues/cmd/queues/internal/servertest"
 	"queues/cmd/queues/server"
 	"queues/engine/base/envtest"
 )
@@ -20,7 +21,7 @@ func TestMain(m *testing.M) {
 	profiles, _ := filepath.Abs("testdata/aws-config")
 	os.Setenv("AWS_CONFIG_FILE", profiles)
 
-	server.Execute = cli.Execute
+	servertest.Main = cli.Execute
 	server.AddTestBench = func(c server.Config) (server.Config, error) { return dev.Config{Config: c}.Build() }
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("net/http.(*conn).closeWriteAndWait"))
 }

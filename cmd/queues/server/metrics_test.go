@@ -1,12 +1,16 @@
 package server
 
-import "testing"
+import (
+	"testing"
+
+	"queues/cmd/queues/internal/servertest"
+)
 
 func TestMetricsAndCallsNeedAnOperator(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
 	var operator, other string
-	c.Keys, operator, other = keysFor(t)
+	c.Keys, operator, other = servertest.CreateKeys(t)
 	r := run(t, c)
 	for _, path := range []string{"/metrics", "/api/calls"} {
 		for header, want := range map[string]int{"": 401, "Bearer " + other: 403, "Bearer " + operator: 200} {

@@ -37,18 +37,18 @@ func TestMisplacedBodyIsNotRecorded(t *testing.T) {
 			r := run(t, c)
 			api, admin := "http://"+r.Addr(), "http://"+r.AdminAddr()
 
-			r.send(t, "POST", api+"/?Action=Publish&Message=news&TopicArn="+url.QueryEscape(body), "")
-			r.call(t, "SendMessage", fmt.Sprintf(`{"QueueUrl":%q,"MessageBody":"jobs"}`, body))
-			r.call(t, "GetQueueUrl", fmt.Sprintf(`{"QueueName":%q}`, body))
-			r.call(t, "StartMessageMoveTask", fmt.Sprintf(`{"SourceArn":%q}`, body))
-			r.send(t, "POST", api+"/"+url.PathEscape(body)+"?Action=SendMessage&MessageBody=jobs", "")
+			r.Send(t, "POST", api+"/?Action=Publish&Message=news&TopicArn="+url.QueryEscape(body), "")
+			r.Call(t, "SendMessage", fmt.Sprintf(`{"QueueUrl":%q,"MessageBody":"jobs"}`, body))
+			r.Call(t, "GetQueueUrl", fmt.Sprintf(`{"QueueName":%q}`, body))
+			r.Call(t, "StartMessageMoveTask", fmt.Sprintf(`{"SourceArn":%q}`, body))
+			r.Send(t, "POST", api+"/"+url.PathEscape(body)+"?Action=SendMessage&MessageBody=jobs", "")
 			for _, prefix := range []string{api + "/v1/projects/default/queues/", admin + "/api/queues/", admin + "/api/topics/"} {
-				r.send(t, "POST", prefix+url.PathEscape(body)+"/messages", "{}", viewer...)
+				r.Send(t, "POST", prefix+url.PathEscape(body)+"/messages", "{}", viewer...)
 			}
 
-			_, calls := r.send(t, "GET", admin+"/api/calls", "")
-			noErrors(t, r.end(t))
-			for where, got := range map[string]string{"the recent calls": calls, "the log": r.output.String(), "the audit log": audit.String()} {
+			_, calls := r.Send(t, "GET", admin+"/api/calls", "")
+			noErrors(t, r.End(t))
+			for where, got := range map[string]string{"the recent calls": calls, "the log": r.Output.String(), "the audit log": audit.String()} {
 				if strings.Contains(got, secret) || !strings.Contains(got, "Publish") {
 					t.Errorf("%s: got\n%s\nwant the calls without %q", where, got, secret)
 				}
@@ -106,7 +106,7 @@ func TestBodyInParameterReachesNoLogAlarmOrViewer(t *testing.T) {
 
 			call := func(s *shop) {
 				form := "Action=" + request + "=" + url.QueryEscape(body)
-				s.send(t, "POST", "http://"+s.Addr()+"/t/"+s.endpointToken, form, "Content-Type", "application/x-www-form-urlencoded")
+				s.Send(t, "POST", "http://"+s.Addr()+"/t/"+s.endpointToken, form, "Content-Type", "application/x-www-form-urlencoded")
 			}
 			var notifications strings.Builder
 			s.playUntil(call, false, func(n alarm.Notification) []alarm.Cause {
@@ -115,11 +115,11 @@ func TestBodyInParameterReachesNoLogAlarmOrViewer(t *testing.T) {
 			})
 
 			shown := s.failingCalls(viewer)
-			noErrors(t, s.end(t))
+			noErrors(t, s.End(t))
 			for where, got := range map[string]string{
 				"the notifications":          notifications.String(),
 				"the viewer's failing calls": fmt.Sprintf("%+v", shown),
-				"the log":                    s.output.String(),
+				"the log":                    s.Output.String(),
 				"the audit log":              audit.String(),
 			} {
 				if strings.Contains(got, secret) {

@@ -26,7 +26,7 @@ import (
 func sendMarked(t *testing.T, r *running, queue, mark string) (texts []string) {
 	t.Helper()
 	for _, body := range []string{mark + "body", strings.Repeat(mark+"piece", 150_000)} {
-		r.wantSQS(t, "SendMessage", fmt.Sprintf(`{"QueueUrl":%q,"MessageBody":%q,"MessageGroupId":"g",
+		r.WantSQS(t, "SendMessage", fmt.Sprintf(`{"QueueUrl":%q,"MessageBody":%q,"MessageGroupId":"g",
 			"MessageAttributes":{"%[3]sname":{"DataType":"String","StringValue":"%[3]svalue"}}}`, queue, body, mark), http.StatusOK, "MessageId")
 	}
 	digest := sha256.Sum256([]byte(mark + "body")) // the deduplication id
@@ -66,12 +66,12 @@ func TestPostgresKeepsNoPlainText(t *testing.T) {
 	b := run(t, node)
 
 	const create = `{"QueueName":%q,"tags":{"queues:max-size":"4MiB"},"Attributes":{"FifoQueue":"true","ContentBasedDeduplication":"true"%s}}`
-	a.wantSQS(t, "CreateQueue", fmt.Sprintf(create, "secret.fifo", ""), http.StatusOK, "secret")
-	a.wantSQS(t, "CreateQueue", fmt.Sprintf(create, "open.fifo", `,"SqsManagedSseEnabled":"false"`), http.StatusOK, "open")
+	a.WantSQS(t, "CreateQueue", fmt.Sprintf(create, "secret.fifo", ""), http.StatusOK, "secret")
+	a.WantSQS(t, "CreateQueue", fmt.Sprintf(create, "open.fifo", `,"SqsManagedSseEnabled":"false"`), http.StatusOK, "open")
 	// The open queue proves that the search finds what is there.
 	hidden := sendMarked(t, a, "secret.fifo", "hidden-")
 	shown := sendMarked(t, keyless, "open.fifo", "shown-")
-	b.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"secret.fifo","MaxNumberOfMessages":2}`, http.StatusOK, "hidden-piecehidden-piece")
+	b.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"secret.fifo","MaxNumberOfMessages":2}`, http.StatusOK, "hidden-piecehidden-piece")
 
 	c, err := pgx.Connect(ctx, server.URL())
 	ok(err)
@@ -88,7 +88,7 @@ func TestPostgresKeepsNoPlainText(t *testing.T) {
 	}
 
 	for _, r := range []*running{a, b, keyless} {
-		ok(r.end(t))
+		ok(r.End(t))
 	}
 	ok(server.Stop())
 
@@ -101,7 +101,7 @@ func TestPostgresKeepsNoPlainText(t *testing.T) {
 		}
 	}
 	search("tables", tables.Bytes())
-	search("logs", []byte(server.Log()+a.output.String()+b.output.String()))
+	search("logs", []byte(server.Log()+a.Output.String()+b.Output.String()))
 	root := os.DirFS(server.Dir())
 	ok(fs.WalkDir(root, ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {

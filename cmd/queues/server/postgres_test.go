@@ -15,9 +15,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/engine/store/postgres/pgtest"
+	"queues/gateway/gatewaytest"
 )
 
 func nodeOf(d Database) Config {
@@ -30,7 +32,7 @@ func (d Database) args(command ...string) []string {
 
 func (r *running) wantPage(t *testing.T, path string, status int, text string) {
 	t.Helper()
-	resp, err := r.client.Get("http://" + r.AdminAddr() + path)
+	resp, err := r.Client.Get("http://" + r.AdminAddr() + path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,14 +47,14 @@ func (r *running) wantPage(t *testing.T, path string, status int, text string) {
 // fails any running request with a retryable error.
 func (r *running) awaitRenewal(t *testing.T) {
 	t.Helper()
-	r.awaitOutput(t, "sequence numbers skip ahead")
+	r.AwaitOutput(t, "sequence numbers skip ahead")
 }
 
 func TestPostgresSignOutReachesOtherNodes(t *testing.T) {
 	t.Parallel()
 	c := nodeOf(Database{pgtest.URL(t), pgtest.Schema(t)})
 	var token string
-	c.Keys, _, token = keysFor(t)
+	c.Keys, _, token = servertest.CreateKeys(t)
 	other := run(t, c)
 	checkSignOut(t, run(t, c), token, func() *running { return other })
 }
@@ -79,8 +81,8 @@ func TestPostgresFromMigrateToCheck(t *testing.T) {
 	wantExit(t, exitOK, "up to date", owner.args("admin", "postgres", "migrate", "--serve-role", role)...)
 
 	a := run(t, node)
-	a.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusOK, "jobs")
-	a.wantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"hello"}`, http.StatusOK, "MessageId")
+	a.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusOK, "jobs")
+	a.WantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"hello"}`, http.StatusOK, "MessageId")
 
 	b := run(t, node)
 	for _, page := range [][2]string{
@@ -98,12 +100,12 @@ func TestPostgresFromMigrateToCheck(t *testing.T) {
 	wantExit(t, exitFailed, "pg_dump", "backup", "create", "--server", b.AdminAddr(), "-")
 	wantExit(t, exitOK, "marked as restored", owner.args("admin", "postgres", "renew")...)
 	b.awaitRenewal(t)
-	b.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, http.StatusOK, "hello")
+	b.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, http.StatusOK, "hello")
 	wantExit(t, exitOK, "no problems", owner.args("backup", "verify")...)
 
 	for _, r := range []*running{a, b} {
-		err := r.end(t)
-		said := r.output.String()
+		err := r.End(t)
+		said := r.Output.String()
 		if err != nil || strings.Contains(said, "hunter2") || !strings.Contains(said, "schema "+owner.StoreSchema) {
 			t.Errorf("Run() = %v with the output\n%s\nwant nil, the schema's name and no password", err, said)
 		}
@@ -121,7 +123,7 @@ func TestPostgresRepeatedCreationCommits(t *testing.T) {
 	create := func(wantSuccess bool) {
 		t.Helper()
 		for _, query := range []string{"Action=CreateQueue&QueueName=jobs", "Action=CreateTopic&Name=news"} {
-			resp, err := r.client.Post("http://"+r.Addr(), "application/x-www-form-urlencoded", strings.NewReader(query))
+			resp, err := r.Client.Post("http://"+r.Addr(), "application/x-www-form-urlencoded", strings.NewReader(query))
 			noErrors(t, err)
 			resp.Body.Close()
 			if wantSuccess && resp.StatusCode != http.StatusOK {
@@ -143,9 +145,9 @@ func TestPostgresRenewPausesSubscriptions(t *testing.T) {
 	t.Parallel()
 	d := Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
 	r := run(t, nodeOf(d))
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusOK, "jobs")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusOK, "jobs")
 	wantExit(t, exitOK, `"state":"active"`, "consumer", "create", "jobs", "--url", "http://127.0.0.1:1/jobs", "--server", r.AdminAddr())
-	if err := r.end(t); err != nil {
+	if err := r.End(t); err != nil {
 		t.Fatal(err)
 	}
 
@@ -164,10 +166,10 @@ func TestPostgresCorruptQueueDoesNotHideOthers(t *testing.T) {
 	d := Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
 	r := run(t, nodeOf(d))
 	for _, name := range []string{"bad", "good"} {
-		r.wantSQS(t, "CreateQueue", fmt.Sprintf(`{"QueueName":%q}`, name), http.StatusOK, name)
-		r.wantSQS(t, "SendMessage", fmt.Sprintf(`{"QueueUrl":%q,"MessageBody":"hello"}`, name), http.StatusOK, "MessageId")
+		r.WantSQS(t, "CreateQueue", fmt.Sprintf(`{"QueueName":%q}`, name), http.StatusOK, name)
+		r.WantSQS(t, "SendMessage", fmt.Sprintf(`{"QueueUrl":%q,"MessageBody":"hello"}`, name), http.StatusOK, "MessageId")
 	}
-	if err := r.end(t); err != nil {
+	if err := r.End(t); err != nil {
 		t.Fatal(err)
 	}
 	const damage = "update %s.states set data = '' where queue = (select number from %[1]s.queues where name = 'bad')"
@@ -185,7 +187,7 @@ func TestPostgresNodeStaysReadyBesideALockedQueue(t *testing.T) {
 	t.Parallel()
 	d := Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
 	r := run(t, nodeOf(d))
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusOK, "jobs")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusOK, "jobs")
 	stranger, err := pgx.Connect(t.Context(), d.Store)
 	if err != nil {
 		t.Fatal(err)
@@ -199,7 +201,7 @@ func TestPostgresNodeStaysReadyBesideALockedQueue(t *testing.T) {
 	sending, sent := context.WithCancel(t.Context())
 	go func() {
 		defer sent()
-		r.wantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"hello"}`, http.StatusServiceUnavailable, "Retry later")
+		r.WantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"hello"}`, http.StatusServiceUnavailable, "Retry later")
 	}()
 	for probe := time.Tick(250 * time.Millisecond); sending.Err() == nil; <-probe {
 		r.wantPage(t, "/health/ready", http.StatusOK, "ok")
@@ -217,29 +219,30 @@ func TestPostgresOutagesDuringAndAfterStartup(t *testing.T) {
 	db.Stop()
 
 	c := nodeOf(Database{Store: db.URL()})
-	r := &running{output: &output{}, client: &http.Client{}}
-	c.Output = r.output
+	out := &gatewaytest.Log{}
+	c.Output = out
+	var waiting *Server
 	opened := make(chan error, 1)
 	go func() {
 		var err error
-		r.Server, err = newServer(t.Context(), c)
+		waiting, err = newServer(t.Context(), c)
 		opened <- err
 	}()
-	r.awaitOutput(t, "waiting for the database")
+	servertest.AwaitLine(t, out, "waiting for the database")
 	if err := db.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-opened; err != nil {
 		t.Fatal(err)
 	}
-	r.Close()
+	waiting.Close()
 
-	r = run(t, c)
+	r := run(t, c)
 	db.Stop()
 	r.wantPage(t, "/health/ready", http.StatusServiceUnavailable, "database")
 	r.wantPage(t, "/health/live", http.StatusOK, "ok")
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusServiceUnavailable, "")
-	if err := r.end(t); err != nil {
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, http.StatusServiceUnavailable, "")
+	if err := r.End(t); err != nil {
 		t.Errorf("Run() = %v after a stop without the database, want nil", err)
 	}
 }
@@ -273,7 +276,7 @@ func TestPostgresUnavailableWhenConsumersStart(t *testing.T) {
 	check(nil, db.Start(ctx))
 	select {
 	case <-pushed.Done():
-	case <-time.After(waitTimeout):
+	case <-time.After(servertest.Timeout):
 		t.Error("nothing was pushed after the database came back")
 	}
 }

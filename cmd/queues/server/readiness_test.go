@@ -13,7 +13,7 @@ import (
 // ready asks whether the server is ready.
 func (r *running) ready(t *testing.T) (status int, reason string) {
 	t.Helper()
-	resp, err := r.client.Get("http://" + r.AdminAddr() + "/health/ready")
+	resp, err := r.Client.Get("http://" + r.AdminAddr() + "/health/ready")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestReadinessWhileTheDiskHangs(t *testing.T) {
 		return nil
 	}
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
 	if status, reason := r.ready(t); status != http.StatusOK {
 		t.Fatalf("GET /health/ready returned %d %s, want 200", status, reason)
 	}

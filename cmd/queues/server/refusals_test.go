@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine/monitor/alarm"
 	"queues/gateway/admin/apitypes"
 )
@@ -70,7 +71,7 @@ func TestFailingCallsRevealNothingThatPermissionsHide(t *testing.T) {
 	if disabled, unknown := s.signed("APP", "first", "ReceiveMessage", ofJobs), s.signed("NONE", "first", "ReceiveMessage", ofJobs); disabled != unknown {
 		t.Errorf("a disabled key gets %s, and an unknown key %s; want the same response", disabled, unknown)
 	}
-	s.wantAt(t, s.console, "GET /api/calls?errors=true&find=SendMessage&limit=1", "", 200, `"caller":"app"`)
+	s.WantAt(t, s.console, "GET /api/calls?errors=true&find=SendMessage&limit=1", "", 200, `"caller":"app"`)
 	if got := s.failingCalls(s.console); len(got) != 3 {
 		t.Errorf("an operator sees %+v, want three calls", got)
 	}
@@ -152,7 +153,7 @@ func TestNoNoticeHidesOrResolvesAnother(t *testing.T) {
 	}
 	for code, text := range map[string]string{"misconfigured": "which does not exist", "failing": "Messages are failing"} {
 		wantExit(t, exitFailed, text, "status", "--check", "--table", "--server", s.console)
-		s.wantAt(t, s.console, "GET /metrics", "", 200, `code="`+code+`",queue="jobs"`)
+		s.WantAt(t, s.console, "GET /metrics", "", 200, `code="`+code+`",queue="jobs"`)
 	}
 
 	s.command("update jobs --no-dead-letter-queue")
@@ -249,7 +250,7 @@ func TestTopicReportsPresentFailuresFirst(t *testing.T) {
 	s := newShop(t, nil)
 	for _, queue := range []string{"a", "b"} {
 		s.command("create " + queue)
-		s.wantAt(t, s.console, "POST /api/topics/news/subscriptions", `{"queue":"`+queue+`"}`, 201, "") // which changes no policy
+		s.WantAt(t, s.console, "POST /api/topics/news/subscriptions", `{"queue":"`+queue+`"}`, 201, "") // which changes no policy
 	}
 	fired := s.playUntil((*shop).publish, false, func(n alarm.Notification) []alarm.Cause { return n.Fired })
 	if !strings.Contains(fired.Text, "queue a") || !strings.Contains(fired.Text, "queue b") {
@@ -280,7 +281,7 @@ func TestFileLetsItsTopicsSendToItsQueues(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "queues.yaml")
 	const topics = `topics: {news: {subscriptions: [{queue: "arn:aws:sqs:us-east-1:000000000000:jobs"}]}}` + "\n"
 	s.deny("TagQueue")
-	noErrors(t, saveText(path, "queues: {jobs: }\n"+topics))
+	noErrors(t, servertest.SaveText(path, "queues: {jobs: }\n"+topics))
 	if plan := s.command("config apply " + path); !strings.Contains(plan, "aws:SourceArn") || strings.Count(plan, "sqs:TagQueue") != 2 {
 		t.Errorf("want a statement beside the existing one, got %s", plan)
 	}
@@ -294,12 +295,12 @@ func TestFileLetsItsTopicsSendToItsQueues(t *testing.T) {
 	dryRun := []string{"serve", "--dry-run", "--keys", s.config.Keys, "--config", path}
 	wantExit(t, exitOK, "no problems found", dryRun...)
 	for _, queues := range []string{"", `queues: {jobs: {policy: {Statement: {Effect: Allow, Principal: "*", Action: "sqs:TagQueue", Resource: "*"}}}}` + "\n"} {
-		noErrors(t, saveText(path, queues+topics))
+		noErrors(t, servertest.SaveText(path, queues+topics))
 		wantExit(t, exitOK, "the queue jobs drops the messages of the topic news", dryRun...)
 	}
 
 	template := filepath.Join(t.TempDir(), "template.yaml")
-	noErrors(t, saveText(template, `Resources:
+	noErrors(t, servertest.SaveText(template, `Resources:
   Q: {Type: "AWS::SQS::Queue", Properties: {QueueName: imported}}
   T: {Type: "AWS::SNS::Topic", Properties: {TopicName: t, Subscription: [{Protocol: sqs, Endpoint: !GetAtt Q.Arn}]}}
 `))

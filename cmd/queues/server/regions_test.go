@@ -3,6 +3,8 @@ package server
 import (
 	"strings"
 	"testing"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 const bothRegions = "us-east-1, but this server"
@@ -26,7 +28,7 @@ func TestAllowedRegions(t *testing.T) {
 			t.Parallel()
 			c := onFreePorts(t)
 			test.change(&c)
-			transcribe(t, c).wantResponse(test.status+" text/xml", "GET /?Action=CreateQueue&QueueName=jobs", signedAs("test", "us-west-2"))
+			run(t, c).WantResponse(t, test.status+" text/xml", "GET /?Action=CreateQueue&QueueName=jobs", servertest.SignedAs("test", "us-west-2"))
 		})
 	}
 }
@@ -81,16 +83,16 @@ func TestRegionThatLeavesTheFileKeepsItsMessages(t *testing.T) {
 	t.Parallel()
 	c := withConfigFile(t, "{region: us-east-1, queues: {jobs: {}}}\n")
 	c.Region = "eu-west-1"
-	s := transcribe(t, c)
+	s := run(t, c)
 
-	signed := signedAs("test", "us-east-1")
-	s.wantResponse("<MessageId>", "GET /?Action=SendMessage&MessageBody=kept"+onQueue("jobs"), signed)
+	signed := servertest.SignedAs("test", "us-east-1")
+	s.WantResponse(t, "<MessageId>", "GET /?Action=SendMessage&MessageBody=kept"+onQueue("jobs"), signed)
 
-	noErrors(t, saveText(c.ConfigFile, "queues: {other: {}}\n"))
-	s.awaitOutput(t, "create other")
+	noErrors(t, servertest.SaveText(c.ConfigFile, "queues: {other: {}}\n"))
+	s.AwaitOutput(t, "create other")
 
-	s.wantResponse(bothRegions, "GET /?Action=CreateQueue&QueueName=new", signed)
-	s.wantResponse("<Body>kept", "GET /?Action=ReceiveMessage"+onQueue("jobs"), signed)
+	s.WantResponse(t, bothRegions, "GET /?Action=CreateQueue&QueueName=new", signed)
+	s.WantResponse(t, "<Body>kept", "GET /?Action=ReceiveMessage"+onQueue("jobs"), signed)
 }
 
 func TestCommandsUseTheProfilesRegionOnlyIfAllowed(t *testing.T) {

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 // A long poll gets no message after its caller has lost access, and leaves the message to other consumers.
@@ -36,7 +38,7 @@ func TestRevocationDuringLongPoll(t *testing.T) {
 			c := onFreePorts(t)
 			c.Keys = filepath.Join(t.TempDir(), "keys.yaml")
 			c.Declare = "jobs"
-			noErrors(t, saveText(c.Keys, keys))
+			noErrors(t, servertest.SaveText(c.Keys, keys))
 			r := run(t, c)
 			asAnn := func(action, members string) string {
 				w := httptest.NewRecorder()
@@ -54,19 +56,19 @@ func TestRevocationDuringLongPoll(t *testing.T) {
 			}
 			received := make(chan string, 1)
 			go func() { received <- asAnn("ReceiveMessage", wait) }()
-			r.awaitOutput(t, "permission=sqs:ReceiveMessage")
+			r.AwaitOutput(t, "permission=sqs:ReceiveMessage")
 
 			asAnn("SetQueueAttributes", fmt.Sprintf(`,"Attributes":{"Policy":%q}`, test.policy))
-			noErrors(t, saveText(c.Keys, test.keys))
+			noErrors(t, servertest.SaveText(c.Keys, test.keys))
 			producer := createToken(t, c.Keys, "producer")
 			noErrors(t, r.credentials.keys.Reload())
 
 			queue := "http://" + r.AdminAddr() + "/api/queues/jobs"
-			r.send(t, "POST", queue+"/messages", `{"messages":[{"body":"confidential"}]}`, "Authorization", "Bearer "+producer, "Content-Type", "application/json")
+			r.Send(t, "POST", queue+"/messages", `{"messages":[{"body":"confidential"}]}`, "Authorization", "Bearer "+producer, "Content-Type", "application/json")
 			if got := <-received; strings.Contains(got, "confidential") != test.delivered {
 				t.Errorf("ReceiveMessage = %s, want the message: %t", got, test.delivered)
 			}
-			if _, got := r.send(t, "GET", queue+"/messages", ""); !test.delivered && !strings.Contains(got, `"state":"visible"`) {
+			if _, got := r.Send(t, "GET", queue+"/messages", ""); !test.delivered && !strings.Contains(got, `"state":"visible"`) {
 				t.Errorf("the queue has %s, want a visible message", got)
 			}
 		})

@@ -78,7 +78,7 @@ func TestReceivesByPeopleAreAudited(t *testing.T) {
 	service.wantAWS("sqs", "ReceiveMessage&VisibilityTimeout=0"+onQueue("jobs"), 200, id)
 	oncall.wantAWS("sqs", "ReceiveMessage&VisibilityTimeout=0"+onQueue("jobs"), 200, id)
 	oncall.wantQueuesAPI("POST", "/jobs/messages/receive", "{}", 200, id)
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 
 	log.want(t, "user/oncall", `"action":"ReceiveMessage"`, id)
 	log.want(t, "user/oncall", "/messages/receive", id)

@@ -137,7 +137,7 @@ func TestKeysListShowsTheLastUse(t *testing.T) {
 	used.wantAWS("sqs", "ListQueues", 200, "")
 	used.wantAdmin("GET /api/queues", "", 200, "")
 	guessed.wantAWS("sqs", "ListQueues", 403, "SignatureDoesNotMatch")
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 
 	want := func(file, address, rows, warning string) {
 		t.Helper()

@@ -56,7 +56,7 @@ func TestRequestsAreRoutedToTheirAPI(t *testing.T) {
 				req.Header.Set(test.headers[i], test.headers[i+1])
 			}
 
-			resp, err := r.client.Do(req)
+			resp, err := r.Client.Do(req)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -85,7 +85,7 @@ func TestPageOfTheSQSPortLeadsToTheConsole(t *testing.T) {
 
 		req, _ := http.NewRequest(http.MethodGet, "http://"+r.Addr(), nil)
 		req.Header.Set("Accept", "text/html")
-		resp, err := r.client.Do(req)
+		resp, err := r.Client.Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,14 +18,14 @@ func runWithSample(t *testing.T) *running {
 	t.Helper()
 	r := run(t, withEncryptionKeys(t))
 	const policy = `"{\"maxReceiveCount\":1,\"deadLetterTargetArn\":\"arn:aws:sqs:us-east-1:000000000000:dead\"}"`
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"dead"}`, 200, "")
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own","RedrivePolicy":`+policy+`}}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"dead"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q","Attributes":{"KmsMasterKeyId":"own","RedrivePolicy":`+policy+`}}`, 200, "")
 
 	r.sendAndReceive(t)
-	r.wantAdmin(t, "POST /test/clock", `{"advance":"1m"}`, 200, "")
+	r.WantAdmin(t, "POST /test/clock", `{"advance":"1m"}`, 200, "")
 	polltest.Until(t, "a sample", func() bool {
-		r.wantSQS(t, "DeleteMessage", r.sendAndReceive(t), 200, "")
-		return !strings.Contains(r.wantAdmin(t, getCommonValues, "", 200, ""), noSample)
+		r.WantSQS(t, "DeleteMessage", r.sendAndReceive(t), 200, "")
+		return !strings.Contains(r.WantAdmin(t, getCommonValues, "", 200, ""), noSample)
 	})
 	return r
 }
@@ -33,8 +33,8 @@ func runWithSample(t *testing.T) *running {
 // sendAndReceive puts a new message of "q" in flight, and returns the request that deletes it.
 func (r *running) sendAndReceive(t *testing.T) string {
 	t.Helper()
-	r.wantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"secret"}`, 200, "")
-	_, response := r.call(t, "ReceiveMessage", `{"QueueUrl":"q","WaitTimeSeconds":20}`)
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"q","MessageBody":"secret"}`, 200, "")
+	_, response := r.Call(t, "ReceiveMessage", `{"QueueUrl":"q","WaitTimeSeconds":20}`)
 	return `{"QueueUrl":"q",` + regexp.MustCompile(`"ReceiptHandle":"[^"]+"`).FindString(response) + `}`
 }
 
@@ -44,18 +44,18 @@ func TestDisabledKeyDiscardsTheSampleAndFailsNoDelete(t *testing.T) {
 	request := r.sendAndReceive(t)
 
 	r.changeKeys(t, "disable", "own")
-	r.awaitOutput(t, "messages under a data key cannot be read")
-	r.wantSQS(t, "DeleteMessage", request, 200, "")
-	r.wantAdmin(t, "GET /api/queues/q/messages", "", 200, `"messages":[]`)
+	r.AwaitOutput(t, "messages under a data key cannot be read")
+	r.WantSQS(t, "DeleteMessage", request, 200, "")
+	r.WantAdmin(t, "GET /api/queues/q/messages", "", 200, `"messages":[]`)
 
 	r.changeKeys(t, "enable", "own")
-	r.wantAdmin(t, getCommonValues, "", 200, noSample)
+	r.WantAdmin(t, getCommonValues, "", 200, noSample)
 }
 
 func TestResetDiscardsTheSample(t *testing.T) {
 	t.Parallel()
 	r := runWithSample(t)
 
-	r.wantAdmin(t, "POST /test/reset", `{"queue":"q","keepQueues":true}`, 204, "")
-	r.wantAdmin(t, getCommonValues, "", 200, noSample)
+	r.WantAdmin(t, "POST /test/reset", `{"queue":"q","keepQueues":true}`, 204, "")
+	r.WantAdmin(t, getCommonValues, "", 200, noSample)
 }

@@ -71,7 +71,7 @@ func TestDryRunRejectsDataOfAnotherFormat(t *testing.T) {
 	for want, offset := range map[string]int{"newer version": userVersionOffset, "another program": applicationIDOffset} {
 		t.Run(want, func(t *testing.T) {
 			r := run(t, onFreePorts(t))
-			noErrors(t, r.end(t))
+			noErrors(t, r.End(t))
 			path := filepath.Join(r.config.Data, sqlite.DataName)
 			data, err := os.ReadFile(path)
 			noErrors(t, err)

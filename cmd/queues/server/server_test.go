@@ -17,6 +17,7 @@ import (
 
 	"github.com/mattn/go-sqlite3"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine"
 )
 
@@ -26,10 +27,10 @@ func TestServeAndRestart(t *testing.T) {
 	c := onFreePorts(t)
 	c.Sync = ""
 	first := run(t, c)
-	first.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "http://"+first.Addr()+"/000000000000/jobs")
-	first.wantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"hello"}`, 200, "MD5OfMessageBody")
+	first.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "http://"+first.Addr()+"/000000000000/jobs")
+	first.WantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"hello"}`, 200, "MD5OfMessageBody")
 
-	resp, err := first.client.Get("http://" + first.AdminAddr() + "/health/ready")
+	resp, err := first.Client.Get("http://" + first.AdminAddr() + "/health/ready")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +39,7 @@ func TestServeAndRestart(t *testing.T) {
 		t.Errorf("readiness: status %d, want 200", resp.StatusCode)
 	}
 
-	if err := first.end(t); err != nil {
+	if err := first.End(t); err != nil {
 		t.Errorf("Run() = %v, want nil", err)
 	}
 	if conn, err := net.DialTimeout("tcp", first.Addr(), time.Second); err == nil {
@@ -47,8 +48,8 @@ func TestServeAndRestart(t *testing.T) {
 	}
 
 	second := run(t, c)
-	second.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, `"Body":"hello"`)
-	if err := second.end(t); err != nil {
+	second.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, `"Body":"hello"`)
+	if err := second.End(t); err != nil {
 		t.Errorf("Run() = %v, want nil", err)
 	}
 }
@@ -75,7 +76,7 @@ func TestShutdownEndsLongPolls(t *testing.T) {
 	clock := &signalingClock{SystemClock: engine.NewSystemClock(), after: 20 * time.Second, asked: make(chan struct{})}
 	c.Clock = clock
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
 
 	conn, err := net.Dial("tcp", r.Addr())
 	if err != nil {
@@ -87,17 +88,17 @@ func TestShutdownEndsLongPolls(t *testing.T) {
 	// A receive that comes when the stop has begun is rejected.
 	select {
 	case <-clock.asked:
-	case <-time.After(waitTimeout):
+	case <-time.After(servertest.Timeout):
 		t.Fatal("timed out waiting for the long poll to start")
 	}
 
 	// A request that does not end in time is aborted without a response.
-	if err := r.end(t); err != nil {
+	if err := r.End(t); err != nil {
 		t.Errorf("Run() = %v, want nil", err)
 	}
 	answer, err := io.ReadAll(conn)
 	if !strings.HasPrefix(string(answer), "HTTP/1.1 200 OK\r\n") || !strings.HasSuffix(string(answer), "\r\n\r\n{}") {
-		t.Errorf("the waiting receive got %q, %v, want an empty answer\n%s", answer, err, r.output)
+		t.Errorf("the waiting receive got %q, %v, want an empty answer\n%s", answer, err, r.Output)
 	}
 }
 
@@ -118,13 +119,13 @@ func TestDevHasTemporaryDataAndNoCooldowns(t *testing.T) {
 		t.Errorf("admin at %s, want none", dev.AdminAddr())
 	}
 
-	dev.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
-	dev.wantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 200, "")
-	dev.wantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 200, "")
-	dev.wantSQS(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 200, "")
-	dev.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	dev.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	dev.WantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 200, "")
+	dev.WantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 200, "")
+	dev.WantSQS(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 200, "")
+	dev.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
 
-	if err := dev.end(t); err != nil {
+	if err := dev.End(t); err != nil {
 		t.Errorf("Run() = %v, want nil", err)
 	}
 	if _, err := os.Stat(folder); !errors.Is(err, os.ErrNotExist) {
@@ -132,11 +133,11 @@ func TestDevHasTemporaryDataAndNoCooldowns(t *testing.T) {
 	}
 
 	serve := run(t, onFreePorts(t))
-	serve.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
-	serve.wantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 200, "")
-	serve.wantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 403, "PurgeQueueInProgress")
-	serve.wantSQS(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 200, "")
-	serve.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 400, "QueueDeletedRecently")
+	serve.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	serve.WantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 200, "")
+	serve.WantSQS(t, "PurgeQueue", `{"QueueUrl":"jobs"}`, 403, "PurgeQueueInProgress")
+	serve.WantSQS(t, "DeleteQueue", `{"QueueUrl":"jobs"}`, 200, "")
+	serve.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 400, "QueueDeletedRecently")
 }
 
 // A directory given to "dev" stays.
@@ -144,7 +145,7 @@ func TestDevKeepsExplicitDataDirectory(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
 	c.Dev = true
-	if err := run(t, c).end(t); err != nil {
+	if err := run(t, c).End(t); err != nil {
 		t.Errorf("Run() = %v, want nil", err)
 	}
 	if entries, err := os.ReadDir(c.Data); err != nil || len(entries) == 0 {
@@ -166,7 +167,7 @@ func TestStartupBanner(t *testing.T) {
 			"http://" + r.AdminAddr() + "/health/ready",
 			"export QUEUES_SERVER=" + r.AdminAddr(),
 		} {
-			r.awaitOutput(t, want)
+			r.AwaitOutput(t, want)
 		}
 	})
 	t.Run("JSON", func(t *testing.T) {
@@ -175,7 +176,7 @@ func TestStartupBanner(t *testing.T) {
 		c.LogFormat = "json"
 		c.PublicURL = "https://sqs.example.com/"
 		r := run(t, c)
-		line := r.awaitOutput(t, `"msg":"serving"`)
+		line := r.AwaitOutput(t, `"msg":"serving"`)
 		var got map[string]any
 		if err := json.Unmarshal([]byte(line), &got); err != nil {
 			t.Fatalf("the log line %q is not JSON: %v", line, err)
@@ -198,7 +199,7 @@ func TestBusyAdminPortFallsBackToAFreePort(t *testing.T) {
 	c.Admin = taken.Addr().String()
 	c.AnyAdmin = true
 	r := run(t, c)
-	r.awaitOutput(t, "http://"+r.AdminAddr()+"/   ("+c.Admin+" is already in use)")
+	r.AwaitOutput(t, "http://"+r.AdminAddr()+"/   ("+c.Admin+" is already in use)")
 }
 
 func TestReachable(t *testing.T) {
@@ -312,13 +313,13 @@ func TestStoreFailureStopsTheServer(t *testing.T) {
 		return nil
 	}
 	r := run(t, c)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 200, "")
 
 	close(broken)
-	if status, body := r.call(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"x"}`); status < 500 {
+	if status, body := r.Call(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"x"}`); status < 500 {
 		t.Errorf("SendMessage returned %d %s, want a 5xx status", status, body)
 	}
-	err := r.awaitExit(t)
+	err := r.AwaitExit(t)
 	if err == nil || !regexp.MustCompile(`the store has failed .* start again`).MatchString(err.Error()) {
 		t.Errorf("Run() = %v, want that the store has failed, and the advice to start again", err)
 	}
@@ -345,11 +346,11 @@ func TestCloseWithoutRun(t *testing.T) {
 func TestCloseEndsRun(t *testing.T) {
 	t.Parallel()
 	r := run(t, onFreePorts(t))
-	r.wantSQS(t, "ListQueues", "{}", 200, "")
+	r.WantSQS(t, "ListQueues", "{}", 200, "")
 	if err := r.Close(); err != nil {
 		t.Errorf("Close() = %v, want nil", err)
 	}
-	if err := r.awaitExit(t); err != nil {
+	if err := r.AwaitExit(t); err != nil {
 		t.Errorf("Run() = %v, want nil", err)
 	}
 }

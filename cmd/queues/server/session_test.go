@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine/auth/keyring"
 )
 
@@ -23,7 +24,7 @@ func (r *running) browse(t *testing.T, method, path string, headers ...string) *
 	}
 	req.Host = req.Header.Get("Host")
 
-	resp, err := r.client.Do(req)
+	resp, err := r.Client.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,14 +48,14 @@ func TestSessionCookie(t *testing.T) {
 	c := onFreePorts(t)
 	c.TrustedProxies = []string{"127.0.0.1"}
 	var token string
-	c.Keys, _, token = keysFor(t)
+	c.Keys, _, token = servertest.CreateKeys(t)
 	r := run(t, c)
 
 	cookie, got := r.signIn(t, token, "Cookie", "queues_session_9325=stale")
 	if want := "Path=/api; Max-Age=43200; HttpOnly; SameSite=Strict"; got != want || !strings.HasPrefix(cookie, "queues_session_9325=") {
 		t.Errorf("signing in set the cookie %s; %s, want queues_session_9325 with %s", cookie, got, want)
 	}
-	if line := r.awaitOutput(t, "signed in"); !strings.Contains(line, "user/other") || strings.Contains(line, "TOKN") {
+	if line := r.AwaitOutput(t, "signed in"); !strings.Contains(line, "user/other") || strings.Contains(line, "TOKN") {
 		t.Errorf("the log has %q, want the principal and no secret", line)
 	}
 
@@ -79,7 +80,7 @@ func TestWhoMayUseASession(t *testing.T) {
 	const listed = "https://app.example.com"
 	c.AllowOrigin = []string{listed}
 	var operator, other string
-	c.Keys, operator, other = keysFor(t)
+	c.Keys, operator, other = servertest.CreateKeys(t)
 	r := run(t, c)
 	cookie, _ := r.signIn(t, operator)
 	weak, _ := r.signIn(t, other)
@@ -130,11 +131,11 @@ func TestSessionSurvivesRestartButNotTokenDeletion(t *testing.T) {
 	c.Data = t.TempDir()
 	c.AdminHost = []string{"queues.example"}
 	var token string
-	c.Keys, token, _ = keysFor(t)
+	c.Keys, token, _ = servertest.CreateKeys(t)
 	r := run(t, c)
 	cookie, _ := r.signIn(t, token)
 
-	if err := r.end(t); err != nil {
+	if err := r.End(t); err != nil {
 		t.Fatal(err)
 	}
 	r = run(t, c)
@@ -146,7 +147,7 @@ func TestSessionSurvivesRestartButNotTokenDeletion(t *testing.T) {
 	if err := keyring.Remove(c.Keys, id); err != nil {
 		t.Fatal(err)
 	}
-	r.awaitOutput(t, "tokens=1")
+	r.AwaitOutput(t, "tokens=1")
 	if resp := r.browse(t, "GET", "/metrics", "Cookie", cookie, "Sec-Fetch-Site", "same-origin"); resp.StatusCode != 401 {
 		t.Errorf("without its token: got %s, want 401", resp.Status)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine"
 	"queues/engine/monitor/alarm"
 	"queues/engine/monitor/diagnose"
@@ -110,7 +111,7 @@ func newShop(t *testing.T, configure func(*Config)) *shop {
 		return faultyStore{Store: store, shop: s}, nil
 	}
 
-	noErrors(t, saveText(c.Keys, `principals:
+	noErrors(t, servertest.SaveText(c.Keys, `principals:
 - {name: app, id: AIDAZBFWX4MC4SHCBV5XW, account: "000000000000", role: [producer, consumer], keys: [{id: APP, secret: first}]}
 - {name: stranger, id: AIDAECCPTEXJLOLFQG4IA, account: "000000000000", role: [consumer], queues: [other], keys: [{id: STRANGER, secret: first}]}
 `))
@@ -128,7 +129,7 @@ func newShop(t *testing.T, configure func(*Config)) *shop {
 	s.running = run(t, c)
 	if c.TLSCert != "" {
 		s.scheme = "https"
-		s.client.Transport.(*http.Transport).TLSClientConfig = &tls.Config{InsecureSkipVerify: true}
+		s.Client.Transport.(*http.Transport).TLSClientConfig = &tls.Config{InsecureSkipVerify: true}
 	}
 	s.console = s.consoleOf(operator)
 
@@ -145,8 +146,8 @@ func newShop(t *testing.T, configure func(*Config)) *shop {
 
 // restart starts the server again on the same data, with changed settings.
 func (s *shop) restart(change func(*Config)) {
-	s.client.CloseIdleConnections()
-	noErrors(s.t, s.end(s.t), s.Close())
+	s.Client.CloseIdleConnections()
+	noErrors(s.t, s.End(s.t), s.Close())
 	change(&s.settings)
 	s.running = run(s.t, s.settings)
 }
@@ -155,7 +156,7 @@ func (s *shop) restart(change func(*Config)) {
 func (s *shop) consoleOf(token string) string {
 	scheme := s.scheme
 	proxy := httptest.NewServer(&httputil.ReverseProxy{
-		Transport: s.client.Transport,
+		Transport: s.Client.Transport,
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(&url.URL{Scheme: scheme, Host: s.AdminAddr()})
 			r.Out.Header.Set("Authorization", "Bearer "+token)
@@ -191,7 +192,7 @@ func (s *shop) editKeys(old, replacement string) {
 	if err != nil || !strings.Contains(string(text), old) {
 		s.t.Fatalf("no %q in the keys file: %v\n%s", old, err, text)
 	}
-	noErrors(s.t, saveText(s.config.Keys, strings.Replace(string(text), old, replacement, 1)))
+	noErrors(s.t, servertest.SaveText(s.config.Keys, strings.Replace(string(text), old, replacement, 1)))
 	s.hangUp()
 }
 
@@ -209,7 +210,7 @@ func (s *shop) signed(key, secret, action, body string) string {
 
 	credentials := aws.Credentials{AccessKeyID: key, SecretAccessKey: secret, SessionToken: s.session}
 	noErrors(s.t, v4.NewSigner().SignHTTP(s.t.Context(), credentials, r, fmt.Sprintf("%x", sha256.Sum256([]byte(body))), service, "us-east-1", time.Now().Add(s.clockError)))
-	resp, err := s.client.Do(r)
+	resp, err := s.Client.Do(r)
 	noErrors(s.t, err)
 	defer resp.Body.Close()
 	text, _ := io.ReadAll(resp.Body)
@@ -255,7 +256,7 @@ func (s *shop) work() {
 }
 
 func (s *shop) pollWithToken() {
-	s.send(s.t, "POST", s.scheme+"://"+s.Addr()+"/v1/projects/default/queues/jobs/messages/receive", "{}", "Authorization", "Bearer "+s.token)
+	s.Send(s.t, "POST", s.scheme+"://"+s.Addr()+"/v1/projects/default/queues/jobs/messages/receive", "{}", "Authorization", "Bearer "+s.token)
 }
 
 // workWithHandles is like work, but deletes under /live/v1, where the receipt handle is the credential.
@@ -264,15 +265,15 @@ func (s *shop) workWithHandles() {
 	var got struct {
 		Messages []struct{ ReceiptHandle string }
 	}
-	_, body := s.send(s.t, "POST", "http://"+s.Addr()+"/v1/projects/default/queues/jobs/messages/receive", "{}", "Authorization", "Bearer "+s.token)
+	_, body := s.Send(s.t, "POST", "http://"+s.Addr()+"/v1/projects/default/queues/jobs/messages/receive", "{}", "Authorization", "Bearer "+s.token)
 	noErrors(s.t, json.Unmarshal([]byte(body), &got))
 	for _, m := range got.Messages {
-		s.send(s.t, "POST", "http://"+s.Addr()+"/live/v1/acknowledge", fmt.Sprintf(`{"receiptHandle":%q}`, m.ReceiptHandle))
+		s.Send(s.t, "POST", "http://"+s.Addr()+"/live/v1/acknowledge", fmt.Sprintf(`{"receiptHandle":%q}`, m.ReceiptHandle))
 	}
 }
 
 func (s *shop) pollWithEndpointToken() {
-	s.send(s.t, "POST", s.scheme+"://"+s.Addr()+"/t/"+s.endpointToken, ofJobs, "Content-Type", "application/x-amz-json-1.0", "X-Amz-Target", "AmazonSQS.ReceiveMessage")
+	s.Send(s.t, "POST", s.scheme+"://"+s.Addr()+"/t/"+s.endpointToken, ofJobs, "Content-Type", "application/x-amz-json-1.0", "X-Amz-Target", "AmazonSQS.ReceiveMessage")
 }
 
 // sendCommand runs "queues send" or "queues topic publish" with the application's token.
@@ -298,7 +299,7 @@ func (s *shop) joinForTopics() {
 }
 
 func (s *shop) callAsWorker(method, id, body string) {
-	s.send(s.t, method, s.scheme+"://"+s.AdminAddr()+"/api/workers/"+id, body, "Authorization", "Bearer "+s.token)
+	s.Send(s.t, method, s.scheme+"://"+s.AdminAddr()+"/api/workers/"+id, body, "Authorization", "Bearer "+s.token)
 }
 
 // whileTimePasses advances the clock until the calls have returned, which run concurrently.
@@ -330,7 +331,7 @@ func (s *shop) endpoint() string {
 func (s *shop) deny(action string) {
 	policy := `{"Statement":{"Effect":"Deny","Principal":"*","Resource":"*","Action":"sqs:` + action + `"}}`
 	path := filepath.Join(s.t.TempDir(), "queues.yaml")
-	noErrors(s.t, saveText(path, "queues: {jobs: {policy: "+policy+"}}"))
+	noErrors(s.t, servertest.SaveText(path, "queues: {jobs: {policy: "+policy+"}}"))
 	s.command("config apply " + path)
 }
 
@@ -342,7 +343,7 @@ func (s *shop) advance(d time.Duration) {
 
 func (s *shop) firstPage(console string) (page apitypes.Changes) {
 	s.t.Helper()
-	noErrors(s.t, json.Unmarshal([]byte(s.wantAt(s.t, console, "GET /api/changes?view=queues&find=jobs", "", 200, "")), &page))
+	noErrors(s.t, json.Unmarshal([]byte(s.WantAt(s.t, console, "GET /api/changes?view=queues&find=jobs", "", 200, "")), &page))
 	return page
 }
 

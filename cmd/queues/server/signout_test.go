@@ -3,6 +3,7 @@ package server
 import (
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine/base/polltest"
 )
 
@@ -29,10 +30,10 @@ func TestSignOutRevokesTheSession(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
 	var token string
-	c.Keys, _, token = keysFor(t)
+	c.Keys, _, token = servertest.CreateKeys(t)
 	r := run(t, c)
 	checkSignOut(t, r, token, func() *running {
-		noErrors(t, r.end(t))
+		noErrors(t, r.End(t))
 		return run(t, c)
 	})
 }

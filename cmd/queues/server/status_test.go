@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 // replaceFile replaces a file atomically, so that the server never reads a partial version.
@@ -42,7 +44,7 @@ func withValidCertificate(t *testing.T, c Config) Config {
 // wantServerNotice checks that the admin API and the alarms report the same notice.
 func (r *running) wantServerNotice(t *testing.T, code string) {
 	t.Helper()
-	r.wantAdmin(t, "GET /api/server", "", 200, `"serverNotice":{"code":"`+code+`"`)
+	r.WantAdmin(t, "GET /api/server", "", 200, `"serverNotice":{"code":"`+code+`"`)
 	if got := r.status().AlarmNotices(); len(got) == 0 || string(got[0].Code) != code || strings.Contains(got[0].Text, os.TempDir()) {
 		t.Errorf("AlarmNotices() = %v, want the notice %s without a file path", got, code)
 	}
@@ -52,7 +54,7 @@ func TestEveryRejectedFileIsReported(t *testing.T) {
 	t.Parallel()
 	c := withValidCertificate(t, withEncryptionKeys(t))
 	c.ConfigFile = withConfigFile(t, "queues: {jobs: }\n").ConfigFile
-	c.Keys, _, _ = keysFor(t)
+	c.Keys, _, _ = servertest.CreateKeys(t)
 	r, log := runAudited(t, c)
 	files := map[string]string{"keys": c.Keys, "encryption_keys": c.EncryptionKeys, "certificate": c.TLSCert, "config": c.ConfigFile}
 	for name, path := range files {
@@ -62,12 +64,12 @@ func TestEveryRejectedFileIsReported(t *testing.T) {
 		r.hangUp()
 		r.hangUp() // the same failure must not be audited twice
 		r.wantServerNotice(t, name+"_file")
-		r.wantAdmin(t, "GET /metrics", "", 200, `queues_file_failing{file="`+name+`"} 1`)
+		r.WantAdmin(t, "GET /metrics", "", 200, `queues_file_failing{file="`+name+`"} 1`)
 		log.await(t, `"event":"reload_failed"`, fmt.Sprintf(`"file":%q`, path), `"cause":`)
 
 		replaceFile(t, path, valid)
 		r.hangUp()
-		r.wantAdmin(t, "GET /metrics", "", 200, `queues_file_failing{file="`+name+`"} 0`)
+		r.WantAdmin(t, "GET /metrics", "", 200, `queues_file_failing{file="`+name+`"} 0`)
 		log.await(t, `"event":"reload_recovered"`, fmt.Sprintf(`"file":%q`, path))
 	}
 
@@ -81,14 +83,14 @@ func TestCertificateExpiryIsReported(t *testing.T) {
 	t.Parallel()
 	c := withValidCertificate(t, onFreePorts(t))
 	r, log := runAudited(t, c)
-	r.wantAdmin(t, "GET /metrics", "", 200, "\nqueues_certificate_expiring 0")
+	r.WantAdmin(t, "GET /metrics", "", 200, "\nqueues_certificate_expiring 0")
 	for code, days := range map[string]int{"certificate_expiring": 3, "certificate_expired": -1} {
 		expires := time.Now().AddDate(0, 0, days)
 		writeCertificate(t, c.TLSCert, expires)
 		r.hangUp()
 		r.wantServerNotice(t, code)
-		r.wantAdmin(t, "GET /metrics", "", 200, "\nqueues_certificate_expiring 1")
-		r.wantAdmin(t, "GET /metrics", "", 200, fmt.Sprintf("\nqueues_certificate_expiry_timestamp_seconds %g", float64(expires.Unix())))
+		r.WantAdmin(t, "GET /metrics", "", 200, "\nqueues_certificate_expiring 1")
+		r.WantAdmin(t, "GET /metrics", "", 200, fmt.Sprintf("\nqueues_certificate_expiry_timestamp_seconds %g", float64(expires.Unix())))
 		log.await(t, `"event":"`+code+`"`)
 		log.await(t, `"event":"changed"`, `"new":"`+expires.UTC().Format(time.RFC3339))
 	}

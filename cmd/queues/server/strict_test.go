@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine"
 	"queues/engine/monitor/alarm"
 	"queues/gateway/gatewaytest"
@@ -42,7 +43,7 @@ func (c *principalClient) runOverTLS(config Config) {
 	clientTLS := gatewaytest.ClientTLS()
 	clientTLS.RootCAs.AppendCertsFromPEM(certificate)
 	c.r = run(c.t, config)
-	c.r.client.Transport.(*http.Transport).TLSClientConfig = clientTLS
+	c.r.Client.Transport.(*http.Transport).TLSClientConfig = clientTLS
 }
 
 // wantLines checks that an error has one line for each text, in order.
@@ -110,7 +111,7 @@ func TestStrictRejectsInsecureQueuesUntilFixed(t *testing.T) {
 	lax.Declare = "queues: {fine: {}, both: {attributes: {SqsManagedSseEnabled: false}, policy: " + publicPolicy + "}}\n" +
 		"topics: {orders: {policy: " + publicPolicy + "}}"
 	admin.runOverTLS(lax)
-	noErrors(t, admin.r.end(t))
+	noErrors(t, admin.r.End(t))
 
 	stored := []string{ordersARN + ": statement 1 of its policy is public", ":both: its messages are not encrypted", ":both: statement 1", "fix these settings"}
 	withoutKeys := c
@@ -124,7 +125,7 @@ func TestStrictRejectsInsecureQueuesUntilFixed(t *testing.T) {
 	narrow := strings.Replace(publicPolicy, `"*"`, `{"AWS":"111122223333"}`, 1)
 	c.Declare = "queues: {both: {policy: " + narrow + "}}\ntopics: {orders: {policy: " + narrow + "}}"
 	admin.runOverTLS(c)
-	admin.r.awaitOutput(t, "(strict mode)")
+	admin.r.AwaitOutput(t, "(strict mode)")
 }
 
 func TestStrictServer(t *testing.T) {
@@ -133,7 +134,7 @@ func TestStrictServer(t *testing.T) {
 	c.TrustedProxies = []string{"127.0.0.1", "192.0.2.1"}
 	c.ConfigFile = filepath.Join(t.TempDir(), "queues.yaml")
 	admitsTopic := strings.Replace(publicPolicy, "}]", `,"Condition":{"ArnEquals":{"aws:SourceArn":"`+ordersARN+`"}}}]`, 1)
-	noErrors(t, saveText(c.ConfigFile, "queues: {jobs: {policy: "+admitsTopic+"}}\ntopics: {orders: {subscriptions: [{queue: jobs}]}}\n"))
+	noErrors(t, servertest.SaveText(c.ConfigFile, "queues: {jobs: {policy: "+admitsTopic+"}}\ntopics: {orders: {subscriptions: [{queue: jobs}]}}\n"))
 	admin.runOverTLS(c)
 	r := admin.r
 
@@ -150,10 +151,10 @@ func TestStrictServer(t *testing.T) {
 	admin.wantAdmin("PATCH /api/queues/jobs", `{"attributes":{"SqsManagedSseEnabled":"false"}}`, 400, refused)
 	admin.wantAdmin("PATCH /api/queues/jobs", `{"attributes":{"SqsManagedSseEnabled":"false"},"dryRun":true}`, 400, refused)
 
-	noErrors(t, saveText(c.ConfigFile, "queues: {a: {attributes: {SqsManagedSseEnabled: false}}}\ntopics: {b: {policy: "+publicPolicy+"}}\n"))
+	noErrors(t, servertest.SaveText(c.ConfigFile, "queues: {a: {attributes: {SqsManagedSseEnabled: false}}}\ntopics: {b: {policy: "+publicPolicy+"}}\n"))
 	r.wantLine(t, "the configuration file could not be applied", "a: "+refused, "b: "+refused)
-	noErrors(t, saveText(c.ConfigFile, "queues: {jobs: {functions: {resize: {}}}}\n"))
-	r.awaitOutput(t, "the port of the function resize")
+	noErrors(t, servertest.SaveText(c.ConfigFile, "queues: {jobs: {functions: {resize: {}}}}\n"))
+	r.AwaitOutput(t, "the port of the function resize")
 
 	// What names its callers is fine, and so are the server's own hidden queues.
 	admin.wantAWS("sqs", "AddPermission&Label=l&AWSAccountId.1=111122223333&ActionName.1=SendMessage"+onQueue("jobs"), 200, "")

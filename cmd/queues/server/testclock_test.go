@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"queues/cmd/queues/internal/servertest"
 	"queues/engine/testbench/clock"
 	"queues/gateway/gatewaytest"
 )
@@ -32,7 +33,7 @@ func TestAdvanceLeavesTheWallClock(t *testing.T) {
 	c = onFreePorts(t)
 	c.TestBench = true
 	var token string
-	c.Keys, token, _ = keysFor(t)
+	c.Keys, token, _ = servertest.CreateKeys(t)
 	browsing := run(t, c)
 	cookie, _ := browsing.signIn(t, token)
 
@@ -48,13 +49,13 @@ func TestAdvanceLeavesTheWallClock(t *testing.T) {
 
 	config := gatewaytest.ClientTLS()
 	config.RootCAs.AppendCertsFromPEM(cert)
-	signing.client.Transport.(*http.Transport).TLSClientConfig = config
+	signing.Client.Transport.(*http.Transport).TLSClientConfig = config
 
 	req := signed("ListQueues", "{}")()
 	req.RequestURI = ""
 	req.URL.Scheme = "https"
 	req.URL.Host = signing.Addr()
-	resp, err := signing.client.Do(req)
+	resp, err := signing.Client.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}

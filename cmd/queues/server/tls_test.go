@@ -24,7 +24,7 @@ func TestServeTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := run(t, c)
-	r.awaitOutput(t, "SQS and SNS  https://"+r.Addr())
+	r.AwaitOutput(t, "SQS and SNS  https://"+r.Addr())
 
 	elsewhere := &Server{credentials: r.credentials, listener: portAt{address: "10.0.0.7:1"}}
 	if got, want := elsewhere.endpoint(""), "https://localhost:1"; got != want {
@@ -40,14 +40,14 @@ func TestServeTLS(t *testing.T) {
 			t.Errorf("console at %s: got %s, want %s", address, got, want)
 		}
 	}
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 403, "InvalidSecurity") // in plain HTTP
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs"}`, 403, "InvalidSecurity") // in plain HTTP
 
 	config := gatewaytest.ClientTLS()
 	config.RootCAs.AppendCertsFromPEM(cert)
-	r.client.Transport.(*http.Transport).TLSClientConfig = config
+	r.Client.Transport.(*http.Transport).TLSClientConfig = config
 	get := func(url string) string {
 		t.Helper()
-		resp, err := r.client.Get(url)
+		resp, err := r.Client.Get(url)
 		if err != nil {
 			t.Fatal(err)
 		}

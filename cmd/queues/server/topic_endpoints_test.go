@@ -21,6 +21,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 const (
@@ -65,7 +67,7 @@ func (c snsCaller) wantLink(link string, status int, text string) string {
 
 func (c snsCaller) wantResponse(req *http.Request, status int, text string) string {
 	c.t.Helper()
-	res, err := c.r.client.Do(req)
+	res, err := c.r.Client.Do(req)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -129,7 +131,7 @@ func (e topicEndpoint) next(name, value string) (m map[string]string) {
 		if json.Unmarshal(body, &m) != nil || m[name] != value {
 			e.t.Fatalf("the endpoint got %s, want the %s %q", body, name, value)
 		}
-	case <-time.After(waitTimeout):
+	case <-time.After(servertest.Timeout):
 		e.t.Fatalf("the endpoint got nothing, want the %s %q", name, value)
 	}
 	return m
@@ -220,7 +222,7 @@ func TestTopicEndpointOnAServerWithKeys(t *testing.T) {
 	anybody.wantLink(first["UnsubscribeURL"], 403, "This subscription may only be deleted by an authorized user.")
 	root.want("Unsubscribe&SubscriptionArn="+subscription, 200, "")
 
-	logs := root.r.wantAdmin(t, "GET /api/calls", "", 200, "Unsubscribe") + root.r.output.String()
+	logs := root.r.WantAdmin(t, "GET /api/calls", "", 200, "Unsubscribe") + root.r.Output.String()
 	for _, secret := range []string{"classified", invitation["Token"][32:64], linkToken} {
 		if strings.Contains(logs, secret) {
 			t.Errorf("the logs are\n%s\nwant them without the secret %s", logs, secret)
@@ -236,12 +238,12 @@ func TestFlagsOfTopicEnvelopes(t *testing.T) {
 	c.TopicSignatures = new(false)
 	r := run(t, c)
 	sns := snsCaller{t: t, r: r}
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q"}`, 200, "")
 	sns.want("CreateTopic&Name=orders", 200, "")
 	sns.want("Subscribe&Protocol=sqs&Endpoint="+queueARNs+"q"+onOrders, 200, "")
 
 	sns.want("Publish&Message=m"+onOrders, 200, "")
-	_, got := r.call(t, "ReceiveMessage", `{"QueueUrl":"q"}`)
+	_, got := r.Call(t, "ReceiveMessage", `{"QueueUrl":"q"}`)
 	for _, want := range []string{strings.Repeat("A", 342), "https://sns.us-east-1.amazonaws.com/SimpleNotificationService-", c.PublicURL + "/?Action=Unsubscribe"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("ReceiveMessage returned %s, want %s in it", got, want)
@@ -256,7 +258,7 @@ func TestTopicsWithEncryptionAndABackup(t *testing.T) {
 	sns := snsCaller{t: t, r: r}
 	endpoint := newTopicEndpoint(t)
 
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"q"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"q"}`, 200, "")
 	sns.want("CreateTopic&Name=orders&Attributes.entry.1.key=KmsMasterKeyId&Attributes.entry.1.value=alias/mine", 200, "")
 	sns.want("Subscribe&Protocol=sqs&Endpoint="+queueARNs+"q"+onOrders+rawCopies, 200, "")
 	sns.want(endpoint.subscribe(), 200, "")
@@ -267,20 +269,20 @@ func TestTopicsWithEncryptionAndABackup(t *testing.T) {
 
 	r.changeKeys(t, "disable", "own")
 	sns.want("Publish&Message=refused"+onOrders, 503, "the backlog of the topic subscription")
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "{}")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "{}")
 	r.changeKeys(t, "enable", "own")
 	r.changeKeys(t, "rotate", "server")
 	wantExit(t, exitOK, "", "admin", "encryption", "rewrap", "--server", r.AdminAddr())
 	backup := filepath.Join(t.TempDir(), "copy.db")
 	wantExit(t, exitOK, "", "backup", "create", "--server", r.AdminAddr(), backup)
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 
 	// Without the key file nothing is stored or posted.
 	keyless := c
 	keyless.EncryptionKeys = ""
 	r = run(t, keyless)
 	snsCaller{t: t, r: r}.want("Publish&Message=refused"+onOrders, 503, "the server has no key file")
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 
 	c.Data = filepath.Join(t.TempDir(), "restored")
 	wantExit(t, exitOK, "subscriptions paused: 1", "backup", "restore", backup, "--data", c.Data)
@@ -302,7 +304,7 @@ func TestTopicsWithEncryptionAndABackup(t *testing.T) {
 
 	wantExit(t, exitOK, `"resumed":1`, "admin", "resume", "--server", r.AdminAddr())
 	endpoint.next("Message", "confidential")
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "confidential")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"q"}`, 200, "confidential")
 }
 
 func TestDeletingATopicWithoutTheKeyFileKeepsItsCopies(t *testing.T) {
@@ -310,7 +312,7 @@ func TestDeletingATopicWithoutTheKeyFileKeepsItsCopies(t *testing.T) {
 	c := withEncryptionKeys(t)
 	r := run(t, c)
 	sns := snsCaller{t: t, r: r}
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"dead"}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"dead"}`, 200, "")
 	sns.want("CreateTopic&Name=orders", 200, "")
 
 	subscribe := func(function, attributes string) (arn string) {
@@ -324,19 +326,19 @@ func TestDeletingATopicWithoutTheKeyFileKeepsItsCopies(t *testing.T) {
 	kept := subscribe("kept", `&Attributes.entry.1.key=RedrivePolicy&Attributes.entry.1.value={"deadLetterTargetArn":"`+queueARNs+`dead"}`)
 	abandoned := subscribe("abandoned", "")
 	sns.want("Publish&Message=confidential"+onOrders, 200, "")
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 
 	keyless := c
 	keyless.EncryptionKeys = ""
 	r = run(t, keyless)
 	snsCaller{t: t, r: r}.want("DeleteTopic"+onOrders, 200, "")
 	stop(abandoned)
-	noErrors(t, r.end(t))
+	noErrors(t, r.End(t))
 
 	r = run(t, c)
-	r.wantAdmin(t, "GET /api/server", "", 200, "the function kept")
+	r.WantAdmin(t, "GET /api/server", "", 200, "the function kept")
 	stop(kept)
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"dead"}`, 200, "confidential")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"dead"}`, 200, "confidential")
 }
 
 func TestDeadLetterOfAnEndpointKeepsItsKey(t *testing.T) {
@@ -345,7 +347,7 @@ func TestDeadLetterOfAnEndpointKeepsItsKey(t *testing.T) {
 	r := run(t, c)
 	sns := snsCaller{t: t, r: r}
 	endpoint := newTopicEndpoint(t)
-	r.wantSQS(t, "CreateQueue", `{"QueueName":"dead","Attributes":{"SqsManagedSseEnabled":"false"}}`, 200, "")
+	r.WantSQS(t, "CreateQueue", `{"QueueName":"dead","Attributes":{"SqsManagedSseEnabled":"false"}}`, 200, "")
 	sns.want("CreateTopic&Name=orders", 200, "")
 	sns.want(endpoint.subscribe()+rawCopies+
 		`&Attributes.entry.2.key=RedrivePolicy&Attributes.entry.2.value={"deadLetterTargetArn":"`+queueARNs+`dead"}`+
@@ -354,7 +356,7 @@ func TestDeadLetterOfAnEndpointKeepsItsKey(t *testing.T) {
 
 	endpoint.close()
 	sns.want("Publish&Message=confidential"+onOrders, 200, "")
-	r.wantSQS(t, "ReceiveMessage", `{"QueueUrl":"dead","WaitTimeSeconds":20}`, 200, "confidential")
+	r.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"dead","WaitTimeSeconds":20}`, 200, "confidential")
 
 	files := map[string][]byte{}
 	readAll(c.Data, "", files)

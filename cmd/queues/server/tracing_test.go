@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"queues/cmd/queues/internal/servertest"
 )
 
 // One publish reaches endpoints and functions in every way that there is, and each gets its trace.
@@ -28,7 +30,7 @@ func TestTracesPassThrough(t *testing.T) {
 		select {
 		case r := <-requests:
 			return r
-		case <-time.After(waitTimeout):
+		case <-time.After(servertest.Timeout):
 			t.Fatal("timed out waiting for a request to the endpoint")
 			return nil
 		}
@@ -69,7 +71,7 @@ topics:
 		}
 		for _, port := range r.functions.Ports() {
 			invocations := "http://" + port.Listener.Addr().String() + "/2018-06-01/runtime/invocation/"
-			call, event := r.send(t, "GET", invocations+"next", "")
+			call, event := r.Send(t, "GET", invocations+"next", "")
 			if got := call.Header.Get("Lambda-Runtime-Trace-Id"); got != ofFunctions {
 				t.Errorf("%s got the trace %s, want %s", port.Name, got, ofFunctions)
 			}
