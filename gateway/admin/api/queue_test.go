@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"queues/compat"
 	"queues/engine"
 )
 
@@ -67,6 +68,42 @@ func TestUpdateAfterItsDryRun(t *testing.T) {
 		wantFields("queue.tags", "map[]", "queue.deadLetters.queue", "dlq", "queue.deadLetters.maxReceiveCount", 2)
 	if got := e.receive("q", 2); len(got) != 1 || got[0].Body != "new" {
 		t.Errorf("received %v after the resume, want only the new message", got)
+	}
+}
+
+// Without an effect, "queues update" would change a setting and then print "Nothing to change".
+func TestEverySettingHasAnEffect(t *testing.T) {
+	t.Parallel()
+	for _, setting := range compat.Settings {
+		if setting.JSONName == "" {
+			continue // attributeEffects needs no entry for each attribute
+		}
+
+		t.Run(setting.JSONName, func(t *testing.T) {
+			queue := "q"
+			if setting.FIFOOnly {
+				queue = "q.fifo"
+			}
+			e := newEnv(t)
+			e.create(queue)
+			update := func(value any) response {
+				body := fmt.Sprintf(`{"settings":{%q:%v}}`, setting.JSONName, value)
+				return e.do("PATCH", "/api/queues/"+queue, body).wantStatus(200)
+			}
+
+			var low, high any = setting.Range.Min, setting.Range.Min + 1
+			if setting.Unit == compat.Boolean {
+				low, high = false, true
+			}
+			update(low)
+
+			want := "[" + setting.JSONName + "]"
+			for _, value := range []any{high, low} {
+				if got := update(value).at("effects.*.field"); got != want {
+					t.Errorf("a change to %v has the effects %s, want %s. Describe the setting in settings_effects.go.", value, got, want)
+				}
+			}
+		})
 	}
 }
 
