@@ -1,7 +1,7 @@
 // Requests to the admin API and the test bench. Paths, parameters and responses are typed by their OpenAPI files.
 
-import { signedOut } from '../state/frame'
 import { href, type Params } from '../state/route'
+import { Store } from '../state/store'
 import type { components as benchComponents, paths as benchPaths } from './bench'
 import type { components, paths as adminPaths } from './schema'
 
@@ -33,6 +33,9 @@ type Options<Op> = Transport & { query?: QueryOf<Op> } & (Op extends { parameter
     : Op extends { requestBody?: Json<infer B> }
       ? { body?: B }
       : unknown)
+
+/** True once the server has asked for a token. */
+export const signedOut = new Store(false)
 
 /** An error from the server. Status 0 means no response. */
 export class ApiError extends Error {

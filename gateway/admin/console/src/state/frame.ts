@@ -7,9 +7,6 @@ import { Store, useStore } from './store'
 /** The latest response from /api/changes, for the top bar, banners and shortcuts. */
 export const status = new Store<Schema['Changes'] | undefined>(undefined)
 
-/** True once the server has asked for a token. */
-export const signedOut = new Store(false)
-
 /** True if the server keeps recent messages. */
 export const keepsRecent = new Store(false)
 
