@@ -62,5 +62,10 @@ func failedEntry(id *string, err *protocol.Error) sqs.BatchResultErrorEntry {
 	if err.Kind == protocol.InternalFailure {
 		code = "InternalError" // AWS keeps the older name for entries
 	}
-	return sqs.BatchResultErrorEntry{ID: id, SenderFault: &sender, Code: &code, Message: optional(text)}
+	return sqs.BatchResultErrorEntry{
+		ID:          id,
+		SenderFault: &sender,
+		Code:        &code,
+		Message:     optional(text),
+	}
 }

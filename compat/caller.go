@@ -38,7 +38,12 @@ type Caller struct {
 
 // Who returns the principal that the engine uses to authorize the caller.
 func (c Caller) Who() engine.Principal {
-	return engine.Principal{Account: c.Account, ID: c.Principal, Identity: c.Identity, Request: c.Request}
+	return engine.Principal{
+		Account:  c.Account,
+		ID:       c.Principal,
+		Identity: c.Identity,
+		Request:  c.Request,
+	}
 }
 
 // Trace returns the request's trace header, or "" if it is too long or contains characters that SQS does

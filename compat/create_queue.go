@@ -101,7 +101,12 @@ func (s *Service) existingQueue(ctx context.Context, c Caller, name engine.Queue
 		return translate(err, errorContext{Queue: name.Name, URL: c.QueueURL(name)})
 	}
 
-	q, err := s.engine.OpenWith(ctx, engine.Access{Who: c.Who(), Action: engine.ActionCreate, Name: name, Tags: tags})
+	q, err := s.engine.OpenWith(ctx, engine.Access{
+		Who:    c.Who(),
+		Action: engine.ActionCreate,
+		Name:   name,
+		Tags:   tags,
+	})
 	if err != nil {
 		return nil, unlessMissing(err)
 	}

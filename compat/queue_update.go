@@ -74,7 +74,12 @@ func (s *Service) Create(ctx context.Context, c Caller, name engine.QueueName, u
 	}
 
 	u.Apply(&q.Settings)
-	result, err := s.engine.CreateQueue(ctx, c.Who(), engine.CreateQueueParams{Name: name, Kind: q.Kind, Settings: q.Settings, Tags: u.Tags})
+	result, err := s.engine.CreateQueue(ctx, c.Who(), engine.CreateQueueParams{
+		Name:     name,
+		Kind:     q.Kind,
+		Settings: q.Settings,
+		Tags:     u.Tags,
+	})
 	if err != nil {
 		return false, err
 	}

@@ -75,7 +75,12 @@ func receiveResult(c *Caller, q engine.Grant, in *sqs.ReceiveMessageInput, messa
 // readReceive validates a ReceiveMessage request and converts it to the engine's parameters. The result is
 // allocated on the heap to keep the stack of a long poll small.
 func readReceive(c *Caller, q *engine.Queue, in *sqs.ReceiveMessageInput) (*engine.ReceiveParams, *protocol.Error) {
-	params := &engine.ReceiveParams{Max: 1, Wait: q.ReceiveWait, Receiver: c.Receiver, BodyOptions: engine.BodyOptions{BaseURL: c.BaseURL}}
+	params := &engine.ReceiveParams{
+		Max:         1,
+		Wait:        q.ReceiveWait,
+		Receiver:    c.Receiver,
+		BodyOptions: engine.BodyOptions{BaseURL: c.BaseURL},
+	}
 	if n := in.MaxNumberOfMessages; n != nil {
 		if !RangeBatch.Contains(int64(*n)) {
 			return nil, invalid(*n, "MaxNumberOfMessages", "Must be between 1 and 10, if provided.")

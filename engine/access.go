@@ -252,7 +252,12 @@ func (e *Engine) grant(ctx context.Context, access Access) (Grant, error) {
 		return Grant{}, err
 	}
 
-	g := Grant{Queue: queue, engine: e, action: access.Action, request: access.Who.upstreamRequest(queue)}
+	g := Grant{
+		Queue:   queue,
+		engine:  e,
+		action:  access.Action,
+		request: access.Who.upstreamRequest(queue),
+	}
 	if g.request != nil && g.request.IsFromDownstream() {
 		return Grant{}, errUpstreamChain
 	}
@@ -272,7 +277,12 @@ func (e *Engine) AuthorizeTarget(ctx context.Context, who Principal, target Queu
 	if err != nil && !HasCode(err, QueueNotFound) {
 		return err
 	}
-	return e.options.Authorizer.Authorize(ctx, Access{Who: who, Action: ActionTarget, Name: target, Queue: q})
+	return e.options.Authorizer.Authorize(ctx, Access{
+		Who:    who,
+		Action: ActionTarget,
+		Name:   target,
+		Queue:  q,
+	})
 }
 
 // AuthorizeDeadLetterQueue is [Engine.AuthorizeTarget] for the dead-letter queue of the queue source. Policies
@@ -288,7 +298,13 @@ func (g Grant) RejectIfDenied(ctx context.Context, who Principal, action Action)
 	if !g.engine.HasAuthorizer() {
 		return nil
 	}
-	return g.engine.options.Authorizer.Authorize(ctx, Access{Who: who, Action: action, Name: g.Name, Queue: g.Queue, UnlessDenied: true})
+	return g.engine.options.Authorizer.Authorize(ctx, Access{
+		Who:          who,
+		Action:       action,
+		Name:         g.Name,
+		Queue:        g.Queue,
+		UnlessDenied: true,
+	})
 }
 
 // May reports whether [Engine.Open] would allow the action on the queue.

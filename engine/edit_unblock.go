@@ -152,7 +152,12 @@ func (g Grant) recordRemovals(ctx context.Context, leaving []Peeked) {
 	for _, m := range leaving {
 		if m.ReceivesHere > 1 {
 			last := g.engine.WallTime(m.LastReceived) // it is compared with FirstReceived, which is wall time
-			removals = append(removals, Removal{Group: m.Group, Sequence: m.Sequence, Receives: m.ReceivesHere, LastReceived: last})
+			removals = append(removals, Removal{
+				Group:        m.Group,
+				Sequence:     m.Sequence,
+				Receives:     m.ReceivesHere,
+				LastReceived: last,
+			})
 		}
 	}
 	if len(removals) == 0 {

@@ -126,7 +126,12 @@ func (g Grant) authorizeRedrive(ctx context.Context, who Principal, sources []*Q
 	}
 
 	for _, q := range sources {
-		if err := e.options.Authorizer.Authorize(ctx, Access{Who: who, Action: ActionSend, Name: q.Name, Queue: q}); err != nil {
+		if err := e.options.Authorizer.Authorize(ctx, Access{
+			Who:    who,
+			Action: ActionSend,
+			Name:   q.Name,
+			Queue:  q,
+		}); err != nil {
 			return err
 		}
 	}

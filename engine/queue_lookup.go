@@ -111,7 +111,13 @@ func (e *Engine) OpenHandle(ctx context.Context, who Principal, action Action, h
 	if err != nil {
 		return Grant{}, err
 	}
-	g := Grant{Queue: q, engine: e, action: action, observer: who.observer(), request: who.upstreamRequest(q)}
+	g := Grant{
+		Queue:    q,
+		engine:   e,
+		action:   action,
+		observer: who.observer(),
+		request:  who.upstreamRequest(q),
+	}
 	if g.observer != nil {
 		g.observer.Opened(action, q.Name, q)
 	}

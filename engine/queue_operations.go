@@ -13,7 +13,12 @@ import (
 // [Engine.CheckNewRedrive] or [Store].CreateQueue. The engine sets params.Cooldown, params.MaxQueues and
 // params.MaxMemory.
 func (e *Engine) CreateQueue(ctx context.Context, who Principal, params CreateQueueParams) (CreateQueueResult, error) {
-	found, err := e.OpenWith(ctx, Access{Who: who, Action: ActionCreate, Name: params.Name, Tags: params.Tags})
+	found, err := e.OpenWith(ctx, Access{
+		Who:    who,
+		Action: ActionCreate,
+		Name:   params.Name,
+		Tags:   params.Tags,
+	})
 	if err == nil {
 		err = e.ConfirmCreated(ctx, found.Name) // QueueNotFound from either call means that the queue must be created
 	}

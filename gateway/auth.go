@@ -192,7 +192,13 @@ func (ex *Exchange) verify(body []byte) *Rejection {
 	}
 	pending.identity = id
 	ex.releaseUnverified()
-	ex.Caller = Caller{Account: id.Account, Region: ex.server.regionFor(claim.Region), Principal: id.ID, Signed: true, proof: pending}
+	ex.Caller = Caller{
+		Account:   id.Account,
+		Region:    ex.server.regionFor(claim.Region),
+		Principal: id.ID,
+		Signed:    true,
+		proof:     pending,
+	}
 	return ex.throttle(cmp.Or(id.Role, claim.KeyID), id.Rate, body) // limit by role, because a role can get any number of keys
 }
 

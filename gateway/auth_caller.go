@@ -64,7 +64,12 @@ func (c *Caller) Name() string {
 
 // callerOf builds a Caller from a credential and the server's defaults.
 func (ex *Exchange) callerOf(c credential) Caller {
-	caller := Caller{Account: ex.server.options.Account, Region: ex.server.regionFor(c.region), Signed: c.signed, key: c.key}
+	caller := Caller{
+		Account: ex.server.options.Account,
+		Region:  ex.server.regionFor(c.region),
+		Signed:  c.signed,
+		key:     c.key,
+	}
 	if engine.IsAccount(c.key) {
 		caller.Account = c.key
 	}

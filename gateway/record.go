@@ -74,7 +74,12 @@ func (ex *Exchange) home(id *Identity) engine.Namespace {
 func (ex *Exchange) beginTrace() {
 	c := &ex.Caller
 	id, callerID := ex.claimedCaller()
-	who := requestlog.Who{Name: c.key, ID: c.Principal, Address: ex.server.clientAddress(ex.Request), Namespace: ex.home(id)}
+	who := requestlog.Who{
+		Name:      c.key,
+		ID:        c.Principal,
+		Address:   ex.server.clientAddress(ex.Request),
+		Namespace: ex.home(id),
+	}
 	if id != nil {
 		who.ID = id.ID
 		arn := cmp.Or(id.Role, id.ARN) // prefer the role, because SDKs put a timestamp into session names

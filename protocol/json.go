@@ -73,5 +73,10 @@ func jsonError(err *Error) Response {
 	}
 
 	b = append(b, '}')
-	return Response{Status: k.Status, ContentType: jsonType, QueryError: k.QueryCode + ";" + string(k.Fault), Body: b}
+	return Response{
+		Status:      k.Status,
+		ContentType: jsonType,
+		QueryError:  k.QueryCode + ";" + string(k.Fault),
+		Body:        b,
+	}
 }

@@ -87,7 +87,12 @@ func (c *contents) writeTarball(path string) error {
 	compressed := gzip.NewWriter(&out)
 	archive := tar.NewWriter(compressed)
 	for _, f := range c.files {
-		header := &tar.Header{Name: "package/" + f.name, Mode: int64(f.mode), Size: int64(len(f.data)), ModTime: zipEpoch}
+		header := &tar.Header{
+			Name:    "package/" + f.name,
+			Mode:    int64(f.mode),
+			Size:    int64(len(f.data)),
+			ModTime: zipEpoch,
+		}
 		if err := archive.WriteHeader(header); err != nil {
 			return err
 		}

@@ -79,7 +79,12 @@ var server = engine.Principal{Identity: auth.Server{}}
 // loads the account from the store, and registers the service to route the publishes of o.Topics. It must
 // be called before [upstream.Service.Start], which starts the periodic sync.
 func New(ctx context.Context, o Options) (*Service, error) {
-	s := &Service{options: o, engine: o.Engine, sqs: compat.New(o.Engine), attachment: o.Upstreams.Attachment()}
+	s := &Service{
+		options:    o,
+		engine:     o.Engine,
+		sqs:        compat.New(o.Engine),
+		attachment: o.Upstreams.Attachment(),
+	}
 	if o.Forbidden == "" {
 		s.attachment.Sync = s.syncInBackground
 	}

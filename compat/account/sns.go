@@ -116,7 +116,12 @@ func (r *topicRequest) tryLocally(ctx context.Context) (compat.Result, error) {
 // authorize checks a permission without running the call. An unknown topic is imported and checked
 // again, because its policy may deny the caller. It returns TopicNotFound if AWS lacks the topic too.
 func (r *topicRequest) authorize(ctx context.Context, action engine.Action) (topic.Grant, error) {
-	a := engine.Access{Who: r.caller.Who(), Action: action, Name: engine.QueueName(r.name), Topic: true}
+	a := engine.Access{
+		Who:    r.caller.Who(),
+		Action: action,
+		Name:   engine.QueueName(r.name),
+		Topic:  true,
+	}
 	if r.name.Name == "" {
 		return topic.Grant{}, r.engine.Authorize(ctx, a)
 	}

@@ -43,7 +43,12 @@ func (q Question) Request(known []*keyring.Principal, at time.Time) (*policy.Req
 	}
 	maps.Copy(values, q.With)
 
-	r := &policy.Request{Actions: actions, Resource: policy.Resource{Service: service}, Time: at, Values: values}
+	r := &policy.Request{
+		Actions:  actions,
+		Resource: policy.Resource{Service: service},
+		Time:     at,
+		Values:   values,
+	}
 	for _, p := range known {
 		if who, ok := matchPrincipal(p, q.Who); ok {
 			r.Principal = who

@@ -51,7 +51,13 @@ func (t *Threshold) UnmarshalJSON(data []byte) error {
 
 // Rule converts the alarm to an [alarm.Rule].
 func (a Alarm) Rule() alarm.Rule {
-	r := alarm.Rule{Queues: a.Queues, Metric: a.Metric, Notices: a.Notices, ForSeconds: a.For, Notify: a.Notify}
+	r := alarm.Rule{
+		Queues:     a.Queues,
+		Metric:     a.Metric,
+		Notices:    a.Notices,
+		ForSeconds: a.For,
+		Notify:     a.Notify,
+	}
 	if a.Above != nil {
 		r.Above = &a.Above.Value
 	}
@@ -63,7 +69,13 @@ func (a Alarm) Rule() alarm.Rule {
 
 // FromRule converts a rule to its form in the configuration file.
 func FromRule(r alarm.Rule) Alarm {
-	a := Alarm{Queues: r.Queues, Metric: r.Metric, Notices: r.Notices, For: r.ForSeconds, Notify: r.Notify}
+	a := Alarm{
+		Queues:  r.Queues,
+		Metric:  r.Metric,
+		Notices: r.Notices,
+		For:     r.ForSeconds,
+		Notify:  r.Notify,
+	}
 	if r.Above != nil {
 		a.Above = &Threshold{Value: *r.Above}
 	}
@@ -92,7 +104,13 @@ func alarmName(help string) *shape {
 
 func alarmsShape() *shape {
 	threshold := func(help string) *shape {
-		return &shape{kind: integer, span: compat.Range{Max: alarm.MaxThreshold}, seconds: true, keepsDuration: true, help: help}
+		return &shape{
+			kind:          integer,
+			span:          compat.Range{Max: alarm.MaxThreshold},
+			seconds:       true,
+			keepsDuration: true,
+			help:          help,
+		}
 	}
 
 	const forHelp = "How long the condition must last. For a metric that is a sum, the period to sum over, in whole minutes (default: 5 minutes)."
@@ -120,7 +138,12 @@ func channelsShape() *shape {
 			"topic":         plain(text, "Topic to publish to instead of a URL. Notifications have CloudWatch's format."),
 		},
 	}
-	return &shape{kind: mapping, help: "Destinations for alarm notifications, by name.", keys: alarmName(""), each: one}
+	return &shape{
+		kind: mapping,
+		help: "Destinations for alarm notifications, by name.",
+		keys: alarmName(""),
+		each: one,
+	}
 }
 
 // checkAlarms validates alarms and channels as far as that is possible without a server.

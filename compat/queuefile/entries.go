@@ -96,7 +96,13 @@ type FunctionEntry struct {
 func (f *File) FunctionEntries(home engine.Namespace) (all []FunctionEntry) {
 	add := func(functions map[string]Function, queue engine.QueueName, at path) {
 		for _, name := range slices.Sorted(maps.Keys(functions)) {
-			all = append(all, FunctionEntry{Function: functions[name], Name: name, Queue: queue, siblings: functions, at: at.to("functions", name)})
+			all = append(all, FunctionEntry{
+				Function: functions[name],
+				Name:     name,
+				Queue:    queue,
+				siblings: functions,
+				at:       at.to("functions", name),
+			})
 		}
 	}
 

@@ -26,7 +26,12 @@ func topicsShape() *shape {
 			},
 		},
 	}
-	return &shape{kind: mapping, help: "Topics by name. A name that ends in .fifo makes a FIFO topic.", keys: name, each: one}
+	return &shape{
+		kind: mapping,
+		help: "Topics by name. A name that ends in .fifo makes a FIFO topic.",
+		keys: name,
+		each: one,
+	}
 }
 
 // topicAttributesShape describes a topic's "attributes" key. It omits unsupported features, such as

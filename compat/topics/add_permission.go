@@ -27,7 +27,13 @@ func (s *Service) addPermission(ctx context.Context, c Caller, in *sns.AddPermis
 		return compat.Result{}, err
 	}
 
-	granted := compat.Permission{Label: *in.Label, Accounts: in.AWSAccountIDs, Service: "SNS", Actions: in.ActionNames, Resource: t.ARN}
+	granted := compat.Permission{
+		Label:    *in.Label,
+		Accounts: in.AWSAccountIDs,
+		Service:  "SNS",
+		Actions:  in.ActionNames,
+		Resource: t.ARN,
+	}
 	return compat.Result{}, changePolicy(ctx, t, func(p *compat.PolicyDocument) error {
 		if p.HasExactly(granted) {
 			return nil

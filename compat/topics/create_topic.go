@@ -34,7 +34,12 @@ func (s *Service) createTopic(ctx context.Context, c Caller, in *sns.CreateTopic
 	}
 
 	given := givenAttributes(name, in)
-	a := attributeChange{Options: s.options, topic: name, attributes: map[string]string{}, roleAccount: c.roleAccount()}
+	a := attributeChange{
+		Options:     s.options,
+		topic:       name,
+		attributes:  map[string]string{},
+		roleAccount: c.roleAccount(),
+	}
 	if err := setAll(given, a.setTopicAttribute); err != nil {
 		return compat.Result{}, err
 	}

@@ -46,7 +46,12 @@ func (s *Service) publishBatch(ctx context.Context, c Caller, in *sns.PublishBat
 				return compat.Result{}, err
 			}
 			e := translate(err)
-			out.Failed = append(out.Failed, sns.BatchResultErrorEntry{ID: entry.ID, Code: &e.Kind.QueryCode, Message: &e.Message, SenderFault: new(true)})
+			out.Failed = append(out.Failed, sns.BatchResultErrorEntry{
+				ID:          entry.ID,
+				Code:        &e.Kind.QueryCode,
+				Message:     &e.Message,
+				SenderFault: new(true),
+			})
 			continue
 		}
 

@@ -35,7 +35,12 @@ func (s *Service) Update(ctx context.Context, c Caller, name topic.Name, u Updat
 	}
 
 	return t.Update(ctx, func(d *topic.Definition) error {
-		a := attributeChange{Options: s.options, topic: name, attributes: d.Attributes, roleAccount: name.Account}
+		a := attributeChange{
+			Options:     s.options,
+			topic:       name,
+			attributes:  d.Attributes,
+			roleAccount: name.Account,
+		}
 		err := setAll(u.Attributes, func(attribute, value string) error {
 			if value == "" && attribute == topic.Policy {
 				value = defaultPolicy(name)

@@ -125,8 +125,13 @@ func (authz *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 // request translates an access check into a policy request.
 func (authz *Authorizer) request(a *engine.Access, need policy.Needs) policy.Request {
 	r := policy.Request{
-		Actions:  need.Queue,
-		Resource: policy.Resource{Partition: arn.Partition(a.Name.Region), Region: a.Name.Region, Account: a.Name.Account, Name: a.Name.Name},
+		Actions: need.Queue,
+		Resource: policy.Resource{
+			Partition: arn.Partition(a.Name.Region),
+			Region:    a.Name.Region,
+			Account:   a.Name.Account,
+			Name:      a.Name.Name,
+		},
 		Tags:     a.Tags,
 		TagKeys:  a.TagKeys,
 		Accounts: authz.accounts(),

@@ -54,7 +54,13 @@ type Monitor struct {
 // New returns a monitor of the statistics and problems of the engine's queues. It reads nothing until a
 // [View] is requested, and calls consumers for each new view.
 func New(e *engine.Engine, receiveLog ReceiveLog, consumers func() []consumer.Status, log *slog.Logger) *Monitor {
-	mon := &Monitor{engine: e, receiveLog: receiveLog, consumers: consumers, log: log, latest: make(chan *View, 1)}
+	mon := &Monitor{
+		engine:     e,
+		receiveLog: receiveLog,
+		consumers:  consumers,
+		log:        log,
+		latest:     make(chan *View, 1),
+	}
 	mon.latest <- &View{}
 	return mon
 }

@@ -43,7 +43,12 @@ func (q *Queue) problems(now time.Time) []*diagnose.Notice {
 	all := slices.Clone(q.Notices)
 	for _, a := range q.alarms {
 		if text := a.Describe(q, now); text != "" {
-			all = append(all, &diagnose.Notice{Code: diagnose.Alarm, Alarm: a.Name, Since: a.Since, Text: text})
+			all = append(all, &diagnose.Notice{
+				Code:  diagnose.Alarm,
+				Alarm: a.Name,
+				Since: a.Since,
+				Text:  text,
+			})
 		}
 	}
 	return diagnose.Sort(all)

@@ -224,7 +224,12 @@ func (s ServerStatus) Notices() []ServerNotice {
 	}
 
 	if s.TestBench != "" {
-		add(ServerNotice{Code: diagnose.TestBench, Text: "The test bench is active. " + s.TestBench, Public: true, Informational: true})
+		add(ServerNotice{
+			Code:          diagnose.TestBench,
+			Text:          "The test bench is active. " + s.TestBench,
+			Public:        true,
+			Informational: true,
+		})
 	}
 	if s.Store.Clock == engine.ClockUnconfirmed {
 		text := "A server started more than an hour after the last write, so no message expires for now, in case the clock is wrong. " + s.clockAdvice()

@@ -123,7 +123,12 @@ func (mon *Monitor) updateTopics(ctx context.Context, v *View) (err error) {
 		if q == nil { // it is newer than the statistics, so the next view has it
 			continue
 		}
-		t := &Topic{Status: status, PublishedMinute: q.lastMinute(Sent, v.Now), Version: q.Version, queue: q}
+		t := &Topic{
+			Status:          status,
+			PublishedMinute: q.lastMinute(Sent, v.Now),
+			Version:         q.Version,
+			queue:           q,
+		}
 		v.addTopic(t)
 		if t.PublishedMinute > 0 {
 			due = nextStep(v.Now)

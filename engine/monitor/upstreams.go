@@ -47,7 +47,12 @@ func (mon *Monitor) upstreamsAt(now time.Time) (all map[engine.QueueID]upstreamS
 		if all == nil {
 			all = map[engine.QueueID]upstreamState{}
 		}
-		all[s.QueueID] = upstreamState{stage: s.Stage, since: s.Since, returning: s.Returning, notices: diagnose.OfUpstream(u, now)}
+		all[s.QueueID] = upstreamState{
+			stage:     s.Stage,
+			since:     s.Since,
+			returning: s.Returning,
+			notices:   diagnose.OfUpstream(u, now),
+		}
 	}
 	return all
 }

@@ -13,7 +13,12 @@ import (
 // uploads may together exceed a byte limit. Send checks the limits again.
 func (s *Store) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
 	_, err := onQueue(ctx, s, p.Queue, func(e *Entry, _ *noResult) error {
-		account := AccountParams{Account: e.Name.Account, Limit: p.Limits.Account, Adds: int64(len(p.Data)), Exact: true}
+		account := AccountParams{
+			Account: e.Name.Account,
+			Limit:   p.Limits.Account,
+			Adds:    int64(len(p.Data)),
+			Exact:   true,
+		}
 		return s.withAccountSize(ctx, account, func(size AccountSize) error {
 			return s.submit(ctx, &call{
 				name:    "a chunk of a body",

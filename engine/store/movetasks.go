@@ -91,7 +91,12 @@ func (s *Store) Move(ctx context.Context) (engine.SweepResult, error) {
 	var failures error
 	stepped := false
 	for _, source := range due.Queues {
-		step := &call{name: "a step of a move task", purpose: ForMove, queue: source.Number, run: stepTask}
+		step := &call{
+			name:    "a step of a move task",
+			purpose: ForMove,
+			queue:   source.Number,
+			run:     stepTask,
+		}
 		if e := s.registry.ByNumber(source.Number); e != nil {
 			step.others = e.otherPartitions()
 		}

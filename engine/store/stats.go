@@ -21,7 +21,13 @@ const (
 func (s *Store) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsResult, error) {
 	return withOpenStore(ctx, s, func(result *engine.StatsResult) error {
 		now := s.driver.Now().Now
-		r := statsRead{store: s, result: result, params: p, now: now, firstMinute: now.Minute() - engine.KeptMinutes}
+		r := statsRead{
+			store:       s,
+			result:      result,
+			params:      p,
+			now:         now,
+			firstMinute: now.Minute() - engine.KeptMinutes,
+		}
 
 		var err error
 		if p.Queue == (engine.QueueID{}) {

@@ -39,8 +39,18 @@ type Transaction struct {
 }
 
 func newTransaction(s *Store, tx Tx, numbers []rules.Number) *Transaction {
-	t := &Transaction{store: s, driver: tx, numbers: numbers, byNumber: make(map[rules.Number]*rules.Queue, len(numbers))}
-	t.rules = rules.Tx{Reader: tx, QueueByName: t.queueByName, QueueByNumber: t.Queue, Limits: s.options.Limits}
+	t := &Transaction{
+		store:    s,
+		driver:   tx,
+		numbers:  numbers,
+		byNumber: make(map[rules.Number]*rules.Queue, len(numbers)),
+	}
+	t.rules = rules.Tx{
+		Reader:        tx,
+		QueueByName:   t.queueByName,
+		QueueByNumber: t.Queue,
+		Limits:        s.options.Limits,
+	}
 	return t
 }
 

@@ -143,7 +143,12 @@ func (d *Definition) describes(t *Topic) bool {
 	// Both sides are encoded anew, so that the result does not depend on how the topic was stored.
 	var ours, theirs engine.Queue
 	d.writeTo(&ours)
-	(&Definition{Attributes: t.Attributes, Tags: t.Tags, Subscriptions: t.subscriptions, unsubscribed: t.Unsubscribed}).writeTo(&theirs)
+	(&Definition{
+		Attributes:    t.Attributes,
+		Tags:          t.Tags,
+		Subscriptions: t.subscriptions,
+		unsubscribed:  t.Unsubscribed,
+	}).writeTo(&theirs)
 	return maps.Equal(ours.Extra, theirs.Extra) && maps.Equal(ours.Tags, theirs.Tags)
 }
 
@@ -170,7 +175,12 @@ func (subscriber Subscriber) rejectAttached(ctx context.Context, p SubscribePara
 		const text = "this topic belongs to an attached AWS account, so other accounts must subscribe directly on AWS"
 		return &engine.Error{Code: engine.AccessDenied, Text: text}
 	}
-	wanted := &Subscription{Topic: subscriber.Name, Protocol: subscriber.protocol, Endpoint: subscriber.endpoint, Attributes: p.Attributes}
+	wanted := &Subscription{
+		Topic:      subscriber.Name,
+		Protocol:   subscriber.protocol,
+		Endpoint:   subscriber.endpoint,
+		Attributes: p.Attributes,
+	}
 	if err := subscriber.service.AuthorizeTargets(ctx, subscriber.access.Who, nil, wanted); err != nil {
 		return err
 	}

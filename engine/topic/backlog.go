@@ -88,7 +88,13 @@ func (subscriber Subscriber) createBacklog(ctx context.Context, sub *Subscriptio
 			if err := s.options.Consumers.CheckRoom(); err != nil {
 				return nil, err
 			}
-			e = endpoint{Topic: t.Name, TopicID: uuid.UUID(t.ID), Protocol: sub.Protocol, URL: subscriber.endpoint, Created: s.now().UTC()}
+			e = endpoint{
+				Topic:    t.Name,
+				TopicID:  uuid.UUID(t.ID),
+				Protocol: sub.Protocol,
+				URL:      subscriber.endpoint,
+				Created:  s.now().UTC(),
+			}
 		}
 		e.Trusted = e.Trusted || trusted
 		return &e, nil

@@ -104,7 +104,12 @@ func (s *Service) giveUp(ctx context.Context, t *Topic, sub *Subscription, p giv
 			return err
 		}
 		if to.Queue != nil {
-			edits[i] = engine.Edit{Sequence: m.Sequence, Op: engine.EditMove, Target: to.ID, LastError: cmp.Or(p.lastError, p.reason)}
+			edits[i] = engine.Edit{
+				Sequence:  m.Sequence,
+				Op:        engine.EditMove,
+				Target:    to.ID,
+				LastError: cmp.Or(p.lastError, p.reason),
+			}
 			targets = append(targets, to.Grant)
 		}
 	}

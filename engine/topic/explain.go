@@ -39,7 +39,12 @@ func (g Grant) Explain(ctx context.Context, m Message) ([]Outcome, error) {
 		return nil, err
 	}
 
-	explained, err := s.explain(ctx, publication{topic: g.Topic, message: m, at: trial.at, matched: matched})
+	explained, err := s.explain(ctx, publication{
+		topic:   g.Topic,
+		message: m,
+		at:      trial.at,
+		matched: matched,
+	})
 	if err != nil {
 		return nil, err
 	}

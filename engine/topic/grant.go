@@ -62,7 +62,14 @@ func (s *Service) OpenSubscription(ctx context.Context, who engine.Principal, ac
 		return Grant{}, err
 	}
 
-	a := engine.Access{Who: who, Action: action, Name: engine.QueueName(topic), Topic: true, Queue: t.queue, Owner: sub.Owner}
+	a := engine.Access{
+		Who:    who,
+		Action: action,
+		Name:   engine.QueueName(topic),
+		Topic:  true,
+		Queue:  t.queue,
+		Owner:  sub.Owner,
+	}
 	if action == engine.ActionUnsubscribe && who.Account == topic.Account {
 		a.Owner = topic.Account
 	}
@@ -102,7 +109,14 @@ func (s *Service) findSubscription(ctx context.Context, topic Name, id string) (
 
 // May reports whether [Service.Open] would allow the action on the topic.
 func (s *Service) May(ctx context.Context, who engine.Principal, action engine.Action, t *Topic) bool {
-	a := engine.Access{Who: who, Action: action, Name: engine.QueueName(t.Name), Topic: true, Queue: t.queue, Quiet: true}
+	a := engine.Access{
+		Who:    who,
+		Action: action,
+		Name:   engine.QueueName(t.Name),
+		Topic:  true,
+		Queue:  t.queue,
+		Quiet:  true,
+	}
 	return s.engine.Authorize(ctx, a) == nil
 }
 

@@ -104,7 +104,12 @@ func sortedByARN(all []*Subscription) []*Subscription {
 }
 
 func (s *Service) authorizeList(ctx context.Context, who engine.Principal, action engine.Action, space engine.Namespace) error {
-	return s.engine.Authorize(ctx, engine.Access{Who: who, Action: action, Name: engine.QueueName{Namespace: space}, Topic: true})
+	return s.engine.Authorize(ctx, engine.Access{
+		Who:    who,
+		Action: action,
+		Name:   engine.QueueName{Namespace: space},
+		Topic:  true,
+	})
 }
 
 // queuesOfTopics returns the hidden queues in which all topics are stored.

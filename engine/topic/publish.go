@@ -175,7 +175,12 @@ func (s *Service) tryPublish(ctx context.Context, t *Topic, messages []*outgoing
 	defer end()
 
 	budget.used = 0
-	r := router{service: s, topic: t, budget: budget, mayForward: s.engine.IsAttached(t.Name.Namespace)}
+	r := router{
+		service:    s,
+		topic:      t,
+		budget:     budget,
+		mayForward: s.engine.IsAttached(t.Name.Namespace),
+	}
 	p := engine.PublishParams{
 		Topic:    t.ID,
 		Version:  t.queue.Extra[engine.ExtraVersion],

@@ -207,7 +207,12 @@ func (s *Service) deadLetterUnsubscribed(ctx context.Context, known *Subscriptio
 // permission to unsubscribe in the topic's account, and the topic may have been deleted. It returns
 // TopicSubscriptionNotFound unless the subscription was removed and still has a backlog.
 func (s *Service) StopDeliveries(ctx context.Context, who engine.Principal, topic Name, id string) error {
-	_, err := s.OpenWith(ctx, engine.Access{Who: who, Action: engine.ActionUnsubscribe, Name: engine.QueueName(topic), Owner: topic.Account})
+	_, err := s.OpenWith(ctx, engine.Access{
+		Who:    who,
+		Action: engine.ActionUnsubscribe,
+		Name:   engine.QueueName(topic),
+		Owner:  topic.Account,
+	})
 	if err != nil && !engine.HasCode(err, engine.TopicNotFound) {
 		return err
 	}

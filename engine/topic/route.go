@@ -189,7 +189,12 @@ func (r *router) copyFor(ctx context.Context, m *outgoing, sub *Subscription) (e
 func (r *router) content(ctx context.Context, m *outgoing, sub *Subscription) (engine.Copy, error) {
 	t := r.topic
 	text := m.textOf(sub.Protocol)
-	c := engine.Copy{NewMessage: engine.NewMessage{Message: engine.Message{Body: text.Body, Sender: senderID, Trace: m.Trace, Group: m.Group}}}
+	c := engine.Copy{NewMessage: engine.NewMessage{Message: engine.Message{
+		Body:   text.Body,
+		Sender: senderID,
+		Trace:  m.Trace,
+		Group:  m.Group,
+	}}}
 	if t.Name.FIFO() {
 		c.Dedup = m.dedup()
 	}

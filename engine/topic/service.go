@@ -112,7 +112,13 @@ func New(e *engine.Engine, o Options) *Service {
 // AuthorizeCreate returns AccessDenied if [Service.Create] would. An API calls it before it parses
 // the topic's attributes.
 func (s *Service) AuthorizeCreate(ctx context.Context, who engine.Principal, name Name, tags map[string]string) error {
-	return s.engine.Authorize(ctx, engine.Access{Who: who, Action: engine.ActionCreate, Name: engine.QueueName(name), Topic: true, Tags: tags})
+	return s.engine.Authorize(ctx, engine.Access{
+		Who:    who,
+		Action: engine.ActionCreate,
+		Name:   engine.QueueName(name),
+		Topic:  true,
+		Tags:   tags,
+	})
 }
 
 // Create creates a topic with the attributes and tags of d. If the topic exists, it is returned unchanged
@@ -157,7 +163,12 @@ func (s *Service) Create(ctx context.Context, who engine.Principal, name Name, d
 		return nil, false, err
 	}
 
-	made, err := s.hidden.Create(ctx, engine.CreateQueueParams{Name: q.Name, Kind: q.Kind, Settings: q.Settings, Tags: q.Tags})
+	made, err := s.hidden.Create(ctx, engine.CreateQueueParams{
+		Name:     q.Name,
+		Kind:     q.Kind,
+		Settings: q.Settings,
+		Tags:     q.Tags,
+	})
 	if err != nil {
 		return nil, false, err
 	}

@@ -114,7 +114,12 @@ func (t *Topic) signatureVersion() envelope.Version {
 // definitionAt returns a modifiable copy of the topic's definition, without the subscriptions that have
 // expired by now.
 func (t *Topic) definitionAt(now time.Time) Definition {
-	d := Definition{Attributes: cloned(t.Attributes), Tags: cloned(t.Tags), TagOrder: t.tagOrder(), unsubscribed: t.Unsubscribed}
+	d := Definition{
+		Attributes:   cloned(t.Attributes),
+		Tags:         cloned(t.Tags),
+		TagOrder:     t.tagOrder(),
+		unsubscribed: t.Unsubscribed,
+	}
 	for _, s := range t.subscriptionsAt(now) {
 		copied := *s
 		copied.Attributes = cloned(s.Attributes)

@@ -83,7 +83,12 @@ func (s *Service) selectorFor(ctx context.Context, who engine.Principal, req Req
 		return nil, ErrTooLong
 	}
 
-	st := &selector{Request: req, search: s.search, sender: who.ID, targets: map[engine.QueueName]engine.Grant{}}
+	st := &selector{
+		Request: req,
+		search:  s.search,
+		sender:  who.ID,
+		targets: map[engine.QueueName]engine.Grant{},
+	}
 	st.open = func(name engine.QueueName) (engine.Grant, error) {
 		return s.engine.Open(ctx, who, engine.ActionSend, name)
 	}

@@ -50,7 +50,12 @@ var taskRecords = engine.Records[record]{
 	Decode: func(stored engine.Record) record {
 		r, err := decodeRecord(stored)
 		if err != nil {
-			return record{Task: Task{State: Failed}, key: stored.Key, version: stored.Version, unreadable: err}
+			return record{
+				Task:       Task{State: Failed},
+				key:        stored.Key,
+				version:    stored.Version,
+				unreadable: err,
+			}
 		}
 		return r
 	},

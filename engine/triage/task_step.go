@@ -72,7 +72,12 @@ func (s *Service) step(ctx context.Context, r record) (record, error) {
 
 // resume returns a selector with the permissions that the task began with.
 func (s *Service) resume(ctx context.Context, r *record) (st *selector, err error) {
-	st = &selector{Request: r.Request, search: s.search, sender: r.Starter, targets: map[engine.QueueName]engine.Grant{}}
+	st = &selector{
+		Request: r.Request,
+		search:  s.search,
+		sender:  r.Starter,
+		targets: map[engine.QueueName]engine.Grant{},
+	}
 	st.open = func(name engine.QueueName) (engine.Grant, error) {
 		for _, t := range r.Targets {
 			if t.Name == name {

@@ -103,7 +103,12 @@ type Attachment struct {
 func newAttachment(s *Service) *Attachment {
 	a := &Attachment{s: s, resources: map[string]Resource{}}
 	follower := func(kind string, apply func(context.Context, engine.Record) error) *background.Reconciler {
-		return background.NewReconciler(s.engine, background.ReconcilerOptions{Kind: kind, IgnoreQueues: true, Apply: apply, OnFailure: s.warnOutdated})
+		return background.NewReconciler(s.engine, background.ReconcilerOptions{
+			Kind:         kind,
+			IgnoreQueues: true,
+			Apply:        apply,
+			OnFailure:    s.warnOutdated,
+		})
 	}
 	a.accountFollower = follower(accounts.Kind, a.followAccount)
 	a.resourceFollower = follower(resources.Kind, a.followResource)

@@ -142,7 +142,12 @@ func New(o Options) *gateway.Server {
 			// enable logging for denials, failures, changes and reads of bodies. Every request that may
 			// change something is audited unless its handler opts out.
 			onlyReads := x.Request.Method == http.MethodGet || x.Request.Method == http.MethodHead
-			x.Entry = gateway.Entry{Action: actionOf(x.Request.URL.Path), Protocol: "admin", Changes: !onlyReads, Unlogged: true}
+			x.Entry = gateway.Entry{
+				Action:   actionOf(x.Request.URL.Path),
+				Protocol: "admin",
+				Changes:  !onlyReads,
+				Unlogged: true,
+			}
 
 			// Do this before checking Host: an SQS client has the right name but the wrong port.
 			if !isAPI(x.Request.URL.Path) && awsapi.IsAWSCall(x) {

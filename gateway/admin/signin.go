@@ -97,7 +97,13 @@ func (p *port) finishSignIn(x *gateway.Exchange) (any, error) {
 	}
 
 	from, _ := x.Info().Value("aws:SourceIp")
-	callback := openid.Callback{Attempt: attempt, Code: in.Code, State: in.State, From: from, Duration: sessionLifetime}
+	callback := openid.Callback{
+		Attempt:  attempt,
+		Code:     in.Code,
+		State:    in.State,
+		From:     from,
+		Duration: sessionLifetime,
+	}
 	session, err := p.options.OpenID.FinishSignIn(x.Request.Context(), callback)
 	if denial, ok := errors.AsType[*openid.NoGroupError](err); ok {
 		x.AuditSubject(denial.Subject)

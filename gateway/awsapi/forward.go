@@ -105,7 +105,13 @@ type Emulator interface {
 // nil, it gets STS and all services that have no target.
 func NewForwarder(targets Targets, bundled Emulator, log *slog.Logger) *Forwarder {
 	transport := &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 64, IdleConnTimeout: idleTimeout}
-	f := &Forwarder{targets: targets, bundled: bundled, log: log, transport: transport, via: "1.1 queues-" + uuid.NewString()}
+	f := &Forwarder{
+		targets:   targets,
+		bundled:   bundled,
+		log:       log,
+		transport: transport,
+		via:       "1.1 queues-" + uuid.NewString(),
+	}
 	if bundled != nil {
 		f.bundledURL = bundled.URL()
 		for _, service := range []string{AnyService, "sts"} {

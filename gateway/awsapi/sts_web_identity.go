@@ -89,7 +89,12 @@ func assumeRequestOf(in *sts.AssumeRoleWithWebIdentityInput) (openid.AssumeReque
 	case in.ProviderID != nil || in.MinimumSessionTokenSize != nil:
 		invalid = sts.ValidationError.New("This server supports neither ProviderId nor MinimumSessionTokenSize.")
 	default:
-		return openid.AssumeRequest{Token: *in.WebIdentityToken, RoleARN: *in.RoleARN, SessionName: *in.RoleSessionName, Duration: duration}, nil
+		return openid.AssumeRequest{
+			Token:       *in.WebIdentityToken,
+			RoleARN:     *in.RoleARN,
+			SessionName: *in.RoleSessionName,
+			Duration:    duration,
+		}, nil
 	}
 	return openid.AssumeRequest{}, invalid
 }

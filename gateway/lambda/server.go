@@ -67,7 +67,13 @@ type Server struct {
 // New returns a server that is not listening yet.
 func New(o Options) *Server {
 	log := o.Log.With(slog.String("function", o.Name))
-	api := &runtimeAPI{name: o.Name, pool: o.Workers, log: log, access: o.Access, workers: newWorkerSet(o.Workers)}
+	api := &runtimeAPI{
+		name:    o.Name,
+		pool:    o.Workers,
+		log:     log,
+		access:  o.Access,
+		workers: newWorkerSet(o.Workers),
+	}
 	api.responseOptions.Store(&o.Response)
 
 	// A connection may be idle, or stream a response, for as long as a function runs.

@@ -93,7 +93,12 @@ func (s *Service) Assume(ctx context.Context, r AssumeRequest) (*keyring.Key, er
 		claims.Audiences = []string{verified.authorizedParty}
 	}
 
-	key, err := s.Federation.Assume(r.RoleARN, keyring.SessionRequest{Claims: claims, Name: r.SessionName, Now: s.Now(), Duration: r.Duration})
+	key, err := s.Federation.Assume(r.RoleARN, keyring.SessionRequest{
+		Claims:   claims,
+		Name:     r.SessionName,
+		Now:      s.Now(),
+		Duration: r.Duration,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("%w: role %s, issuer %s, subject %s, audience %q", err, r.RoleARN, issuer.Name, claims.Subject, claims.Audiences)
 	}
@@ -150,7 +155,12 @@ func parse(text string) (unverifiedToken, error) {
 	}
 
 	header := signed.Signatures[0].Header
-	return unverifiedToken{text: text, issuer: claims.Issuer, keyID: header.KeyID, algorithm: header.Algorithm}, nil
+	return unverifiedToken{
+		text:      text,
+		issuer:    claims.Issuer,
+		keyID:     header.KeyID,
+		algorithm: header.Algorithm,
+	}, nil
 }
 
 // verify checks a token's signature, issuer, times and subject. The caller checks its audience.

@@ -115,12 +115,27 @@ func (s *Service) FinishSignIn(ctx context.Context, c Callback) (*keyring.Key, e
 
 	who := personOf(verified, issuer)
 	if verified.isUnconfirmed(issuer.GroupsClaim) {
-		return nil, &NoGroupError{Name: who.name, Subject: who.claims.Subject, Claim: issuer.GroupsClaim, Unverified: true}
+		return nil, &NoGroupError{
+			Name:       who.name,
+			Subject:    who.claims.Subject,
+			Claim:      issuer.GroupsClaim,
+			Unverified: true,
+		}
 	}
-	key, err := s.Federation.SignIn(keyring.SessionRequest{Claims: who.claims, Name: who.name, Now: s.Now(), Duration: c.Duration})
+	key, err := s.Federation.SignIn(keyring.SessionRequest{
+		Claims:   who.claims,
+		Name:     who.name,
+		Now:      s.Now(),
+		Duration: c.Duration,
+	})
 	if err != nil {
 		// SignIn fails only with keyring.ErrNoGroup. NoGroupError adds the user and the groups.
-		return nil, &NoGroupError{Name: who.name, Subject: who.claims.Subject, Claim: issuer.GroupsClaim, Groups: who.claims.Groups}
+		return nil, &NoGroupError{
+			Name:    who.name,
+			Subject: who.claims.Subject,
+			Claim:   issuer.GroupsClaim,
+			Groups:  who.claims.Groups,
+		}
 	}
 	return key, nil
 }

@@ -255,7 +255,13 @@ func (l *Log) FailingCalls(places func(name string, isTopic bool) []engine.Names
 			Since:         s.since,
 			Last:          c.At,
 			Advice:        c.publicAdvice(),
-			Private:       diagnose.CallDetails{Caller: c.Who.Name, Key: f.Key, Address: c.Who.Address, Text: c.Summary(), Advice: c.Advice(places)},
+			Private: diagnose.CallDetails{
+				Caller:  c.Who.Name,
+				Key:     f.Key,
+				Address: c.Who.Address,
+				Text:    c.Summary(),
+				Advice:  c.Advice(places),
+			},
 		})
 	}
 

@@ -177,7 +177,14 @@ func (l *Log) Receives(message engine.MessageID) []Receive {
 		if end == InFlight && r.until <= now {
 			end = TimedOut
 		}
-		list = append(list, Receive{Who: who.Value(), Queue: r.queue, Number: int(r.number), At: timeOf(r.at), Until: timeOf(r.until), End: end})
+		list = append(list, Receive{
+			Who:    who.Value(),
+			Queue:  r.queue,
+			Number: int(r.number),
+			At:     timeOf(r.at),
+			Until:  timeOf(r.until),
+			End:    end,
+		})
 	})
 	slices.SortFunc(list, func(a, b Receive) int { return cmp.Or(a.At.Compare(b.At), a.Number-b.Number) })
 

@@ -56,7 +56,12 @@ func (api *API) listQueues(r *request) (any, error) {
 		return nil, jsonapi.Invalid(`include must be "counts".`)
 	}
 
-	p := engine.ListQueuesParams{Namespace: r.space, Prefix: r.query.Get("prefix"), After: after, Limit: limit + 1}
+	p := engine.ListQueuesParams{
+		Namespace: r.space,
+		Prefix:    r.query.Get("prefix"),
+		After:     after,
+		Limit:     limit + 1,
+	}
 	if kind != "" {
 		p.Limit = int(compat.RangePage.Max) // fetch more, because the type filter may discard most queues
 	}

@@ -57,7 +57,13 @@ const (
 // describe returns the JSON form of a queue with the fields that the caller may read. It includes message
 // counts if counted is true.
 func (api *API) describe(r *request, q *engine.Queue, counted bool) (queueObject, error) {
-	o := queueObject{ID: q.ID.String(), Slug: q.Slug, Name: wire.Name(q), Type: wire.Type(q), Tags: r.tagsOf(q)}
+	o := queueObject{
+		ID:   q.ID.String(),
+		Slug: q.Slug,
+		Name: wire.Name(q),
+		Type: wire.Type(q),
+		Tags: r.tagsOf(q),
+	}
 	o.SQS.URL = compat.Caller{BaseURL: r.exchange.BaseURL()}.QueueURL(q.Name)
 	o.SQS.ARN = compat.QueueARN(q.Name)
 	if !r.may(engine.ActionInspect, q) {

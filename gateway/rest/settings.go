@@ -66,7 +66,12 @@ func invalidRedrive(text string) error {
 
 // update converts a validated edit to a queue update.
 func (e *edit) update() *compat.Update {
-	u := &compat.Update{Values: e.Values, Redrive: e.resolved, SetsRedrive: e.Redrive.Given, Verify: e.checkKey}
+	u := &compat.Update{
+		Values:      e.Values,
+		Redrive:     e.resolved,
+		SetsRedrive: e.Redrive.Given,
+		Verify:      e.checkKey,
+	}
 	if e.Key.Given {
 		u.Key = new(valueOr(e.Key.Value, ""))
 	}

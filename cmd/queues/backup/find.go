@@ -59,7 +59,13 @@ func List(dir string) ([]File, error) {
 		}
 
 		number, _ := strconv.ParseInt(parts[2], 10, 64) // the pattern allows only valid numbers
-		files = append(files, File{Path: filepath.Join(dir, entry.Name()), taken: taken, series: parts[1], number: number, size: info.Size()})
+		files = append(files, File{
+			Path:   filepath.Join(dir, entry.Name()),
+			taken:  taken,
+			series: parts[1],
+			number: number,
+			size:   info.Size(),
+		})
 	}
 
 	slices.SortFunc(files, func(a, b File) int { return cmp.Or(cmp.Compare(b.number, a.number), b.taken.Compare(a.taken)) })

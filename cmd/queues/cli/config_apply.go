@@ -161,7 +161,12 @@ func (s *session) printAlarmWarnings(ctx context.Context, p reconcile.Plan) {
 
 // read loads the configuration file or project, prints its warnings, and resolves its secrets.
 func (ff *fileFlags) read(s *session, at apitypes.Server, scope project.Scope) (*queuefile.File, error) {
-	r, found, err := readSource(s.errOut, ff.File, project.Options{Account: at.Account, Region: at.Region, Parameters: ff.Parameter, Scope: scope})
+	r, found, err := readSource(s.errOut, ff.File, project.Options{
+		Account:    at.Account,
+		Region:     at.Region,
+		Parameters: ff.Parameter,
+		Scope:      scope,
+	})
 	if err == nil {
 		// Keep the chosen path, because it names the owner and the paths of secrets are relative to it.
 		ff.File = found.Chosen.Path

@@ -159,7 +159,12 @@ func (f *runningFunction) hasEnded() bool {
 
 func (d *devFunctions) start(ctx context.Context, name, label string, declared declaredFunction) *runningFunction {
 	ctx, stop := context.WithCancel(ctx)
-	f := &runningFunction{declared: declared, stop: stop, directory: d.statDirectory(declared), done: make(chan struct{})}
+	f := &runningFunction{
+		declared:  declared,
+		stop:      stop,
+		directory: d.statDirectory(declared),
+		done:      make(chan struct{}),
+	}
 
 	env := d.env
 	env.Out = d.output.Labelled(label)
@@ -200,7 +205,12 @@ func (d *devFunctions) run(ctx context.Context, s *session, name string, declare
 		return err
 	}
 
-	w, err := s.startWorker(ctx, log, &workerFlags{Grace: devGrace}, relay.Join{Name: name, Format: relay.Function, Target: program.String(), MaxConcurrency: 1})
+	w, err := s.startWorker(ctx, log, &workerFlags{Grace: devGrace}, relay.Join{
+		Name:           name,
+		Format:         relay.Function,
+		Target:         program.String(),
+		MaxConcurrency: 1,
+	})
 	if err != nil {
 		return err
 	}
@@ -229,5 +239,10 @@ func (d *devFunctions) program(declared queuefile.Program) (handler.Program, err
 	if err != nil {
 		return handler.Program{}, err
 	}
-	return handler.Program{Handler: declared.Handler, Runtime: declared.Runtime, Command: declared.Command, Dir: directory}, nil
+	return handler.Program{
+		Handler: declared.Handler,
+		Runtime: declared.Runtime,
+		Command: declared.Command,
+		Dir:     directory,
+	}, nil
 }

@@ -90,7 +90,12 @@ func (c keyExplainCommand) request(ctx context.Context) (*policy.Request, error)
 
 	actions := r.Actions
 	service := r.Resource.Service
-	r.Resource = policy.Resource{Service: service, Partition: arn.Partition(c.Region), Region: c.Region, Account: r.Principal.Account}
+	r.Resource = policy.Resource{
+		Service:   service,
+		Partition: arn.Partition(c.Region),
+		Region:    c.Region,
+		Account:   r.Principal.Account,
+	}
 	switch {
 	case actions&policy.ServerActions != 0:
 		r.Resource.Region = ""

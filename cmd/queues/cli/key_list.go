@@ -73,7 +73,13 @@ type keyRow struct {
 }
 
 func keyRows(p *keyring.Principal, lastUses map[string]time.Time, now time.Time) (rows []keyRow) {
-	principal := keyRow{Account: p.Who.Account, Principal: p.Name(), Roles: p.Roles.Names, ExpiresAt: p.Expires, State: "no keys"}
+	principal := keyRow{
+		Account:   p.Who.Account,
+		Principal: p.Name(),
+		Roles:     p.Roles.Names,
+		ExpiresAt: p.Expires,
+		State:     "no keys",
+	}
 	add := func(kind string, c *keyring.Credential) {
 		row := principal
 		row.Type = kind

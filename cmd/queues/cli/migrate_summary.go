@@ -28,11 +28,21 @@ func migratingResources(m *apitypes.Migration) (all []migratingResource) {
 	}
 	for _, u := range m.Queues {
 		name := upstream.ResourceName{Type: upstream.QueueResource, Name: u.Queue}
-		all = append(all, migratingResource{ResourceName: name, stage: u.Stage, target: u.Target, Advice: u.Advice})
+		all = append(all, migratingResource{
+			ResourceName: name,
+			stage:        u.Stage,
+			target:       u.Target,
+			Advice:       u.Advice,
+		})
 	}
 	for _, t := range m.Topics {
 		name := upstream.ResourceName{Type: upstream.TopicResource, Name: t.Topic}
-		all = append(all, migratingResource{ResourceName: name, stage: t.Stage, target: t.Stage, Advice: adviceForTopic(t)})
+		all = append(all, migratingResource{
+			ResourceName: name,
+			stage:        t.Stage,
+			target:       t.Stage,
+			Advice:       adviceForTopic(t),
+		})
 	}
 	return all
 }
@@ -197,7 +207,12 @@ type migrationStep struct {
 func (r migratingResource) nextStep() migrationStep {
 	verb, rest, _ := strings.Cut(strings.TrimPrefix(r.Next, "queues migrate "), " ")
 	flags := strings.TrimPrefix(strings.TrimPrefix(rest, "--topic "), r.Name)
-	return migrationStep{kind: r.Type, verb: verb, flags: flags, acceptsRemoval: flags == " --to "+string(r.target)}
+	return migrationStep{
+		kind:           r.Type,
+		verb:           verb,
+		flags:          flags,
+		acceptsRemoval: flags == " --to "+string(r.target),
+	}
 }
 
 // commandForGroup returns one command that takes the next step of a group, or "" if each resource needs its own command.

@@ -162,7 +162,12 @@ func (c *purgeCommand) purgeSelected(ctx context.Context, s *session, q *apitype
 // deleteSaved deletes the messages that were just saved to a file, and marks result as purged. Unlike a purge,
 // it keeps the messages that arrived while the file was written.
 func (c *purgeCommand) deleteSaved(ctx context.Context, s *session, result *deletionResult) error {
-	request := apitypes.DeleteRequest{All: true, InFlight: true, Until: &result.savedUntil, Expect: result.Saved}
+	request := apitypes.DeleteRequest{
+		All:      true,
+		InFlight: true,
+		Until:    &result.savedUntil,
+		Expect:   result.Saved,
+	}
 	if _, _, err := c.deleteMessages(ctx, s, request); err != nil {
 		return err
 	}

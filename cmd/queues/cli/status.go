@@ -179,7 +179,13 @@ func (s *session) problems(list *queueList, at apitypes.Server) []problem {
 	}
 	found = append(found, problemsElsewhere(at)...)
 	for _, n := range list.TopicNotices {
-		found = append(found, problem{Kind: "topic", Name: n.Topic, Code: n.Code, Text: s.notice(&n.Notice), details: "topic show " + n.Topic})
+		found = append(found, problem{
+			Kind:    "topic",
+			Name:    n.Topic,
+			Code:    n.Code,
+			Text:    s.notice(&n.Notice),
+			details: "topic show " + n.Topic,
+		})
 	}
 
 	for _, q := range list.Queues {
@@ -189,7 +195,13 @@ func (s *session) problems(list *queueList, at apitypes.Server) []problem {
 			if linked, ok := strings.CutPrefix(n.Link, "/q/"); ok {
 				cause, _, _ = strings.Cut(linked, "/")
 			}
-			found = append(found, problem{Kind: "queue", Name: q.value.Name, Code: n.Code, Text: s.notice(n), details: "show " + cause})
+			found = append(found, problem{
+				Kind:    "queue",
+				Name:    q.value.Name,
+				Code:    n.Code,
+				Text:    s.notice(n),
+				details: "show " + cause,
+			})
 		}
 	}
 	return found
@@ -211,7 +223,13 @@ func (c *statusCommand) pauses(ctx context.Context, s *session, summary apitypes
 	for _, q := range list.Queues {
 		if !slices.ContainsFunc(q.value.Problems, func(n *apitypes.Notice) bool { return n.Code == diagnose.PausedByOperator }) {
 			text := fmt.Sprintf(`The queue is paused. Run "queues resume %s%s" to deliver its messages.`, q.value.Name, c.Client.namespaceFlags())
-			found = append(found, problem{Kind: "queue", Name: q.value.Name, Code: diagnose.PausedByOperator, Text: text, Informational: true})
+			found = append(found, problem{
+				Kind:          "queue",
+				Name:          q.value.Name,
+				Code:          diagnose.PausedByOperator,
+				Text:          text,
+				Informational: true,
+			})
 		}
 	}
 	return found, nil

@@ -124,11 +124,21 @@ func (c *topicSubscribeCommand) request(ctx context.Context, s *session, t *apit
 		}
 	}
 
-	settings := apitypes.TopicSubscriptionSettings{Raw: c.Raw, Filter: c.Filter, FilterScope: c.FilterScope, DeliveryPolicy: c.DeliveryPolicy}
+	settings := apitypes.TopicSubscriptionSettings{
+		Raw:            c.Raw,
+		Filter:         c.Filter,
+		FilterScope:    c.FilterScope,
+		DeliveryPolicy: c.DeliveryPolicy,
+	}
 	if deadLetterQueue != "" || c.NoDeadLetterQueue {
 		settings.DeadLetterQueue = &deadLetterQueue
 	}
-	return &apitypes.NewTopicSubscription{Queue: queue, URL: c.URL, Function: c.Function, TopicSubscriptionSettings: settings}, nil
+	return &apitypes.NewTopicSubscription{
+		Queue:                     queue,
+		URL:                       c.URL,
+		Function:                  c.Function,
+		TopicSubscriptionSettings: settings,
+	}, nil
 }
 
 // checkSubscribedQueue rejects a queue that does not exist, because SNS would accept a misspelled

@@ -61,7 +61,14 @@ type worker struct {
 // startWorker registers this process with the server as a message consumer, retrying until the server is
 // reachable. Deliveries do not start until [worker.run] is called.
 func (s *session) startWorker(ctx context.Context, f *deliveryLog, flags *workerFlags, request relay.Join) (*worker, error) {
-	w := &worker{api: s, log: f, path: "/workers/" + rand.Text(), request: request, grace: flags.Grace, create: flags.Create}
+	w := &worker{
+		api:     s,
+		log:     f,
+		path:    "/workers/" + rand.Text(),
+		request: request,
+		grace:   flags.Grace,
+		create:  flags.Create,
+	}
 	joined, err := w.joinWithRetry(ctx)
 	if adminclient.CodeOf(err) == "invalid_request" {
 		return nil, usage("%s", terminal.Escape(err.Error()))

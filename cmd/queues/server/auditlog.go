@@ -58,7 +58,12 @@ func (s *Server) openAudit() error {
 		}
 	}
 
-	output.buffer = &logWriter{to: output, maxBytes: maxAuditTrafficBytes, maxBackoff: maxAuditBackoff, dropped: lostLine}
+	output.buffer = &logWriter{
+		to:         output,
+		maxBytes:   maxAuditTrafficBytes,
+		maxBackoff: maxAuditBackoff,
+		dropped:    lostLine,
+	}
 	s.auditOutput = output
 	s.onClose(output.close)
 

@@ -133,7 +133,12 @@ func identityOf(p *keyring.Principal) *gateway.Identity {
 		ID:            p.Who.ID,
 		ARN:           p.Who.ARN,
 		AuditMessages: p.Roles.ForPeople(),
-		Principal:     &auth.Identity{Who: p.Who, Policies: p.Policies, Narrowed: p.Roles.IsNarrowed(), QueuePatterns: p.Roles.Queues},
+		Principal: &auth.Identity{
+			Who:           p.Who,
+			Policies:      p.Policies,
+			Narrowed:      p.Roles.IsNarrowed(),
+			QueuePatterns: p.Roles.Queues,
+		},
 	}
 }
 

@@ -97,7 +97,12 @@ func (c *credentials) openEncryptionKeys() (err error) {
 // openCertificate reads the certificate, if there is one.
 func (c *credentials) openCertificate() (err error) {
 	if c.config.TLSCert != "" {
-		c.certificate, err = certificate.Open(certificate.Options{CertFile: c.config.TLSCert, KeyFile: c.config.TLSKey, Log: c.log, Audit: c.audit})
+		c.certificate, err = certificate.Open(certificate.Options{
+			CertFile: c.config.TLSCert,
+			KeyFile:  c.config.TLSKey,
+			Log:      c.log,
+			Audit:    c.audit,
+		})
 	}
 	return err
 }

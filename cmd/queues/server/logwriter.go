@@ -81,7 +81,12 @@ func logWriterOf(w io.Writer) *logWriter {
 	if o, ok := w.(*logWriter); ok {
 		return o
 	}
-	return &logWriter{to: w, maxBytes: maxBufferedBytes, maxBackoff: maxBackoff, dropped: droppedLine(Config{LogFormat: "text"})}
+	return &logWriter{
+		to:         w,
+		maxBytes:   maxBufferedBytes,
+		maxBackoff: maxBackoff,
+		dropped:    droppedLine(Config{LogFormat: "text"}),
+	}
 }
 
 // BufferLog wraps w so that writes to it never block or fail, as the server does with

@@ -44,7 +44,12 @@ func (c *credentials) genuineToken(text string, inEndpoint bool) (*gateway.Ident
 
 // refusals returns the hooks that describe the refused requests of the API port.
 func (s *Server) refusals() gateway.Refusals {
-	return gateway.Refusals{Log: s.calls, Key: s.credentials.revokedKey, Token: s.credentials.genuineToken, Target: targetOf}
+	return gateway.Refusals{
+		Log:    s.calls,
+		Key:    s.credentials.revokedKey,
+		Token:  s.credentials.genuineToken,
+		Target: targetOf,
+	}
 }
 
 func targetOf(x *gateway.Exchange, home engine.Namespace, body []byte) (string, requestlog.Target) {

@@ -21,7 +21,13 @@ func (s *Server) route(like awsapi.Like) gateway.API {
 		queuesAPI = wrap(queuesAPI, false)
 	}
 
-	awsAPIs := awsapi.Router{SQS: sqsAPI, SNS: snsAPI, Probes: s.probes, OpenID: s.credentials.openID, CanForward: s.config.Dev}
+	awsAPIs := awsapi.Router{
+		SQS:        sqsAPI,
+		SNS:        snsAPI,
+		Probes:     s.probes,
+		OpenID:     s.credentials.openID,
+		CanForward: s.config.Dev,
+	}
 	return gateway.APISelector(func(x *gateway.Exchange) gateway.API {
 		if x.HasEndpointToken() {
 			return awsAPIs.Choose(x)

@@ -122,7 +122,12 @@ func (e *exporter) subscriber(ctx context.Context, n *queuefile.Namespace, sub *
 		}
 	}
 
-	stored := topics.Subscription{Topic: sub.Topic, Protocol: sub.Protocol, Endpoint: endpoint, Attributes: sub.Attributes}
+	stored := topics.Subscription{
+		Topic:      sub.Topic,
+		Protocol:   sub.Protocol,
+		Endpoint:   endpoint,
+		Attributes: sub.Attributes,
+	}
 	out, skipped, unfit := queuefile.FromTopicSubscription(stored, func(queue string) bool { return n.Queues[queue] != nil })
 	if unfit != nil {
 		e.skip("the subscription "+sub.ARN, unfit)

@@ -115,7 +115,13 @@ func (p *planner) release(ctx context.Context, res *resource) error {
 	case r.Owner != p.owner:
 		r.Sharers = without(r.Sharers, p.owner)
 	case len(r.Sharers) > 0:
-		r = record{Kind: r.Kind, Owner: r.Sharers[0], Sharers: r.Sharers[1:], Home: r.Home, Queue: r.Queue}
+		r = record{
+			Kind:    r.Kind,
+			Owner:   r.Sharers[0],
+			Sharers: r.Sharers[1:],
+			Home:    r.Home,
+			Queue:   r.Queue,
+		}
 	default:
 		r.Dropped = true
 	}

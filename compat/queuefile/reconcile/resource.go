@@ -100,7 +100,12 @@ func (r *resource) updateAccess(who engine.Principal, u compat.Update) (all []en
 		all = append(all, engine.Access{Who: who, Name: r.name, Action: engine.ActionConfigure})
 	}
 	if len(u.Untag) > 0 {
-		all = append(all, engine.Access{Who: who, Name: r.name, Action: engine.ActionUntag, TagKeys: u.Untag})
+		all = append(all, engine.Access{
+			Who:     who,
+			Name:    r.name,
+			Action:  engine.ActionUntag,
+			TagKeys: u.Untag,
+		})
 	}
 	if len(u.Tags) > 0 {
 		all = append(all, engine.Access{Who: who, Name: r.name, Action: engine.ActionTag, Tags: u.Tags})

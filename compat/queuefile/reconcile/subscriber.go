@@ -90,7 +90,12 @@ func (p *planner) planSubscribers(ctx context.Context, t *topicStep) error {
 		p.addPermissionCheck(func(ctx context.Context) error { return p.authorizeSubscriber(ctx, s) })
 		p.addWrite(s.resource, func(ctx context.Context) error { return p.putSubscriber(ctx, s) })
 
-		sub := topic.Subscription{ID: uuid.NewString(), Protocol: s.wanted.Protocol, Endpoint: s.wanted.Endpoint, State: topic.Confirmed}
+		sub := topic.Subscription{
+			ID:       uuid.NewString(),
+			Protocol: s.wanted.Protocol,
+			Endpoint: s.wanted.Endpoint,
+			State:    topic.Confirmed,
+		}
 		if s.existing != nil {
 			sub = *s.existing
 		}

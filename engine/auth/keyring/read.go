@@ -148,9 +148,20 @@ func (r *reader) principal(n *yaml.Node) {
 // is rootName, and an IAM user otherwise.
 func identity(account, name, id string) policy.Principal {
 	if name == rootName {
-		return policy.Principal{Kind: policy.Root, Account: account, ARN: arn.Root(account).String(), ID: account}
+		return policy.Principal{
+			Kind:    policy.Root,
+			Account: account,
+			ARN:     arn.Root(account).String(),
+			ID:      account,
+		}
 	}
-	return policy.Principal{Kind: policy.User, Account: account, ARN: arn.User(account, name).String(), Name: name, ID: id}
+	return policy.Principal{
+		Kind:    policy.User,
+		Account: account,
+		ARN:     arn.User(account, name).String(),
+		Name:    name,
+		ID:      id,
+	}
 }
 
 // unique records text as used, and reports a problem at n if it was used before. what names the value in

@@ -122,7 +122,12 @@ func (r Roles) policy(account string) (*policy.Policy, error) {
 	var statements []statement
 	allow := func(sid string, actions, resources []string) {
 		if len(actions) > 0 && len(resources) > 0 {
-			statements = append(statements, statement{Sid: sid, Effect: "Allow", Action: actions, Resource: resources})
+			statements = append(statements, statement{
+				Sid:      sid,
+				Effect:   "Allow",
+				Action:   actions,
+				Resource: resources,
+			})
 		}
 	}
 

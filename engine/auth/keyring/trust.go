@@ -100,7 +100,13 @@ func (s *snapshot) ownerOf(session *RoleSession) *Principal {
 		}
 
 		expires := engine.Earliest(time.Unix(session.Expires, 0), p.Expires)
-		return &Principal{Who: p.AsRole(session.Name), Policies: p.Policies, Roles: p.Roles, Limit: p.Limit, Expires: expires}
+		return &Principal{
+			Who:      p.AsRole(session.Name),
+			Policies: p.Policies,
+			Roles:    p.Roles,
+			Limit:    p.Limit,
+			Expires:  expires,
+		}
 	}
 	return nil
 }

@@ -72,7 +72,12 @@ func ParsePrincipal(text string) (Principal, error) {
 	case "sts assumed-role":
 		p.Kind = Session
 		p.Name, _, _ = strings.Cut(name, "/")
-		p.Role = arn.ARN{Partition: a.Partition, Service: "iam", Account: a.Account, Resource: "role/" + p.Name}.String()
+		p.Role = arn.ARN{
+			Partition: a.Partition,
+			Service:   "iam",
+			Account:   a.Account,
+			Resource:  "role/" + p.Name,
+		}.String()
 	}
 
 	if p.Name == "" {

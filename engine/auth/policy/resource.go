@@ -26,7 +26,13 @@ type Resource struct {
 
 // ARN returns the resource's Amazon Resource Name.
 func (r *Resource) ARN() string {
-	return arn.ARN{Partition: r.Partition, Service: r.Service.String(), Region: r.Region, Account: r.Account, Resource: r.Name}.String()
+	return arn.ARN{
+		Partition: r.Partition,
+		Service:   r.Service.String(),
+		Region:    r.Region,
+		Account:   r.Account,
+		Resource:  r.Name,
+	}.String()
 }
 
 // resourcePattern is a compiled entry of a policy's Resource element.

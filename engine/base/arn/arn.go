@@ -18,7 +18,13 @@ type ARN struct {
 // New returns the ARN of a resource, in the partition of its region. Without a region,
 // as in IAM, that is "aws".
 func New(service, region, account, resource string) ARN {
-	return ARN{Partition: Partition(region), Service: service, Region: region, Account: account, Resource: resource}
+	return ARN{
+		Partition: Partition(region),
+		Service:   service,
+		Region:    region,
+		Account:   account,
+		Resource:  resource,
+	}
 }
 
 // Root returns the ARN of an account's root user.

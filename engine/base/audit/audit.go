@@ -47,7 +47,12 @@ type Log struct {
 // New returns an audit log that writes to output. If messages is true, sends, publishes and receives are
 // also logged.
 func New(output Output, messages bool) *Log {
-	return &Log{Changes: newLogger(output.Changes), Traffic: newLogger(output.Traffic), Messages: messages, output: output}
+	return &Log{
+		Changes:  newLogger(output.Changes),
+		Traffic:  newLogger(output.Traffic),
+		Messages: messages,
+		output:   output,
+	}
 }
 
 // Confirm logs an event and waits until it is written. After an error, the event may still be written

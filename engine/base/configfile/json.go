@@ -53,7 +53,12 @@ func (r *Reader) loadJSON(data []byte) *yaml.Node {
 	if r.failures > failures {
 		return nil
 	}
-	return &yaml.Node{Kind: yaml.DocumentNode, Line: top.Line, Column: top.Column, Content: []*yaml.Node{top}}
+	return &yaml.Node{
+		Kind:    yaml.DocumentNode,
+		Line:    top.Line,
+		Column:  top.Column,
+		Content: []*yaml.Node{top},
+	}
 }
 
 // value reads the next value or object key.

@@ -43,7 +43,12 @@ type Form struct {
 
 // Problem returns a formatted problem at the position of n, without recording it.
 func (r *Reader) Problem(n *yaml.Node, format string, args ...any) Problem {
-	return Problem{File: r.File, Line: max(n.Line, 1), Column: max(n.Column, 1), Text: fmt.Sprintf(format, args...)}
+	return Problem{
+		File:   r.File,
+		Line:   max(n.Line, 1),
+		Column: max(n.Column, 1),
+		Text:   fmt.Sprintf(format, args...),
+	}
 }
 
 // Fail records a formatted problem at the position of n.

@@ -43,7 +43,12 @@ type Service struct {
 
 // New returns a service that manages push subscriptions. [Service.Start] starts the stored subscriptions.
 func New(e *engine.Engine, o Options) *Service {
-	s := &Service{engine: e, options: o, known: map[engine.QueueID]entry{}, group: background.NewGroup(e.Clock())}
+	s := &Service{
+		engine:  e,
+		options: o,
+		known:   map[engine.QueueID]entry{},
+		group:   background.NewGroup(e.Clock()),
+	}
 	s.reconciler = s.newReconciler()
 	return s
 }

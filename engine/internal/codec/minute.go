@@ -26,7 +26,14 @@ type Minute struct {
 func (m *Minute) Point() engine.Point {
 	start := minuteTime(m.Number)
 	peak := m.Peak.Max(m.Before.At(start)).Max(engine.Peak{Visible: m.Last.Visible, InFlight: m.Last.InFlight})
-	return engine.Point{Start: start, Totals: m.Totals, Before: m.Before, Last: m.Last, Peak: peak, Marks: m.Marks}
+	return engine.Point{
+		Start:  start,
+		Totals: m.Totals,
+		Before: m.Before,
+		Last:   m.Last,
+		Peak:   peak,
+		Marks:  m.Marks,
+	}
 }
 
 // Append appends the binary encoding of the minute's statistics to b.
@@ -50,7 +57,12 @@ func DecodeMinute(b []byte) (Minute, error) {
 
 func (r *reader) minute() Minute {
 	counts := func() engine.Counts {
-		return engine.Counts{Visible: r.number(), InFlight: r.number(), Delayed: r.number(), Oldest: fromUnixSeconds(r.number())}
+		return engine.Counts{
+			Visible:  r.number(),
+			InFlight: r.number(),
+			Delayed:  r.number(),
+			Oldest:   fromUnixSeconds(r.number()),
+		}
 	}
 	return Minute{
 		Number: r.number(),

@@ -84,7 +84,13 @@ type Lease struct {
 
 // New returns a lease that the node does not want yet. Call [Lease.Run] and [Lease.SetWanted].
 func New(e *engine.Engine, o Options) *Lease {
-	return &Lease{engine: e, clock: e.Clock(), options: o, holder: rand.Text(), wake: make(chan struct{}, 1)}
+	return &Lease{
+		engine:  e,
+		clock:   e.Clock(),
+		options: o,
+		holder:  rand.Text(),
+		wake:    make(chan struct{}, 1),
+	}
 }
 
 // SetWanted makes the node request the lease, or release it. It does not block.

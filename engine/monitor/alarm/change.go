@@ -177,7 +177,12 @@ func (t transition) notifies() bool {
 // nothing, if the alarm was modified concurrently.
 func (s *Service) commit(ctx context.Context, t transition) error {
 	a := t.after
-	record := engine.Record{Kind: alarmRecords.Kind, Key: a.Name.key(), Version: a.version, Value: encode(a)}
+	record := engine.Record{
+		Kind:    alarmRecords.Kind,
+		Key:     a.Name.key(),
+		Version: a.version,
+		Value:   encode(a),
+	}
 
 	var messages []engine.NewMessage
 	if t.notifies() {

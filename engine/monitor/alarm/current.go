@@ -21,7 +21,12 @@ func firingByQueue(alarms []Alarm) monitor.FiringAlarms {
 		describe := a.describeProblem
 		for _, c := range firstOfEachQueue(a.Causes) {
 			queue := engine.QueueName(a.Name.sibling(c.Name))
-			firing[queue] = append(firing[queue], monitor.FiringAlarm{Name: a.Name.Name, Since: c.Since, Modified: a.Modified, Describe: describe})
+			firing[queue] = append(firing[queue], monitor.FiringAlarm{
+				Name:     a.Name.Name,
+				Since:    c.Since,
+				Modified: a.Modified,
+				Describe: describe,
+			})
 		}
 	}
 	return firing

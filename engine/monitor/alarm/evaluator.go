@@ -203,7 +203,13 @@ func (e *evaluator) evaluate(ctx context.Context, a Alarm, w *evaluationState, v
 	if a.SilencedAt(now) {
 		due = engine.Earliest(due, a.Silence.Until)
 	}
-	*w = evaluationState{modified: a.Modified, breachedSince: since, version: a.version, revision: view.Revision, due: due}
+	*w = evaluationState{
+		modified:      a.Modified,
+		breachedSince: since,
+		version:       a.version,
+		revision:      view.Revision,
+		due:           due,
+	}
 
 	t := a.transitionTo(causes, now)
 	if !t.changed {

@@ -30,7 +30,12 @@ func (s *Service) notices(a Alarm, view *monitor.View) (found []Cause) {
 	for _, old := range a.Causes {
 		if old.isIntermittent() && a.Rule.Covers(old.Name) {
 			if q := view.Find(engine.QueueName(a.Name.sibling(old.Name))); q != nil && !hasRecovered(q, view.Now) {
-				found = append(found, Cause{Subject: old.Subject, Notice: old.Notice, Consumer: old.Consumer, Text: notRecovered})
+				found = append(found, Cause{
+					Subject:  old.Subject,
+					Notice:   old.Notice,
+					Consumer: old.Consumer,
+					Text:     notRecovered,
+				})
 			}
 		}
 	}
@@ -47,7 +52,12 @@ func (s *Service) notices(a Alarm, view *monitor.View) (found []Cause) {
 
 func causesOf(subject Subject, notices ...*diagnose.Notice) (causes []Cause) {
 	for _, n := range notices {
-		causes = append(causes, Cause{Subject: subject, Notice: n.Code, Consumer: n.Consumer, Text: n.Text})
+		causes = append(causes, Cause{
+			Subject:  subject,
+			Notice:   n.Code,
+			Consumer: n.Consumer,
+			Text:     n.Text,
+		})
 	}
 	return causes
 }

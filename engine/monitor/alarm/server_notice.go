@@ -134,7 +134,12 @@ func (s *Service) notifyOfServer(ctx context.Context, a Alarm, channels []Channe
 	for _, c := range channels {
 		r := route{alarm: a.Name, channel: c.Name}
 		last := notified[r]
-		t := transition{before: a, at: now, fired: slices.DeleteFunc(without(causes, last), isHeldBack), ended: without(last, causes)}
+		t := transition{
+			before: a,
+			at:     now,
+			fired:  slices.DeleteFunc(without(causes, last), isHeldBack),
+			ended:  without(last, causes),
+		}
 		if len(t.fired)+len(t.ended) == 0 {
 			continue
 		}

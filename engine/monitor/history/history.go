@@ -139,5 +139,11 @@ func (f *filler) next(start, end time.Time, step time.Duration) Period {
 	}
 
 	last := sum.Last.At(end)
-	return Period{Start: start, Totals: sum.Totals, Last: last, Peak: sum.Peak.Max(last), Marks: sum.Marks}
+	return Period{
+		Start:  start,
+		Totals: sum.Totals,
+		Last:   last,
+		Peak:   sum.Peak.Max(last),
+		Marks:  sum.Marks,
+	}
 }

@@ -73,7 +73,12 @@ func (s *Store) lifecycles(q *engine.Queue) []*lifecycle {
 
 func (l *lifecycle) message() *Message {
 	content, _ := l.first.Message() // a send or a receive has its message
-	m := &Message{Outcome: Outcome{Status: StatusUnknown}, Queue: l.queue, Key: l.first.order, arrived: l.first.At}
+	m := &Message{
+		Outcome: Outcome{Status: StatusUnknown},
+		Queue:   l.queue,
+		Key:     l.first.order,
+		arrived: l.first.At,
+	}
 	m.Peeked = engine.Peeked{
 		Message:   content,
 		Sequence:  l.first.sequence,

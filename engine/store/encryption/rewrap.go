@@ -68,7 +68,12 @@ func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 		stored, err := s.readDataKeys(ctx) // read again to include concurrent changes by other nodes
 		// The keys are listed even after an error, because the audit log counts them.
 		for _, k := range file.Keys {
-			res.Keys = append(res.Keys, RewrappedKey{Name: k.Name, Newest: k.Newest().Number, Rewrapped: done[k.Name], Unneeded: k.unneededVersions(stored)})
+			res.Keys = append(res.Keys, RewrappedKey{
+				Name:      k.Name,
+				Newest:    k.Newest().Number,
+				Rewrapped: done[k.Name],
+				Unneeded:  k.unneededVersions(stored),
+			})
 		}
 		return err
 	}

@@ -108,7 +108,12 @@ func (s *Store) sealRecord(ctx context.Context, p *engine.EditParams) error {
 	}
 	plain := *p
 	p.RecordValue = func(results []engine.Edited) []byte { return seal(plain.RecordAfter(results).Value) }
-	p.Record = &engine.Record{Kind: p.Record.Kind, Key: p.Record.Key, Version: p.Record.Version, Value: []byte("{}")}
+	p.Record = &engine.Record{
+		Kind:    p.Record.Kind,
+		Key:     p.Record.Key,
+		Version: p.Record.Version,
+		Value:   []byte("{}"),
+	}
 	return nil
 }
 

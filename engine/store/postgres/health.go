@@ -162,7 +162,12 @@ func (d *driver) recheckPermissions(ctx context.Context, c *conn) error {
 
 func (d *driver) status() engine.StoreStatus {
 	c := &d.health
-	status := engine.StoreStatus{DataBytes: c.bytes.Load(), WALBytes: -1, FreeBytes: -1, DeletedWithQueues: d.store.DeletedWithQueues()}
+	status := engine.StoreStatus{
+		DataBytes:         c.bytes.Load(),
+		WALBytes:          -1,
+		FreeBytes:         -1,
+		DeletedWithQueues: d.store.DeletedWithQueues(),
+	}
 	status.Nodes = d.node.living.Load().versions
 	status.VacuumBlocker = d.node.vacuumBlockers.current.Load()
 	status.LockHolder = c.holder.current()

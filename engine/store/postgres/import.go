@@ -56,7 +56,13 @@ func Import(ctx context.Context, o Options, from transfer.Source, progress func(
 		return Imported{}, openingError(err)
 	}
 
-	im := &importer{ctx: ctx, conn: c, header: from.Header, progress: progress, rows: map[table][][]any{}}
+	im := &importer{
+		ctx:      ctx,
+		conn:     c,
+		header:   from.Header,
+		progress: progress,
+		rows:     map[table][][]any{},
+	}
 	for _, step := range []func() error{
 		im.checkTargetUnused, // check before locking, because the lock would block running nodes
 		func() error { return im.exec("begin" + longTimeouts + "; lock table meta, nodes, queues") },

@@ -108,7 +108,12 @@ func (w *writer) moment() (store.Moment, engine.ClockState) {
 		state = engine.ClockUnconfirmed
 	}
 
-	return store.Moment{Now: now, MayExpire: state == engine.ClockTrusted, Skew: skew, RolledBack: rules.Time(w.store.file.Renewed)}, state
+	return store.Moment{
+		Now:        now,
+		MayExpire:  state == engine.ClockTrusted,
+		Skew:       skew,
+		RolledBack: rules.Time(w.store.file.Renewed),
+	}, state
 }
 
 // saveClock stores the clock's marks if they have changed, and returns them. The next start could not

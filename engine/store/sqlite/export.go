@@ -143,7 +143,12 @@ func (exp export) message(m transfer.Message) error {
 
 // scanDedupEntry converts a result row of selectDedupEntries to a deduplication entry.
 func scanDedupEntry(r sqlitedb.Row) transfer.DedupEntry {
-	entry := rules.DedupEntry{Key: keyOf(r.Blob(2)), At: rules.Time(r.Int(3)), Until: rules.Time(r.Int(4)), Value: r.Blob(5)}
+	entry := rules.DedupEntry{
+		Key:   keyOf(r.Blob(2)),
+		At:    rules.Time(r.Int(3)),
+		Until: rules.Time(r.Int(4)),
+		Value: r.Blob(5),
+	}
 	return transfer.DedupEntry{Generation: r.Int(0), Epoch: rules.Epoch(r.Int(1)), DedupEntry: entry}
 }
 

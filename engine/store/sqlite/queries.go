@@ -151,7 +151,12 @@ func (r reader) runQuery(query *rules.Query) error {
 		return r.query(readGroup, groups, epoch, query.Key[:])
 	case rules.OneDedupEntry:
 		return r.query(readDedupEntry, func(row sqlitedb.Row) error {
-			query.DedupEntry = rules.DedupEntry{Key: query.Key, At: rules.Time(row.Int(0)), Until: rules.Time(row.Int(1)), Value: row.Blob(2)}
+			query.DedupEntry = rules.DedupEntry{
+				Key:   query.Key,
+				At:    rules.Time(row.Int(0)),
+				Until: rules.Time(row.Int(1)),
+				Value: row.Blob(2),
+			}
 			return nil
 		}, rules.Generation(rules.Time(from)), epoch, query.Key[:], from)
 	}

@@ -35,7 +35,12 @@ func (r reader) Records(p engine.ListRecordsParams) (page []engine.Record, err e
 
 // scanRecord decodes a versioned key-value record from a result row of selectRecords.
 func scanRecord(row sqlitedb.Row) engine.Record {
-	return engine.Record{Kind: row.Text(0), Key: row.Text(1), Version: row.Int(2), Value: blobColumn(row.Blob(3))}
+	return engine.Record{
+		Kind:    row.Text(0),
+		Key:     row.Text(1),
+		Version: row.Int(2),
+		Value:   blobColumn(row.Blob(3)),
+	}
 }
 
 func (t *tx) PutRecord(r engine.Record) (engine.Record, error) {

@@ -54,7 +54,12 @@ func (r reader) readUpload(q *rules.Query) error {
 
 // scanUpload decodes the progress and expiry of a large body's upload from a result row of readUpload.
 func scanUpload(row sqlitedb.Row) rules.Upload {
-	return rules.Upload{Queue: rules.Number(row.Int(0)), Chunks: row.Int(1), Bytes: row.Int(2), Until: rules.Time(row.Int(3))}
+	return rules.Upload{
+		Queue:  rules.Number(row.Int(0)),
+		Chunks: row.Int(1),
+		Bytes:  row.Int(2),
+		Until:  rules.Time(row.Int(3)),
+	}
 }
 
 func (r reader) Chunk(body engine.BodyID, index int) (data []byte, err error) {

@@ -43,7 +43,13 @@ func callOf(ctx context.Context) *Call {
 // publishTarget returns the topic, action and client against which fault rules are matched for a publish
 // as a whole, as opposed to its delivery to one queue.
 func (c *Call) publishTarget() target {
-	return target{queue: c.topic, isTopic: true, topic: c.topic.Name, action: publish, client: c.Client}
+	return target{
+		queue:   c.topic,
+		isTopic: true,
+		topic:   c.topic.Name,
+		action:  publish,
+		client:  c.Client,
+	}
 }
 
 // errorCodes has the kinds that a client sees as an error.

@@ -118,7 +118,13 @@ func Parse(text string, scope Scope) (*Policy, error) {
 	}
 
 	p.dropReplacedKeys(whole)
-	return &Policy{text: text, scope: scope, keys: p.keys, sufficient: whole.sufficient, compiledBytes: p.compiledBytes}, nil
+	return &Policy{
+		text:          text,
+		scope:         scope,
+		keys:          p.keys,
+		sufficient:    whole.sufficient,
+		compiledBytes: p.compiledBytes,
+	}, nil
 }
 
 // String returns the policy without white space, or "" for no policy.

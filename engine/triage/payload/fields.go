@@ -78,7 +78,12 @@ func (b Body) Fields() (fields []Field, truncated bool) {
 				switch {
 				case !isContainer(m.raw):
 					path := parent.Path + m.key
-					fields = append(fields, Field{Path: path, Raw: m.raw, Role: b.roleOf(path, payload), offset: offset})
+					fields = append(fields, Field{
+						Path:   path,
+						Raw:    m.raw,
+						Role:   b.roleOf(path, payload),
+						offset: offset,
+					})
 				case len(next) < maxFields:
 					next = append(next, Field{Path: parent.Path + m.key + ".", Raw: m.raw, offset: offset})
 				default:

@@ -62,7 +62,12 @@ func DecodeUpTo(body string, limit int) Body {
 	text, layers := e.unwrap(body, isPayload, 0)
 	e.note(layers...)
 	text = e.expand(text, len(layers))
-	return Body{Text: text, Encodings: e.encodings, Incomplete: e.incomplete, Cost: limit - e.remaining}
+	return Body{
+		Text:       text,
+		Encodings:  e.encodings,
+		Incomplete: e.incomplete,
+		Cost:       limit - e.remaining,
+	}
 }
 
 // expander builds the text of a [Body].

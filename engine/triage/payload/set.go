@@ -53,7 +53,12 @@ func Set(body string, assignments ...Assignment) (Change, error) {
 		}
 		body = change.Body
 	}
-	return Change{Body: body, Before: strings.Join(before, ", "), After: strings.Join(after, ", "), Ineffective: ineffective}, nil
+	return Change{
+		Body:        body,
+		Before:      strings.Join(before, ", "),
+		After:       strings.Join(after, ", "),
+		Ineffective: ineffective,
+	}, nil
 }
 
 // apply edits a body that has its payload at the path payload.
@@ -232,7 +237,13 @@ func (e *editor) editContainer(container string, at position) string {
 			edited = m.removeFrom(container)
 			continue
 		}
-		raw := e.editValue(position{member: m, rest: rest, isField: isField, depth: at.depth, level: at.level + 1})
+		raw := e.editValue(position{
+			member:  m,
+			rest:    rest,
+			isField: isField,
+			depth:   at.depth,
+			level:   at.level + 1,
+		})
 		if raw != m.raw {
 			edited = container[:m.offset] + raw + container[m.offset+len(m.raw):]
 		}

@@ -38,11 +38,21 @@ func (v *callerView) alarmCauses(a alarm.Alarm) []apitypes.Cause {
 		}
 		if v.operator || v.seesSubject(c.Subject) {
 			c = v.api.options.Alarms.Current(a, c, v.view)
-			shown = append(shown, apitypes.Cause{Subject: c.Subject, Since: stamp(c.Since), Notice: c.Notice, Text: c.Text})
+			shown = append(shown, apitypes.Cause{
+				Subject: c.Subject,
+				Since:   stamp(c.Since),
+				Notice:  c.Notice,
+				Text:    c.Text,
+			})
 		} else if c.Kind != alarm.KindQueue && c.Kind != alarm.KindTopic {
 			// The text can name the server's files and addresses.
 			const text = "Only operators can see the details."
-			shown = append(shown, apitypes.Cause{Subject: alarm.Subject{Kind: c.Kind}, Since: stamp(c.Since), Notice: c.Notice, Text: text})
+			shown = append(shown, apitypes.Cause{
+				Subject: alarm.Subject{Kind: c.Kind},
+				Since:   stamp(c.Since),
+				Notice:  c.Notice,
+				Text:    text,
+			})
 		}
 	}
 	return shown

@@ -58,9 +58,20 @@ func changedAlarm(r *request, a alarm.Alarm, err error) (any, error) {
 
 func channelOf(r *request, c alarm.Channel) apitypes.Channel {
 	state, notice := r.api.options.Alarms.StatusOf(c)
-	out := apitypes.Channel{Name: c.Name.Name, Address: c.Address(), Topic: c.Topic, State: state, Owner: c.Owner.Name}
+	out := apitypes.Channel{
+		Name:    c.Name.Name,
+		Address: c.Address(),
+		Topic:   c.Topic,
+		State:   state,
+		Owner:   c.Owner.Name,
+	}
 	if notice != nil {
-		out.Notice = &apitypes.Notice{Code: notice.Code, Text: notice.Text, Since: stamp(notice.Since), Link: "/alarms"}
+		out.Notice = &apitypes.Notice{
+			Code:  notice.Code,
+			Text:  notice.Text,
+			Since: stamp(notice.Since),
+			Link:  "/alarms",
+		}
 	}
 	return out
 }

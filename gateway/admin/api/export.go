@@ -183,7 +183,12 @@ func unreadableError(m *engine.Peeked) error {
 }
 
 func (e *export) addLine(m *engine.Peeked) {
-	row := apitypes.ExportedMessage{Message: inWallTime(rowOf(m), e.skew), DedupID: m.Dedup, Sender: m.Sender, TraceHeader: m.Trace}
+	row := apitypes.ExportedMessage{
+		Message:     inWallTime(rowOf(m), e.skew),
+		DedupID:     m.Dedup,
+		Sender:      m.Sender,
+		TraceHeader: m.Trace,
+	}
 	row.Start = ""
 	row.Content = contentOf(m)
 	if row.LargeBody != nil {

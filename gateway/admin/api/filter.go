@@ -35,7 +35,12 @@ func queryFilter(r *request) (search.Filter, error) {
 
 func filterOf(s *apitypes.Selection) (search.Filter, error) {
 	state := slices.Index(stateNames, s.State)
-	f := search.Filter{Text: s.Find, State: engine.State(state), From: s.From, Where: map[string][]string{}}
+	f := search.Filter{
+		Text:  s.Find,
+		State: engine.State(state),
+		From:  s.From,
+		Where: map[string][]string{},
+	}
 	switch {
 	case state < 0:
 		return search.Filter{}, jsonapi.Invalid("The state must be visible, in_flight or delayed.")

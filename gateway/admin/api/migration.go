@@ -77,7 +77,12 @@ func currentMigration(r *request, refresh string) (any, error) {
 	listsTopics := len(status.Topics) > 0 && r.authorizeListTopics(r.space) == nil
 	for _, t := range status.Topics {
 		if r.operator || listsTopics && r.seesTopic(t.Topic) {
-			row := apitypes.MigratingTopic{Topic: t.Topic.Name.Name, Stage: t.Stage, Reverted: t.Reverted, Advice: apitypes.Advice(t.Advice)}
+			row := apitypes.MigratingTopic{
+				Topic:    t.Topic.Name.Name,
+				Stage:    t.Stage,
+				Reverted: t.Reverted,
+				Advice:   apitypes.Advice(t.Advice),
+			}
 			r.noteDenial(&row.Advice, r.api.options.Topics.May(r.ctx, r.who, engine.ActionConfigure, t.Topic))
 			out.Topics = append(out.Topics, row)
 		}
@@ -87,7 +92,12 @@ func currentMigration(r *request, refresh string) (any, error) {
 	if !a.Exists() {
 		return out, nil
 	}
-	out.Account = &apitypes.AttachedAccount{AccountAddress: a.AccountAddress, Since: stamp(a.Since), Synced: stamp(a.Synced), Paused: a.Paused}
+	out.Account = &apitypes.AttachedAccount{
+		AccountAddress: a.AccountAddress,
+		Since:          stamp(a.Since),
+		Synced:         stamp(a.Synced),
+		Paused:         a.Paused,
+	}
 	if r.operator {
 		out.Account.Advice = apitypes.Advice(status.Advice)
 		out.Account.TopicsError = a.TopicsError
@@ -139,7 +149,12 @@ func attachAccount(r *request) (any, error) {
 		return nil, err
 	}
 
-	address := upstream.AccountAddress{ID: r.space.Account, Region: r.space.Region, Profile: in.Profile, Endpoint: in.Endpoint}
+	address := upstream.AccountAddress{
+		ID:       r.space.Account,
+		Region:   r.space.Region,
+		Profile:  in.Profile,
+		Endpoint: in.Endpoint,
+	}
 	if err := r.api.options.Account.Attach(r.ctx, r.who, address); err != nil {
 		return nil, err
 	}

@@ -30,7 +30,12 @@ func receiveMessage(r *request) (any, error) {
 	}
 
 	// With a MaxInline of 1, chunked bodies are returned as pointers.
-	p := engine.ReceiveParams{Max: 1, Wait: wait, Receiver: r.exchange, BodyOptions: engine.BodyOptions{MaxInline: 1}}
+	p := engine.ReceiveParams{
+		Max:         1,
+		Wait:        wait,
+		Receiver:    r.exchange,
+		BodyOptions: engine.BodyOptions{MaxInline: 1},
+	}
 	if hidden >= 0 {
 		p.Visibility = new(time.Duration(hidden) * time.Second)
 	}
@@ -94,8 +99,13 @@ func receivedOf(d *engine.Delivery) apitypes.ReceivedMessage {
 	}
 
 	return apitypes.ReceivedMessage{
-		ExportedMessage: apitypes.ExportedMessage{Message: row, DedupID: d.Dedup, Sender: d.Sender, TraceHeader: d.Trace},
-		ReceiptHandle:   d.Handle,
+		ExportedMessage: apitypes.ExportedMessage{
+			Message:     row,
+			DedupID:     d.Dedup,
+			Sender:      d.Sender,
+			TraceHeader: d.Trace,
+		},
+		ReceiptHandle: d.Handle,
 	}
 }
 

@@ -17,7 +17,12 @@ import (
 var viewTopicActions = []engine.Action{engine.ActionInspect, engine.ActionListSubscriptions}
 
 func (r *request) authorizeListTopics(space engine.Namespace) error {
-	return r.api.engine.Authorize(r.ctx, engine.Access{Who: r.who, Action: engine.ActionList, Name: engine.QueueName{Namespace: space}, Topic: true})
+	return r.api.engine.Authorize(r.ctx, engine.Access{
+		Who:    r.who,
+		Action: engine.ActionList,
+		Name:   engine.QueueName{Namespace: space},
+		Topic:  true,
+	})
 }
 
 // seesTopic reports whether the caller may see a topic with its subscriptions.
@@ -168,7 +173,12 @@ func topicNotice(of topic.Name, n *diagnose.Notice) *apitypes.Notice {
 		return nil
 	}
 	dismissible := n.Code == diagnose.DeliveriesLost || n.Code == diagnose.DeadLetters
-	return &apitypes.Notice{Code: n.Code, Text: n.Text, Link: "/t/" + of.Name, Dismissible: dismissible}
+	return &apitypes.Notice{
+		Code:        n.Code,
+		Text:        n.Text,
+		Link:        "/t/" + of.Name,
+		Dismissible: dismissible,
+	}
 }
 
 func subscriberName(sub *topic.Subscription) string {

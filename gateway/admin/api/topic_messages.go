@@ -141,7 +141,13 @@ func listRecentMessages(r *request) (any, error) {
 
 	matches := filter.Matcher()
 	recent = slices.DeleteFunc(recent, func(m topic.Recent) bool {
-		return !matches(&engine.Peeked{Message: engine.Message{ID: m.ID, Body: m.Body, Attributes: m.Attributes, Group: m.Group, Dedup: m.Dedup}})
+		return !matches(&engine.Peeked{Message: engine.Message{
+			ID:         m.ID,
+			Body:       m.Body,
+			Attributes: m.Attributes,
+			Group:      m.Group,
+			Dedup:      m.Dedup,
+		}})
 	})
 
 	out := apitypes.RecentMessages{Messages: []apitypes.RecentMessage{}, OtherNodes: r.otherNodes()}
@@ -181,7 +187,12 @@ func topicMessageOf(m topic.Message) apitypes.TopicMessage {
 	}
 
 	content := wire.ContentOf(&engine.Message{Body: m.Body, Attributes: m.Attributes}, wire.BodyState{})
-	out := apitypes.TopicMessage{Content: content, Subject: given(m.Subject), GroupID: given(m.Group), DedupID: given(m.Dedup)}
+	out := apitypes.TopicMessage{
+		Content: content,
+		Subject: given(m.Subject),
+		GroupID: given(m.Group),
+		DedupID: given(m.Dedup),
+	}
 	if m.Structure != nil {
 		out.Structure = new("json")
 	}

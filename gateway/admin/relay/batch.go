@@ -132,8 +132,13 @@ func (b Batch) WithEndpoint(endpoint string) Batch {
 // settings.
 func (b Batch) Unpack(now time.Time) consumer.Batch {
 	out := consumer.Batch{
-		ID:       b.ID,
-		Queue:    &engine.Queue{ID: engine.QueueID(b.QueueID), Slug: b.QueueSlug, Name: b.Queue.full(), Kind: engine.Standard},
+		ID: b.ID,
+		Queue: &engine.Queue{
+			ID:   engine.QueueID(b.QueueID),
+			Slug: b.QueueSlug,
+			Name: b.Queue.full(),
+			Kind: engine.Standard,
+		},
 		Sent:     now,
 		Deadline: now.Add(time.Duration(b.TimeoutMS) * time.Millisecond),
 		Backlog:  engine.Counts{Visible: b.Visible},

@@ -23,7 +23,13 @@ type clockState struct {
 
 func (b *Bench) clockState(settled *bool) clockState {
 	s := b.options.Clock.State()
-	return clockState{Now: wire.Time(s.Now), Ahead: s.Ahead.String(), Frozen: s.Frozen, Waiting: s.Waiting, Settled: settled}
+	return clockState{
+		Now:     wire.Time(s.Now),
+		Ahead:   s.Ahead.String(),
+		Frozen:  s.Frozen,
+		Waiting: s.Waiting,
+		Settled: settled,
+	}
 }
 
 func (b *Bench) getClock(*request) (any, error) {

@@ -92,7 +92,12 @@ func (s *search) check(ctx context.Context, store *recent.Store, queue engine.Qu
 	}
 
 	for more := true; more && !s.done(); {
-		page, err := store.Peek(ctx, engine.PeekParams{Queue: queue, After: s.sequence, Limit: engine.MaxPeek, BodyBytes: engine.WholeBody})
+		page, err := store.Peek(ctx, engine.PeekParams{
+			Queue:     queue,
+			After:     s.sequence,
+			Limit:     engine.MaxPeek,
+			BodyBytes: engine.WholeBody,
+		})
 		if err != nil {
 			return "", err
 		}

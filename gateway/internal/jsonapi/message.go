@@ -103,7 +103,12 @@ func (m NewMessage) checkMetadata(q *engine.Queue) (engine.NewMessage, error) {
 		return engine.NewMessage{}, err
 	}
 
-	out.Message = engine.Message{Body: m.Body, Trace: m.TraceHeader, Group: valueOf(m.GroupID), Dedup: valueOf(m.DedupID)}
+	out.Message = engine.Message{
+		Body:  m.Body,
+		Trace: m.TraceHeader,
+		Group: valueOf(m.GroupID),
+		Dedup: valueOf(m.DedupID),
+	}
 	out.Attributes = attributes
 	if q.CheckSize(&out.Message) != nil {
 		return engine.NewMessage{}, tooLarge(q, fmt.Sprintf("The message has %d bytes with its attributes.", out.Size()))

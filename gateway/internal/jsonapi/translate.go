@@ -157,7 +157,13 @@ func Translate(err error) *Error {
 		t = translations[engine.Internal]
 	}
 
-	e := &Error{Status: t.status, Code: t.code, Message: t.text, RetryAfter: domain.RetryAfter, Cause: err}
+	e := &Error{
+		Status:     t.status,
+		Code:       t.code,
+		Message:    t.text,
+		RetryAfter: domain.RetryAfter,
+		Cause:      err,
+	}
 	if t.text == "" && domain.Text != "" {
 		e.Message = Sentence(domain.Text)
 	}

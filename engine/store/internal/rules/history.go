@@ -20,7 +20,12 @@ func (h History) Mark(marks engine.Marks) { h.q.marks |= marks }
 func (h History) record() (row codec.Minute) {
 	q := h.q
 	ledger := &q.State.Ledger
-	change := codec.Change{NowMS: int64(q.now), Totals: q.totals, Counts: q.State.Counts(), Marks: q.marks}
+	change := codec.Change{
+		NowMS:  int64(q.now),
+		Totals: q.totals,
+		Counts: q.State.Counts(),
+		Marks:  q.marks,
+	}
 	if ledger.BeginsMinute(&change) {
 		row = ledger.BeginMinute(change.NowMS, int64(h.oldestBefore()))
 	}

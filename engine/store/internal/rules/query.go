@@ -118,7 +118,14 @@ func (qs *queries) next(w *workingSet, l *list, n int, contentUpTo int64) *Query
 		// Requesting more rows than exist would make the database scan all the deleted rows that follow.
 		limit = min(limit, l.Size+int64(len(w.changedMessages)+len(w.changedGroups)))
 	}
-	return qs.add(w, Query{Kind: l.kind, Key: l.key, From: l.unread, Limit: limit, ContentUpTo: contentUpTo, list: l})
+	return qs.add(w, Query{
+		Kind:        l.kind,
+		Key:         l.key,
+		From:        l.unread,
+		Limit:       limit,
+		ContentUpTo: contentUpTo,
+		list:        l,
+	})
 }
 
 // first adds a query for more rows of a list, unless its first n entries are already loaded.

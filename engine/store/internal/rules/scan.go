@@ -56,7 +56,13 @@ func (s scanner) walkStandard(visit visitor) bool {
 		rounds = new(*rounds)
 	}
 
-	late := lateScan{scanner: s, class: quietGroups, round: &rounds.Quiet, visit: visit, visited: map[*Message]bool{}}
+	late := lateScan{
+		scanner: s,
+		class:   quietGroups,
+		round:   &rounds.Quiet,
+		visit:   visit,
+		visited: map[*Message]bool{},
+	}
 	quiet := merge{q: s.q, withReadyGroups: true, unread: []cursor{{list: &rows.lists[FreshList]}, {list: &rows.lists[ReadyList]}}}
 	quiet.addParked(Ready, quietGroups, s.unreadable)
 	if !late.walkWith(&quiet) {

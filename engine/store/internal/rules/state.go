@@ -82,7 +82,14 @@ type Redelay struct {
 
 // NewState returns the initial state of an empty queue.
 func NewState(epoch Epoch, revision int64, now Time) State {
-	return State{Version: 1, Epoch: epoch, Revision: revision, Committed: now, Oldest: Never, SweepAt: Never}
+	return State{
+		Version:   1,
+		Epoch:     epoch,
+		Revision:  revision,
+		Committed: now,
+		Oldest:    Never,
+		SweepAt:   Never,
+	}
 }
 
 // Counts returns the queue's message counts. It does not set Oldest.

@@ -59,7 +59,13 @@ func New(address, token string) (*Client, error) {
 		DisableCompression:    true,
 		MaxIdleConnsPerHost:   relay.MaxConcurrency,
 	}
-	return &Client{address: address, base: u.String(), token: token, transport: transport, isLocal: isLocal}, nil
+	return &Client{
+		address:   address,
+		base:      u.String(),
+		token:     token,
+		transport: transport,
+		isLocal:   isLocal,
+	}, nil
 }
 
 // isAddress reports whether u consists of only a scheme and a host. An http URL must also have a port.

@@ -145,7 +145,13 @@ func (d *deployment) parseFile(path string) (*yaml.Node, error) {
 
 func (d *deployment) addTemplate(path string, root *yaml.Node) {
 	config := d.readSAMConfig(path)
-	d.add(&template{path: path, root: root, name: config.stackName, configured: config.parameters, home: d.Namespace()})
+	d.add(&template{
+		path:       path,
+		root:       root,
+		name:       config.stackName,
+		configured: config.parameters,
+		home:       d.Namespace(),
+	})
 }
 
 // add loads a stack and its nested stacks.

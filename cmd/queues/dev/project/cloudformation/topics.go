@@ -90,7 +90,12 @@ func (t *template) inlineSubscriptions(id, list *yaml.Node) {
 			continue
 		}
 		for _, s := range all {
-			t.subscribe(part, subscription{topic: to, protocol: s.Protocol, endpoint: s.Endpoint, attributes: map[string]string{}})
+			t.subscribe(part, subscription{
+				topic:      to,
+				protocol:   s.Protocol,
+				endpoint:   s.Endpoint,
+				attributes: map[string]string{},
+			})
 		}
 	}
 }

@@ -82,7 +82,12 @@ type resource struct {
 }
 
 func newResource(at Place) resource {
-	return resource{Tags: map[string]string{}, at: at, attributes: map[string]string{}, places: map[string]Place{}}
+	return resource{
+		Tags:       map[string]string{},
+		at:         at,
+		attributes: map[string]string{},
+		places:     map[string]Place{},
+	}
 }
 
 // Place returns where the queue or topic is declared.

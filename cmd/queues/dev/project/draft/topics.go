@@ -46,7 +46,15 @@ func (d *Draft) Subscribe(at Place, t *Topic, protocol, endpoint string, attribu
 		return
 	}
 
-	s := subscription{at: at, Subscription: topics.Subscription{Topic: t.Name, Protocol: topic.Protocol(protocol), Endpoint: endpoint, Attributes: attributes}}
+	s := subscription{
+		at: at,
+		Subscription: topics.Subscription{
+			Topic:      t.Name,
+			Protocol:   topic.Protocol(protocol),
+			Endpoint:   endpoint,
+			Attributes: attributes,
+		},
+	}
 	i := slices.IndexFunc(t.subscriptions, func(other subscription) bool { return other.Endpoint == endpoint && other.Protocol == s.Protocol })
 	if i < 0 {
 		t.subscriptions = append(t.subscriptions, s)

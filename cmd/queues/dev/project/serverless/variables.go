@@ -33,7 +33,12 @@ var (
 // unknown returns a placeholder for a value that is not available locally. It causes a warning only if the
 // value is needed.
 func unknown(at *yaml.Node, format string, args ...any) *yaml.Node {
-	return &yaml.Node{Kind: yaml.ScalarNode, Tag: cloudformation.UnknownTag, Line: at.Line, Value: fmt.Sprintf(format, args...)}
+	return &yaml.Node{
+		Kind:  yaml.ScalarNode,
+		Tag:   cloudformation.UnknownTag,
+		Line:  at.Line,
+		Value: fmt.Sprintf(format, args...),
+	}
 }
 
 // invalid returns a placeholder for a value that the framework could not resolve either. It causes an
