@@ -19,6 +19,7 @@ func (s *Service) cancelMessageMoveTask(ctx context.Context, c Caller, in *sqs.C
 	if deref(in.TaskHandle) == "" {
 		return Result{}, missing("TaskHandle")
 	}
+
 	task, source, ok := readTaskHandle(*in.TaskHandle)
 	if !ok {
 		return Result{}, protocol.InvalidParameterValue.New(textBadTask)
@@ -36,6 +37,7 @@ func (s *Service) cancelMessageMoveTask(ctx context.Context, c Caller, in *sqs.C
 	if !ok {
 		return Result{}, translateMove(&engine.Error{Code: engine.MoveNotFound, Text: "no task has such an id"})
 	}
+
 	t, failure := q.CancelMove(ctx, id)
 	if failure != nil {
 		return Result{}, translateMove(failure)

@@ -18,6 +18,7 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 	if err := checkName(in.QueueName, fifo); err != nil {
 		return Result{}, err
 	}
+
 	kind := engine.Standard
 	if fifo {
 		kind = engine.FIFO
@@ -43,6 +44,7 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 	if c.Lenient {
 		in.Attributes = reader.repair(in.Attributes, in.Tags)
 	}
+
 	edit, err := reader.read(in.Attributes)
 	if err != nil {
 		return Result{}, err
@@ -70,6 +72,7 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 	if err := edit.apply(&settings); err != nil {
 		return Result{}, err
 	}
+
 	res, failure := s.engine.CreateQueue(ctx, c.Who(), engine.CreateQueueParams{
 		Name:          name,
 		Kind:          kind,

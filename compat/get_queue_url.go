@@ -21,6 +21,7 @@ func (s *Service) getQueueURL(ctx context.Context, c Caller, in *sqs.GetQueueURL
 	if c.OneAccount {
 		account = c.Account
 	}
+
 	name := engine.QueueName{Namespace: engine.Namespace{Account: account, Region: c.Region}, Name: *in.QueueName}
 	if !engine.IsAccount(account) {
 		return Result{}, sqs.QueueDoesNotExist.New("")

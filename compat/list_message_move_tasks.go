@@ -18,6 +18,7 @@ func (s *Service) listMessageMoveTasks(ctx context.Context, c Caller, in *sqs.Li
 	if deref(in.SourceARN) == "" {
 		return Result{}, missing(memberSourceARN)
 	}
+
 	q, err := s.openARN(ctx, c, engine.ActionListMoves, *in.SourceARN, memberSourceARN)
 	if err != nil {
 		return Result{}, err

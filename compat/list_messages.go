@@ -39,6 +39,7 @@ func (s *Service) ListMessages(ctx context.Context, c Caller, listing Listing) (
 	if err != nil {
 		return Result{}, err
 	}
+
 	all, err := peekAll(ctx, c, q)
 	if err != nil {
 		return Result{}, err

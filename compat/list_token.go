@@ -78,6 +78,7 @@ func (p paginator) parseToken(token *string) (string, *protocol.Error) {
 	if len(*token) > longest+4 || strings.ContainsAny(*token, "\r\n") {
 		return "", bad
 	}
+
 	b, err := base64.RawURLEncoding.Strict().DecodeString(*token)
 	if err != nil || len(b) <= tokenChecksumBytes+1 {
 		return "", bad

@@ -63,6 +63,7 @@ func newMessage(c Caller, q *engine.Queue, given outgoing, texts sendTexts) (eng
 	if err := checkDelay(q, given.DelaySeconds); err != nil {
 		return engine.NewMessage{}, err
 	}
+
 	attributes, err := checkMessageAttributes(given.Attributes, attributeRules{operation: texts.Operation, lenient: c.Lenient})
 	if err != nil {
 		return engine.NewMessage{}, err

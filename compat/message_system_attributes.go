@@ -83,6 +83,7 @@ func systemAttributes(q *engine.Queue, d *engine.Delivery, asked selection) map[
 		if !asked.all && !asked.exact[name] {
 			continue
 		}
+
 		value := of(q, d)
 		if value == "" {
 			continue

@@ -100,6 +100,7 @@ func readTaskHandle(handle string) (task, source string, ok bool) {
 	if len(handle) > maxTaskHandle {
 		return "", "", false
 	}
+
 	raw, err := base64.StdEncoding.DecodeString(handle)
 	if err != nil || !json.Valid(raw) {
 		return "", "", false

@@ -35,6 +35,7 @@ func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 	if len(value) > maxPolicy {
 		return nil, overLimit.New(textPolicyTooLarge)
 	}
+
 	parsed, err := readPolicy(value)
 	if err != nil {
 		return nil, causedBy(err, badAttribute(attrPolicy))

@@ -20,6 +20,7 @@ func (s *Service) receiveMessage(ctx context.Context, c Caller, in *sqs.ReceiveM
 	if err != nil {
 		return Result{}, err
 	}
+
 	params, err := readReceive(&c, q.Queue, in)
 	if err != nil {
 		return Result{}, err

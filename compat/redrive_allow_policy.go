@@ -64,6 +64,7 @@ func readRedriveAllow(text string) (allow engine.RedriveAllow, ok bool) {
 	if !ok {
 		return allow, false
 	}
+
 	members, ok := parseObject(document, "redrivePermission", "sourceQueueArns")
 	if !ok {
 		return allow, false

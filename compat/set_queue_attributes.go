@@ -31,6 +31,7 @@ func (s *Service) setQueueAttributes(ctx context.Context, c Caller, in *sqs.SetQ
 	if c.Lenient {
 		in.Attributes = reader.repair(in.Attributes, q.Tags)
 	}
+
 	edit, err := reader.read(in.Attributes)
 	if err != nil {
 		return Result{}, err

@@ -24,6 +24,7 @@ func (s *Service) startMessageMoveTask(ctx context.Context, c Caller, in *sqs.St
 	if deref(in.SourceARN) == "" {
 		return Result{}, missing(memberSourceARN)
 	}
+
 	source, err := s.openARN(ctx, c, engine.ActionStartMove, *in.SourceARN, memberSourceARN)
 	if err != nil {
 		return Result{}, err

@@ -273,6 +273,7 @@ func (e *Engine) AuthorizeTarget(ctx context.Context, who Principal, target Queu
 	if !e.HasAuthorizer() {
 		return nil
 	}
+
 	q, err := e.store.FindQueue(ctx, target)
 	if err != nil && !HasCode(err, QueueNotFound) {
 		return err

@@ -34,6 +34,7 @@ func (g Grant) ReceivedBody(ctx context.Context, handle string) (*Body, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m, err := g.engine.store.Received(ctx, g.ID, ref)
 	if err != nil {
 		return nil, err

@@ -129,6 +129,7 @@ func (g Grant) upload(ctx context.Context, message *Message, body Stream, checkS
 		if chunk, last, err = chunks.next(); err != nil {
 			return "", err
 		}
+
 		large.Bytes += int64(len(chunk))
 		if err := checkSize(&Message{Attributes: message.Attributes, Large: large}); err != nil {
 			return "", err

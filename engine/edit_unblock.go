@@ -61,6 +61,7 @@ func (g Grant) EditAndUnblock(ctx context.Context, params EditParams, targets ..
 			return EditResult{}, err
 		}
 	}
+
 	heads, err := g.blockingHeads(ctx, leaving, inFlight)
 	if err != nil {
 		return EditResult{}, err

@@ -144,6 +144,7 @@ func (g Grant) authorizeRedrive(ctx context.Context, who Principal, sources []*Q
 	if err != nil {
 		return err
 	}
+
 	isDenied := func(q *Queue) bool { return !e.May(ctx, who, ActionSend, q) }
 	if slices.ContainsFunc(all, isDenied) {
 		return g.authorizeOrigins(ctx, who)

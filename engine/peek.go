@@ -238,6 +238,7 @@ func fieldNames(body string) []string {
 		if err != nil {
 			break
 		}
+
 		name, ok := token.(string)
 		if !ok {
 			break

@@ -111,6 +111,7 @@ func (e *Engine) OpenHandle(ctx context.Context, who Principal, action Action, h
 	if err != nil {
 		return Grant{}, err
 	}
+
 	g := Grant{
 		Queue:    q,
 		engine:   e,

@@ -217,6 +217,7 @@ func (ex *Exchange) throttle(key string, rate engine.Rate, body []byte) *Rejecti
 	if s.options.Settles != nil && s.options.Settles(ex.Request, body) {
 		take = s.keyRates.Overdraw
 	}
+
 	wait := take(key, rate, time.Now())
 	if wait == 0 {
 		return nil

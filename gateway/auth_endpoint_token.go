@@ -138,6 +138,7 @@ func (s *Server) readEndpointToken(x *Exchange, token string) *Rejection {
 	if x.peer.scheme != "https" && !isLoopback {
 		return reject("it was sent unencrypted, so replace the token and use an https:// endpoint")
 	}
+
 	id, err := s.options.EndpointTokens(token, from)
 	if err != nil {
 		return reject(err.Error())

@@ -46,6 +46,7 @@ func (ex *Exchange) reserveUnverified(size int64) bool {
 	if ex.Request.ContentLength < 0 {
 		size = max(size, assumedBodyBytes)
 	}
+
 	more := min(size, share) - ex.unverifiedBytes
 	if more <= 0 {
 		return true

@@ -117,6 +117,7 @@ func (c *countedConn) Read(p []byte) (int, error) {
 	if err := c.beginRead(); err != nil {
 		return 0, err
 	}
+
 	n, err := c.Conn.Read(p)
 	if c.inHeaders {
 		c.lines += bytes.Count(p[:n], []byte("\n"))

@@ -42,6 +42,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request, hasEndpointToke
 	if s.options.Forward == nil {
 		return false
 	}
+
 	route := s.options.Forward.Route(r)
 	if route == nil || (hasEndpointToken && !route.OwnsHost) {
 		return false

@@ -173,6 +173,7 @@ func (ex *Exchange) logEvent() event {
 	if ex.Entry.Queue != nil {
 		e.queue = requestlog.SafeQueue(ex.Entry.Queue.String())
 	}
+
 	e.topic = truncate(requestlog.SafeTopic(ex.Entry.Topic), maxLoggedName)
 	if ex.Entry.Cause != nil {
 		e.cause = fingerprint(ex.Entry.Cause.Error())

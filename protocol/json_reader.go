@@ -117,6 +117,7 @@ func (r *jsonReader) name() ([]byte, *Error) {
 	if r.skipSpace() != '"' {
 		return nil, r.unexpected()
 	}
+
 	name, err := r.str()
 	if err != nil {
 		return nil, err

@@ -153,6 +153,7 @@ func (d *jsonDecoder) integer(kind jsonKind, s *shape, v reflect.Value) *Error {
 	if len(text) > maxIntText {
 		return wrongKind(kind, to)
 	}
+
 	n, parseErr := strconv.ParseInt(string(text), 10, bits)
 	if parseErr != nil && kind == jsonNumber {
 		n, parseErr = wholeNumber(string(text), bits)

@@ -33,6 +33,7 @@ func (s *Service) decodeQueryRequest(r *Request) (Call, *Error) {
 	if s.TargetPrefix != "" && r.mediaType() == plainJSONType {
 		form = nil // text inside a JSON string must not be read as parameters
 	}
+
 	params, err := parseParams(form, r.RawQuery)
 	if err != nil {
 		return Call{}, err
@@ -47,6 +48,7 @@ func (s *Service) decodeQueryRequest(r *Request) (Call, *Error) {
 	if action == "" {
 		return Call{}, MissingAction.New("")
 	}
+
 	plan, ok := s.plans[Operation(action)]
 	if !ok {
 		return Call{}, s.RejectAction(action)

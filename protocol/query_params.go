@@ -73,6 +73,7 @@ func appendParams(params []param, form []byte) ([]param, *Error) {
 		if !ok {
 			return nil, Serialization.New("A parameter name is not valid percent-encoded UTF-8.")
 		}
+
 		value, ok := unescape(rawValue)
 		if !ok {
 			return nil, Serialization.New("The value of parameter " + clip(string(name)) + " is not valid percent-encoded UTF-8.")

@@ -55,6 +55,7 @@ func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, e
 	if err != nil {
 		return nil, err
 	}
+
 	queues, topics, err := s.localResources(ctx, a.Namespace())
 	if err != nil {
 		return nil, err

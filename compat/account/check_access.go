@@ -101,6 +101,7 @@ func (c *accessCheck) addPrincipal(p *keyring.Principal) {
 	if len(p.Keys) > 0 || slices.ContainsFunc(p.Tokens, func(t *keyring.Token) bool { return !t.IsForEndpoint() }) {
 		c.everyone = append(c.everyone, user)
 	}
+
 	migrates := len(p.Keys) > 0 || user.isOperator()
 	if inAccount && migrates {
 		c.callers = append(c.callers, user)

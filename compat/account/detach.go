@@ -34,6 +34,7 @@ func (s *Service) Detach(ctx context.Context, who engine.Principal, force bool) 
 	if err != nil {
 		return Detached{}, err
 	}
+
 	done, err := s.CheckDetach(ctx, who, force)
 	if err != nil {
 		return Detached{}, err
@@ -120,6 +121,7 @@ func (s *Service) syncForDetach(ctx context.Context, who engine.Principal) (fail
 	if err == nil {
 		err = c.syncAll(ctx)
 	}
+
 	skipReason := "it was changed in the last minute, so AWS may still report its old configuration"
 	if err != nil {
 		failures = append(failures, "The account cannot be synced: "+textOf(err)+".")

@@ -155,6 +155,7 @@ func (r *topicRequest) mirrorSubscription(ctx context.Context, made remoteSubscr
 	if err != nil {
 		return err
 	}
+
 	state, err := r.attachment.Resource(ctx, r.resource)
 	if err != nil {
 		return err

@@ -53,6 +53,7 @@ func (s resourceSync) syncTopic(ctx context.Context, name topic.Name) error {
 		if err != nil {
 			return err
 		}
+
 		state, err := s.attachment.Resource(ctx, s.resource)
 		if err != nil {
 			return err
@@ -209,6 +210,7 @@ func (c *connection) readTopic(ctx context.Context, name topic.Name) (*remoteTop
 	if err != nil {
 		return nil, err
 	}
+
 	attributes, unsupported, err := c.options.SNS.ImportedAttributes(name, attributeMap(shown.Attributes))
 	if err != nil {
 		return nil, attributesError{err}
@@ -269,6 +271,7 @@ func (c *connection) hasDataProtection(ctx context.Context, name topic.Name) (bo
 	if !isResponse {
 		return false, err
 	}
+
 	isBareEmulatorError := c.account.Endpoint != "" && e.Kind.QueryCode == UnknownErrorCode
 	if IsPermanent(err) || isBareEmulatorError {
 		return false, nil

@@ -91,6 +91,7 @@ func actionsOf(name string) (policy.Actions, policy.ServiceID, error) {
 	if need, ok := policy.NeedsOf(strings.TrimPrefix(name, "sqs:")); ok {
 		return need.Queue, policy.SQS, nil
 	}
+
 	topicAction := strings.TrimPrefix(strings.TrimPrefix(name, "SNS:"), "sns:")
 	if need, ok := policy.TopicAction(topicAction); ok {
 		return need, policy.SNS, nil

@@ -38,6 +38,7 @@ func (f *File) Merge(extra *File, home engine.Namespace) (*File, error) {
 			if existing.name != added.name {
 				continue
 			}
+
 			err := errors.Join(
 				mergeSharedQueues(existing.Queues, added.Queues),
 				checkDisjoint("topic", existing.Topics, added.Topics),

@@ -24,6 +24,7 @@ func (s *Service) createTopic(ctx context.Context, c Caller, in *sns.CreateTopic
 	if !ValidName(name.Name) || name.FIFO() != wantsFIFO {
 		return compat.Result{}, sns.Invalid("Topic Name")
 	}
+
 	tags, err := readTags(in.Tags)
 	if err != nil {
 		return compat.Result{}, err

@@ -18,6 +18,7 @@ func (s *Service) publish(ctx context.Context, c Caller, in *sns.PublishInput) (
 	if in.Message == nil {
 		return compat.Result{}, sns.Missing("message")
 	}
+
 	name, err := c.destinationOf(in)
 	if err != nil {
 		return compat.Result{}, err

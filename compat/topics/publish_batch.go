@@ -23,6 +23,7 @@ func (s *Service) publishBatch(ctx context.Context, c Caller, in *sns.PublishBat
 	if in.Entries == nil {
 		return compat.Result{}, sns.Missing("publishBatchRequestEntries")
 	}
+
 	t, err := s.open(ctx, c, engine.ActionSend, in.TopicARN)
 	if err != nil {
 		return compat.Result{}, err

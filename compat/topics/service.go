@@ -50,6 +50,7 @@ func (s *Service) Do(ctx context.Context, c Caller, call protocol.Call) (compat.
 	if !ok {
 		return compat.Result{}, sns.Service.RejectAction(string(call.Operation))
 	}
+
 	isLink := call.Operation == sns.ConfirmSubscription || call.Operation == sns.Unsubscribe
 	if c.Unsigned && s.options.HasAuthorizer && !isLink {
 		return compat.Result{}, protocol.MissingAuthenticationToken.New("Request is missing Authentication Token")

@@ -16,6 +16,7 @@ func (s *Service) setSubscriptionAttributes(ctx context.Context, c Caller, in *s
 	if in.AttributeName == nil {
 		return compat.Result{}, sns.Missing("attributeName")
 	}
+
 	t, err := s.openSubscription(ctx, c, engine.ActionConfigureSubscription, in.SubscriptionARN)
 	if err != nil {
 		return compat.Result{}, err

@@ -16,6 +16,7 @@ func (s *Service) setTopicAttributes(ctx context.Context, c Caller, in *sns.SetT
 	if in.AttributeName == nil {
 		return compat.Result{}, sns.Missing("attributeName")
 	}
+
 	t, err := s.open(ctx, c, engine.ActionConfigure, in.TopicARN)
 	if err != nil {
 		return compat.Result{}, err

@@ -17,6 +17,7 @@ func (s *Service) tagResource(ctx context.Context, c Caller, in *sns.TagResource
 	if in.Tags == nil {
 		return compat.Result{}, sns.Missing("tags")
 	}
+
 	tags, err := readTags(in.Tags)
 	if err != nil {
 		return compat.Result{}, err

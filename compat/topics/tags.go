@@ -91,6 +91,7 @@ func (s *Service) openResource(ctx context.Context, c Caller, a engine.Access, g
 	if _, _, isSubscription := splitSubscriptionARN(*given); isSubscription {
 		return topic.Grant{}, sns.Invalid("The given ARN is not supported by tagging operations")
 	}
+
 	name, ok := ParseTopicARN(*given)
 	if !ok || !c.isInRegion(name) {
 		return topic.Grant{}, sns.ResourceNotFound.New("")

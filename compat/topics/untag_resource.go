@@ -16,6 +16,7 @@ func (s *Service) untagResource(ctx context.Context, c Caller, in *sns.UntagReso
 	if in.TagKeys == nil {
 		return compat.Result{}, sns.Missing("tagKeys")
 	}
+
 	t, err := s.openResource(ctx, c, engine.Access{Action: engine.ActionUntag, TagKeys: in.TagKeys}, in.ResourceARN)
 	if err != nil {
 		return compat.Result{}, err

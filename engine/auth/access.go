@@ -96,6 +96,7 @@ func (authz *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 	if a.Topic {
 		table = topicNeeds
 	}
+
 	need, known := table[a.Action]
 	if !known {
 		return &engine.Error{Code: engine.Internal, Text: "no permission is known to " + string(a.Action)}

@@ -74,6 +74,7 @@ func (mon *Monitor) countDeadLetters(ctx context.Context, q *Queue) error {
 		if newest { // the old end cannot give the last arrival, because the middle is unread
 			found.Last = last
 		}
+
 		found.OrMore = !sawAll && int64(len(seen)) < q.dlq.messages
 		if sawAll {
 			break

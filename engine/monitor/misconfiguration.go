@@ -29,6 +29,7 @@ func (v *View) Misconfiguration(q *Queue) Misconfiguration {
 	if q.Queue.Redrive == nil {
 		return ""
 	}
+
 	target := v.Target(q)
 	if target == nil {
 		return TargetMissing

@@ -23,6 +23,7 @@ func (g *callGroup) handOff(t *Transaction) {
 	if t.store.options.Wakeups == nil || g.handedOff || g.worker == nil || g.calls[0].purpose == ForCatalog {
 		return
 	}
+
 	g.handedOff = true
 	if len(g.calls) >= busyBatchSize {
 		return

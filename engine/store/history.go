@@ -78,6 +78,7 @@ func (s *Store) readPartitionPoints(from Reader, stored QueueState, params engin
 	if err != nil {
 		return engine.PointsResult{}, err
 	}
+
 	rows, err := from.Minutes([]rules.Number{queue}, first.UnixMilli()/codec.MinuteMS)
 	if err != nil {
 		return engine.PointsResult{}, err

@@ -83,6 +83,7 @@ func (s *Store) nextPartition(entry *Entry) int {
 	if !s.options.inCluster() || !mayPartition(entry.Queue) {
 		return 0
 	}
+
 	minimum := max(entry.MinPartitions(), s.options.MinPartitions)
 	if minimum == 1 && entry.Partitions() == 1 {
 		return 0
@@ -127,6 +128,7 @@ func (s *Store) notePartitionLoad(now time.Time, calls []*call, took time.Durati
 		if isSmall(float64(size), took) {
 			continue
 		}
+
 		entry := s.registry.ByNumber(number)
 		if entry == nil || !mayPartition(entry.Queue) {
 			continue

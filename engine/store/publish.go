@@ -82,6 +82,7 @@ func newFanOut(ctx context.Context, s *Store, topic *Entry, params *engine.Publi
 				if err != nil {
 					return nil, err
 				}
+
 				partition, err := s.chooseDestination(ctx, e, params.Limits)
 				if err != nil {
 					return nil, err

@@ -205,6 +205,7 @@ func (c catalog) updateQueue(queue *rules.Queue, params *engine.UpdateQueueParam
 	if err := params.Change(edited); err != nil {
 		return nil, err
 	}
+
 	updated := withSettingsOf(queue.Queue, edited)
 	if err := params.MaxMemory.Check(c.memory(), queue.Queue, updated); err != nil {
 		return nil, err
@@ -214,6 +215,7 @@ func (c catalog) updateQueue(queue *rules.Queue, params *engine.UpdateQueueParam
 	if params.Touch {
 		updated.Modified = c.t.rules.Wall(queue.Now()).UTC()
 	}
+
 	updated.AddedPartitions = c.t.partitionsFor(updated, partitions) - 1
 	if reflect.DeepEqual(updated, queue.Queue) {
 		c.t.changes.Confirm = true

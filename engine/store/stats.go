@@ -144,6 +144,7 @@ func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.Que
 	if err := from.Read(queries); err != nil {
 		return nil, err
 	}
+
 	closed, err := from.Minutes(withClosedMinutes, r.firstMinute)
 	if err != nil {
 		return nil, err

@@ -175,6 +175,7 @@ func (subscriber Subscriber) rejectAttached(ctx context.Context, p SubscribePara
 		const text = "this topic belongs to an attached AWS account, so other accounts must subscribe directly on AWS"
 		return &engine.Error{Code: engine.AccessDenied, Text: text}
 	}
+
 	wanted := &Subscription{
 		Topic:      subscriber.Name,
 		Protocol:   subscriber.protocol,

@@ -113,6 +113,7 @@ func (s *Service) Confirm(ctx context.Context, text, region string, authenticate
 	if err := s.refresh(ctx); err != nil {
 		return nil, err
 	}
+
 	t, err := s.findByID(ctx, engine.QueueID(given))
 	if engine.HasCode(err, engine.TopicNotFound) {
 		return nil, ErrUnknownToken

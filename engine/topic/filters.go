@@ -28,6 +28,7 @@ func (t *Topic) filteringIsExpensive(m *Message) bool {
 		if sub.filter.Scope() == filterpolicy.MessageBody {
 			inputBytes = len(m.Body)
 		}
+
 		steps += sub.filter.Steps(inputBytes)
 		if inputBytes > jsontree.LargeBytes || steps > maxCheapFilterSteps {
 			return true

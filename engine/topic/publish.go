@@ -192,6 +192,7 @@ func (s *Service) tryPublish(ctx context.Context, t *Topic, messages []*outgoing
 		if err != nil {
 			return nil, err
 		}
+
 		rejected := slices.ContainsFunc(matched, func(o Outcome) bool { return o.Result != Delivered })
 		if rejected && !current { // another node may have just created the queue or changed its policy
 			return nil, engine.ErrTopicChanged

@@ -220,6 +220,7 @@ func (s *Service) StopDeliveries(ctx context.Context, who engine.Principal, topi
 	if uuid.Validate(id) != nil {
 		return errNoSubscription()
 	}
+
 	e, err := endpoints.Get(ctx, s.engine, id)
 	if err != nil {
 		return err
@@ -290,6 +291,7 @@ func (s *Service) evict(ctx context.Context, t *Topic, sub *Subscription, age ti
 		if age == anyAge {
 			p.State = engine.AnyState
 		}
+
 		page, err := g.Peek(ctx, p)
 		if err != nil {
 			return err

@@ -82,6 +82,7 @@ func (s *signing) signer(ctx context.Context) (*envelope.Signer, error) {
 					return err
 				}
 			}
+
 			r.Value, _ = json.Marshal(storedKey{PEM: string(s.generatedKey)}) // a text always encodes
 			if _, err := s.engine.PutRecord(ctx, r); err != nil && !engine.HasCode(err, engine.RecordChanged) {
 				return err

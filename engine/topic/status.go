@@ -191,6 +191,7 @@ func (r *statusReader) subscription(ctx context.Context, t *Topic, sub *Subscrip
 		if c, runs := s.options.Consumers.Status(consumerID(sub.ID)); runs {
 			status.Consumer = &c
 		}
+
 		err := s.withBacklog(ctx, backlogOf(t.Name, sub.ID), func(q *engine.Queue) (err error) {
 			backlog, err = r.statsOf(ctx, q.ID)
 			if err != nil {
@@ -303,6 +304,7 @@ func (s *Service) publishNotice(ctx context.Context, t *Topic, sub *Subscription
 		if t.Name.FIFO() {
 			sample.Dedup = "any"
 		}
+
 		advice := ""
 		if to.needsAllow { // ARNs, because the reader's default region may have a topic and a queue of the same names
 			queue := arn.New("sqs", sub.Queue.Region, sub.Queue.Account, sub.Queue.Name).String()

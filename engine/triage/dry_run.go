@@ -110,11 +110,13 @@ func (p *Plan) add(it item, n int64) {
 		i = len(p.Targets)
 		p.Targets = append(p.Targets, Target{Queue: it.target.Name})
 	}
+
 	p.Targets[i].Count += n
 
 	if it.Content == nil {
 		return
 	}
+
 	p.Changed += n
 	if p.Example == nil {
 		p.Example = &Example{Before: shorten(it.change.Before), After: shorten(it.change.After)}

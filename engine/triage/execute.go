@@ -169,6 +169,7 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, selector 
 		if err != nil {
 			return nil, err
 		}
+
 		r.Expected = expected
 		if expected == 0 {
 			r.Expected = plan.Count + max(0, stats.Messages()-plan.Scanned)

@@ -140,6 +140,7 @@ func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, wh
 	if to.Name == "" {
 		to = m.Source
 	}
+
 	it.target, why, err = s.target(to)
 	if err != nil {
 		return item{}, "", err

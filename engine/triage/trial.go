@@ -87,6 +87,7 @@ func (s *Service) newTrial(ctx context.Context, source engine.QueueID, target en
 	if target.Redrive == nil {
 		return t, nil
 	}
+
 	dlq, err := s.engine.Reopen(ctx, engine.ActionInspect, target.Redrive.Target, engine.QueueID{})
 	if engine.HasCode(err, engine.QueueNotFound) {
 		return t, nil

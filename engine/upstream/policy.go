@@ -21,6 +21,7 @@ func (s *Service) PolicyRisks(q *engine.Queue) []string {
 	if l == nil {
 		return nil
 	}
+
 	// The error of the last refresh is ignored because the upstream's status reports it.
 	d, _ := l.counts.last()
 	if d == nil {

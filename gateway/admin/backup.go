@@ -93,6 +93,7 @@ func (p *port) backup(w http.ResponseWriter, r *http.Request) {
 	if id := gateway.ExchangeOf(w).Caller.Identity(); id != nil {
 		operator = id.ARN
 	}
+
 	// Even a part of the copy may hold messages.
 	log := cmp.Or(p.options.ChangeLog, p.options.Log)
 	if err := sendCopy(w, made); err != nil {

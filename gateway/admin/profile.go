@@ -37,6 +37,7 @@ func (p *port) profile(w http.ResponseWriter, r *http.Request) {
 		errorResponse(http.StatusNotFound, "there is no such profile; use profile (for the CPU), heap, allocs or goroutine").ServeHTTP(w, r)
 		return
 	}
+
 	duration, err := parseProfileQuery(name, r.URL.Query())
 	if err != nil {
 		errorResponse(http.StatusBadRequest, err.Error()).ServeHTTP(w, r)

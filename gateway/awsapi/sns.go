@@ -95,6 +95,7 @@ func (s *SNS) respond(c *call) protocol.Response {
 		caller.BaseURL = s.SQS.External.BaseURL(caller.BaseURL)
 		caller.ARN = *callerIdentity(&c.Caller).ARN
 	}
+
 	result, err := s.Service.Do(c.Request.Context(), caller, c.decoded)
 	if err != nil {
 		c.Entry.TopicNamespace = name.Namespace

@@ -113,6 +113,7 @@ func (p *Pair) load(files *configfile.Watcher) error {
 	if err != nil {
 		return err
 	}
+
 	key, warnings, err := files.Read(p.options.KeyFile)
 	if err != nil {
 		return err

@@ -149,6 +149,7 @@ func (a *runtimeAPI) complete(x *gateway.Exchange, id string, isError bool) {
 	if call != nil {
 		result = a.resultOf(x, call, body, isError, log)
 	}
+
 	late := call != nil && call.Overdue() > 0
 	if late && result.Kind == consumer.Failed {
 		result.Kind = consumer.TimedOut

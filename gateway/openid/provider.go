@@ -164,6 +164,7 @@ func fetchKeys(ctx context.Context, client *http.Client, url string) (keys []jos
 	if err != nil {
 		return nil, err
 	}
+
 	response, err := client.Do(request)
 	if err != nil {
 		return nil, err

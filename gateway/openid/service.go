@@ -75,6 +75,7 @@ func (s *Service) Assume(ctx context.Context, r AssumeRequest) (*keyring.Key, er
 	if err != nil {
 		return nil, err
 	}
+
 	issuer := s.findIssuer(func(i *keyring.Issuer) bool { return i.URL == token.issuer })
 	if issuer == nil {
 		return nil, UnknownIssuerError(token.issuer)

@@ -104,10 +104,12 @@ func (s *Service) FinishSignIn(ctx context.Context, c Callback) (*keyring.Key, e
 	if err != nil {
 		return nil, err
 	}
+
 	verified, err := s.verify(ctx, issuer, token)
 	if err != nil {
 		return nil, err
 	}
+
 	issuedToOther := verified.authorizedParty != "" && verified.authorizedParty != issuer.ClientID
 	if issuedToOther || !slices.Contains(verified.Audience, issuer.ClientID) || !constantTimeEqual(verified.Nonce, s.derive("nonce", c.Attempt)) {
 		return nil, fmt.Errorf("%w: it is for another client or another sign-in", ErrInvalid)
@@ -122,6 +124,7 @@ func (s *Service) FinishSignIn(ctx context.Context, c Callback) (*keyring.Key, e
 			Unverified: true,
 		}
 	}
+
 	key, err := s.Federation.SignIn(keyring.SessionRequest{
 		Claims:   who.claims,
 		Name:     who.name,

@@ -107,6 +107,7 @@ func (t *target) request(ctx context.Context, b *consumer.Batch) (*http.Request,
 	if t.urlErr != nil {
 		return nil, t.urlErr
 	}
+
 	h, body, err := t.dialect.request(b)
 	if err != nil {
 		return nil, err

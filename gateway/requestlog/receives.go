@@ -173,6 +173,7 @@ func (l *Log) Receives(message engine.MessageID) []Receive {
 		if r.message != message {
 			return
 		}
+
 		end := r.end
 		if end == InFlight && r.until <= now {
 			end = TimedOut

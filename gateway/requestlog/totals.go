@@ -65,6 +65,7 @@ func (l *Log) count(c *Call) {
 	if s.unix < unix {
 		*s = SecondTotals{unix: unix}
 	}
+
 	a := l.actions[c.Action]
 	if a == nil {
 		a = &ActionTotals{Errors: map[ErrorKind]uint64{}}

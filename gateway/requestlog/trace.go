@@ -238,6 +238,7 @@ func (t *Trace) End(action string, status int, took time.Duration, f *Failure) {
 		f.Text = sanitize(redact(f.Code, f.Text))
 		f.Key = sanitizeKey(f.Key)
 	}
+
 	waited := time.Duration(t.atMS-t.askedMS)*time.Millisecond - took
 	if t.askedMS != 0 && waited >= shortestWait {
 		c.Waited = waited

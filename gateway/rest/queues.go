@@ -62,6 +62,7 @@ func (api *API) createQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r.queue = made.Queue
 	if !made.Created {
 		return nil, jsonapi.Errorf(http.StatusConflict, "queue_name_taken", "The project has a queue named %s.", in.Name)

@@ -128,6 +128,7 @@ func (r *request) redrives() ([]redriveObject, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	tasks, err := g.Moves(r.ctx, keptRedrives)
 	if err != nil {
 		return nil, err

@@ -77,6 +77,7 @@ func (r *request) read(to *route) error {
 	if err != nil {
 		return err
 	}
+
 	r.query = query
 
 	if r.vars.project == "" {

@@ -74,6 +74,7 @@ func (v *Verifier) Claim(r *http.Request, now time.Time) (Claim, *Error) {
 	if err := v.readScope(&c); err != nil {
 		return Claim{}, err
 	}
+
 	c.Key = v.findKey(&c)
 	if c.Key == nil {
 		return Claim{}, errUnknownKey("The access key is unknown or disabled.")
@@ -159,6 +160,7 @@ func (v *Verifier) readScope(c *Claim) *Error {
 	if !v.IsRegion(region) {
 		faults += "Credential should be scoped to a valid region, not '" + clip(region) + "'. "
 	}
+
 	wrongService := !slices.Contains(v.Services, service)
 	if wrongService {
 		faults += "Credential should be scoped to correct service: '" + v.Services[0] + "'. "

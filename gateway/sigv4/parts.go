@@ -63,6 +63,7 @@ func partsOfHeader(header string, h http.Header) (parts, *Error) {
 		if part, rest = cutPart(rest); part == "" {
 			continue
 		}
+
 		name, value, ok := strings.Cut(part, "=")
 		if !ok {
 			return parts{}, errNoPair(part, header)

@@ -149,6 +149,7 @@ func (c *accountClient) convertError(service *protocol.Service, err error) error
 	if invalid, ok := errors.AsType[smithy.InvalidParamsError](err); ok {
 		return protocol.InvalidParameterValue.New(invalid.Error())
 	}
+
 	response, ok := errors.AsType[*smithyhttp.ResponseError](err)
 	if !ok || response.HTTPStatusCode() < http.StatusBadRequest {
 		return unreachable(err)

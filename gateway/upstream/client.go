@@ -152,6 +152,7 @@ func (c *client) post(ctx context.Context, service, endpoint string, header http
 	if err != nil {
 		return response{}, err
 	}
+
 	sum := sha256.Sum256(body)
 	if err := c.signer.SignHTTP(ctx, keys, request, hex.EncodeToString(sum[:]), service, c.region, time.Now()); err != nil {
 		return response{}, err

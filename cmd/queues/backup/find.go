@@ -53,6 +53,7 @@ func List(dir string) ([]File, error) {
 		if err != nil {
 			continue
 		}
+
 		taken, err := time.Parse(timeLayout, parts[3])
 		if err != nil {
 			continue

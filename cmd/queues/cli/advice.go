@@ -52,6 +52,7 @@ func (s *session) advice(ctx context.Context, err error, f *Flags) string {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return "Add your certificate authority to the system's trust store. On Linux, you can set SSL_CERT_FILE instead."
 	}
+
 	e, ok := errors.AsType[*adminclient.Error](err)
 	if !ok {
 		return ""

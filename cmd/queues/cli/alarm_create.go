@@ -45,6 +45,7 @@ func (f *ruleFlags) applyTo(rule *alarm.Rule, line *kong.Context) (err error) {
 			return usage("--metric: %w", err)
 		}
 	}
+
 	changesSubject := f.Notices || f.Metric != ""
 	if changesSubject {
 		rule.Metric = alarm.Metric(f.Metric)

@@ -148,6 +148,7 @@ func (c backupCreateCommand) download(ctx context.Context, w, stderr io.Writer) 
 	if _, err := io.Copy(w, io.LimitReader(body, size-1)); err != nil {
 		return 0, "", interrupted(err)
 	}
+
 	last, err := io.ReadAll(io.LimitReader(body, 2)) // reads on to the trailer
 	if err != nil {
 		return 0, "", interrupted(err)

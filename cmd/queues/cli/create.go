@@ -25,6 +25,7 @@ func (c *createCommand) Run(ctx context.Context, s *session) error {
 	if c.FIFO {
 		c.Name = asFIFO(c.Name)
 	}
+
 	settings, err := c.settings(c.Name, nil)
 	if err != nil {
 		return err

@@ -41,6 +41,7 @@ func (c *envCommand) Run(ctx context.Context, s *session) error {
 	if err != nil {
 		return err
 	}
+
 	values, err := awsVariables(&at)
 	if err != nil {
 		return err

@@ -66,6 +66,7 @@ func runInSession(ctx context.Context, line *kong.Context, flags *Flags, env Env
 	if err := resolveTopic(line, flags); err != nil {
 		return err
 	}
+
 	others, err := resolveQueues(line, flags)
 	if err != nil {
 		return err

@@ -62,6 +62,7 @@ func (c helpCommand) Run(env Env) error {
 	if err != nil {
 		return err
 	}
+
 	line, err := kong.Trace(all, nil)
 	if err != nil {
 		return err

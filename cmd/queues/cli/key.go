@@ -87,6 +87,7 @@ func (c keyCreateCommand) Run(env Env) error {
 	if err != nil {
 		return err
 	}
+
 	issued, err := keyring.Issue(c.File, o)
 	if err != nil {
 		return err

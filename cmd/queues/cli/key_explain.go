@@ -57,6 +57,7 @@ func (c keyExplainCommand) Run(ctx context.Context, env Env) error {
 	if decision.Allowed {
 		verdict = "allowed"
 	}
+
 	err = c.report(env.Out, decision, "%s: %s on %s: %s\n", verdict, decision.Action, r.Resource.ARN(), decision.Reason)
 	if err != nil {
 		return err
@@ -79,10 +80,12 @@ func (c keyExplainCommand) request(ctx context.Context) (*policy.Request, error)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
+
 	r, err := explain.Question{Who: c.Who, Action: c.Action, With: c.With}.Request(principals, time.Now())
 	if err != nil {
 		return nil, err
 	}
+
 	r.Accounts, err = keyring.ListAccounts(c.File)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
@@ -125,6 +128,7 @@ func (c keyExplainCommand) request(ctx context.Context) (*policy.Request, error)
 	if err != nil {
 		return nil, err
 	}
+
 	r.Resource.Tags = found.Tags
 	if found.Policy != "" {
 		r.Queue, _ = policy.CompileQueue(found.Policy) // a stored policy applies even if it has errors

@@ -41,6 +41,7 @@ func (c confirmation) confirm(s *streams, question string) error {
 	if !s.interactive {
 		return usage("nothing was changed, because there is no terminal to ask for confirmation; pass --yes to confirm")
 	}
+
 	answer, err := s.choose("%s (y/N)", question)
 	if err != nil {
 		return err

@@ -34,6 +34,7 @@ func resolveQueues(line *kong.Context, f *Flags) (others []engine.QueueName, err
 			if t, isTopic := topics.ParseTopicARN(*text); isTopic {
 				return nil, usage("%s", topicInPlaceOfQueue(t.Name, f.command))
 			}
+
 			queue, ok := compat.ParseQueue(*text, engine.Namespace{})
 			if !ok {
 				return nil, usage("%q is not the name, URL or ARN of a queue", *text)
@@ -72,6 +73,7 @@ func resolveTopic(line *kong.Context, f *Flags) error {
 	if queue, ok := compat.ParseQueue(f.argument, engine.Namespace{}); ok && queue.Name != "" {
 		return usage("%s", queueInPlaceOfTopic(terminal.Escape(queue.Name)))
 	}
+
 	t, ok := topics.ParseTopicARN(f.argument)
 	if !ok {
 		return usage("%q is not the name or ARN of a topic", f.argument)

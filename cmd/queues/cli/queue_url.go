@@ -58,6 +58,7 @@ func belongsToEndpoint(text, endpoint string, isLocal bool) bool {
 	if err != nil {
 		return false
 	}
+
 	server, err := url.Parse(endpoint)
 	if err != nil {
 		return false

@@ -39,6 +39,7 @@ func (c *runCommand) postToURL(ctx context.Context, s *session) error {
 	if err != nil {
 		return err
 	}
+
 	u, err := url.Parse(sub.Endpoint)
 	if err != nil {
 		return err

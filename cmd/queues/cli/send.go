@@ -169,6 +169,7 @@ func (s *sender) sendLines(ctx context.Context) error {
 		if n == 1 {
 			line = bytes.TrimPrefix(line, []byte(saved.ByteOrderMark))
 		}
+
 		body := bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r"))
 		if len(body) > 0 {
 			if err := s.add(ctx, body, n); err != nil {

@@ -81,6 +81,7 @@ func (c *sendCommand) sendSaved(ctx context.Context, out *sender, m *saved.Messa
 	if group := cmp.Or(valueOf(m.GroupID), c.Group); group != "" {
 		next.GroupID = &group
 	}
+
 	next.DedupID = nil
 	if strings.HasSuffix(c.Name, fifoSuffix) {
 		// The old ID may still be in the deduplication window, so the queue would drop the message.

@@ -68,6 +68,7 @@ func (c *topicSubscribeCommand) Run(ctx context.Context, s *session) error {
 	if err := s.Get(ctx, topicPath(c.Topic), nil, &t); err != nil {
 		return err
 	}
+
 	request, err := c.request(ctx, s, &t)
 	if err != nil {
 		return err
@@ -82,6 +83,7 @@ func (c *topicSubscribeCommand) Run(ctx context.Context, s *session) error {
 	if err != nil {
 		return err
 	}
+
 	// An endpoint that looks the same may have another query, so only the server can compare URLs.
 	isSubscribed := len(existing) > 0 && c.URL == ""
 	if isSubscribed || c.ID != "" {
@@ -110,6 +112,7 @@ func (c *topicSubscribeCommand) request(ctx context.Context, s *session, t *apit
 	if err != nil {
 		return nil, err
 	}
+
 	deadLetterQueue, err := queueARNNear(t, c.DeadLetterQueue)
 	if err != nil {
 		return nil, err

@@ -30,6 +30,7 @@ func (c *updateCommand) Run(ctx context.Context, s *session) error {
 	if err := s.Get(ctx, queuePath(c.Name), nil, &q); err != nil {
 		return err
 	}
+
 	update, err := c.update(&q)
 	if err != nil {
 		return err
@@ -46,6 +47,7 @@ func (c *updateCommand) Run(ctx context.Context, s *session) error {
 	if !c.DryRun {
 		return s.withDeadLetterQueue(ctx, c.Name, update.Settings, change)
 	}
+
 	err = change()
 	if adminclient.CodeOf(err) == "invalid_redrive" {
 		s.errOut.Say(terminal.Plain, "A dry run does not create a missing dead-letter queue.")

@@ -21,6 +21,7 @@ func (c *Config) adoptProject() (err error) {
 	if c.project, err = project.Detect(c.ConfigFile, c.importOptions()); err != nil {
 		return err
 	}
+
 	c.ConfigFile = c.project.Chosen.Path
 	if isOwn, _ := project.IsOwnFormat(c.ConfigFile); !isOwn { // readSource reports the error
 		c.IsProject = true // a later edit must not make the file trusted by changing its format

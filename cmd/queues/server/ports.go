@@ -25,6 +25,7 @@ func (s *Server) openPorts() (err error) {
 	if config.Admin == off {
 		return nil
 	}
+
 	s.adminListener, err = listen("--admin", config.Admin, config.AdminListener)
 	if config.AnyAdmin && errors.Is(err, system.ErrAddressInUse) {
 		s.adminMoved = true
@@ -97,6 +98,7 @@ func (s *Server) warnIfExposed() {
 		if listener == nil {
 			continue
 		}
+
 		host, _, err := net.SplitHostPort(listener.Addr().String())
 		if err != nil {
 			continue

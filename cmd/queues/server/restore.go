@@ -41,10 +41,12 @@ func pauseRestored(ctx context.Context, records engine.RecordStore, now time.Tim
 	if err != nil {
 		return PausedCounts{}, err
 	}
+
 	ofTopics, err := topic.RestoredConsumers(ctx, records)
 	if err != nil {
 		return PausedCounts{}, err
 	}
+
 	ofAlarms, err := alarm.RestoredConsumers(ctx, records)
 	if err != nil {
 		return PausedCounts{}, err
@@ -55,6 +57,7 @@ func pauseRestored(ctx context.Context, records engine.RecordStore, now time.Tim
 	if err != nil {
 		return PausedCounts{}, err
 	}
+
 	paused.Subscriptions, err = consumer.PauseRestored(ctx, records, slices.Concat(ofQueues, ofTopics, ofAlarms), now)
 	if err != nil {
 		return PausedCounts{}, err
@@ -116,10 +119,12 @@ func (s *Server) pauseIfCopied(ctx context.Context) error {
 	if err != nil {
 		return cannotCheck(err)
 	}
+
 	recorded, err := identities.Get(ctx, s.store, identityKey)
 	if err != nil {
 		return cannotCheck(err)
 	}
+
 	isMigrating, err := upstream.AnyStored(ctx, s.store)
 	if err != nil {
 		return cannotCheck(err)

@@ -136,6 +136,7 @@ func anythingBut(operand any) (predicate, error) {
 	if name != "" {
 		operand = inner
 	}
+
 	list, isList := operand.([]any)
 	if !isList {
 		list = []any{operand}

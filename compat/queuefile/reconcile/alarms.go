@@ -145,6 +145,7 @@ func (p *planner) planChannel(ctx context.Context, r *resource, have alarm.Chann
 	if have.Topic != want.Topic {
 		diffs = append(diffs, Difference{Setting: "topic", Server: have.Topic, File: want.Topic})
 	}
+
 	target := topic.Name{Namespace: r.name.Namespace, Name: want.Topic}
 	if want.Topic != "" && have.Topic != want.Topic {
 		// The server must not publish on behalf of a caller who may not.

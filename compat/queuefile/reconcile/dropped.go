@@ -48,6 +48,7 @@ func (p *planner) planQueueRemoval(ctx context.Context, r *resource, q *engine.Q
 	if err != nil {
 		return err
 	}
+
 	// A page of this size includes a source that is neither declared nor pruned, if any exists.
 	page, err := g.Sources(ctx, "", len(p.steps)+len(p.records)+1)
 	if err != nil {

@@ -100,6 +100,7 @@ func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *qu
 	if err != nil {
 		return nil, err
 	}
+
 	stats, err := s.Engine.OperatorStats(ctx, engine.StatsParams{})
 	if err != nil {
 		return nil, err
@@ -143,6 +144,7 @@ func (e *exporter) file(ctx context.Context, home engine.Namespace, namespaces [
 		if err := e.addAlarms(ctx, &n); err != nil {
 			return nil, err
 		}
+
 		n.Functions = e.exportFunctions(engine.QueueName{Namespace: namespace})
 
 		if namespace == home {

@@ -60,6 +60,7 @@ func (e *exporter) addTopic(ctx context.Context, n *queuefile.Namespace, name to
 	if err := e.checkTopicAccess(ctx, engine.Access{Who: e.who, Name: engine.QueueName(name)}, engine.ActionInspect, engine.ActionListTags); err != nil {
 		return err
 	}
+
 	t, err := e.Topics.Open(ctx, e.who, engine.ActionListSubscriptions, name)
 	if err != nil {
 		return err
@@ -100,6 +101,7 @@ func (e *exporter) subscriber(ctx context.Context, n *queuefile.Namespace, sub *
 	if sub.State == topic.Deleted {
 		return nil, nil
 	}
+
 	_, err := e.Topics.OpenSubscription(ctx, e.who, engine.ActionInspectSubscription, sub.Topic, sub.ID)
 	if err != nil {
 		return nil, err

@@ -89,6 +89,7 @@ func (p *planner) shouldPrune(ctx context.Context, d *droppedResource) (bool, er
 	if p.request.Prune {
 		return true, nil
 	}
+
 	// A subscriber that was dropped before this reload may belong to another project with the same file name.
 	isJustRemoved := d.kind == ofSubscriber && !p.records[d.id].Dropped
 	if !p.request.unsubscribes || !isJustRemoved || p.Engine.IsAttached(d.name.Namespace) {

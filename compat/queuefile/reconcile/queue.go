@@ -149,6 +149,7 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 	if err != nil {
 		return err
 	}
+
 	source, err := p.upstreamOf(ctx, s.before)
 	if err != nil {
 		return err
@@ -163,6 +164,7 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 	if sub, err = p.planSubscription(ctx, s, sub == nil); err != nil {
 		return err
 	}
+
 	want := settingsOf(s.after, sub)
 	if want[keyUpstream], err = p.planUpstream(ctx, s, source, keys); err != nil {
 		return err

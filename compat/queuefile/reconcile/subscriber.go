@@ -135,6 +135,7 @@ func (p *planner) findSubscribers(t *topicStep) error {
 		if seen[s.wanted.Endpoint] && !declared.HasHiddenParts() {
 			p.reject(t.resource, "subscriber %d: the topic already has this subscriber", i+1)
 		}
+
 		seen[s.wanted.Endpoint] = true
 
 		if t.exists {

@@ -39,6 +39,7 @@ func (k *Keyring) readEnvironment(files *configfile.Watcher, r *reader) error {
 	if err != nil {
 		return err
 	}
+
 	secret, err := k.variable(files, r, secretVariable)
 	if err != nil {
 		return err

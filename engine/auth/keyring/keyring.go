@@ -82,6 +82,7 @@ func (k *Keyring) load(files *configfile.Watcher) error {
 		if err != nil {
 			return err
 		}
+
 		r.warnings = warnings
 		if document, err = r.read(data); err != nil {
 			return err

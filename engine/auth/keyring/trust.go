@@ -94,6 +94,7 @@ func (s *snapshot) ownerOf(session *RoleSession) *Principal {
 		if p.Who.ID != session.PrincipalID {
 			continue
 		}
+
 		_, trusted := p.trusts(session.Claims)
 		if !trusted {
 			return nil
@@ -140,6 +141,7 @@ func (r *reader) federation(fields map[string]*yaml.Node, p *Principal) {
 	if n == nil {
 		return
 	}
+
 	p.MaxSessionDuration = time.Duration(r.count(n)) * time.Second
 	if p.MaxSessionDuration < DefaultSessionDuration || p.MaxSessionDuration > MaxSessionDuration {
 		r.Fail(n, "expected 3600 to 43200 seconds")

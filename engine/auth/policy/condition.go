@@ -44,6 +44,7 @@ func parseCondition(operator, name string, values []string, s syntax) (condition
 		op = rest
 		c.each = forAny
 	}
+
 	c.null = op == "null" && c.each == single
 	if rest, ok := strings.CutSuffix(op, "ifexists"); ok {
 		op = rest

@@ -155,6 +155,7 @@ func (r *Request) decide(a Actions) Decision {
 	if r.Queue != nil && a&withoutQueue == 0 {
 		queue = r.findStatement(r.Queue, a, nil)
 	}
+
 	rootRepairs := isOwner && r.Principal.Kind == Root && a&rootRecovery != 0
 	if !rootRepairs && queue != nil && queue.Deny {
 		return deny(QueueDenies, queue)

@@ -101,6 +101,7 @@ func readDocument(document string, s syntax) ([]json.RawMessage, syntax, error) 
 	if s&resourcePolicy != 0 {
 		names = append(names, "Id")
 	}
+
 	top, err := readObject([]byte(document), names...)
 	if err != nil {
 		return nil, 0, err

@@ -46,6 +46,7 @@ func (s *Statement) warnings(isPublic bool, isMissing func(key) bool) []string {
 	if slices.ContainsFunc(s.principals, func(w principalPattern) bool { return w.kind == nobody }) {
 		warn("it names a principal that cannot exist on this server")
 	}
+
 	hasPath := func(w principalPattern) bool { return w.kind == onePrincipal && userPath.MatchString(w.name) }
 	if !s.listsRefused() && slices.ContainsFunc(s.principals, hasPath) {
 		warn("it names a user by a path, but users on this server have no path")

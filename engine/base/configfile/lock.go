@@ -68,6 +68,7 @@ func lockIfCurrent(file *os.File) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+
 	current, err := os.Lstat(file.Name())
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil

@@ -60,6 +60,7 @@ func resolveWith(path string, check func(dir, entry string, info fs.FileInfo) er
 			if len(resolved) > maxLinks {
 				return nil, fmt.Errorf("%s goes through too many links", path)
 			}
+
 			target, err := os.Readlink(next)
 			if err != nil {
 				return nil, err

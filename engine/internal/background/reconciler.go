@@ -164,6 +164,7 @@ func (r *Reconciler) run(ctx context.Context, passed func()) {
 		if err != nil && !wasFailing {
 			r.options.OnFailure(err)
 		}
+
 		wasFailing = err != nil
 
 		if count == 0 || r.options.IgnoreQueues {

@@ -85,6 +85,7 @@ func (a Alarm) transitionTo(causes []Cause, now time.Time) transition {
 		if c.Notice == "" {
 			c.Text = a.Rule.describe(c.Value)
 		}
+
 		c.Silenced = silenced
 		if !silenced {
 			t.fired = append(t.fired, *c)
@@ -145,6 +146,7 @@ func (t *transition) finish(causes []Cause) {
 	if !t.changed {
 		return
 	}
+
 	entry := Change{At: t.at, Fired: queuesOnlyIn(causes, t.before.Causes), Ended: queuesOnlyIn(t.before.Causes, causes)}
 	if len(entry.Fired)+len(entry.Ended) > 0 {
 		a.Log = trimLog(append(slices.Clip(a.Log), entry))

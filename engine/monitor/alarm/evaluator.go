@@ -67,6 +67,7 @@ func (e *evaluator) run(ctx context.Context) {
 		if err != nil && !wasFailing && ctx.Err() == nil {
 			e.options.Log.Warn("alarms could not be evaluated", slog.Any("error", err))
 		}
+
 		wasFailing = err != nil
 		if err != nil {
 			next.due = e.nextStep()
@@ -133,6 +134,7 @@ func (e *evaluator) round(ctx context.Context) (next wakeUp, err error) {
 		if w == nil || !w.modified.Equal(a.Modified) {
 			w = &evaluationState{modified: a.Modified}
 		}
+
 		watches[a.Name] = w
 
 		if !a.Unreadable && w.isOutdated(a, view) {
@@ -157,6 +159,7 @@ func (e *evaluator) reload(ctx context.Context) (*definitions, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	channels, err := channelRecords.List(ctx, e.engine)
 	if err != nil {
 		return nil, err

@@ -63,6 +63,7 @@ func Read(ctx context.Context, e *engine.Engine, g engine.Grant, r Range) (Serie
 	if err != nil {
 		return Series{}, err
 	}
+
 	runs, err := uptimes.Get(ctx, e, uptimeKey)
 	if err != nil {
 		return Series{}, err

@@ -51,6 +51,7 @@ func (s *Store) List(ctx context.Context, p ListParams) (list []*Message, more b
 		if !p.Matches(&m.Peeked) {
 			continue
 		}
+
 		isPurged, err := s.isPurgedElsewhere(ctx, m, purges)
 		if err != nil {
 			return nil, false, err
@@ -63,6 +64,7 @@ func (s *Store) List(ctx context.Context, p ListParams) (list []*Message, more b
 			more = true
 			break
 		}
+
 		list = append(list, m)
 		if m.Status == StatusUnknown {
 			open[m.Queue] = append(open[m.Queue], unresolved{m, one})

@@ -130,6 +130,7 @@ func (s *Store) newestDeadLetters(ctx context.Context, q *engine.Queue) map[engi
 	if err != nil {
 		return nil
 	}
+
 	page, err := s.Peek(ctx, engine.PeekParams{Queue: target.ID, Newest: true, Limit: engine.MaxPeek})
 	if err != nil {
 		return nil

@@ -58,6 +58,7 @@ func (k *Keys) load(files *configfile.Watcher) error {
 	if err != nil {
 		return err
 	}
+
 	f, err := parse(k.path, data)
 	if err != nil {
 		return err

@@ -53,6 +53,7 @@ func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
 				}
 				continue
 			}
+
 			k := file.byID[w.Key]
 			if err == nil && w.Version < k.Newest().Number {
 				next := wrap(w.id, d.secret, k, w.FirstVersion)
@@ -93,6 +94,7 @@ func (s *Store) replaceLostCommonKey(ctx context.Context) error {
 	if d == nil || d.err == nil {
 		return nil
 	}
+
 	rotatedSince := d.Key != server.Name || d.Version < server.Newest().Number
 	if !rotatedSince {
 		return nil

@@ -38,6 +38,7 @@ func (u *unreadableStats) recordSkip(queue engine.QueueID, key engine.KeyID) {
 	if u.skipped == nil || len(u.skipped) >= maxSkippedQueues {
 		u.skipped = map[engine.QueueID]engine.KeyID{}
 	}
+
 	u.skipped[queue] = key
 	if key == 0 {
 		delete(u.skipped, queue)

@@ -40,6 +40,7 @@ func (s *Store) sealSubscriptions(ctx context.Context) error {
 		if r.Sealed() {
 			continue
 		}
+
 		sealed, changed := common.sealFields(r.Kind, r.Value)
 		if !changed {
 			continue

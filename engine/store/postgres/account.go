@@ -76,6 +76,7 @@ func (all *accounts) admit(name string, now, adds int64) *account {
 	if all.byName == nil {
 		all.byName = make(map[string]*account)
 	}
+
 	a := all.byName[name]
 	if a == nil {
 		a = &account{reading: make(chan struct{}, 1)}

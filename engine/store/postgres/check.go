@@ -28,6 +28,7 @@ func Check(ctx context.Context, o Options) error {
 		if _, err := c.Exec(ctx, "begin isolation level repeatable read read only"+longTimeouts); err != nil {
 			return err
 		}
+
 		findings, err = audit.Run(ctx, c.Conn)
 		if sqlClass(err) == "XX" || sqlState(err) == stateNoTable { // PostgreSQL itself reports corruption
 			findings = []error{err}

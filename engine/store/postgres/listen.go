@@ -98,6 +98,7 @@ func (l *listener) listen(ctx context.Context) error {
 	if err := l.notify(ctx, notification{}); err != nil {
 		return err
 	}
+
 	received, err := l.next(ctx, echoWait)
 	if err != nil {
 		return err

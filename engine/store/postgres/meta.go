@@ -170,6 +170,7 @@ func (d *driver) shareClock(ctx context.Context, c *conn, m meta, asked int64) e
 	if d.options.Clock != nil {
 		asked = 0
 	}
+
 	ahead, doubted := d.clock.mergeShared(m, asked)
 
 	if d.options.Clock == nil && d.clock.becameUntrusted() {

@@ -86,6 +86,7 @@ func (d *dialer) connectToPrimary(ctx context.Context, hosts []*pgx.ConnConfig) 
 	if err != nil {
 		return nil, err
 	}
+
 	replaced := previous != nil && found.host != previous.host && found.walTimeline < previous.walTimeline
 	if replaced && within(formerPrimaryWait, previous.failed) {
 		return nil, fmt.Errorf("the primary %s is not available, and %s is a former primary", hosts[previous.host].Host, hosts[found.host].Host)

@@ -56,6 +56,7 @@ func (h *heartbeat) followCatalog(ctx context.Context, c *conn) error {
 	if err := h.driver.refreshRegistry(ctx, c); err != nil {
 		return err
 	}
+
 	revision := h.driver.store.Registry().Revision()
 	if revision == h.revision || len(h.peers) == 0 {
 		return nil

@@ -150,6 +150,7 @@ func (d *driver) refillReserve(ctx context.Context, c *conn, wanted, held int64,
 	if draining {
 		pause = drainingRefillPause
 	}
+
 	claim, err := c.Exec(ctx, claimRefillSQL, pause)
 	if err != nil {
 		return err

@@ -197,6 +197,7 @@ func (t *transaction) Commit(c *store.Changes) error {
 	if err := t.finish(c); err != nil {
 		return err
 	}
+
 	t.committed = true
 
 	if id != 0 {

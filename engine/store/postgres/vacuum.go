@@ -99,6 +99,7 @@ func (v *vacuumBlockers) find(ctx context.Context, c *conn, now int64) (found *e
 		if first, seen := v.since[key]; seen {
 			age = max(age, now-first)
 		}
+
 		since[key] = now - age
 
 		if found == nil && age >= blockerAge {

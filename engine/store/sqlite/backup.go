@@ -84,6 +84,7 @@ func (s *Store) backup(ctx context.Context) (*Copy, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	info, err := file.Stat()
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
@@ -125,6 +126,7 @@ func (s *Store) copyFile(ctx context.Context) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	size, err := s.checkSpaceForBackup(from)
 	if err != nil {
 		return nil, errors.Join(err, from.Close())

@@ -95,6 +95,7 @@ func (exp export) queue(r sqlitedb.Row) error {
 	if err != nil {
 		return err
 	}
+
 	state, err := rules.DecodeState(r.Blob(13))
 	if err != nil {
 		return err

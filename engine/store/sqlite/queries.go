@@ -183,6 +183,7 @@ func scanMessage(row sqlitedb.Row) *rules.Message {
 		m.SavedBytes = saved
 		m.Size += int64(saved - compressedHeaderBytes)
 	}
+
 	m.DataKey, m.Large = codec.DecodeHead(meta)
 	if row[7] != nil {
 		m.Meta = blobColumn(meta)

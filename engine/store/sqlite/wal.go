@@ -179,6 +179,7 @@ func (w *writer) truncateFreed() {
 	if !w.mustTruncate {
 		return
 	}
+
 	w.mustTruncate = false
 
 	if w.store.backupHoldsWAL.Load() {

@@ -152,6 +152,7 @@ func (w *writer) update(callerWaits bool, fn func(*tx) error) error {
 	if shouldRetry {
 		_, err = w.attempt(fn)
 	}
+
 	finished = true
 
 	if !w.maintenanceDue() {

@@ -33,6 +33,7 @@ func ParseTopic(text string) (Topic, error) {
 	if !s.Request.suitsEnvelope() {
 		root.reject("http.defaultRequestPolicy: Content-Type set at the Topic DeliveryPolicy level can only be application/json or text/plain.")
 	}
+
 	disableOverrides := http.flag("disableSubscriptionOverrides")
 
 	if err := root.err(); err != nil {

@@ -103,6 +103,7 @@ func NewSigner(stored []byte) (*Signer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the signing key: %w", err)
 	}
+
 	key, ok := pair.PrivateKey.(*rsa.PrivateKey)
 	if !ok || key.N.BitLen() != keyBits {
 		return nil, fmt.Errorf("the signing key is not an RSA key of %d bits", keyBits)

@@ -26,6 +26,7 @@ func (p *Policy) Explain(m *Message) string {
 	if p.hasAlternativeTo(failed) {
 		start = `No branch of "$or" matches: in the closest, the `
 	}
+
 	subject := "attribute "
 	if p.scope == MessageBody {
 		subject = "body's key "

@@ -20,6 +20,7 @@ func (p *parser) numeric(c *conditions) error {
 	if !ok {
 		return p.reject("Invalid member in numeric match: " + p.spelling())
 	}
+
 	limit, err := p.limit(sign)
 	if err != nil {
 		return err

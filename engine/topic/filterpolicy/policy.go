@@ -109,6 +109,7 @@ func Parse(text string, scope Scope) (*Policy, error) {
 	if p.next() != objectStart {
 		return nil, &Error{Reason: "Filter is not an object"}
 	}
+
 	whole, err := p.object()
 	if err != nil {
 		return nil, err

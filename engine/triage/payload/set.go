@@ -237,6 +237,7 @@ func (e *editor) editContainer(container string, at position) string {
 			edited = m.removeFrom(container)
 			continue
 		}
+
 		raw := e.editValue(position{
 			member:  m,
 			rest:    rest,

@@ -95,6 +95,7 @@ func authorizeSilence(r *request) error {
 	if err != nil {
 		return err
 	}
+
 	alarms, err := r.api.options.Alarms.Alarms(r.ctx)
 	if err != nil {
 		return err

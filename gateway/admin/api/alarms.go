@@ -37,6 +37,7 @@ func alarmOf(s *callerView, a alarm.Alarm) apitypes.Alarm {
 	if a.SilencedAt(view.Now) {
 		out.Silence = &apitypes.Silence{By: a.Silence.By, Since: stamp(a.Silence.Since), Until: stamp(a.Silence.Until)}
 	}
+
 	out.Warning = a.Warning(view)
 	if a.Unreadable {
 		out.Condition = "unknown"
@@ -184,6 +185,7 @@ func putChannel(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
+
 	name := alarmNameInPath(r)
 	if err := authorizeChannelTopic(r, in.Topic); err != nil {
 		return nil, err

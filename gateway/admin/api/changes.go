@@ -91,6 +91,7 @@ func followedPage(r *request) (page, error) {
 	if isQueueView != hasQueue {
 		return nil, jsonapi.Invalid("The view queue needs the parameter queue, and no other view takes it.")
 	}
+
 	isTopicView, hasTopic := view == "topic", topic != ""
 	if isTopicView != hasTopic {
 		return nil, jsonapi.Invalid("The view topic needs the parameter topic, and no other view takes it.")
@@ -179,6 +180,7 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 		if err := r.reidentify(); err != nil {
 			return nil, err
 		}
+
 		s, err := viewFor(r, maxAge)
 		if err != nil {
 			return nil, err

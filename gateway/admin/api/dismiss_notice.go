@@ -33,6 +33,7 @@ func dismissNotice(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	seen := s.view.Find(g.Name)
 	// Only a current notice can be dismissed, because the caller cannot have seen any other.
 	if seen == nil || seen.Queue.ID != g.ID || !seen.HasNotice(in.Code) {

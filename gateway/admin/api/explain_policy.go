@@ -55,6 +55,7 @@ func explainPolicy(r *request, resource policy.Resource, document string) (any, 
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
+
 	asked, err := policyRequest(r, in.Question, resource)
 	if err != nil {
 		return nil, err
@@ -86,6 +87,7 @@ func policyRequest(r *request, q explain.Question, resource policy.Resource) (*p
 	if r.api.options.Principals != nil {
 		principals = r.api.options.Principals()
 	}
+
 	asked, err := q.Request(principals, r.exchange.Info().Time())
 	if err != nil {
 		return nil, jsonapi.Invalid("%s", jsonapi.Sentence(err.Error()))

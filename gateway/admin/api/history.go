@@ -59,6 +59,7 @@ func getHistory(r *request) (any, error) {
 	if !asked.To.IsZero() {
 		asked.To = asked.To.Add(skew.Ahead)
 	}
+
 	series, err := history.Read(r.ctx, r.api.engine, g, asked)
 	if err != nil {
 		return nil, err
@@ -108,6 +109,7 @@ func rangeOf(query jsonapi.Query, now time.Time) (history.Range, error) {
 			return history.Range{}, err
 		}
 	}
+
 	isEmpty := !r.To.IsZero() && !r.From.Before(r.To)
 	if r.From.After(now) || isEmpty {
 		return history.Range{}, jsonapi.Invalid("from must be in the past, and before to.")

@@ -10,6 +10,7 @@ func listKeys(r *request) (any, error) {
 	if r.api.options.LastUses == nil {
 		return list, nil
 	}
+
 	lastUses, err := r.api.options.LastUses(r.ctx)
 	if err != nil {
 		return nil, err

@@ -27,6 +27,7 @@ func previewLarge(r *request, g engine.Grant, m *engine.Peeked) (text string, bi
 	if m.Large == nil {
 		return "", nil
 	}
+
 	body, err := g.PeekedBody(m)
 	if err != nil {
 		return "", nil

@@ -14,6 +14,7 @@ func getMessage(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m, err := wholeMessage(r, g)
 	if err != nil {
 		return nil, err
@@ -54,6 +55,7 @@ func getMessageBody(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	m, err := wholeMessage(r, g)
 	if err != nil {
 		return nil, err

@@ -99,6 +99,7 @@ func redriveMessage(r *request) (any, error) {
 			return nil, err
 		}
 	}
+
 	to, err := openDestination(r, name)
 	if err != nil {
 		return nil, err
@@ -112,6 +113,7 @@ func redriveMessage(r *request) (any, error) {
 			return nil, err
 		}
 	}
+
 	content, err := in.Message.Check(to.Queue)
 	if err != nil {
 		return nil, err

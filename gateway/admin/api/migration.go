@@ -92,6 +92,7 @@ func currentMigration(r *request, refresh string) (any, error) {
 	if !a.Exists() {
 		return out, nil
 	}
+
 	out.Account = &apitypes.AttachedAccount{
 		AccountAddress: a.AccountAddress,
 		Since:          stamp(a.Since),
@@ -173,6 +174,7 @@ func detachAccount(r *request) (any, error) {
 	if dryRun {
 		detach = r.api.options.Account.CheckDetach
 	}
+
 	done, err := detach(r.ctx, r.who, force)
 	if err != nil {
 		return nil, err

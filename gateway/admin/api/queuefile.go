@@ -63,6 +63,7 @@ func exportFile(r *request) (any, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		candidates, err := r.api.options.Files.TopicNamespaces(r.ctx, r.who)
 		if err != nil {
 			return nil, err

@@ -39,6 +39,7 @@ func receiveMessage(r *request) (any, error) {
 	if hidden >= 0 {
 		p.Visibility = new(time.Duration(hidden) * time.Second)
 	}
+
 	res, err := g.Receive(r.ctx, p)
 	if err != nil {
 		return nil, err

@@ -89,6 +89,7 @@ func awaitCalls(r *request) (uint64, error) {
 	if err != nil {
 		return 0, jsonapi.Invalid(textBadCursor)
 	}
+
 	at, err := strconv.ParseUint(second, 10, 48)
 	if err != nil {
 		return 0, jsonapi.Invalid(textBadCursor)

@@ -19,6 +19,7 @@ func sendMessages(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
+
 	messages, err := in.Check(g.Queue, r.who.ID, maxBatchBytes)
 	if err != nil {
 		return nil, err
@@ -49,6 +50,7 @@ func sendBytes(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	sent, err := jsonapi.Upload(r.exchange, g, in, r.who.ID)
 	if err != nil {
 		return nil, err

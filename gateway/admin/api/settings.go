@@ -69,6 +69,7 @@ func updateQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	before, after, err := r.api.sqs.Update(r.ctx, r.caller(), g.Name, u)
 	if err != nil {
 		return nil, err

@@ -33,6 +33,7 @@ func settingEffects(was, is *engine.Queue, counts engine.Counts, now time.Time) 
 		effects[0].Warning = true
 		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + diagnose.Age(age) + "."
 	}
+
 	hasLongDelays := counts.Delayed > 0 && was.MaxDelay() > engine.DefaultMaxDelay
 	if shortened && hasLongDelays && is.Retention <= was.MaxDelay() {
 		effects[0].Warning = true

@@ -58,6 +58,7 @@ func listTasks(r *request) (any, error) {
 	if err := r.acquire(r.api.taskSlots); err != nil {
 		return nil, err
 	}
+
 	tasks, err := r.api.options.Triage.Tasks(r.ctx, r.who, r.space, sources)
 	if err != nil {
 		return nil, err

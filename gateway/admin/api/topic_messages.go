@@ -62,6 +62,7 @@ func publish(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
+
 	m, err := r.topicMessage(g.Topic, in)
 	if err != nil {
 		return nil, err
@@ -97,6 +98,7 @@ func explainMessage(r *request) (any, error) {
 		in.GroupID = cmp.Or(in.GroupID, new("any"))
 		in.DedupID = cmp.Or(in.DedupID, new("any"))
 	}
+
 	m, err := r.topicMessage(g.Topic, in)
 	if err != nil {
 		return nil, err
@@ -165,6 +167,7 @@ func (r *request) publishedOf(to topic.Name, m topic.Recent) apitypes.Published 
 	if m.Forwarded {
 		return apitypes.Published{MessageID: m.ID.String(), At: stamp(m.At), Forwarded: true}
 	}
+
 	out := apitypes.Published{
 		MessageID:    m.ID.String(),
 		Deduplicated: m.Duplicate,

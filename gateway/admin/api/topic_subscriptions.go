@@ -115,6 +115,7 @@ func unsubscribeFromTopic(r *request) (any, error) {
 	if err := r.authorizeSeeTopic(); err != nil {
 		return nil, err
 	}
+
 	g, err := r.api.options.Topics.OpenSubscription(r.ctx, r.who, engine.ActionUnsubscribe, r.topic(), r.vars["subscription"])
 	if err != nil {
 		return nil, err

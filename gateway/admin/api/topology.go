@@ -59,6 +59,7 @@ func topologyPage(r *request) (page, error) {
 			if !faulty || len(w.Faults) == maxNestedItems {
 				continue
 			}
+
 			key := targetFault{fault: string(fault), target: q.Queue.Redrive.Target.Name}
 			if !listed[key] {
 				listed[key] = true

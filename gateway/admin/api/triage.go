@@ -109,6 +109,7 @@ func runBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (a
 	if err != nil {
 		return nil, err
 	}
+
 	of, err := countMessages(r, g)
 	if err != nil {
 		return nil, err
@@ -119,6 +120,7 @@ func runBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (a
 		if err != nil {
 			return nil, triageError(o.To, err)
 		}
+
 		s, err := viewFor(r, 0)
 		if err != nil {
 			return nil, err

@@ -100,6 +100,7 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if isPage(name) {
 		name = "/assets/index.html"
 	}
+
 	open, ok := h[name]
 	if !ok {
 		http.NotFound(w, r)

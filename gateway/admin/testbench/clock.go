@@ -59,6 +59,7 @@ func (b *Bench) moveClock(r *request) (any, error) {
 	if in.Advance != nil {
 		advance = *in.Advance
 	}
+
 	d, err := parseDuration("advance", advance, maxAdvance)
 	if err != nil {
 		return nil, err

@@ -65,6 +65,7 @@ func (r *request) await(check func(engine.QueueStats) (missing string, err error
 	if err != nil {
 		return err
 	}
+
 	q, err := r.findQueue()
 	if err != nil {
 		return err

@@ -30,6 +30,7 @@ func (m NewMessage) Check(q *engine.Queue) (engine.NewMessage, error) {
 	if err != nil {
 		return engine.NewMessage{}, err
 	}
+
 	m.Body = body
 
 	if m.ContentType != engine.ContentBytes && !protocol.ValidText(m.Body) {

@@ -152,6 +152,7 @@ func Translate(err error) *Error {
 			domain.Code = engine.Unavailable
 		}
 	}
+
 	t, ok := translations[domain.Code]
 	if !ok {
 		t = translations[engine.Internal]

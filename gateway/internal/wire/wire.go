@@ -50,6 +50,7 @@ func AppendMessage(b []byte, d *engine.Delivery, source *engine.Queue) []byte {
 	} else {
 		b = protocol.AppendJSONString(b, d.Body)
 	}
+
 	b = appendField(b, `,"contentType":`, string(contentType))
 	if p := d.Pointer; p != nil { // a sender can forge a pointer in the body, but not this field
 		b = strconv.AppendInt(append(b, `,"largeBody":{"size":`...), p.Size, 10)

@@ -61,6 +61,7 @@ func (c Caller) Call(ctx context.Context, action, queue string, in Args) (Respon
 	if queue != "" {
 		in["QueueUrl"] = queue // a bare name refers to the server's default account
 	}
+
 	body, err := json.Marshal(in)
 	if err != nil {
 		return Response{}, err

@@ -108,6 +108,7 @@ func (f *flow) consume(ctx context.Context, s *Shop, limit int) error {
 		if err != nil {
 			return err
 		}
+
 		limit -= len(got)
 		if len(got) < batch {
 			limit = 0

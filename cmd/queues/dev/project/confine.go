@@ -204,6 +204,7 @@ func relativeParts(dir, name string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	name, err = realPath(name)
 	if err != nil {
 		return nil, err
@@ -245,6 +246,7 @@ func realPath(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	workDir, err = filepath.EvalSymlinks(workDir)
 	if err != nil {
 		return "", err

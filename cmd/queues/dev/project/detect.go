@@ -92,6 +92,7 @@ func Detect(path string, o Options) (Detection, error) {
 	if err := newAccess(path, o).checkSourceLink(); err != nil {
 		return Detection{}, err
 	}
+
 	dir, err := openDirectory(path, o)
 	if err != nil {
 		return Detection{}, err

@@ -107,6 +107,7 @@ func projectDirectories(dir string) []string {
 	if err != nil {
 		return dirs
 	}
+
 	below, err := filepath.Rel(current, dir)
 	if err != nil || !filepath.IsLocal(below) {
 		return dirs

@@ -140,6 +140,7 @@ func (p Program) commandLine(runtimesDir string) ([]string, error) {
 	if err != nil {
 		return nil, loadError("%s needs node, which is not in PATH: install Node.js 20 or newer", p.Handler)
 	}
+
 	args := []string{node, "--enable-source-maps", filepath.Join(runtimesDir, "node", "main.mjs"), entry.file, entry.export}
 	if p.Runtime == "esbuild" || slices.Contains(typeScript, filepath.Ext(entry.file)) {
 		args = append(args, "bundle")

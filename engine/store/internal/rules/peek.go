@@ -54,6 +54,7 @@ func (vs Views) Peek(params engine.PeekParams) (res engine.PeekResult) {
 		if !v.isLive(c.message) {
 			continue
 		}
+
 		state, _ := v.state(c.message)
 		if params.State != engine.AnyState && params.State != state {
 			continue

@@ -163,6 +163,7 @@ func (s scanner) walkNewest(visit visitor) {
 		if g.Position == 0 || visited[m.Group] {
 			continue
 		}
+
 		visited[m.Group] = true
 		if !s.walkGroup(&g.members, visit) {
 			return
@@ -184,6 +185,7 @@ func (s scanner) walkBehindExpired(visit visitor) {
 		if scanned > 0 && q.tx.searched >= maxSearched { // the first page is always read
 			return
 		}
+
 		page := q.rows.page(AllList, Key{}, from, 16+3*scanned)
 		if len(page) == 0 {
 			return
@@ -198,6 +200,7 @@ func (s scanner) walkBehindExpired(visit visitor) {
 			if irrelevant && from == q.searchFrom {
 				q.searchFrom = m.ID + 1
 			}
+
 			from = m.ID + 1
 			if irrelevant || visited[m.Group] {
 				continue

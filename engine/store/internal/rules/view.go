@@ -147,6 +147,7 @@ func (v View) peeked(m *Message, bodyBytes int) engine.Peeked {
 	if bodyBytes == 0 {
 		c.saved = 0 // the body was not read, so there is nothing to decompress
 	}
+
 	message, err := c.decode()
 	if err != nil {
 		v.onCorrupt(m.ID, err)

@@ -35,6 +35,7 @@ func New(address, token string) (*Client, error) {
 	if !strings.Contains(text, "://") {
 		text = "http://" + text
 	}
+
 	u, err := url.Parse(strings.TrimSuffix(text, "/"))
 	if err != nil || !isAddress(u) {
 		return nil, fmt.Errorf("--server: invalid address %q; use HOST:PORT, such as 127.0.0.1:9325", address)

@@ -89,6 +89,7 @@ func (p *page) flags(flags []*kong.Flag) {
 		if len(flag.Envs) > 0 {
 			help += " Variable: " + strings.Join(flag.Envs, ", ") + "."
 		}
+
 		label := flag.String()
 		if flag.Tag.Negatable != "" {
 			label += ", --no-" + flag.Name

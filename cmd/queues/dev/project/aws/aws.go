@@ -106,11 +106,13 @@ func (e *export) add(ctx context.Context, url string) error {
 	if err != nil {
 		return err
 	}
+
 	e.file.Queues[name] = q
 
 	if q.Redrive == nil {
 		return nil
 	}
+
 	dead := q.Redrive.DeadLetterQueue
 	if err := e.add(ctx, base+dead); err != nil {
 		return fmt.Errorf("its dead-letter queue %s: %w", dead, err)
@@ -130,10 +132,12 @@ func (e *export) read(ctx context.Context, url string) (*queuefile.Queue, error)
 	if err != nil {
 		return nil, err
 	}
+
 	tagged, err := e.client.ListQueueTags(ctx, &sqs.ListQueueTagsInput{QueueUrl: &url})
 	if err != nil {
 		return nil, err
 	}
+
 	owner, err := arn.Parse(got.Attributes["QueueArn"])
 	if err != nil {
 		return nil, err

@@ -130,6 +130,7 @@ func (e *export) addSubscriber(ctx context.Context, name topic.Name, t *queuefil
 	if s.Protocol.IsHTTP() {
 		s.Endpoint = queuefile.HideSecrets(s.Endpoint)
 	}
+
 	label := fmt.Sprintf("the subscriber %q of the topic %s", s.Endpoint, name.Name)
 	if state := sdk.ToString(listed.SubscriptionArn); !strings.HasPrefix(state, "arn:") {
 		e.note("skipped %s: it is not confirmed (%s)", label, state)

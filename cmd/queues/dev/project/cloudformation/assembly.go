@@ -169,6 +169,7 @@ func (d *deployment) readJSON(path string, into any) error {
 	if read == nil {
 		read = d.ReadFile
 	}
+
 	data, err := read(path)
 	if err != nil {
 		return err

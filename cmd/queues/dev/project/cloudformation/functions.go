@@ -157,6 +157,7 @@ func (t *template) mapping(id, properties *yaml.Node) error {
 	if f.resource == nil {
 		t.Note(t.at(id), "the function %q is not in this template: its timeout is unknown", f.name)
 	}
+
 	out, err := f.settings(atMost(t, eventsource.MaxConcurrency, id, "MaximumConcurrency", s.ScalingConfig.MaximumConcurrency))
 	if err != nil {
 		return err
@@ -166,6 +167,7 @@ func (t *template) mapping(id, properties *yaml.Node) error {
 	if strings.HasSuffix(q.Name, ".fifo") {
 		maxWindow = 0
 	}
+
 	window := atMost(t, maxWindow, id, "MaximumBatchingWindowInSeconds", s.MaximumBatchingWindowInSeconds)
 	if window == 0 {
 		maxBatchSize = eventsource.DefaultBatchSize

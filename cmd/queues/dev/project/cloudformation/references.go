@@ -77,6 +77,7 @@ func (t *template) parameter(name string, declared *yaml.Node) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	value, isText := found.(string)
 	if !isText {
 		return nil, fmt.Errorf("the parameter %s: %w", name, errShape)

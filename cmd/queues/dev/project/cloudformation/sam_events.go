@@ -15,6 +15,7 @@ func (g generator) addEvents() {
 	if misplaced := configfile.Field(g.owner, "Events"); misplaced != nil {
 		g.Note(g.at(misplaced), "skipped the Events of %s: indent them under Properties", g.ownerID)
 	}
+
 	events := propertyOf(g.owner, "Events")
 	if events != nil && events.Kind != yaml.MappingNode && events.Tag != "!!null" {
 		g.Fail(g.at(events), "the Events of %s must be a mapping", g.ownerID)

@@ -185,6 +185,7 @@ func (p *parser) include(into *node) bool {
 	if p.token.kind != unquoted || p.token.text != "include" {
 		return false
 	}
+
 	match := includeTarget.FindStringSubmatch(p.scanner.rest)
 	if match == nil {
 		return false

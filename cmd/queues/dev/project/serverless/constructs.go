@@ -77,6 +77,7 @@ func constructVisibility(key, construct *yaml.Node) *yaml.Node {
 	if err != nil {
 		return unknown(key, reason)
 	}
+
 	window, err := strconv.Atoi(cmp.Or(configfile.Text(construct, "maxBatchingWindow"), "0"))
 	if err != nil {
 		return unknown(key, reason)

@@ -28,6 +28,7 @@ func (d *Directory) check(ctx context.Context) error {
 	if err := d.examine(); err != nil {
 		return d.openError(err)
 	}
+
 	c, err := openReadOnly(path)
 	if err != nil {
 		return d.openError(err)

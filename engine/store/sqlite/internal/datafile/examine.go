@@ -25,6 +25,7 @@ func (d *Directory) examine() error {
 	if err != nil {
 		return err
 	}
+
 	walSize, err := sizeOf(path + "-wal")
 	if err != nil {
 		return err
@@ -165,6 +166,7 @@ func checkWALBelongs(c *sqlitedb.Conn, path string) error {
 		// checkpoint may have been interrupted.
 		return nil
 	}
+
 	walSecret, err := readSecret(c)
 	if err != nil {
 		return err

@@ -114,6 +114,7 @@ func readWALPages(path string, page, from int64) (pages int64, inWAL map[int64]b
 		if _, err := io.ReadFull(r, frame); err != nil {
 			return pages, inWAL, ignoreEOF(err)
 		}
+
 		sum = head.frameSum(sum, frame)
 		if binary.BigEndian.Uint64(frame[8:]) != head.salt || binary.BigEndian.Uint64(frame[16:]) != sum {
 			return pages, inWAL, nil

@@ -87,6 +87,7 @@ func identify(c *sqlitedb.Conn) (version int64, err error) {
 	if version, err = c.Int("PRAGMA user_version"); err != nil {
 		return 0, err
 	}
+
 	tables, err := c.Int("SELECT count(*) FROM sqlite_schema")
 	if err != nil {
 		return 0, err

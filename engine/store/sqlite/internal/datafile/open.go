@@ -189,6 +189,7 @@ func (f *File) Discard() {
 	if size, _ := sizeOf(f.path); size > 0 {
 		keepWAL(f.path) // the disk may be too full to create a new WAL
 	}
+
 	_ = f.Conn.Close()
 	if f.data != nil {
 		_ = f.data.Close()

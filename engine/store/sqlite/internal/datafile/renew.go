@@ -53,6 +53,7 @@ func renew(c *sqlitedb.Conn, now time.Time) error {
 	if err != nil {
 		return err
 	}
+
 	committed, err := c.Int("SELECT max(committed) FROM (SELECT committed FROM counters UNION ALL SELECT committed FROM states)")
 	if err != nil {
 		return err

@@ -19,6 +19,7 @@ func checkSchema(c *sqlitedb.Conn, version int64) error {
 	if err != nil {
 		return err
 	}
+
 	got, err := readSchema(c)
 	if err != nil {
 		return err

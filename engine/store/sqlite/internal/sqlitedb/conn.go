@@ -38,6 +38,7 @@ func OpenAs(mode, path string, pragmas ...string) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c, err := openDSN(uri)
 	if err != nil {
 		return nil, err
