@@ -36,6 +36,8 @@ type report struct {
 	maySkip func(name string) bool
 	// started has every package, with the names of the tests and benchmarks that it started.
 	started map[string][]string
+	// failed lists the packages that failed.
+	failed []string
 }
 
 // read prints what go test prints without -json: the summary line of each
@@ -82,6 +84,9 @@ func (r *report) read(events io.Reader) error {
 			delete(p.output, e.Test)
 		case e.Test == "" && (e.Action == "pass" || e.Action == "skip" || e.Action == "fail"):
 			text = p.summary(e.Action == "fail", e.Package)
+			if e.Action == "fail" {
+				r.failed = append(r.failed, e.Package)
+			}
 			for _, test := range p.skipped {
 				errs = append(errs, fmt.Errorf("%s %s was skipped, and %s does not have it", e.Package, test, skipsFile))
 			}

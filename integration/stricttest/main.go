@@ -66,6 +66,9 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) (err error) 
 	}
 
 	if err := errors.Join(err, test.Wait()); err != nil {
+		if len(r.failed) > 0 {
+			return fmt.Errorf("tests failed in %s: %w", strings.Join(r.failed, ", "), err)
+		}
 		return err
 	}
 	return checkSelection(args, r.started)

@@ -42,6 +42,10 @@ func TestSummarize(t *testing.T) {
 		t.Errorf("read(events) = %v, want only the error that c TestSkipped is missing from .ci/skips", err)
 	}
 
+	if got := strings.Join(r.failed, " "); got != "b" {
+		t.Errorf("read(events) found failures in %q, want b", got)
+	}
+
 	const want = "ok  \ta\t0.1s\n" +
 		"    b_test.go:1: wrong\n--- FAIL: TestBad (0.00s)\nFAIL\nFAIL\tb\t0.1s\n" +
 		"    c_test.go:1: why\nFAIL\tc\t[1 skipped]\n" +

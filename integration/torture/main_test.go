@@ -7,12 +7,16 @@ import (
 	"os"
 	"sync"
 	"testing"
+
+	"queues/engine/base/envtest"
 )
 
 // builtBinary builds the real server once for all tests.
 var builtBinary func() (string, error)
 
 func TestMain(m *testing.M) {
+	envtest.ResetUmask()
+
 	dir, err := os.MkdirTemp("", "queues-torture-")
 	if err != nil {
 		panic(err)
