@@ -180,6 +180,11 @@ func run(ctx context.Context, s settings, out, report io.Writer) (broken bool, e
 	} else if err := os.MkdirAll(t.dir, 0o700); err != nil {
 		return false, err
 	}
+
+	// The recorder recognizes files by their path, in which SQLite resolves symbolic links.
+	if t.dir, err = filepath.EvalSymlinks(t.dir); err != nil {
+		return false, err
+	}
 	defer func() {
 		if broken || err != nil {
 			t.reportf("the evidence is in %s", t.dir)

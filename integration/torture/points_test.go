@@ -92,10 +92,15 @@ func TestDiffers(t *testing.T) {
 // else than the kill take a message away: the part must see it.
 func TestLossAtKillPointIsDetected(t *testing.T) {
 	t.Parallel()
+	dir, err := filepath.EvalSymlinks(t.TempDir()) // the recorder needs the path that SQLite opens
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	tor := &torture{
 		settings: settings{Short: true},
 		server:   binary(t),
-		dir:      t.TempDir(),
+		dir:      dir,
 		out:      io.Discard,
 		report:   io.Discard,
 		begun:    time.Now(),
