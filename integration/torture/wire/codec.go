@@ -9,17 +9,17 @@ import (
 // Message is a received message.
 type Message struct {
 	MessageId     string //nolint:revive // the wire's spelling
-	ReceiptHandle string //nolint:revive // the wire's spelling
-	Body          string //nolint:revive // the wire's spelling
+	ReceiptHandle string
+	Body          string
 }
 
 // Entry is the result of one batch entry, whether it succeeded or failed.
 type Entry struct {
 	Id             string //nolint:revive // the wire's spelling
 	MessageId      string //nolint:revive // the wire's spelling
-	SequenceNumber string //nolint:revive // the wire's spelling
-	Code           string //nolint:revive // the wire's spelling
-	Message        string //nolint:revive // the wire's spelling
+	SequenceNumber string
+	Code           string
+	Message        string
 }
 
 // Task is one move task.
@@ -34,7 +34,7 @@ type Task struct {
 // Result has the fields of the successful responses of all actions.
 type Result struct {
 	MessageId      string //nolint:revive // the wire's spelling
-	SequenceNumber string //nolint:revive // the wire's spelling
+	SequenceNumber string
 	TaskHandle     string
 	Messages       []Message
 	Successful     []Entry
@@ -46,9 +46,9 @@ type Result struct {
 
 // xmlResult is a result as Query has it.
 type xmlResult struct {
-	MessageId      string    //nolint:revive // the wire's spelling
-	SequenceNumber string    //nolint:revive // the wire's spelling
-	TaskHandle     string    //nolint:revive // the wire's spelling
+	MessageId      string //nolint:revive // the wire's spelling
+	SequenceNumber string
+	TaskHandle     string
 	Messages       []Message `xml:"Message"`
 	Sent           []Entry   `xml:"SendMessageBatchResultEntry"`
 	Deleted        []Entry   `xml:"DeleteMessageBatchResultEntry"`
