@@ -229,8 +229,10 @@ func (c *comparer) sameStats(q *queuePair) {
 	// A timeout or an expiry counts only if the store applied it before a call removed or
 	// hid the message, and stores may apply them at different times.
 	got.Totals.Returned = want.Totals.Returned
-	if !model.purged.IsZero() {
+	if !model.purged.IsZero() || want.Totals.Expired > 0 {
 		got.Totals.Undone = want.Totals.Undone // the end of a release's delay is such a timeout
+	}
+	if !model.purged.IsZero() {
 		got.Totals.Expired = want.Totals.Expired
 		got.Lifetime.Purged = want.Lifetime.Purged
 	}
