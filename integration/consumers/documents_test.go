@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -152,21 +151,11 @@ func TestReadmeExamples(t *testing.T) {
 	}
 	dir := t.TempDir()
 	server := startOnFreePorts(t, dir, "queues serve") // what "make run" starts
-	if output := runShell(t, server, example("aws sqs")); !strings.Contains(output, `"body":"hello"`) {
-		t.Errorf("the example with the AWS CLI printed\n%s\nwant the message hello", output)
-	}
-
-	// The reader copies the handle into the last line, which needs the variable of the first line.
-	lines := slices.Collect(strings.Lines(example("curl")))
-	last := len(lines) - 1
-	output := runShell(t, server, strings.Join(lines[:last], ""))
-	handle := regexp.MustCompile(`"receiptHandle":"([^"]+)"`).FindStringSubmatch(output)
-	if handle == nil || !strings.Contains(output, `"body":"hello"`) {
-		t.Fatalf("the example with curl printed\n%s\nwant the message hello and its receipt handle", output)
-	}
-	output = runShell(t, server, lines[0]+strings.Replace(lines[last], "HANDLE", handle[1], 1)+"curl $QUEUES/emails/counts")
-	if !strings.Contains(output, `"inFlight":0`) {
-		t.Errorf("the acknowledgement and the counts printed\n%s\nwant no message in flight", output)
+	const receive = "queues receive jobs --delete"
+	for _, script := range []string{example("queues create"), example("aws sqs") + receive, example("curl") + receive} {
+		if output := runShell(t, server, script); !strings.Contains(output, `"body":"hello"`) {
+			t.Errorf("%s\nprinted\n%s\nwant the message hello", script, output)
+		}
 	}
 
 	writeFiles(t, dir, map[string]string{"template.yaml": "Resources:\n  Orders: {Type: AWS::SQS::Queue, Properties: {QueueName: orders}}\n"})
