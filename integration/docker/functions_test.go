@@ -33,7 +33,7 @@ func TestFunctions(t *testing.T) {
 	wantContains(t, c.log(), "because the image has no runtime for java21", "will not run")
 }
 
-// The script with-images builds this image from the Dockerfile in the guide.
+// The script with-images builds this image from the Dockerfile in dev-image.md.
 func TestDerivedImageAddsRuntimes(t *testing.T) {
 	t.Parallel()
 	hooks, err := filepath.Abs("testdata/runtimes")

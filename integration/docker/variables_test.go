@@ -201,7 +201,7 @@ func TestVariables(t *testing.T) {
 }
 
 func TestEveryDocumentedVariableHasAConfiguration(t *testing.T) {
-	guide, err := os.ReadFile("../../cmd/queues/docs/migrate/from-emulator.md")
+	guide, err := os.ReadFile("../../cmd/queues/docs/reference/emulator-compatibility.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -86,7 +86,7 @@ def command_of(runtime, handler, task):
 
     if runtime.startswith("java"):
         if not (shutil.which("java") and any(JAVA_CLIENT.glob("*.jar"))):
-            raise CannotRun(f'the image has no runtime for {runtime} (to add Java, see "queues help docker")')
+            raise CannotRun(f'the image has no runtime for {runtime} (to add Java, see "queues help dev-image")')
         class_path = f"{JAVA_CLIENT}/*:.:lib/*:../opt/java/lib/*"
         return [shutil.which("java"), "-cp", class_path, "com.amazonaws.services.lambda.runtime.api.client.AWSLambda", handler]
 
