@@ -17,7 +17,7 @@ import (
 // The recipe must not depend on the shell, whose variables may belong to a real account.
 func TestRecipeOfTheGuide(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../cmd/queues/docs/develop/projects.md")
+	guide, err := os.ReadFile("../../cmd/queues/docs/develop/terraform.md")
 	check(t, err)
 	recipe := regexp.MustCompile("(?s)```hcl\n(.*?)```").FindSubmatch(guide)
 	if recipe == nil {

@@ -26,7 +26,7 @@ var (
 )
 
 // candidates returns the sources in the directory from which queues could be imported, such as SAM
-// templates, in order of preference. The help page "projects" documents that order.
+// templates, in order of preference. The help page "templates" documents that order.
 func (dir directory) candidates() (all Candidates) {
 	add := func(format string, paths []string) {
 		for _, path := range paths {

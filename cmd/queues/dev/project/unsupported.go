@@ -21,7 +21,7 @@ To run a script by hand instead, see "queues help from-emulator".`
 	// These two give no command, because a deployment tool that is pointed at the local server replaces the
 	// real queues in its state.
 	declareInstead = `declare its queues in a configuration file, or import their definitions from AWS. See "queues help config-file"`
-	applyTerraform = `this is Terraform, which Queues cannot read: apply a copy of its queues with a new state, as "queues help projects" shows. ` +
+	applyTerraform = `this is Terraform, which Queues cannot read: apply a copy of its queues with a new state, as "queues help terraform" shows. ` +
 		`Do not apply this directory to the local server, because its state would lose your real queues`
 
 	// The printed file must not be named serverless.yml, which Serverless would prefer for every stage.
