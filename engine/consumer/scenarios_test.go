@@ -43,8 +43,8 @@ func (inc incident) kind() engine.Kind {
 	return engine.Standard
 }
 
-// TestIncidents checks what failures cost with the default settings and a maxReceiveCount of 3. The webhook
-// guide quotes these values.
+// TestIncidents checks what failures cost with the default settings and a maxReceiveCount of 3. The page
+// reference/delivery.md quotes these values.
 func TestIncidents(t *testing.T) {
 	t.Parallel()
 	const s, m, h = time.Second, time.Minute, time.Hour

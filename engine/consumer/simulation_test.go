@@ -17,7 +17,7 @@ import (
 
 var simulationSeeds = flag.Int("seeds", 50, "how many receivers TestSimulation draws")
 
-// TestSimulation checks the promises of the webhook guide's "When deliveries fail" against random
+// TestSimulation checks the promises of "Retry rules" in reference/delivery.md against random
 // receivers. A seed fixes the receiver, but not the jitter or the order of goroutines.
 func TestSimulation(t *testing.T) {
 	t.Parallel()

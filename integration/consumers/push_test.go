@@ -20,12 +20,14 @@ import (
 // The receivers are taken from the guide, so what people copy is what is tested.
 func TestPushRecipes(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../cmd/queues/docs/develop/push.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	pages := map[string]string{"python": "develop/push.md", "js": "reference/delivery.md"}
 	for language, interpreter := range map[string]string{"python": "python3 -c", "js": "node --input-type=module -e"} {
 		t.Run(language, func(t *testing.T) {
+			guide, err := os.ReadFile("../../cmd/queues/docs/" + pages[language])
+			if err != nil {
+				t.Fatal(err)
+			}
+
 			_, recipe, _ := strings.Cut(string(guide), "```"+language+"\n")
 			recipe, _, _ = strings.Cut(recipe, "```")
 			m := startMapping(t, "q", "") // its function has no worker, and so takes nothing

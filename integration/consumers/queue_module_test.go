@@ -16,16 +16,12 @@ import (
 // The example is taken from the guide. Only its ports are replaced.
 func TestQueueHandlerExample(t *testing.T) {
 	t.Parallel()
-	guide, err := os.ReadFile("../../cmd/queues/docs/develop/lambda.md")
+	guide, err := os.ReadFile("../../cmd/queues/docs/develop/queue-handlers.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, found := strings.Cut(string(guide), "\n## Queue handlers\n")
-	if !found {
-		t.Fatal("the guide has no section about queue handlers")
-	}
 	var blocks []string
-	for _, match := range regexp.MustCompile("(?s)```\\w+\n(.*?)\n```").FindAllStringSubmatch(section, -1) {
+	for _, match := range regexp.MustCompile("(?s)```\\w+\n(.*?)\n```").FindAllStringSubmatch(string(guide), -1) {
 		blocks = append(blocks, match[1])
 	}
 

@@ -133,7 +133,7 @@ func (s *Server) describeFunctions(w *strings.Builder) {
 	if s.config.Summary.CouldRunFunctions {
 		w.WriteString("    Add --run-functions to run their code.\n")
 	} else {
-		w.WriteString("    Start each function with its environment variable. For containers, see \"queues help lambda\".\n")
+		w.WriteString("    Start each function with its environment variable. For containers, see \"queues help functions\".\n")
 	}
 	if len(s.config.LambdaFrom) == 0 && slices.ContainsFunc(ports, listensBeyondLoopback) {
 		w.WriteString("    Only loopback may connect. List other networks in --lambda-from, such as Docker's 172.16.0.0/12.\n")
