@@ -8,7 +8,7 @@ import (
 )
 
 func TestDocumentedPoliciesCoverEveryOperation(t *testing.T) {
-	guide, err := os.ReadFile("../../cmd/queues/docs/migrate/upstreams.md")
+	guide, err := os.ReadFile("../../cmd/queues/docs/reference/upstreams.md")
 	if err != nil {
 		t.Fatal(err)
 	}

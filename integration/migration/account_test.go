@@ -56,14 +56,14 @@ func (a *account) shortenWaits() *account {
 }
 
 func readGuide(t testing.TB, name string) string {
-	text, err := os.ReadFile("../../cmd/queues/docs/migrate/" + name)
+	text, err := os.ReadFile("../../cmd/queues/docs/" + name)
 	check(t, err)
 	return string(text)
 }
 
 // runbookPolicies returns the actions of each IAM policy that the runbook refers to.
 func runbookPolicies(t testing.TB) (actions [][]string) {
-	for _, block := range regexp.MustCompile("(?s)```json\n([{].*?)```").FindAllStringSubmatch(readGuide(t, "upstreams.md"), -1) {
+	for _, block := range regexp.MustCompile("(?s)```json\n([{].*?)```").FindAllStringSubmatch(readGuide(t, "reference/upstreams.md"), -1) {
 		var policy struct{ Statement [1]struct{ Action []string } }
 		check(t, json.Unmarshal([]byte(block[1]), &policy))
 		actions = append(actions, policy.Statement[0].Action)
@@ -159,7 +159,7 @@ func newOperator(t testing.TB, a *account, overPostgres bool) *operator {
 // argumentsOf checks that the runbook has a command line, and adapts the line to this test.
 func (o *operator) argumentsOf(line string) []string {
 	o.t.Helper()
-	if !strings.Contains(readGuide(o.t, "from-aws.md"), line+"\n") {
+	if !strings.Contains(readGuide(o.t, "migrate/from-aws.md"), line+"\n") {
 		o.t.Fatalf("the runbook does not have the command %q", line)
 	}
 	line = strings.NewReplacer("123456789012", o.account.id, "10.0.0.0/16", "127.0.0.0/8", "'", "").Replace(line)
