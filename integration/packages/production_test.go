@@ -38,7 +38,7 @@ func TestProductionGuide(t *testing.T) {
 	m.setUp()
 	m.wantSandbox()
 
-	shop := startProducer(t, m.client("shop"))
+	shop := startProducer(t, m.client("shop.secret"))
 
 	// survives runs a step under load, and requires that the server then accepts messages with no further help.
 	survives := func(name string, step func()) (failures []error) {
@@ -62,6 +62,7 @@ func TestProductionGuide(t *testing.T) {
 	check(t, errors.Join(survives("start", func() {})...))
 	check(t, errors.Join(survives("new key and certificate", func() { m.rotate(shop) })...))
 	restarts("restart", func() { m.follow("operate/upgrades.md", "systemctl restart") })
+	restarts("backup schedule", func() { m.follow("operate/backups.md", "queues.env") })
 	restarts("upgrade", func() { m.run("dpkg -i queues-*.deb") })
 	survives("kill", func() {
 		m.replacesServer(func() { m.run("kill -9 " + m.serverPID()) })
@@ -73,11 +74,11 @@ func TestProductionGuide(t *testing.T) {
 	})
 
 	shop.stop()
-	worker := m.client("worker")
+	worker := m.client("worker.secret")
 	wantMessages(t, worker, shop.acknowledged())
 
 	// An empty directory gets a backup at once, even if it appears after the server has started.
-	shop = startProducer(t, m.client("shop"))
+	shop = startProducer(t, m.client("shop.secret"))
 	shop.awaitProgress()
 	backedUp := shop.acknowledged()
 
@@ -115,15 +116,24 @@ func (m machine) await(script string) {
 	awaitSuccess(m.t, func() *exec.Cmd { return m.command(script) })
 }
 
+// shellBlocks returns the blocks of commands on a page of the guides.
+func shellBlocks(t *testing.T, page string) (blocks []string) {
+	t.Helper()
+	text := read(t, "../../cmd/queues/docs/"+page)
+	for _, match := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(text, -1) {
+		blocks = append(blocks, match[1])
+	}
+	return blocks
+}
+
 // follow runs the one block of commands on a page of the guides that contains text.
 func (m machine) follow(page, text string) {
 	m.t.Helper()
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(read(m.t, "../../cmd/queues/docs/"+page), -1)
-	blocks = slices.DeleteFunc(blocks, func(block []string) bool { return !strings.Contains(block[1], text) })
+	blocks := slices.DeleteFunc(shellBlocks(m.t, page), func(block string) bool { return !strings.Contains(block, text) })
 	if len(blocks) != 1 {
 		m.t.Fatalf("%s has %d blocks with %q, want 1", page, len(blocks), text)
 	}
-	m.run(blocks[0][1])
+	m.run(blocks[0])
 }
 
 func (m machine) setUp() {
@@ -144,17 +154,15 @@ func (m machine) setUp() {
 	m.run("echo 127.0.0.1 localhost $HOSTNAME " + guideHost + " >/etc/hosts")
 
 	m.follow("start/install.md", "dpkg -i")
-	m.follow("operate/network.md", "key create shop")
-	m.follow("operate/network.md", "openssl req")
-	m.follow("operate/network.md", "queues.socket")
-	m.follow("operate/network.md", "queues create jobs")
-
-	m.follow("operate/encryption.md", "queues.env")
-	m.run("echo QUEUES_STRICT=true >>/etc/queues/queues.env")
-	m.follow("operate/backups.md", "queues.env")
+	for _, block := range shellBlocks(m.t, "operate/production.md") {
+		m.run(block)
+	}
 
 	m.await("ls /var/backups/queues/queues-*.db")
 	wantContains(m.t, m.run("queues status"), `"problems":[]`)
+
+	// Only strict mode rejects local users, and it does not start without keys, TLS and encryption.
+	wantContains(m.t, m.run("if QUEUES_TOKEN= QUEUES_SERVER=127.0.0.1:9325 queues list; then exit 1; fi"), "access_denied")
 }
 
 // wantSandbox looks for the unit's restrictions, because systemd skips some that a container cannot provide.
@@ -187,7 +195,8 @@ func (m machine) reboot() {
 // rotate replaces the producer's access key and the server's certificate, without a restart.
 func (m machine) rotate(shop *producer) {
 	pid := m.serverPID()
-	old := shop.use(m.client("shop"))
+	m.run("queues key create shop >shop.secret; systemctl reload queues")
+	old := shop.use(m.client("shop.secret"))
 	oldKey, err := old.Options().Credentials.Retrieve(m.t.Context())
 	check(m.t, err)
 	m.run("queues key disable " + oldKey.AccessKeyID)
@@ -207,10 +216,10 @@ func (m machine) rotate(shop *producer) {
 	}
 }
 
-// client creates another key for one of the guide's principals, and returns a client that never retries.
-func (m machine) client(principal string) *sqs.Client {
+// client returns a client that signs with the access key in keyFile, and never retries.
+func (m machine) client(keyFile string) *sqs.Client {
 	m.t.Helper()
-	out := m.run("queues key create " + principal + "; systemctl reload queues")
+	out := m.run("cat " + keyFile)
 	key := regexp.MustCompile(`AWS_ACCESS_KEY_ID=(.*)\n.*AWS_SECRET_ACCESS_KEY=(.*)`).FindStringSubmatch(out)
 
 	roots := x509.NewCertPool()

@@ -17,7 +17,7 @@ import (
 type serveCommand struct{ server.Config }
 
 func (*serveCommand) Help() string {
-	return `By default, data is stored in ./data and synced to disk before each response. Run "queues help production" for a checklist.` +
+	return `By default, data is stored in ./data and synced to disk before each response. Run "queues help production" for a complete setup.` +
 		examples("queues serve --data /var/lib/queues --config queues.yaml", "queues serve --listen 0.0.0.0 --keys keys.yaml")
 }
 
