@@ -1,5 +1,5 @@
-// Package kubernetes follows the guide kubernetes.md, with the chart and the image in ./dist, in
-// a real cluster of one machine:
+// Package kubernetes follows the pages kubernetes.md and helm-chart.md, with the chart and the image
+// in ./dist, in a real cluster of one machine:
 //
 //	make check SUITE=release/kubernetes
 //

@@ -9,14 +9,20 @@ import (
 	"testing"
 )
 
+// The pages that the test follows.
+const (
+	guide   = "operate/kubernetes.md"
+	recipes = "reference/helm-chart.md"
+)
+
 // client runs testdata/client in the pod of the guide's worker.
 const client = "kubectl -n shop exec -i deployment/worker -- /client "
 
 // Each step needs those before it.
 func TestGuide(t *testing.T) {
 	o := newOperator(t)
-	o.follow("Install")
-	o.follow("Connect a service")
+	o.follow(guide, "Install")
+	o.follow(guide, "Connect a service")
 	o.wantMessageSurvives("hello", func() {})
 	o.wantNoWarning()
 
@@ -25,16 +31,16 @@ func TestGuide(t *testing.T) {
 		o.await(`kubectl -n queues wait --for condition=Ready pod/queues-0`)
 	})
 
-	o.follow("Change keys, certificates and queues")
+	o.follow(guide, "Change keys, certificates and queues")
 	o.run(`umask 077; echo made-up > keys/client-secret`)
-	o.follow("Sign in through your provider")
+	o.follow(recipes, "Sign in through your provider")
 
-	o.follow("Scale consumers with KEDA")
-	o.follow("Monitor")
+	o.follow(recipes, "Scale consumers with KEDA")
+	o.follow(recipes, "Monitor")
 	o.run(`kubectl -n queues get servicemonitor/queues prometheusrule/queues`)
 	o.wantReloads()
 
-	o.follow("Restrict network access")
+	o.follow(recipes, "Restrict network access")
 	o.run(`kubectl -n queues get networkpolicy/queues`) // this cluster's network plugin does not enforce it
 	o.wantNoWarning()
 
@@ -45,18 +51,18 @@ func TestGuide(t *testing.T) {
 			until grep -q Forwarding forward.log; do sleep 1; done
 			QUEUES_SERVER=https://localhost:9325 QUEUES_TOKEN=$(cat operator.token) SSL_CERT_FILE=ca.crt queues backup create backup.db`)
 		o.run(client + "receive") // now only the backup has it
-		o.follow("Back up and restore")
+		o.follow(recipes, "Back up and restore")
 	})
 	o.wantNoWarning()
 
 	o.run(`cp "$CLUSTER/tls.crt" db-ca.crt`)
-	o.follow("Run several nodes over PostgreSQL")
+	o.follow(recipes, "Run several nodes over PostgreSQL")
 	o.awaitPods("1 1")
 	o.wantNoWarning()
 	o.run(`kubectl -n queues wait --for 'jsonpath={.status.disruptionsAllowed}=1' --timeout 5m poddisruptionbudget/queues`)
 
 	o.underLoad(func() {
-		o.follow("Upgrade")
+		o.follow(guide, "Upgrade")
 		o.awaitPods("2 2")
 	})
 	o.run(`kubectl -n queues exec service/queues -- /queues admin postgres migrate`)

@@ -73,18 +73,18 @@ func (o operator) await(script string) {
 	polltest.Within(o.t, waitTimeout/2, script, func() bool { return o.command(script).Run() == nil })
 }
 
-// follow saves the files of a section of the guide, and runs its commands.
-func (o operator) follow(heading string) {
+// follow saves the files of a section of a page, and runs its commands.
+func (o operator) follow(page, heading string) {
 	o.t.Helper()
 	o.t.Log(heading)
 
-	guide, err := os.ReadFile("../../cmd/queues/docs/operate/kubernetes.md")
+	source, err := os.ReadFile("../../cmd/queues/docs/" + page)
 	check(o.t, err)
-	_, section, _ := strings.Cut(string(guide), "\n## "+heading+"\n")
+	_, section, _ := strings.Cut(string(source), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	blocks := codeBlock.FindAllStringSubmatch(section, -1)
 	if len(blocks) == 0 {
-		o.t.Fatalf("the guide has no code under %q", heading)
+		o.t.Fatalf("%s has no code under %q", page, heading)
 	}
 
 	for _, block := range blocks {

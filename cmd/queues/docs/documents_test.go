@@ -157,14 +157,14 @@ func TestEveryGuideIsListed(t *testing.T) {
 // The example's files are tested with HAProxy, and the guide is not.
 func TestGuideQuotesTheExampleCluster(t *testing.T) {
 	example := read(t, "cmd/queues/deploy/cluster/haproxy.cfg") + read(t, "cmd/queues/deploy/cluster/cells.cfg")
-	blocks := regexp.MustCompile("(?ms)^```haproxy\n(.*?)^```").FindAllStringSubmatch(read(t, "cmd/queues/docs/operate/postgres.md"), -1)
+	blocks := regexp.MustCompile("(?ms)^```haproxy\n(.*?)^```").FindAllStringSubmatch(read(t, "cmd/queues/docs/operate/scaling.md"), -1)
 	if len(blocks) == 0 {
-		t.Fatal("postgres.md quotes nothing")
+		t.Fatal("scaling.md quotes nothing")
 	}
 	for _, block := range blocks {
 		for line := range strings.Lines(block[1]) {
 			if !strings.Contains(example, line) {
-				t.Errorf("the example lacks this line of postgres.md: %s", line)
+				t.Errorf("the example lacks this line of scaling.md: %s", line)
 			}
 		}
 	}

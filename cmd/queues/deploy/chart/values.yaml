@@ -1,4 +1,4 @@
-# "queues help kubernetes" explains these values.
+# "queues help kubernetes" and "queues help helm-chart" explain these values.
 
 # Objects are named RELEASE-queues, or RELEASE if the release's name contains "queues". nameOverride replaces
 # "queues", and fullnameOverride replaces the whole name. Do not change them after installation, because a
