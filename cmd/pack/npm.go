@@ -18,7 +18,7 @@ type object = map[string]any
 const npmReadme = "# Queues\n\n" + summary + ". `npx %[1]s dev` runs it. In a test:\n\n" +
 	"```js\nimport { start } from '%[1]s'\n\nconst queues = await start()\n" +
 	"const client = new SQSClient(queues.config)\nawait queues.stop()\n```\n\n" +
-	"`npx %[1]s help testing` explains the calls.\n"
+	"`npx %[1]s help test-controls` explains the calls.\n"
 
 func (r release) npmName() string { return "@" + strings.ToLower(r.repository) }
 

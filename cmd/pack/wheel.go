@@ -17,7 +17,7 @@ import (
 
 const wheelReadme = "# Queues\n\n" + summary + ". `queues dev` runs it. In pytest, take the fixture:\n\n" +
 	"```python\ndef test_orders(queues):\n    sqs = boto3.client(\"sqs\", **queues.config)\n```\n\n" +
-	"`queues help testing` explains the calls.\n"
+	"`queues help test-controls` explains the calls.\n"
 
 // The entry point must be named after the module. Otherwise pytest would reject a conftest.py that also
 // lists the module in pytest_plugins.

@@ -267,7 +267,7 @@ var unsupportedVariables = []struct {
 		defaultValue: "1048576",
 		reason:       "set MaximumMessageSize on each queue, as on AWS",
 	},
-	{name: "FLOCI_SERVICES_SQS_CLEAR_FIFO_DEDUPLICATION_CACHE_ON_PURGE", reason: `reset the server between tests instead (see "queues help testing")`},
+	{name: "FLOCI_SERVICES_SQS_CLEAR_FIFO_DEDUPLICATION_CACHE_ON_PURGE", reason: `reset the server between tests instead (see "queues help test-controls")`},
 }
 
 func (c *Config) warnOfUnsupported(v variables) {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// FaultKind is a name from the testing guide, such as "duplicate", "throttle" or "bad_day".
+// FaultKind is a name from "queues help test-controls", such as "duplicate", "throttle" or "bad_day".
 type FaultKind string
 
 // Fault describes a failure to inject. If only Kind is set, the fault triggers every time.

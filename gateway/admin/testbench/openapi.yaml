@@ -52,7 +52,7 @@ paths:
       operationId: runClock
       summary: Move the clock step by step, until the queues are idle or a condition holds
       description: |
-        The clock waits for consumers between steps. See `queues help testing` for the rules.
+        The clock waits for consumers between steps. See `queues help test-controls` for the rules.
         A failed run returns 417 with the code `timeout`, `clock_limit` or `expired`, and a message that says what blocked it. The clock is not moved back.
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/Run'}}}}
       responses: *clock
@@ -225,7 +225,7 @@ components:
       properties:
         fault:
           type: string
-          description: "`queues help testing` describes each."
+          description: "`queues help test-controls` describes each."
           x-extensible-enum: [duplicate, late, out_of_order, lost_delete, stale_handle, partial_batch, empty_poll, lost_response, throttle, internal_error, unavailable, latency, bad_day]
         queue: {type: string, description: "A name, URL or ARN, or a prefix followed by `*`. The default is every queue."}
         topic: {type: string, description: "A name or ARN, or a prefix followed by `*`. It limits the rule to calls on that topic."}

@@ -1,5 +1,5 @@
 // Starts a Queues server for a test. Copy this file, and queues.d.cts if you want types.
-// It works with import and require, and needs no package. "queues help testing" explains the calls.
+// It works with import and require, and needs no package. "queues help test-controls" explains the calls.
 //
 //   const queues = await start()
 //   const client = new SQSClient(queues.config)

@@ -96,7 +96,7 @@ export interface Counts {
 }
 
 export interface Fault extends Namespace {
-  /** A name from the testing guide, such as `duplicate`, `lost_delete` or `throttle`. */
+  /** A name from "queues help test-controls", such as `duplicate`, `lost_delete` or `throttle`. */
   fault: string
   queue?: string
   topic?: string

@@ -3,7 +3,7 @@
 With pytest, put `pytest_plugins = ["pytest_queues"]` into conftest.py, and take the fixture `queues`.
 Elsewhere, make a `Queues` and call its `stop`, or use it in a `with` statement.
 
-"queues help testing" explains the calls. Keyword arguments are their fields in snake case, such as
+"queues help test-controls" explains the calls. Keyword arguments are their fields in snake case, such as
 `in_flight`. A duration is a timedelta or a string such as "31s", and a queue is a name, URL or ARN.
 Results are the server's JSON.
 """

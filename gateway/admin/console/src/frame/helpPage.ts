@@ -5,7 +5,7 @@ const HELP_PAGES: Record<string, string> = {
   '/migration': 'from-aws',
   '/alarms': 'monitoring',
   '/calls': 'sqs',
-  '/bench': 'testing',
+  '/bench': 'test-controls',
 }
 
 /** Returns the page of "queues help" that describes the current view. */
