@@ -24,7 +24,7 @@ type configExportCommand struct {
 }
 
 func (configExportCommand) Help() string {
-	return "The output is YAML unless you pass --json. It contains no secrets, and names upstreams only in a comment." +
+	return "The output is YAML unless you pass --json. It omits secrets, except any in the path of a URL, and names upstreams only in a comment." +
 		examples("queues config export > queues.yaml", "queues config export --aws --region eu-west-1 > queues.local.yaml")
 }
 
