@@ -3,6 +3,7 @@ package datafile
 import (
 	"context"
 	"errors"
+	"io/fs"
 
 	"queues/engine"
 	"queues/engine/store/sqlite/internal/sqlitedb"
@@ -69,7 +70,11 @@ func CheckFile(ctx context.Context, path string, rules Rules) error {
 // instead.
 func checkBackupFile(path, advice string) error {
 	// sizeOf rejects anything but a regular file. Reading a pipe or a device could block forever.
-	if _, err := sizeOf(path); err != nil {
+	_, err := sizeOf(path)
+	if errors.Is(err, fs.ErrPermission) {
+		return unusable("this user may not read the file "+path+": copy it to a directory that this user can read", err)
+	}
+	if err != nil {
 		return unusable("the file "+path+" cannot be read as a backup: use a file from \"queues backup create\"", err)
 	}
 	if err := rejectPartialBackup(path); err != nil {
