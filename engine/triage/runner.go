@@ -84,7 +84,7 @@ func (s *Service) tryStep(ctx context.Context, r *record) bool {
 		s.stalled.Delete(r.ID)
 		if r.State != Running {
 			s.log.Info("a task ended", slog.String("task", r.ID), slog.String("queue", r.Queue.Name), slog.String("state", string(r.State)),
-				slog.Int64("messages", r.Moved), slog.Any("left_out", r.LeftOut), slog.String("failure", r.Failure))
+				slog.Int64("messages", r.Moved), slog.Any("omitted", r.LeftOut), slog.String("failure", r.Failure))
 		}
 	case ctx.Err() == nil && !engine.HasCode(err, engine.RecordChanged):
 		_, wasStalled := s.stalled.Swap(r.ID, stall{err, s.clock.Now().Add(retryDelay)})
