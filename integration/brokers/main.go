@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -150,6 +151,18 @@ func run(ctx context.Context, s settings) error {
 		return err
 	}
 
+	if s.baseline != "" {
+		dir, err := os.MkdirTemp(s.dataDir, "queues-binaries-")
+		if err != nil {
+			return err
+		}
+		defer func() { _ = os.RemoveAll(dir) }()
+
+		if err := s.copyBinaries(dir); err != nil {
+			return err
+		}
+	}
+
 	var regressions []error
 	for _, scenario := range scenarioNames {
 		results, err := runScenario(ctx, s, scenario, systemNames)
@@ -176,6 +189,10 @@ func run(ctx context.Context, s settings) error {
 }
 
 func runScenario(ctx context.Context, s settings, scenario string, systemNames []string) (_ *report, err error) {
+	if scenarios[scenario].joint != nil {
+		return runJointScenario(ctx, s, scenario, systemNames)
+	}
+
 	results := newReport(systemNames)
 	steps := scenarios[scenario].steps(s)
 
@@ -220,6 +237,43 @@ func runScenario(ctx context.Context, s settings, scenario string, systemNames [
 	}
 
 	return results, nil
+}
+
+func runJointScenario(ctx context.Context, s settings, scenario string, systemNames []string) (*report, error) {
+	results := newReport(systemNames)
+	order := slices.Clone(systemNames)
+	for round := 1; round <= s.rounds; round++ {
+		log.Printf("%s, round %d of %d: %s", scenario, round, s.rounds, strings.Join(order, " and "))
+
+		var trials []*trial
+		for _, system := range order {
+			trials = append(trials, &trial{settings: s, system: system, round: round, results: results})
+		}
+		if err := runTogether(ctx, trials, scenarios[scenario].joint); err != nil {
+			return nil, fmt.Errorf("%s: %w", scenario, err)
+		}
+
+		slices.Reverse(order) // so that starting first favors no system
+	}
+
+	return results, nil
+}
+
+// copyBinaries replaces -binary and -baseline with copies in dir. A file that the linker has just written runs
+// 1 to 2% faster than a copy of it, which would favor whichever binary was built last.
+func (s *settings) copyBinaries(dir string) error {
+	for i, path := range []*string{&s.binary, &s.baseline} {
+		program, err := os.ReadFile(*path)
+		if err != nil {
+			return err
+		}
+
+		*path = filepath.Join(dir, fmt.Sprint("queues-", i))
+		if err := os.WriteFile(*path, program, 0o700); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func names[T any](known map[string]T) string {

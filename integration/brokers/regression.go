@@ -7,6 +7,8 @@ import (
 	"math"
 	"strings"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // A regression requires a median cost above 1.10 times the baseline's, and a higher cost in at least 6 of 7
@@ -60,37 +62,64 @@ func (r *report) verdicts() (string, error) {
 }
 
 // measureRequests measures SendMessage, ReceiveMessage and DeleteMessage separately: their CPU time on all
-// connections, and their median latency on one connection.
-func (t *trial) measureRequests(ctx context.Context) error {
-	if err := t.connect(ctx, newQueue(1), t.connections); err != nil {
-		return err
-	}
-
-	for _, request := range newRequests(max(t.messages/4, 1)) { // warms up
-		if _, err := request.run(ctx, t.clients); err != nil {
+// connections, and their median latency on one connection. It measures all servers at the same time, because a
+// shared machine's speed changes by more from one second to the next than most revisions differ.
+func measureRequests(ctx context.Context, trials []*trial) error {
+	for _, t := range trials {
+		if err := t.connect(ctx, newQueue(1), t.connections); err != nil {
 			return err
 		}
 	}
 
-	for _, request := range newRequests(t.messages) {
-		err := t.measureCPU(request.action, func() (int, error) {
-			latencies, err := request.run(ctx, t.clients)
-			if err != nil {
-				return 0, err
-			}
-			return len(latencies), nil
+	messages := trials[0].messages
+	for _, phases := range newRequestsFor(trials, max(messages/4, 1)) { // warms up
+		if err := runAtOnce(ctx, trials, phases); err != nil {
+			return err
+		}
+	}
+
+	for _, phases := range newRequestsFor(trials, messages) {
+		err := measureCPU(trials, phases[0].action, func() (int, error) {
+			return messages, runAtOnce(ctx, trials, phases)
 		})
 		if err != nil {
 			return err
 		}
 	}
 
-	for _, request := range newRequests(max(t.messages/20, 1)) {
-		latencies, err := request.run(ctx, t.clients[:1])
-		if err != nil {
+	for _, phases := range newRequestsFor(trials, max(messages/20, 1)) {
+		if err := measureInTurns(ctx, trials, phases); err != nil {
 			return err
 		}
-		t.record(request.action+" on 1 connection, p50 latency, µs", percentile(latencies, 50))
+	}
+	return nil
+}
+
+// runAtOnce runs each trial's phase on all of its connections, concurrently with the other trials.
+func runAtOnce(ctx context.Context, trials []*trial, phases []requestPhase) error {
+	group, ctx := errgroup.WithContext(ctx)
+	for i, t := range trials {
+		group.Go(func() error { return repeat(ctx, t.clients, phases[i].count, phases[i].call) })
+	}
+	return group.Wait()
+}
+
+// measureInTurns records the median latency of each trial's phase. The trials take turns after every request,
+// so that no request waits for another server.
+func measureInTurns(ctx context.Context, trials []*trial, phases []requestPhase) error {
+	latencies := make([][]float64, len(trials))
+	for request := range phases[0].count {
+		for i, t := range trials {
+			start := time.Now()
+			if err := phases[i].call(ctx, t.clients[0].(*queuesClient), request); err != nil {
+				return err
+			}
+			latencies[i] = append(latencies[i], microseconds(time.Since(start)))
+		}
+	}
+
+	for i, t := range trials {
+		t.record(phases[i].action+" on 1 connection, p50 latency, µs", percentile(latencies[i], 50))
 	}
 	return nil
 }
@@ -120,15 +149,14 @@ func newRequests(count int) []requestPhase {
 	}
 }
 
-// run returns the latency of each request, in microseconds.
-func (p requestPhase) run(ctx context.Context, clients []client) ([]float64, error) {
-	latencies := make([]float64, p.count)
-	return latencies, repeat(ctx, clients, p.count, func(ctx context.Context, c *queuesClient, i int) error {
-		start := time.Now()
-		err := p.call(ctx, c, i)
-		latencies[i] = microseconds(time.Since(start))
-		return err
-	})
+// newRequestsFor returns the phases of [newRequests], indexed by action and then by trial.
+func newRequestsFor(trials []*trial, count int) (phases [3][]requestPhase) {
+	for range trials {
+		for action, phase := range newRequests(count) {
+			phases[action] = append(phases[action], phase)
+		}
+	}
+	return phases
 }
 
 const idlePolls = 2000

@@ -16,9 +16,14 @@ const maxPhaseBytes = 512 << 20
 // step measures a running server.
 type step func(*trial, context.Context) error
 
+// jointStep measures the running servers of all systems at the same time.
+type jointStep func(context.Context, []*trial) error
+
 // scenario is a set of measurements that are reported in one table.
 type scenario struct {
+	// A scenario has either steps or joint.
 	steps func(settings) []step
+	joint jointStep
 	// durable and minimalClient restrict the scenario to the systems that have these properties.
 	durable       bool
 	minimalClient bool
@@ -41,7 +46,7 @@ var scenarios = map[string]scenario{
 	"backlog":    {steps: oneStep((*trial).measureBacklog), durable: true},
 	"disk":       {steps: diskSteps, durable: true},
 	"growth":     {steps: growthSteps, minimalClient: true},
-	"requests":   {steps: oneStep((*trial).measureRequests), minimalClient: true},
+	"requests":   {joint: measureRequests, minimalClient: true},
 	"polls":      {steps: oneStep((*trial).measurePolls), minimalClient: true},
 }
 
@@ -103,7 +108,7 @@ func (t *trial) measureRate(ctx context.Context, name string, phase func() (mess
 		profiler.Go(func() error { return t.saveProfile(ctx, name) })
 	}
 
-	err := t.measureCPU(name, func() (int, error) {
+	err := measureCPU([]*trial{t}, name, func() (int, error) {
 		start := time.Now()
 		messages, end, err := phase()
 		if err != nil {
@@ -143,7 +148,7 @@ func (t *trial) measureLatency(ctx context.Context, rate int) error {
 
 	messages := newTracker(plan.limit)
 	name := fmt.Sprintf("At %d messages/s", rate)
-	err := t.measureCPU(name, func() (int, error) {
+	err := measureCPU([]*trial{t}, name, func() (int, error) {
 		group, ctx := errgroup.WithContext(ctx)
 		group.Go(func() error { return messages.drain(ctx, t.clients[t.connections:], 1) })
 		group.Go(func() error {

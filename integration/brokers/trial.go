@@ -29,6 +29,17 @@ func (t *trial) run(ctx context.Context, measure step) error {
 	return t.finish(measure(t, ctx))
 }
 
+// runTogether measures a new server for each trial, while all of them are running.
+func runTogether(ctx context.Context, trials []*trial, measure jointStep) (err error) {
+	for _, t := range trials {
+		defer func() { err = t.finish(err) }()
+		if err := t.start(ctx); err != nil {
+			return err
+		}
+	}
+	return measure(ctx, trials)
+}
+
 // start starts a new server. Call finish afterwards, even if start fails.
 func (t *trial) start(ctx context.Context) (err error) {
 	system := systems[t.system]
@@ -102,16 +113,31 @@ func (t *trial) record(measurement string, value float64) {
 // cpuSuffix ends the name of each measurement of the nodes' CPU time.
 const cpuSuffix = ", server CPU per message, µs"
 
-// measureCPU runs a phase, and records the CPU time that each of its messages cost.
-func (t *trial) measureCPU(name string, phase func() (messages int, err error)) error {
-	before, err := t.server.cpuTimes()
-	if err != nil {
-		return err
+// measureCPU runs a phase, and records the CPU time that each of its messages cost in each trial.
+func measureCPU(trials []*trial, name string, phase func() (messages int, err error)) error {
+	var before []cpuTimes
+	for _, t := range trials {
+		times, err := t.server.cpuTimes()
+		if err != nil {
+			return err
+		}
+		before = append(before, times)
 	}
+
 	messages, err := phase()
 	if err != nil {
 		return err
 	}
+
+	for i, t := range trials {
+		if err := t.recordCPUSince(before[i], name, messages); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *trial) recordCPUSince(before cpuTimes, name string, messages int) error {
 	after, err := t.server.cpuTimes()
 	if err != nil {
 		return err
