@@ -132,6 +132,22 @@ func TestChangedReceiveAttempts(t *testing.T) {
 		wantReceive(t, e, queue, sqs.ReceiveMessageInput{ReceiveRequestAttemptId: new("b")}, "g-2")
 	})
 
+	// AWS's test deletes only a part of the batch.
+	s.Portable("RejectsRetryAfterWholeBatchIsDeleted", Inferred, func(t *testing.T, e *Env) {
+		queue := e.CreateFIFOQueue(t, hideForAnHour)
+		sendInGroups(t, e, queue, "g-1", "g-2")
+		attempt := sqs.ReceiveMessageInput{QueueUrl: &queue.URL, ReceiveRequestAttemptId: new("a"), MaxNumberOfMessages: 10}
+		for _, message := range wantReceive(t, e, queue, attempt, "g-1", "g-2") {
+			e.Delete(t, queue, message)
+		}
+
+		sendInGroups(t, e, queue, "g-3")
+		_, err := e.SQS.ReceiveMessage(t.Context(), &attempt)
+		e.WantError(t, err, notRetryable)
+
+		wantReceive(t, e, queue, sqs.ReceiveMessageInput{ReceiveRequestAttemptId: new("b")}, "g-3")
+	})
+
 	s.Portable("RejectsRetryAfterVisibilityChange", evidence, func(t *testing.T, e *Env) {
 		queue := e.CreateFIFOQueue(t, hideForAnHour)
 		sendInGroups(t, e, queue, "g-1")
