@@ -1,12 +1,12 @@
 package diagnose
 
 // OfStore returns a notice that messages cannot be stored, because the disk is full or else because data
-// is corrupt or missing. It leaves the details to the log, because they name the server's files.
+// is unwritable, corrupt or missing. It leaves the details to the log, because they name the server's files.
 func OfStore(diskFull bool) *Notice {
 	if diskFull {
 		return &Notice{Code: Store, Text: "New messages cannot be stored because the disk is full. You can still receive, delete and purge messages to free space."}
 	}
-	return &Notice{Code: Store, Text: "New messages cannot be stored safely because the server's data is corrupt or missing. See the server log for how to recover."}
+	return &Notice{Code: Store, Text: "New messages cannot be stored safely because the server's data cannot be written, or is corrupt or missing. See the server log for the cause."}
 }
 
 // OfDatabase returns the notice for a PostgreSQL store that cannot be written.

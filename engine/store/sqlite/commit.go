@@ -51,8 +51,12 @@ func (t *tx) Commit(changes *store.Changes) error {
 	t.w.lastNumber = t.lastNumber
 	t.w.savedClock = clock
 	t.w.sizes.apply(changes)
+	if !wrote {
+		return nil
+	}
 
-	if wrote && report != nil {
+	t.w.store.unwritable.Store(nil)
+	if report != nil {
 		report(engine.Commit{Requests: changes.Calls, Sync: time.Since(start)}) //nolint:forbidigo // as above
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"queues/engine"
 	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/datafile"
+	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
 // fail stops the store permanently after a fatal error, so that all later calls are rejected. It logs the
@@ -47,6 +48,14 @@ func (s *Store) checkFiles() error {
 		s.log.Info("the data files are back; accepting new data again", slog.String("dir", s.options.Dir))
 	}
 	return nil
+}
+
+// markIfUnwritable makes Status report a failed transaction, such as an I/O error or another program's lock.
+// It ignores the fault of a single call, and a full disk, which ends when the reserve is refilled.
+func (s *Store) markIfUnwritable(failure error) {
+	if severityOf(failure) != sqlitedb.CallAtFault && !sqlitedb.IsDiskFull(failure) {
+		s.unwritable.Store(new(unavailable(failure)))
+	}
 }
 
 // markIfCorrupt marks the store unhealthy if err indicates corruption. It ignores other errors.

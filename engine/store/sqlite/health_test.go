@@ -12,6 +12,35 @@ import (
 	"queues/engine/store/sqlite/sqlitetest"
 )
 
+func TestStatusReportsFailedWritesUntilOneSucceeds(t *testing.T) {
+	t.Parallel()
+	for name, failure := range map[string]sqlite3.Error{
+		"WriteError": {Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrWrite},
+		"ReadOnly":   {Code: sqlite3.ErrReadonly},
+		"Locked":     {Code: sqlite3.ErrBusy},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			fs := &faults{}
+			f := open(t, withFaults(fs))
+			q := f.create("q")
+
+			fs.arm("commit", failure)
+			_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
+			wantCode(t, "the send", err, engine.Unavailable)
+
+			fs.arm("", nil)
+			f.receive(q, 1)
+			wantCode(t, "the status after an empty receive", f.Status().Err, engine.Unavailable)
+
+			f.send(q, 1)
+			if err := f.Status().Err; err != nil {
+				t.Errorf("Status().Err = %v after a successful send, want nil", err)
+			}
+		})
+	}
+}
+
 // TestHealthOfLostData checks that Health reports lost data.
 func TestHealthOfLostData(t *testing.T) {
 	t.Parallel()

@@ -43,11 +43,13 @@ type Store struct {
 	readers *readers
 	leases  leases
 
-	// failed is set after a fatal error, corrupt after corruption was found, and lost
+	// failed is set after a fatal error, corruption after corruption was found, and lost
 	// while a file is missing.
 	failed     atomic.Pointer[error]
 	corruption atomic.Pointer[error]
 	lost       atomic.Pointer[error]
+	// unwritable is set from a failed transaction until the next successful write.
+	unwritable atomic.Pointer[error]
 	// backingUp is true while a backup is made or read.
 	backingUp      atomic.Bool
 	backupHoldsWAL atomic.Bool

@@ -42,6 +42,8 @@ func (s *Store) Status() engine.StoreStatus {
 		status.Err = *err
 	} else if s.diskFull.Load() {
 		status.Err = engine.ErrDiskFull
+	} else if err := s.unwritable.Load(); err != nil {
+		status.Err = *err
 	}
 	return status
 }

@@ -224,6 +224,8 @@ func (w *writer) rollback() {
 // now succeed.
 func (w *writer) classify(failure error) (again bool, err error) {
 	w.store.markIfCorrupt(failure)
+	w.store.markIfUnwritable(failure)
+
 	severity := severityOf(failure)
 	switch {
 	case severity == sqlitedb.Fatal:

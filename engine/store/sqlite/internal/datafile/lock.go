@@ -68,8 +68,13 @@ func lockDirectory(o Options, create bool) (*Directory, error) {
 		return nil, unusable("the data directory cannot be locked: its file system must support flock, which some network file systems do not", err)
 	}
 
-	// An unreadable lock file is treated like a new one, which says nothing about the last shutdown.
-	text, _ := io.ReadAll(io.LimitReader(file, maxLockText))
+	// Without the marks, a WAL that went missing after a crash would not be noticed.
+	text, err := io.ReadAll(io.LimitReader(file, maxLockText))
+	if err != nil {
+		_ = file.Close()
+		return nil, unusable("the lock file "+path+" cannot be read: check the disk", err)
+	}
+
 	f := &Directory{
 		options:     o,
 		lock:        file,
