@@ -56,7 +56,7 @@ func List(pages []Page) string {
 		if i == 0 || page.Section != pages[i-1].Section {
 			fmt.Fprintf(&list, "\n%s\n", page.Section)
 		}
-		fmt.Fprintf(&list, "  %-20s %s\n", page.Name, page.Label)
+		fmt.Fprintf(&list, "  %-23s %s\n", page.Name, page.Label)
 	}
 	return list.String()
 }

@@ -70,10 +70,19 @@ func (s *Screen) markdownTable(table markdown.Node, indent string) {
 	body := table.Children[1]
 	titles := head.Children[0].Children
 
+	// A header in the shape of a row names the cells that get no label.
+	hasLabels := len(titles) > 2
+	if title := titles[0].PlainText(); title != "" {
+		s.wrap(indent+"  ", indent+"  ", s.Paint(Dim, title+":"))
+	}
+	if len(titles) == 2 && titles[1].PlainText() != "" {
+		s.wrap(indent+"      ", indent+"      ", s.Paint(Dim, titles[1].PlainText()+":"))
+	}
+
 	for _, row := range body.Children {
 		for i, cell := range row.Children {
 			label := ""
-			if title := titles[i].PlainText(); title != "" && len(titles) > 2 {
+			if title := titles[i].PlainText(); title != "" && hasLabels {
 				label = s.Paint(Dim, title+":") + " "
 			}
 			if i == 0 {

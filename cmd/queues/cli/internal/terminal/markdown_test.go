@@ -8,7 +8,8 @@ import (
 const document = "# Title\n\nRun `a b` with **care**, as\n[the RFC](https://a.example) and [Time](#time) say.\n\n" +
 	"- One item that is long enough to wrap\n  and goes on.\n  - Nested\n\n10. Two\n\n> Note\n\n" +
 	"```sh\n# a **comment** that is too long for one line\n```\n\n" +
-	"| Flag | Default | Use |\n|---|---|---|\n| `a\\|b` | 1 | <http://b.example> |\n"
+	"| Flag | Default | Use |\n|---|---|---|\n| `a\\|b` | 1 | <http://b.example> |\n\n" +
+	"| Kept | Lost |\n|---|---|\n| a | b |\n"
 
 func TestMarkdown(t *testing.T) {
 	t.Parallel()
@@ -20,7 +21,8 @@ func TestMarkdown(t *testing.T) {
 	want := "Title\n─────\n\nRun `a b` with care, as the\nRFC (https://a.example) and\nTime say.\n\n" +
 		"• One item that is long enough\n  to wrap and goes on.\n  • Nested\n\n10. Two\n\n│ Note\n\n" +
 		"    # a **comment** that is too long for one line\n\n" +
-		"  `a|b`\n      Default: 1\n      Use: http://b.example\n"
+		"  Flag:\n  `a|b`\n      Default: 1\n      Use: http://b.example\n\n" +
+		"  Kept:\n      Lost:\n  a\n      b\n"
 
 	if got := render(30, false); got != want {
 		t.Errorf("Markdown printed\n%s\nwant\n%s", got, want)
