@@ -151,11 +151,12 @@ func TestReadmeExamples(t *testing.T) {
 	}
 	dir := t.TempDir()
 	server := startOnFreePorts(t, dir, "queues serve") // what "make run" starts
-	const receive = "queues receive jobs --delete"
-	for _, script := range []string{example("queues create"), example("aws sqs") + receive, example("curl") + receive} {
-		if output := runShell(t, server, script); !strings.Contains(output, `"body":"hello"`) {
-			t.Errorf("%s\nprinted\n%s\nwant the message hello", script, output)
-		}
+
+	// The reader runs the three examples in one terminal, and each sends a message.
+	const receive = "queues receive jobs --delete\n"
+	script := example("queues create") + example("aws sqs") + receive + example("curl") + receive
+	if output := runShell(t, server, script); strings.Count(output, `"body":"hello"`) != 3 {
+		t.Errorf("%sprinted\n%s\nwant the message hello three times", script, output)
 	}
 
 	writeFiles(t, dir, map[string]string{"template.yaml": "Resources:\n  Orders: {Type: AWS::SQS::Queue, Properties: {QueueName: orders}}\n"})
