@@ -26,9 +26,10 @@ var (
 		SELECT number FROM groups INDEXED BY groups_key WHERE epoch = ? LIMIT ?) RETURNING 1`)
 	deleteGarbage = newStatement("collect.epoch", `DELETE FROM garbage WHERE epoch = ?`)
 
-	firstGeneration    = newStatement("collect.first_generation", `SELECT min(generation) FROM dedup_entries`)
+	firstGeneration = newStatement("collect.first_generation", `SELECT min(generation) FROM dedup_entries`)
+	// Without the second SELECT, SQLite 3.55 scans the whole table for the rows to delete.
 	deleteDedupEntries = newStatement("collect.dedup_entries", `DELETE FROM dedup_entries WHERE (generation, epoch, key) IN (
-		SELECT generation, epoch, key FROM dedup_entries WHERE generation = ? LIMIT ?) RETURNING 1`)
+		SELECT * FROM (SELECT generation, epoch, key FROM dedup_entries WHERE generation = ? LIMIT ?)) RETURNING 1`)
 
 	freePages = newStatement("collect.free_pages", `PRAGMA freelist_count`)
 	vacuum    = newStatement("collect.vacuum", `PRAGMA incremental_vacuum(16)`)

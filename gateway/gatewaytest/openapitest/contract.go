@@ -68,6 +68,11 @@ func (c *Contract) Serve(h http.Handler, r *http.Request) (*httptest.ResponseRec
 	sent := r.Clone(context.Background())
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	sent.Body = io.NopCloser(bytes.NewReader(body))
+	if len(body) == 0 {
+		// Our APIs treat an empty body as omitted, but the validator would decode it if it had a type.
+		sent.Header.Del("Content-Type")
+	}
+
 	h.ServeHTTP(w, r)
 	if err := c.check(sent, w); err != nil {
 		return w, fmt.Errorf("%s %s with status %d breaks the contract: %w", r.Method, r.URL, w.Code, err)
