@@ -77,7 +77,8 @@ func TestHandlerChangesByReceiptHandleArePreserved(t *testing.T) {
 			must(r.open("q", engine.ActionChangeVisibility).ChangeVisibility(ctx, engine.ChangeHandlesParams{Changes: changes}))
 		}
 
-		e := r.consume(consumer.Settings{}, func(ctx context.Context, b consumer.Batch) consumer.Result {
+		// With a second slot, the consumer would compete with the test's own receive for the released message.
+		e := r.consume(consumer.Settings{MaxConcurrency: 1}, func(ctx context.Context, b consumer.Batch) consumer.Result {
 			hide(ctx, b, time.Hour)
 			return fail(ctx, b)
 		})
