@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/base/seedtest"
 	"queues/engine/upstream"
 	"queues/engine/upstream/upstreamtest"
 )
@@ -18,6 +19,7 @@ import (
 type switchTest struct {
 	*world
 	name   string
+	random *rand.Rand
 	ledger upstreamtest.Checker
 	slots  [2]atomic.Pointer[node]
 	// failures counts the calls of clients that have failed.
@@ -27,14 +29,19 @@ type switchTest struct {
 	kills    atomic.Int64
 }
 
-func (t *switchTest) anyNode() *node { return t.slots[rand.IntN(len(t.slots))].Load() }
+func (t *switchTest) anyNode() *node { return t.slots[t.random.IntN(len(t.slots))].Load() }
 
-func jitter(most time.Duration) { time.Sleep(time.Millisecond + rand.N(most)) }
+// below returns a random duration that is shorter than limit.
+func (t *switchTest) below(limit time.Duration) time.Duration {
+	return time.Duration(t.random.Int64N(int64(limit)))
+}
+
+func (t *switchTest) jitter(most time.Duration) { time.Sleep(time.Millisecond + t.below(most)) }
 
 // pause waits between two sends. Most of a switch is spent waiting, so sends are frequent only around a change of stage.
 func (t *switchTest) pause() {
-	for range 1 + rand.IntN(40) {
-		jitter(time.Second)
+	for range 1 + t.random.IntN(40) {
+		t.jitter(time.Second)
 		for _, s := range t.anyNode().All() {
 			if s.Stage == upstream.Closing && time.Until(s.WaitsUntil) < 5*time.Second || time.Since(s.Since) < 10*time.Second {
 				return
@@ -59,14 +66,14 @@ func (t *switchTest) consume() {
 	visibility := 30 * time.Second
 	for t.working.Load() {
 		until := time.Now().Add(visibility)
-		p := engine.ReceiveParams{Max: 1 + rand.IntN(10), Wait: time.Duration(rand.IntN(3)) * 10 * time.Second, Visibility: &visibility}
+		p := engine.ReceiveParams{Max: 1 + t.random.IntN(10), Wait: time.Duration(t.random.IntN(3)) * 10 * time.Second, Visibility: &visibility}
 		res, err := t.anyNode().queue(t.name).open(engine.ActionReceive).Receive(t.Context(), p)
 		var batch []upstreamtest.Delivery
 		for _, d := range res.Messages {
 			batch = append(batch, upstreamtest.Delivery{Body: d.Body, ID: d.ID.String()})
 		}
 		t.ledger.Received(batch, until)
-		jitter(time.Second)
+		t.jitter(time.Second)
 
 		for i := 0; i < len(batch) && err == nil; i++ {
 			t.ledger.Deleting(batch[i : i+1])
@@ -88,7 +95,7 @@ func (t *switchTest) consume() {
 // replace kills a node, at once or at its next commit of pulled messages, and starts another.
 func (t *switchTest) replace(slot *atomic.Pointer[node]) {
 	old := slot.Load()
-	if aim := rand.IntN(3); aim > 0 {
+	if aim := t.random.IntN(3); aim > 0 {
 		old.atCommit.Store(new(func(isDone bool) {
 			if isDone == (aim == 1) {
 				old.isDead.Store(true)
@@ -108,18 +115,18 @@ func (t *switchTest) replace(slot *atomic.Pointer[node]) {
 
 // unreliable returns a hook that simulates latency, false empty responses and, if isLossy is set, lost
 // calls.
-func unreliable(isLossy bool) upstreamtest.Hook {
+func (t *switchTest) unreliable(isLossy bool) upstreamtest.Hook {
 	var hiddenUntil atomic.Int64
 	return func(action upstream.Action, isResponse bool) error {
-		time.Sleep(5*time.Millisecond + rand.N(10*time.Millisecond))
+		time.Sleep(5*time.Millisecond + t.below(10*time.Millisecond))
 		polls := action == upstream.ActionReceive && !isResponse
-		if polls && rand.IntN(150) == 0 {
-			hiddenUntil.Store(time.Now().Add(rand.N(8 * time.Second)).UnixMilli())
+		if polls && t.random.IntN(150) == 0 {
+			hiddenUntil.Store(time.Now().Add(t.below(8 * time.Second)).UnixMilli())
 		}
 		switch {
 		case polls && time.Now().UnixMilli() < hiddenUntil.Load():
 			return upstreamtest.ErrHidden
-		case isLossy && rand.IntN(700) == 0:
+		case isLossy && t.random.IntN(700) == 0:
 			return upstreamtest.ErrLost
 		}
 		return nil
@@ -133,7 +140,7 @@ func (t *switchTest) run(switches int, withFaults bool) (cutovers int) {
 	}
 	local, _ := t.anyNode().pair(t.name, nil)
 	t.ledger.Ordered = local.open(engine.ActionSend).Kind == engine.FIFO
-	t.aws.SetHook(unreliable(withFaults))
+	t.aws.SetHook(t.unreliable(withFaults))
 
 	t.sending.Store(true)
 	t.working.Store(true)
@@ -146,20 +153,20 @@ func (t *switchTest) run(switches int, withFaults bool) (cutovers int) {
 	for range switches {
 		n := t.anyNode()
 		before := n.status(t.name).Stage
-		to := []upstream.Stage{upstream.Proxy, upstream.Pull, upstream.Local, upstream.Local}[rand.IntN(4)]
-		_, err := n.Switch(t.Context(), anybody, named(t.name), upstream.SwitchParams{To: to, Force: rand.IntN(2) == 0})
-		if withFaults && rand.IntN(6) == 0 {
-			jitter([]time.Duration{10 * time.Second, 7 * time.Minute}[rand.IntN(2)])
-			t.replace(&t.slots[rand.IntN(len(t.slots))])
+		to := []upstream.Stage{upstream.Proxy, upstream.Pull, upstream.Local, upstream.Local}[t.random.IntN(4)]
+		_, err := n.Switch(t.Context(), anybody, named(t.name), upstream.SwitchParams{To: to, Force: t.random.IntN(2) == 0})
+		if withFaults && t.random.IntN(6) == 0 {
+			t.jitter([]time.Duration{10 * time.Second, 7 * time.Minute}[t.random.IntN(2)])
+			t.replace(&t.slots[t.random.IntN(len(t.slots))])
 		}
 		// Most switches are left to finish, and the others are overruled on the way.
-		for end := time.Now().Add(rand.N(30 * time.Minute)); err == nil && t.anyNode().status(t.name).Stage != to && time.Now().Before(end); {
-			jitter(2 * time.Second)
+		for end := time.Now().Add(t.below(30 * time.Minute)); err == nil && t.anyNode().status(t.name).Stage != to && time.Now().Before(end); {
+			t.jitter(2 * time.Second)
 		}
 		if before != upstream.Local && t.anyNode().status(t.name).Stage == upstream.Local {
 			cutovers++
 		}
-		jitter(10 * time.Second)
+		t.jitter(10 * time.Second)
 	}
 
 	t.sending.Store(false)
@@ -178,7 +185,7 @@ func TestRandomSwitchesKeepMessagesAndOrder(t *testing.T) {
 		for _, withFaults := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ",faults=", withFaults), func(t *testing.T) {
 				inWorld(t, func(w *world) {
-					test := &switchTest{world: w, name: name}
+					test := &switchTest{world: w, name: name, random: seedtest.New(t)}
 					cutovers := test.run(switches, withFaults)
 
 					got := test.ledger.Summary()

@@ -2,11 +2,12 @@ package server_test
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
 
+	"queues/engine/base/envtest"
+	"queues/engine/base/seedtest"
 	"queues/integration/internal/testserver"
 
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
@@ -31,24 +32,13 @@ func checkArgs(data string) []string {
 	return []string{"backup", "verify", data}
 }
 
-// newSeed returns the seed of a randomized test, and prints it.
-func newSeed(t *testing.T) *rand.Rand {
-	t.Helper()
-	seed := *seedFlag
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	t.Logf("-seed=%d", seed)
-	return rand.New(rand.NewPCG(seed, 0))
-}
-
 // restartRounds is how often the server is killed under load.
 const restartRounds = 3
 
 // Acknowledged sends and deletes, receipt handles and deadlines all survive a kill.
 func TestKilledServerKeepsAcknowledgedWrites(t *testing.T) {
 	t.Parallel()
-	random := newSeed(t)
+	random := seedtest.New(t)
 	data := t.TempDir()
 	p := startBinary(t, serveArgs(data)...)
 	e := newEnv(t, p.testServer(), wireJSON)
@@ -161,7 +151,7 @@ func TestRestartChangesNothing(t *testing.T) {
 
 func TestSecondServerOnTheSameDataIsRejected(t *testing.T) {
 	t.Parallel()
-	data := t.TempDir()
+	data := envtest.TempDir(t)
 	p := startBinary(t, serveArgs(data)...)
 	e := newEnv(t, p.testServer(), wireJSON)
 	url := e.create(t, nil)

@@ -20,13 +20,14 @@ import (
 
 	"queues/cmd/queues/server"
 	"queues/engine/base/polltest"
+	"queues/engine/base/seedtest"
 	"queues/integration/internal/testserver"
 )
 
 // A backup taken under load restores to a consistent store with the messages of that moment.
 func TestBackupUnderLoad(t *testing.T) {
 	t.Parallel()
-	random := newSeed(t)
+	random := seedtest.New(t)
 	p := startBinary(t, serveArgs(t.TempDir())...)
 	e := newEnv(t, p.testServer(), wireJSON)
 	e.createNamed(t, loadQueue, attrs{"VisibilityTimeout": fmt.Sprint(loadTimeout)})

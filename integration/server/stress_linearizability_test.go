@@ -14,6 +14,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"queues/cmd/queues/server"
+	"queues/engine/base/seedtest"
 )
 
 // The linearizability test uses many short histories, because checking time grows quickly with the number
@@ -33,7 +34,7 @@ const (
 // and never be delivered.
 func TestStressIsLinearizable(t *testing.T) {
 	t.Parallel()
-	random := newSeed(t)
+	random := seedtest.New(t)
 	s, stop := startInProcessWith(t, server.Config{Data: t.TempDir(), Cooldowns: new(false)})
 	defer stop()
 

@@ -17,6 +17,7 @@ import (
 
 	"queues/cmd/queues/cli"
 	"queues/cmd/queues/server"
+	"queues/engine/base/seedtest"
 )
 
 var stressTime = flag.Duration("stress.time", 3*time.Second, "how long the stress test of all actions lasts; with -short a third of it")
@@ -55,7 +56,7 @@ type stressTest struct {
 // may be lost, duplicated or outlive its queue, the counts and stored data must be consistent, and no
 // goroutine may leak.
 func TestStressAllActions(t *testing.T) { //nolint:paralleltest // it looks for goroutines that are left
-	random := newSeed(t)
+	random := seedtest.New(t)
 	before := goleak.IgnoreCurrent()
 	var log bytes.Buffer
 	data := t.TempDir()

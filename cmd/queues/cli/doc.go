@@ -19,5 +19,5 @@
 //     TestCommandsFollowConventions checks the rules. Aliases, completion and the man page are automatic.
 //  5. Test it with newFixture, as purge_test.go does. "typed" runs it as in a terminal, and "piped" as
 //     in a script.
-//  6. Run "go generate ./cmd/queues/docs" to update the reference page.
+//  6. Run "make generate" to update the reference page.
 package cli

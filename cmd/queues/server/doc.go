@@ -18,5 +18,5 @@
 //  4. cmd/queues/cli/serve_test.go: add a row to "settings". If the field has a "default" tag, add its
 //     value to "defaults".
 //  5. Test its effect in cmd/queues/server. "run(t, onFreePorts(t))" starts a server.
-//  6. Run "go generate ./cmd/queues/docs" to update the reference page.
+//  6. Run "make generate" to update the reference page.
 package server

@@ -24,7 +24,7 @@
 //     read such a subscription, so raise the format number, as "Stored data" in CONTRIBUTING.md describes.
 //  2. engine/consumer/subscription/consumer.go: convert it to and from consumer.Settings, where its
 //     rule lives.
-//  3. Add it to both OpenAPI files, and run "go generate ./cmd/queues/docs".
+//  3. Add it to both OpenAPI files, and run "make generate".
 //  4. Give "queues consumer create" a flag of the same name, without Seconds, and the console a field in
 //     dialogs/PushSubscription.tsx.
 package subscription

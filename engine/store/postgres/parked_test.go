@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/base/seedtest"
 	"queues/engine/store"
 	"queues/engine/store/storetest"
 )
@@ -81,7 +82,7 @@ func TestNodesDisagreeAboutAKey(t *testing.T) {
 // The suite's randomized test rarely parks messages that are late or in noisy groups.
 func TestParkedMessagesKeepTheirOrder(t *testing.T) {
 	t.Parallel()
-	seed := rand.Uint64()
+	seed := seedtest.Seed(t, 1)
 	random := rand.New(rand.NewPCG(seed, 0))
 
 	a := newManualNode(t)

@@ -3,8 +3,6 @@
 package postgres
 
 import (
-	"cmp"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -13,10 +11,9 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/base/seedtest"
 	"queues/engine/store"
 )
-
-var workloadSeed = flag.Uint64("crowd.seed", 0, "the seed of TestRandomCallsInSharedTransactions; 0 for a random one")
 
 // workloadMaxReceives is enough for a message to become late before it is a dead letter.
 const workloadMaxReceives = 4
@@ -56,9 +53,7 @@ func TestRandomCallsInSharedTransactions(t *testing.T) {
 	for _, names := range [][2]string{{"q", "dead"}, {"q.fifo", "dead.fifo"}, {"self", "self"}, {"self.fifo", "self.fifo"}} {
 		t.Run(names[0], func(t *testing.T) {
 			t.Parallel()
-			seed := cmp.Or(*workloadSeed, rand.Uint64())
-			t.Logf("-crowd.seed=%d", seed)
-			c := &randomWorkload{manualNode: newManualNode(t), random: rand.New(rand.NewPCG(seed, 0))}
+			c := &randomWorkload{manualNode: newManualNode(t), random: seedtest.New(t)}
 			c.dead = c.create(names[1])
 			c.source = c.create(names[0])
 			c.configure(c.source, func(q *engine.Queue) {

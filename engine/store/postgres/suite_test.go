@@ -3,7 +3,6 @@
 package postgres
 
 import (
-	"math/rand/v2"
 	"sync"
 	"testing"
 
@@ -20,7 +19,7 @@ func TestSuitePartitions(t *testing.T) { storetest.Run(t, harness(1, Options{Min
 
 func TestRandomizedOverPartitionsAndNodes(t *testing.T) {
 	t.Parallel()
-	storetest.RunRandomized(t, harness(2, Options{MinPartitions: 3}), rand.Uint64())
+	storetest.RunRandomized(t, harness(2, Options{MinPartitions: 3}), 5)
 }
 
 // The end of a small read is easily taken for the end of the queue.
@@ -35,7 +34,7 @@ func variant(t *testing.T, o Options) {
 	if !testing.Short() {
 		storetest.Run(t, harness(1, o))
 	} else {
-		storetest.RunRandomized(t, harness(1, o), rand.Uint64())
+		storetest.RunRandomized(t, harness(1, o), 6)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
+	"queues/engine/base/envtest"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
@@ -43,7 +44,7 @@ func killedStore(t *testing.T) (dir, path string) {
 // either.
 func copyDir(t *testing.T, from string) (dir, path string) {
 	t.Helper()
-	dir = t.TempDir()
+	dir = envtest.TempDir(t)
 	for name := range filesIn(t, from) {
 		if strings.HasSuffix(name, "-shm") {
 			continue

@@ -207,7 +207,7 @@ func TestSavedSchemas(t *testing.T) {
 			if err != nil && *makeSchemas && version == newest {
 				makeSchema(t)
 			} else if err != nil {
-				t.Fatalf("%v: write it with go test ./engine/store/sqlite -run TestSavedSchemas -sqlite.schemas, once, and keep it", err)
+				t.Fatalf("%v: write it with make test PKG=./engine/store/sqlite ARGS='-run TestSavedSchemas -sqlite.schemas', once, and keep it", err)
 			}
 			wantOldSchema(t, version)
 		})

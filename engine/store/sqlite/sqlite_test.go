@@ -2,7 +2,6 @@ package sqlite
 
 import (
 	"flag"
-	"math/rand/v2"
 	"testing"
 
 	"queues/engine"
@@ -44,8 +43,8 @@ func TestStoreWithSmallReadsOrNoCache(t *testing.T) {
 				storetest.Run(t, harness(adjust))
 				return
 			}
-			for range sized(3, 1) {
-				storetest.RunRandomized(t, harness(adjust), rand.Uint64())
+			for i := range sized(3, 1) {
+				storetest.RunRandomized(t, harness(adjust), uint64(5+i))
 			}
 		})
 	}

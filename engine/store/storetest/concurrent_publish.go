@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"queues/engine"
+	"queues/engine/base/seedtest"
 )
 
 // busyTopic is a FIFO topic whose version changes under its publishers.
@@ -23,6 +24,7 @@ type busyTopic struct {
 // fanOutRace is the state of testConcurrentPublishUnderLoad.
 type fanOutRace struct {
 	e      *env
+	random *rand.Rand
 	topics [2]busyTopic
 	queues []*engine.Queue
 	// passing is deleted and created again.
@@ -41,7 +43,12 @@ type fanOutRace struct {
 // publishes that succeeded, and a FIFO queue in the order of their topic. No call may give up.
 func testConcurrentPublishUnderLoad(t testing.TB, e *env) {
 	const publishers = 4
-	r := &fanOutRace{e: e, published: map[*engine.Queue][]string{}, received: map[*engine.Queue][]string{}}
+	r := &fanOutRace{
+		e:         e,
+		random:    seedtest.New(t),
+		published: map[*engine.Queue][]string{},
+		received:  map[*engine.Queue][]string{},
+	}
 	r.queues = []*engine.Queue{e.create("q"), e.fifo("f"), e.fifo("g")}
 	r.passing.Store(e.create("passing"))
 	for i, name := range []string{"left", "right"} {
@@ -117,8 +124,8 @@ func (r *fanOutRace) replacePassing() error {
 func (r *fanOutRace) publish(topic *busyTopic) error {
 	passing := r.passing.Load()
 	targets := append(slices.Clone(r.queues), passing)
-	rand.Shuffle(len(targets), func(i, j int) { targets[i], targets[j] = targets[j], targets[i] })
-	targets = targets[:2+rand.IntN(len(targets)-1)]
+	r.random.Shuffle(len(targets), func(i, j int) { targets[i], targets[j] = targets[j], targets[i] })
+	targets = targets[:2+r.random.IntN(len(targets)-1)]
 
 	bodyOf := func(sequence uint64) string { return fmt.Sprintf("%s%06d", topic.Name.Name, sequence) }
 	m := publication(topic.Queue, bodyOf(0), targets...)
@@ -132,7 +139,7 @@ func (r *fanOutRace) publish(topic *busyTopic) error {
 	}
 
 	version := topic.done.Load()
-	outdated := rand.IntN(8) == 0
+	outdated := r.random.IntN(8) == 0
 	if outdated {
 		version--
 	}

@@ -10,19 +10,7 @@ import (
 	"queues/engine"
 )
 
-var (
-	seedFlag = flag.Uint64("storetest.seed", 0,
-		"seed of the randomized store test; 0 for some fixed seeds and a new one")
-	stepsFlag = flag.Int("storetest.steps", 1500, "steps of each randomized store test; with -short a third of them")
-)
-
-// randomSeeds returns the seed from the flag, or else three fixed seeds and a random seed.
-func randomSeeds() []uint64 {
-	if *seedFlag != 0 {
-		return []uint64{*seedFlag}
-	}
-	return []uint64{1, 2, 3, rand.Uint64()}
-}
+var stepsFlag = flag.Int("storetest.steps", 1500, "steps of each randomized store test; with -short a third of them")
 
 // randomTest makes random calls to a store and the same calls to a model, under one
 // clock, and compares every result. Its methods choose and make the calls.

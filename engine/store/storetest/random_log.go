@@ -44,6 +44,6 @@ func (l *callLog) explain() {
 	if !l.t.Failed() {
 		return
 	}
-	l.t.Logf("the randomized test failed at step %d; repeat it with -storetest.seed=%d -storetest.steps=%d\nthe last calls:\n%s",
+	l.t.Logf("the randomized test failed at step %d; repeat it with QUEUES_TEST_SEED=%d and -storetest.steps=%d\nthe last calls:\n%s",
 		l.step, l.seed, l.step+1, strings.Join(l.lines, "\n"))
 }

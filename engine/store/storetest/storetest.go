@@ -1,12 +1,12 @@
 package storetest
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"testing"
 
 	"queues/engine"
+	"queues/engine/base/seedtest"
 )
 
 // Harness connects the suite to a store.
@@ -152,7 +152,7 @@ func Run(t *testing.T, h Harness) {
 
 	t.Run("Randomized", func(t *testing.T) {
 		t.Parallel()
-		for _, seed := range randomSeeds() {
+		for _, seed := range []uint64{1, 2, 3, 4} {
 			t.Run(fmt.Sprintf("Seed%d", seed), func(t *testing.T) {
 				t.Parallel()
 				RunRandomized(t, h, seed)
@@ -162,13 +162,13 @@ func Run(t *testing.T, h Harness) {
 }
 
 // RunRandomized runs only the randomized test, which makes random calls and compares their results with the
-// model's. The -storetest.seed flag overrides seed.
+// model's. The variable QUEUES_TEST_SEED overrides seed.
 func RunRandomized(t *testing.T, h Harness, seed uint64) {
 	steps := *stepsFlag
 	if testing.Short() {
 		steps /= 3
 	}
-	runRandomTest(t, h, cmp.Or(*seedFlag, seed), steps)
+	runRandomTest(t, h, seedtest.Seed(t, seed), steps)
 }
 
 // RunLongHistory runs only the test of a 16-month statistics history. The test opens the data five times,

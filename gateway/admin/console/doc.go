@@ -1,7 +1,7 @@
 // Package console serves the web console: one page, its script, its styles and its fonts.
 //
 // The files are static and contain no user data, because the page loads all data from the admin API. The
-// sources are in src, and go generate bundles them into assets.
+// sources are in src, and "make generate" bundles them into assets.
 //
 // # Change the console
 //
@@ -9,7 +9,7 @@
 //     "make console ADMIN=URL" uses another server.
 //  2. Run "make console-check ARGS=--write" to format, check types and run the unit tests. This needs
 //     Node.
-//  3. Run "go generate ./gateway/admin/console" and commit the bundle. This also resolves merge
+//  3. Run "make generate" and commit the bundle. This also resolves merge
 //     conflicts in it. "make test" fails if the bundle is stale or the page exceeds 200 KB.
 //  4. Add new pages and dialogs to integration/console/views_test.go, which checks accessibility and
 //     narrow screens. List a new view in src/frame/navigation.ts and in isPage.

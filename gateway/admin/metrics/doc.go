@@ -10,7 +10,7 @@
 //     its value in queues.go, consumers.go or server.go.
 //  2. Take a total from "all" in queues.go. "shown" and consumers.go have only the queues within
 //     --metrics-queues.
-//  3. Run "go generate ./cmd/queues/docs" to update the reference page.
+//  3. Run "make generate" to update the reference page.
 //  4. Test its value in integration/metrics, and run "make test PKG=./integration/metrics".
 //  5. If you use it in alerts.yml or dashboard.json in cmd/queues/deploy, run
 //     "make check SUITE=console/metrics" too.

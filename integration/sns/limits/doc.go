@@ -2,7 +2,7 @@
 // queues, policies, tags and subscriptions. It uses the settings that the server derives
 // from the Helm chart's 512 MiB. It needs Linux and takes about three minutes:
 //
-//	go test ./integration/sns/limits -bench . -benchtime 1x
+//	make test PKG=./integration/sns/limits ARGS="-short=false -bench . -benchtime 1x"
 //
 // Each benchmark reports the server's peak resident memory, and fails above 512 MiB. Those that
 // load the CPU or the store also report the latency of another account's sends, on the idle server

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"queues/engine/base/envtest"
 	"queues/engine/store/sqlite/internal/datafile"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
@@ -22,7 +23,7 @@ import (
 // Dir returns a temporary data directory with an empty store.
 func Dir(t testing.TB) string {
 	t.Helper()
-	dir := t.TempDir()
+	dir := envtest.TempDir(t)
 	Prepare(t, dir)
 	return dir
 }

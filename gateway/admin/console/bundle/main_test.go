@@ -27,7 +27,7 @@ func TestBundleIsFresh(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(committed, f.Contents) {
-			t.Errorf("%s is stale: run go generate ./gateway/admin/console", f.Path)
+			t.Errorf("%s is stale: run make generate", f.Path)
 		}
 	}
 }

@@ -1,5 +1,5 @@
 // Command generate writes the reference pages for commands, configuration and metrics, and the list of stable names.
-// Run it with "go generate ./cmd/queues/docs".
+// Run it with "make generate".
 //
 // Each page has a template in this directory for its prose. The tables come from the command tree,
 // the grammar of the configuration file and the definitions of the metrics.
@@ -73,7 +73,7 @@ func generate() (map[string]string, error) {
 		}
 
 		title, body, _ := strings.Cut(strings.TrimSpace(text.String()), "\n")
-		note := fmt.Sprintf(`<!-- Generated from the code and ../internal/generate/%s by "go generate ./cmd/queues/docs". DO NOT EDIT. -->`, page.Name())
+		note := fmt.Sprintf(`<!-- Generated from the code and ../internal/generate/%s by "make generate". DO NOT EDIT. -->`, page.Name())
 		pages[strings.TrimSuffix(page.Name(), ".tmpl")] = blankLines.ReplaceAllString(title+"\n\n"+note+"\n"+body+"\n", "\n\n")
 	}
 

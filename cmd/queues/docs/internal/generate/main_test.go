@@ -20,7 +20,7 @@ func TestReferenceIsCurrent(t *testing.T) {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(want, string(got)); diff != "" {
-			t.Errorf("%s is out of date; run \"go generate ./cmd/queues/docs\" (-want +got):\n%s", name, diff)
+			t.Errorf("%s is out of date; run \"make generate\" (-want +got):\n%s", name, diff)
 		}
 	}
 }

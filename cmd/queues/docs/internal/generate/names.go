@@ -23,7 +23,7 @@ import (
 const namesFile = "stable-names.txt"
 
 const namesHeader = `# The names that stay compatible within 1.x, apart from those that AWS defines. See stability.md.
-# "go generate ./cmd/queues/docs" adds names, but never removes one. Deleting a released name breaks users.
+# "make generate" adds names, but never removes one. Deleting a released name breaks users.
 `
 
 // repository is relative to the docs package, where go generate runs this program.

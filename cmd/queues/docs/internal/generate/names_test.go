@@ -24,7 +24,7 @@ func TestStableNamesAreKeptAndListed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(names.String(), string(listed)); diff != "" {
-		t.Errorf("%s is out of date; run \"go generate ./cmd/queues/docs\" (-want +got):\n%s", namesFile, diff)
+		t.Errorf("%s is out of date; run \"make generate\" (-want +got):\n%s", namesFile, diff)
 	}
 }
 

@@ -22,7 +22,7 @@
 //  1. Add a file to engine/store/sqlite/internal/datafile/migrations. Never edit a released migration. A restore
 //     checks a backup before it migrates it, so the consistency check must keep working on every earlier schema.
 //  2. Extend "fill" and schemaQueues in engine/store/sqlite/schemas_test.go to cover the new data.
-//  3. Run "go test ./engine/store/sqlite -run TestSavedSchemas -sqlite.schemas" once, and commit the
+//  3. Run "make test PKG=./engine/store/sqlite ARGS='-run TestSavedSchemas -sqlite.schemas'" once, and commit the
 //     database it writes.
 //  4. Add a test that kills the server during the migration, and checks that the next start finds every
 //     message.
