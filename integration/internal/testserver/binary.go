@@ -15,7 +15,7 @@ import (
 )
 
 // Binary returns the path of the server's executable, which the first call builds. It has the race detector
-// if the tests have it.
+// if the tests have it. QUEUES_TEST_BINARY names an executable to use instead, because linking costs more than most tests.
 func Binary(t *testing.T) string {
 	t.Helper()
 	path, err := build()
@@ -26,6 +26,10 @@ func Binary(t *testing.T) string {
 }
 
 var build = sync.OnceValues(func() (string, error) {
+	if path := os.Getenv("QUEUES_TEST_BINARY"); path != "" {
+		return path, nil
+	}
+
 	ctx := context.Background()
 	if err := dependOnSources(ctx); err != nil {
 		return "", err
