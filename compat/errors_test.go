@@ -65,6 +65,7 @@ func TestTranslate(t *testing.T) {
 		engine.Unavailable:          {protocol.ServiceUnavailable, "The server cannot do this at the moment. Retry later."},
 		engine.OutcomeUnknown:       {protocol.ServiceUnavailable, "The server cannot tell whether this was done. Retry later."},
 		engine.Closed:               {protocol.ServiceUnavailable, "The server is shutting down."},
+		engine.MessageCorrupt:       {protocol.InternalFailure, ""},
 		engine.BodyGone:             {protocol.InternalFailure, ""},
 		engine.DataInUse:            {protocol.InternalFailure, ""},
 		engine.DataNewer:            {protocol.InternalFailure, ""},

@@ -3,14 +3,10 @@ package engine
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
 )
-
-// errCorrupt is wrapped by the error for a stored body that fails its integrity check.
-var errCorrupt = errors.New("a stored body is corrupt")
 
 // Body is the body of one message, open for reading.
 type Body struct {
@@ -21,6 +17,8 @@ type Body struct {
 	store  Store
 	inline string
 	large  *LargeBody
+	// onCorrupt, if not nil, is called when a copy finds that the body is corrupt.
+	onCorrupt func()
 }
 
 // ReceivedBody opens the body of a received message of any size. It requires a grant for ActionFetch from
@@ -39,7 +37,12 @@ func (g Grant) ReceivedBody(ctx context.Context, handle string) (*Body, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newBody(g.engine.store, &m), nil
+
+	// A consumer that got a pointer is the first to read the body.
+	body := newBody(g.engine.store, &m)
+	id := m.ID
+	body.onCorrupt = func() { g.engine.noteCorrupt(ctx, g.ID, CorruptMessage{ID: id}) }
+	return body, nil
 }
 
 // PeekedBody opens the body of a message that [Grant.Peek] returned. It requires ActionPeek. Unless the
@@ -63,18 +66,24 @@ func newBody(store Store, m *Message) *Body {
 }
 
 // Copy writes the byte range [from, to) of the body to w, one chunk at a time. It returns BodyGone if the
-// message is deleted during the copy. When it copies the whole body, it verifies the digest before the
-// last write, so a client never receives a corrupt body in full.
+// message is deleted during the copy. If the range includes the last byte, it verifies the whole body before the
+// last write, so a client never gets all of a corrupt body, even by resuming a download.
 func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 	if b.large == nil {
 		_, err := io.WriteString(w, b.inline[from:to])
 		return err
 	}
 
+	// Each encrypted chunk can be checked by itself, but the digest needs all chunks.
+	first := int(from / ChunkBytes)
+	if to == b.Bytes && b.large.Secret == "" {
+		first = 0
+	}
+	whole := first == 0 && to == b.Bytes
+
 	sum := sha256.New()
-	whole := from == 0 && to == b.Bytes
 	cipher := b.large.cipher()
-	for index := int(from / ChunkBytes); from < to; index++ {
+	for index := first; from < to; index++ {
 		chunk, err := b.store.Chunk(ctx, b.large.ID, index)
 		if err != nil {
 			return err
@@ -82,7 +91,7 @@ func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 
 		chunk, err = cipher.open(index, chunk)
 		if err != nil {
-			return errCorruptChunk(index)
+			return b.corruptAt(index)
 		}
 		if whole {
 			sum.Write(chunk)
@@ -93,9 +102,12 @@ func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 		wrongLength := int64(len(chunk)) != end-start
 		wrongDigest := whole && end == to && string(sum.Sum(nil)) != b.Digest
 		if wrongLength || wrongDigest {
-			return errCorruptChunk(index)
+			return b.corruptAt(index)
 		}
 
+		if end <= from {
+			continue
+		}
 		if _, err := w.Write(chunk[from-start : min(to, end)-start]); err != nil {
 			return err
 		}
@@ -104,8 +116,12 @@ func (b *Body) Copy(ctx context.Context, w io.Writer, from, to int64) error {
 	return nil
 }
 
-func errCorruptChunk(index int) error {
-	return &Error{Code: Internal, Text: fmt.Sprintf("the integrity check failed at or before chunk %d", index), Err: errCorrupt}
+// corruptAt reports that the body is corrupt, and returns the error.
+func (b *Body) corruptAt(index int) error {
+	if b.onCorrupt != nil {
+		b.onCorrupt()
+	}
+	return fmt.Errorf("the integrity check failed at or before chunk %d: %w", index, ErrMessageCorrupt)
 }
 
 // ReadPrefix returns up to n bytes from the start of the body.

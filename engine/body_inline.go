@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"log/slog"
 	"strings"
 )
 
@@ -81,7 +80,7 @@ func (g Grant) maxToClaim(p *ReceiveParams) int {
 // cannot accept it inline. That choice never depends on load. If memory is short, the receive returns
 // fewer messages or fails with Overloaded. It keeps the first messages and releases the rest, which
 // preserves FIFO order.
-func (e *Engine) resolveLargeBodies(ctx context.Context, params *ReceiveParams, res ReceiveResult) (ReceiveResult, error) {
+func (e *Engine) resolveLargeBodies(ctx context.Context, params *ReceiveParams, res *ReceiveResult) error {
 	all := res.Messages
 	options := params.BodyOptions
 	if options.MaxInline <= 0 || options.MaxInline > e.options.MaxInline {
@@ -103,10 +102,9 @@ func (e *Engine) resolveLargeBodies(ctx context.Context, params *ReceiveParams, 
 
 		kept = i
 		rest = all[i:]
-		if errors.Is(err, errCorrupt) || HasCode(err, BodyGone) {
-			// Count this receive, so that the unreadable message is eventually dead-lettered.
+		if errors.Is(err, ErrMessageCorrupt) || HasCode(err, BodyGone) {
 			rest = all[i+1:]
-			err = e.unreadableBodyError(ctx, params.Queue, &all[i], err)
+			err = e.withholdIfCorrupt(ctx, params.Queue, all[i], res)
 		}
 		break
 	}
@@ -118,10 +116,10 @@ func (e *Engine) resolveLargeBodies(ctx context.Context, params *ReceiveParams, 
 
 	res.Messages = all[:kept]
 	res.More = res.More || kept < len(all)
-	if kept > 0 || err == nil {
-		return res, nil
+	if kept > 0 {
+		return nil
 	}
-	return ReceiveResult{}, err
+	return err
 }
 
 // releaseSurplus undoes the receive of messages that were claimed but will not be returned. A store can
@@ -219,14 +217,14 @@ func (o *BodyOptions) fill(ctx context.Context, store Store, d *Delivery) error 
 	return nil
 }
 
-// unreadableBodyError logs and returns the error for a delivery whose body cannot be read. It returns nil if the
+// withholdIfCorrupt treats a delivery whose body cannot be read as corrupt, unless the
 // message was merely deleted or received again in the meantime.
-func (e *Engine) unreadableBodyError(ctx context.Context, queue QueueID, d *Delivery, cause error) error {
+func (e *Engine) withholdIfCorrupt(ctx context.Context, queue QueueID, d Delivery, res *ReceiveResult) error {
 	_, err := e.store.Received(ctx, queue, d.Ref)
 	if HasCode(err, MessageGone) || HasCode(err, StaleReceipt) || HasCode(err, QueueNotFound) {
 		return nil
 	}
-	e.noteCorruptMessage()
-	e.options.Log.LogAttrs(ctx, slog.LevelError, "a large body is corrupt", slog.String("message_id", d.ID.String()), slog.Any("error", cause))
-	return &Error{Code: Internal, Text: "the body of message " + d.ID.String() + " cannot be read", Err: cause}
+
+	withheld := Withheld{Corrupt: []Delivery{d}}
+	return withheld.GiveBack(ctx, e.store, queue, res)
 }

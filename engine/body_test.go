@@ -320,7 +320,7 @@ func TestZeroTimeoutCountsOnlyDeliveredMessages(t *testing.T) {
 	})
 }
 
-func TestCorruptBodyIsAnError(t *testing.T) {
+func TestCorruptBodyIsNeverDelivered(t *testing.T) {
 	t.Parallel()
 	body := strings.Repeat("x", chunk+9)
 	for name, spoil := range map[string]func(int, []byte) ([]byte, error){
@@ -343,15 +343,16 @@ func TestCorruptBodyIsAnError(t *testing.T) {
 					if got, err := b.fetch(handle, 0, 9*chunk); err == nil || len(got) == len(body) {
 						t.Errorf("fetching a corrupt body = %d bytes, %v; want an error before all %d bytes", len(got), err, len(body))
 					}
-					if _, err := b.openFor(engine.ActionReceive).Receive(t.Context(), engine.ReceiveParams{Max: 10}); !engine.HasCode(err, engine.Internal) {
-						t.Errorf("Receive of a corrupt body = %v, want Internal", err)
-					}
-					if !b.SkipsCorruptMessages() {
-						t.Error("SkipsCorruptMessages() = false, want true")
+
+					if got, err := b.fetch(handle, chunk+1, 9*chunk); err == nil && !encrypted {
+						t.Errorf("resuming the download of a corrupt body = %d bytes, nil; want an error", len(got))
 					}
 
 					if d := b.receiveOne(); d.Body != "behind" || d.Receives != 1 {
 						t.Errorf("the next Receive = %.20q with the receive count %d, want \"behind\" and 1", d.Body, d.Receives)
+					}
+					if got := b.Corruption(); got.Found == 0 || !got.Recent {
+						t.Errorf("Corruption() = %+v, want a recent corrupt message", got)
 					}
 				})
 			})

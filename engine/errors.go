@@ -127,6 +127,8 @@ const (
 	InvalidAlarm
 	// BodyGone: the chunks of a large body are missing or were deleted.
 	BodyGone
+	// MessageCorrupt: a stored message has changed or cannot be decoded. Clients see the text.
+	MessageCorrupt
 	// KeyDisabled: the encryption key is disabled.
 	KeyDisabled
 	// KeyNotFound: the key file has no such encryption key.
@@ -157,7 +159,7 @@ const (
 	DataForeign
 	// DataUnusable: the data directory or file cannot be opened, read or written.
 	DataUnusable
-	// DataCorrupt: the data is corrupt and must be restored from a backup.
+	// DataCorrupt: the data is corrupt, and must be salvaged or restored from a backup.
 	DataCorrupt
 )
 

@@ -98,8 +98,8 @@ type Peeked struct {
 	// neither field.
 	Redacted bool
 	Fields   []string
-	// ReadError says why the body cannot be decrypted or decompressed. The message then has no body. If it is
-	// encrypted, it also has no attributes, trace header or last error.
+	// ReadError is set if the message is corrupt or cannot be decrypted. It then has no body, attributes or trace
+	// header, and no last error if it is encrypted. Only a peek at the [WholeBody] is sure to find that a message has changed.
 	ReadError error
 }
 

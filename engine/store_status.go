@@ -19,6 +19,8 @@ type CommitFunc func(Commit)
 type StoreStatus struct {
 	// Err is why the store is not ready, as of its last transaction; nil for none.
 	Err error
+	// Corrupt is true if an embedded store has found corruption beyond single messages. Err is then set.
+	Corrupt bool
 	// DataBytes and WALBytes are the sizes of the database and its write-ahead log. FreeBytes is the free
 	// disk space. Unknown sizes are negative.
 	DataBytes int64

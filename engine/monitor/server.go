@@ -33,8 +33,8 @@ type ServerStatus struct {
 	// OutdatedPolicies has the sentences of Migration that are about a policy which could not be imported.
 	OutdatedPolicies []string
 	DeletedTopics    topic.DeletedTopics
-	// CorruptMessages is the result of [engine.Engine.SkipsCorruptMessages].
-	CorruptMessages bool
+	// CorruptMessages is the result of [engine.Engine.Corruption].
+	CorruptMessages engine.CorruptionStatus
 	// Limits are the limits that this node has reached in the last five minutes.
 	Limits []engine.Limit
 	// TestBench describes how the test bench alters the server. It is empty if it does not.
@@ -190,9 +190,9 @@ func (s ServerStatus) Notices() []ServerNotice {
 		}
 	}
 
-	if s.CorruptMessages {
-		const text = "A corrupt message could not be delivered in the last 24 hours. It will move to the dead-letter queue if there is one, " +
-			"and otherwise expire. Find it in the server log, and check the disk."
+	if s.CorruptMessages.Recent {
+		const text = "A corrupt message could not be delivered in the last 24 hours. In a FIFO queue, it holds back its message group " +
+			`until it is deleted, dead-lettered or expired. Find its ID in the server log, delete it with "queues purge QUEUE --id ID", and check the disk.`
 		add(ServerNotice{Code: diagnose.CorruptMessages, Text: text})
 	}
 

@@ -17,6 +17,8 @@ func noticeOfStore(status engine.StoreStatus) *diagnose.Notice {
 		return diagnose.OfUnconfirmedCommits()
 	case status.Err != nil && status.Nodes != nil:
 		return diagnose.OfDatabase(full)
+	case status.Corrupt:
+		return diagnose.OfCorruptData()
 	case status.Err != nil:
 		return diagnose.OfStore(full)
 	case status.LockHolder != nil:

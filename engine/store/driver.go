@@ -28,8 +28,6 @@ type Driver interface {
 	Lease(ctx context.Context, p engine.LeaseParams) (bool, error)
 	Secret() [32]byte
 	Health(ctx context.Context) error
-	// NoteCorruption reports stored data that cannot be decoded.
-	NoteCorruption(err error)
 	// Failed returns nil unless the database has failed permanently. All further calls then get its error.
 	Failed() error
 	// Close releases the database. The store calls no other method during or after Close.

@@ -239,7 +239,7 @@ func (r *partitionedReceive) add(part engine.ReceiveResult) {
 
 	all.More = all.More || part.More
 	all.Limited = all.Limited || part.Limited
-	all.SkippedCorrupt = all.SkippedCorrupt || part.SkippedCorrupt
+	all.Corrupt = append(all.Corrupt, part.Corrupt...)
 	all.Sweep = all.Sweep || part.Sweep
 	all.BlockingKey = max(all.BlockingKey, part.BlockingKey)
 	all.NextDue = engine.Earliest(all.NextDue, part.NextDue)

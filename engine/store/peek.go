@@ -22,7 +22,7 @@ func withQueueView[T any](ctx context.Context, s *Store, id engine.QueueID, p Pu
 			for _, stored := range states.partitions {
 				q := rules.New(states.Queue, stored.Number, *stored.State)
 				q.Begin(&rules.Tx{Reader: r, Now: moment.Now, MayExpire: moment.MayExpire, Skew: moment.Skew})
-				views = append(views, rules.NewView(q, s.corruptionReporter(e)))
+				views = append(views, rules.NewView(q))
 			}
 
 			return rules.Run(func() (err error) {

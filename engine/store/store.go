@@ -179,15 +179,6 @@ func (s *Store) closeOnce() error {
 	return s.driver.Close()
 }
 
-// corruptionReporter returns a callback that logs a corrupt message in the queue and reports it to the driver.
-func (s *Store) corruptionReporter(e *Entry) func(rules.ID, error) {
-	return func(id rules.ID, err error) {
-		s.options.Log.Error("a stored message is corrupt",
-			slog.String("queue", e.Name.Name), slog.Int64("sequence", int64(id)), slog.Any("error", err))
-		s.driver.NoteCorruption(err)
-	}
-}
-
 func errClosed() error { return &engine.Error{Code: engine.Closed, Text: "the store is closed"} }
 
 // ErrQueueNotFound is the error of a call on a queue that does not exist.

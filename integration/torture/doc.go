@@ -15,7 +15,10 @@
 //   - faults: injects a full disk, I/O errors, failed syncs, and short reads and writes.
 //   - backup: kills the server or the client during a backup, and simulates power loss on both. Every
 //     acknowledged backup must be complete, and restore must reject every partial backup.
-//   - encrypted-crash, encrypted-power, encrypted-faults, encrypted-backup: shorter versions of those
+//   - damage: damages a page in each of many copies of a stopped server's data, and salvages it. The report must
+//     count every missing message. It also changes one byte of a message, which must not be delivered, and may
+//     hold back only its own FIFO group.
+//   - encrypted-crash, encrypted-power, encrypted-faults, encrypted-backup, encrypted-damage: versions of those
 //     parts with rotating encryption keys and bodies of several MiB, including interrupted uploads. Bodies
 //     must be complete, orphaned chunks must be swept, and no file or log may contain plaintext.
 //   - overload: exceeds the server's limits with many clients, large messages and slow connections. A

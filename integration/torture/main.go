@@ -38,6 +38,7 @@ type settings struct {
 	Failovers int           `placeholder:"N" help:"Failovers in the part postgres (15; short: 2)."`
 	Cuts      int           `placeholder:"N" help:"Power losses in the part power (400; short: 80); in the part backup half, short a quarter."`
 	Copies    int           `placeholder:"N" help:"Backups in the part backup (60; short: 12)."`
+	Damages   int           `placeholder:"N" help:"Damaged pages, and as many changed bytes, in the part damage (120; short: 8)."`
 	Rounds    int           `placeholder:"N" help:"Rounds in the part surroundings (100; short: 8)."`
 	Duration  time.Duration `placeholder:"DURATION" help:"Length of the part soak (3h; short: 1m)."`
 	Fault     string        `placeholder:"TEXT" help:"In the parts faults, surroundings and postgres only what has this in its name, such as \"wal sync\"."`
@@ -62,10 +63,12 @@ var parts = []part{
 	{name: "power", run: power},
 	{name: "faults", run: diskFaults},
 	{name: "backup", run: backups},
+	{name: "damage", run: damage},
 	{name: "encrypted-crash", run: encrypted(crash)},
 	{name: "encrypted-power", run: encrypted(power)},
 	{name: "encrypted-faults", run: encrypted(diskFaults)},
 	{name: "encrypted-backup", run: encrypted(backups)},
+	{name: "encrypted-damage", run: encrypted(damage)},
 	{name: "overload", run: overloading},
 	{name: "surroundings", run: surroundings},
 	{name: "postgres", run: overPostgres, optIn: true},
@@ -229,7 +232,7 @@ func (s *settings) replayFlags() string {
 	for _, count := range []struct {
 		name  string
 		value int
-	}{{"kills", s.Kills}, {"failovers", s.Failovers}, {"cuts", s.Cuts}, {"copies", s.Copies}, {"rounds", s.Rounds}} {
+	}{{"kills", s.Kills}, {"failovers", s.Failovers}, {"cuts", s.Cuts}, {"copies", s.Copies}, {"damages", s.Damages}, {"rounds", s.Rounds}} {
 		if count.value > 0 {
 			flags = append(flags, fmt.Sprintf("-%s=%d", count.name, count.value))
 		}

@@ -200,8 +200,12 @@ func (s *Schedule) add(ctx context.Context, files []File, work string, now time.
 	if err := system.Rename(partial.Name(), complete); err != nil {
 		return "", err
 	}
-	if err := sqlite.CheckFile(ctx, complete); err != nil {
-		return "", fmt.Errorf("the backup failed its verification and was discarded: %w", err)
+	err = sqlite.CheckFile(ctx, complete)
+	if found, ok := errors.AsType[*engine.CorruptMessagesError](err); ok {
+		s.Log.Warn(`the backup has corrupt messages; "queues backup verify" lists them`, slog.Int("messages", len(found.Messages)))
+	} else if err != nil {
+		return "", fmt.Errorf(`the backup failed its verification and was discarded; if this repeats, let consumers drain the queues, `+
+			`stop the server, and run "queues backup verify" on its data directory: %w`, err)
 	}
 
 	number := int64(1)

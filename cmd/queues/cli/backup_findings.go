@@ -23,11 +23,11 @@ const maxFindings = 10
 func notChecked(err error) error { return &exitError{err, exitNotChecked} }
 
 // explainCheckError turns the error from verifying a backup file or data directory into a summary with
-// advice, followed by the findings. It returns nil if err is nil.
+// advice, followed by the findings. It returns err itself if that is nil or only lists corrupt messages.
 func explainCheckError(path string, isDirectory bool, err error) error {
 	switch {
-	case err == nil:
-		return nil
+	case err == nil, errors.As(err, new(*engine.CorruptMessagesError)):
+		return err
 	case errors.Is(err, context.Canceled):
 		return notChecked(fmt.Errorf("%s: the check was interrupted", path))
 	case isDirectory && noData(path, err):
@@ -39,7 +39,7 @@ func explainCheckError(path string, isDirectory bool, err error) error {
 	var head string
 	switch {
 	case isDirectory && isCorruption(err):
-		head = `is corrupt; stop using it, and restore a backup into another directory with "queues backup restore"`
+		head = `is corrupt; copy its intact messages with "queues backup restore --salvage ` + quote(path) + ` --data NEW_DIR", and restore a backup only if that refuses`
 	case isDirectory:
 		head = "is incomplete, and a server cannot start with it"
 	case isCorruption(err):

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"sync/atomic"
 
@@ -17,9 +18,10 @@ import (
 // backupRestoreCommand is "queues backup restore".
 type backupRestoreCommand struct {
 	jsonFlag
-	File   string `arg:"" name:"file" help:"Backup file, a directory of backups to restore the newest from, or - for standard input."`
-	Data   string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data directory to restore into. It must not contain data (default: ./${default})."`
-	Resume bool   `help:"Leave subscriptions and migrations active instead of pausing them."`
+	File    string `arg:"" name:"file" help:"Backup file, a directory of backups to restore the newest from, or - for standard input. With --salvage, the damaged data directory."`
+	Data    string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data directory to restore into. It must not contain data (default: ./${default})."`
+	Resume  bool   `help:"Leave subscriptions and migrations active instead of pausing them."`
+	Salvage bool   `help:"Instead of a backup, copy the intact messages from the damaged data directory of a stopped server, and list what was lost. The damaged directory is not changed."`
 	// Store exists only to be rejected with advice.
 	Store string `env:"QUEUES_STORE" hidden:""`
 }
@@ -27,7 +29,8 @@ type backupRestoreCommand struct {
 func (backupRestoreCommand) Help() string {
 	return "Subscriptions and migrations start paused, so that a test restore cannot affect production. " +
 		`Resume them with "queues admin resume" and "queues migrate resume".` +
-		examples("queues backup restore today.db --data restored", "queues backup restore /var/backups/queues --data /var/lib/queues")
+		examples("queues backup restore today.db --data restored", "queues backup restore /var/backups/queues --data /var/lib/queues",
+			"queues backup restore --salvage data --data salvaged")
 }
 
 func (c backupRestoreCommand) AfterApply() error {
@@ -40,7 +43,7 @@ func (c backupRestoreCommand) AfterApply() error {
 }
 
 func (c backupRestoreCommand) Run(ctx context.Context, env Env) error {
-	if info, err := os.Stat(c.File); err == nil && info.IsDir() {
+	if info, err := os.Stat(c.File); err == nil && info.IsDir() && !c.Salvage {
 		if c.File, err = backup.Newest(c.File); err != nil {
 			return err
 		}
@@ -52,12 +55,25 @@ func (c backupRestoreCommand) Run(ctx context.Context, env Env) error {
 		paused, err = server.PrepareRestored(ctx, records, o.Clock.Now(), c.Resume)
 		return err
 	}
+
+	if c.Salvage {
+		salvaged, err := c.salvage(ctx, env, o)
+		if err != nil {
+			return err
+		}
+		return c.report(env.Out, map[string]any{"file": c.File, "data": c.Data, "paused": paused, "salvage": salvaged},
+			"salvaged %s into %s; keep the old directory, and start the server with --data %s\n%s%s",
+			c.File, c.Data, quote(c.Data), salvaged.lines(), pausedLine(paused, c.Resume))
+	}
+
+	corrupt := corruptMessages{}
+	o.OnCorruptMessages = func(found []engine.CorruptMessage) { corrupt = corruptMessagesOf(found) }
 	if err := c.restore(ctx, env, o); err != nil {
 		return err
 	}
 
-	return c.report(env.Out, map[string]any{"file": c.File, "data": c.Data, "paused": paused},
-		"restored %s into %s; start the server with --data %s\n%s", c.File, c.Data, quote(c.Data), pausedLine(paused, c.Resume))
+	return c.report(env.Out, map[string]any{"file": c.File, "data": c.Data, "paused": paused, "corruptMessages": corrupt},
+		"restored %s into %s; start the server with --data %s\n%s%s", c.File, c.Data, quote(c.Data), corrupt.lines(), pausedLine(paused, c.Resume))
 }
 
 // pausedLine returns the text that says what a restore paused and how to resume it, or "" with --resume.
@@ -75,10 +91,7 @@ func pausedLine(paused server.PausedCounts, resume bool) string {
 
 func (c backupRestoreCommand) restore(ctx context.Context, env Env, o sqlite.Options) error {
 	var copied atomic.Int64
-	o.RestoreProgress = writerFunc(func(part []byte) (int, error) {
-		copied.Add(int64(len(part)))
-		return len(part), nil
-	})
+	o.RestoreProgress = countingWriter(&copied)
 
 	info, statErr := os.Stat(c.File)
 	defer showActivity(terminal.New(env.Err, env.ErrWidth, noColor), func() string {
@@ -98,4 +111,12 @@ func (c backupRestoreCommand) restore(ctx context.Context, env Env, o sqlite.Opt
 		return errors.New("cannot read a backup from a terminal; redirect standard input, or specify a file")
 	}
 	return sqlite.RestoreStream(ctx, interruptible{ctx: ctx, r: os.Stdin}, o)
+}
+
+// countingWriter returns a writer that only adds the number of its bytes to count.
+func countingWriter(count *atomic.Int64) io.Writer {
+	return writerFunc(func(part []byte) (int, error) {
+		count.Add(int64(len(part)))
+		return len(part), nil
+	})
 }

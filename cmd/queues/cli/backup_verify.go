@@ -25,7 +25,7 @@ type backupVerifyCommand struct {
 }
 
 func (backupVerifyCommand) Help() string {
-	return "Exit status: 0 if no problems were found, 1 if the data is corrupt or incomplete, 2 for a usage error, and 3 if the data could not be checked because it is missing, in use or unreadable." +
+	return "Exit status: 0 if the data can be used, even if it has corrupt messages, which are listed. 1 if it is otherwise corrupt or incomplete, 2 for a usage error, and 3 if the data could not be checked because it is missing, in use or unreadable." +
 		examples("queues backup verify today.db", "queues backup verify /var/backups/queues")
 }
 
@@ -68,7 +68,18 @@ func (c backupVerifyCommand) verify(env Env, source string, check func() error) 
 	err := check()
 	stop()
 
-	result := map[string]any{"source": source, "valid": err == nil}
+	// A corrupt message must not make a script discard a backup, or keep a server from starting.
+	corrupt := corruptMessages{}
+	if found, ok := errors.AsType[*engine.CorruptMessagesError](err); ok {
+		corrupt = corruptMessagesOf(found.Messages)
+		err = nil
+	}
+
+	result := map[string]any{"source": source, "valid": err == nil, "corruptMessages": corrupt}
+	if len(corrupt) > 0 {
+		return c.report(env.Out, result, "%s can be used, but has %s", source, corrupt.lines())
+	}
+
 	switch exitCode(err) {
 	case exitOK:
 		return c.report(env.Out, result, "%s: no problems found\n", source)
@@ -115,8 +126,8 @@ func (c backupVerifyCommand) verifyBackupsIn(ctx context.Context, env Env, dir s
 
 func (c backupVerifyCommand) checkDatabase(ctx context.Context, stderr io.Writer) error {
 	err := postgres.Check(ctx, c.Database.Options(commandLog(stderr)))
-	if err == nil {
-		return nil
+	if err == nil || errors.As(err, new(*engine.CorruptMessagesError)) {
+		return err
 	}
 
 	// Findings of corruption have no error code, so an error with a code means that the check could not run.

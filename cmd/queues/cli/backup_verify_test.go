@@ -66,7 +66,7 @@ func TestCheckExplainsItsResult(t *testing.T) {
 		"HolesInACopy": {func(path string) error { return os.WriteFile(path, holes(whole), 0o600) }, 1, "%s is corrupt and cannot be restored; create a new backup"},
 		"HolesInData": {func(path string) error {
 			return errors.Join(os.Mkdir(path, 0o700), os.WriteFile(filepath.Join(path, "queues.db"), holes(whole), 0o600))
-		}, 1, "%s is corrupt; stop using it, and restore a backup into another directory with \"queues backup restore\""},
+		}, 1, "%s is corrupt; copy its intact messages with \"queues backup restore --salvage %s --data NEW_DIR\", and restore a backup only if that refuses"},
 		"Foreign":     {func(path string) error { return os.WriteFile(path, bytes.Repeat([]byte("x"), 8192), 0o600) }, 1, "%s is not a complete backup and cannot be restored; create a new backup"},
 		"Empty":       {func(path string) error { return os.WriteFile(path, nil, 0o600) }, 1, "%s is not a complete backup and cannot be restored; create a new backup"},
 		"EmptyFolder": {func(path string) error { return os.Mkdir(path, 0o700) }, 3, "There is no data in %s"},

@@ -76,7 +76,9 @@ func (s faultyStore) Stats(ctx context.Context, p engine.StatsParams) (engine.St
 
 func (s faultyStore) Receive(ctx context.Context, p engine.ReceiveParams) (engine.ReceiveResult, error) {
 	res, err := s.Store.Receive(ctx, p)
-	res.SkippedCorrupt = s.shop.hasCorruptMessage.Swap(false)
+	if s.shop.hasCorruptMessage.Swap(false) {
+		res.Corrupt = []engine.CorruptMessage{{Sequence: 1}}
+	}
 	return res, err
 }
 

@@ -22,7 +22,7 @@ func (s *Server) status() monitor.ServerStatus {
 	if s.config.Hooks.Notice != nil {
 		status.TestBench = s.config.Hooks.Notice()
 	}
-	status.CorruptMessages = s.engine.SkipsCorruptMessages()
+	status.CorruptMessages = s.engine.Corruption()
 
 	creds := s.credentials
 	if creds.keys != nil {

@@ -4,17 +4,20 @@ import (
 	"crypto/md5"
 	"encoding/binary"
 	"errors"
+	"hash/crc32"
 
 	"queues/engine"
 )
 
-// The first byte of an encoded message is its version, plus a flag for each optional part.
+// The first byte of an encoded message is its version, plus a flag for each optional part. The PostgreSQL driver's
+// garbage collection tests hasLarge in SQL.
 const (
 	messageVersion = 1
 	hasKey         = 2
 	hasLarge       = 4
 	hasDigest      = 8
-	allFlags       = hasKey | hasLarge | hasDigest
+	hasChecksum    = 16
+	allFlags       = hasKey | hasLarge | hasDigest | hasChecksum
 )
 
 // minDigestedBytes is the body size from which the digest is stored. A shorter body is cheap to hash again.
@@ -28,16 +31,18 @@ var ErrMessage = errors.New("the stored message cannot be read")
 
 // EncodeMessage encodes every field of a message except its body. The format is a version byte, the
 // message ID, the optional large body ID and size, the optional data key ID, length-prefixed strings and
-// attributes, and the optional digest of the body. The optional IDs and the size have fixed lengths, so that
-// SQL can read them.
+// attributes, the optional digest of the body, and a checksum that also covers the body. The optional IDs and the
+// size have fixed lengths, so that SQL can read them.
+//
+// To store a message again, first [Verify] it, or the new checksum would hide that it has changed.
 func EncodeMessage(m *engine.Message) []byte {
-	size := prefixBytes + len(m.Sender) + len(m.Trace) + len(m.Group) + len(m.Dedup) + 5*4 + md5.Size
+	size := prefixBytes + len(m.Sender) + len(m.Trace) + len(m.Group) + len(m.Dedup) + 5*4 + md5.Size + crc32.Size
 	for _, a := range m.Attributes {
 		size += len(a.Name) + len(a.Type) + len(a.Value) + 3*4
 	}
 
 	b := make([]byte, 0, size)
-	b = append(b, messageVersion)
+	b = append(b, messageVersion|hasChecksum)
 	b = append(b, m.ID[:]...)
 	b = appendOptional(b, m)
 	for _, s := range []string{m.Sender, m.Trace, m.Group, m.Dedup} {
@@ -49,7 +54,7 @@ func EncodeMessage(m *engine.Message) []byte {
 		b[0] |= hasDigest
 		b = append(b, m.Digest.Sum[:]...)
 	}
-	return b
+	return binary.BigEndian.AppendUint32(b, checksum(b, m.Body))
 }
 
 func appendAttributes(b []byte, m *engine.Message) []byte {
@@ -133,15 +138,15 @@ func appendText(b []byte, s string) []byte {
 }
 
 // DecodeMessage unpacks what [EncodeMessage] packed, except the digest; see [DecodeDigest]. The result
-// shares no memory with b.
+// shares no memory with b. It does not check the checksum; see [Verify].
 func DecodeMessage(b []byte) (engine.Message, error) {
 	var m engine.Message
 	if len(b) < prefixBytes || b[0]&^allFlags != messageVersion {
 		return m, ErrMessage
 	}
 
-	copy(m.ID[:], b[1:])
-	d := reader{rest: b[prefixBytes:]}
+	m.ID = DecodeID(b)
+	d := reader{rest: withoutChecksum(b)[prefixBytes:]}
 	d.optional(b[0], &m)
 	m.Sender = d.text()
 	m.Trace = d.text()
@@ -158,9 +163,19 @@ func DecodeMessage(b []byte) (engine.Message, error) {
 	return m, nil
 }
 
+// DecodeID returns the message ID of an encoded message, even if the rest cannot be decoded. It returns zero if b
+// is too short.
+func DecodeID(b []byte) (id engine.MessageID) {
+	if len(b) >= prefixBytes {
+		copy(id[:], b[1:])
+	}
+	return id
+}
+
 // DecodeDigest returns the digest in an encoded message, or nil if it has none. body must be the whole body
 // that was stored with b.
 func DecodeDigest(b []byte, body string) *engine.BodyDigest {
+	b = withoutChecksum(b)
 	if len(b) < prefixBytes+md5.Size || b[0]&hasDigest == 0 {
 		return nil
 	}

@@ -1,12 +1,23 @@
 package diagnose
 
 // OfStore returns a notice that messages cannot be stored, because the disk is full or else because data
-// is unwritable, corrupt or missing. It leaves the details to the log, because they name the server's files.
+// is unwritable or missing. It leaves the details to the log, because they name the server's files.
 func OfStore(diskFull bool) *Notice {
 	if diskFull {
 		return &Notice{Code: Store, Text: "New messages cannot be stored because the disk is full. You can still receive, delete and purge messages to free space."}
 	}
-	return &Notice{Code: Store, Text: "New messages cannot be stored safely because the server's data cannot be written, or is corrupt or missing. See the server log for the cause."}
+	return &Notice{Code: Store, Text: "New messages cannot be stored safely because the server's data cannot be written, or is missing. See the server log for the cause."}
+}
+
+// OfCorruptData returns the notice of an embedded store that has found corruption.
+func OfCorruptData() *Notice {
+	return &Notice{
+		Code: Store,
+		Text: "New messages cannot be stored safely because the server's data is corrupt. " +
+			"Let consumers drain what they can before you stop the server, because it may not start again. " +
+			`Then run "queues backup verify DIR", and start again if that finds nothing. ` +
+			`Otherwise copy the intact messages with "queues backup restore --salvage DIR --data NEW_DIR", and restore a backup only if that refuses.`,
+	}
 }
 
 // OfDatabase returns the notice for a PostgreSQL store that cannot be written.

@@ -17,7 +17,7 @@ const envelopeVersion = 1
 // hashedDedupPrefix is the prefix of a hashed deduplication ID.
 const hashedDedupPrefix = "#"
 
-var errCorrupt = &engine.Error{Code: engine.KeyInvalid, Text: "The encrypted message is corrupt. Delete it, or restore a backup."}
+var errCorrupt = &engine.Error{Code: engine.KeyInvalid, Text: "The encrypted message is corrupt. Delete it, and check the disk."}
 
 // seal returns a copy of m whose content is encrypted into an envelope in Body. The copy's Dedup field is
 // empty.

@@ -16,7 +16,6 @@ const maxSkippedQueues = 100_000
 type unreadableStats struct {
 	// version grows whenever a result of [Store.KeyErrors] may have changed.
 	version atomic.Uint64
-	corrupt atomic.Uint64
 	// unreadableVersion is the result of [Store.UnreadableVersion].
 	unreadableVersion atomic.Uint64
 
@@ -87,16 +86,11 @@ type Status struct {
 	// Missing is set if the store is encrypted and this node has no key file, or a key file without the
 	// server key's material.
 	Missing error
-	// Corrupt counts how often a receive has found a message with corrupt ciphertext.
-	Corrupt uint64
 }
 
 // Status returns the state of encryption on this node, without blocking.
 func (s *Store) Status() Status {
-	return Status{
-		Missing: s.ring.Load().checkKeyFile(),
-		Corrupt: s.stats.corrupt.Load(),
-	}
+	return Status{Missing: s.ring.Load().checkKeyFile()}
 }
 
 // Health returns an error if the underlying store is unhealthy, or if the data is encrypted and the key

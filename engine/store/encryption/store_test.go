@@ -322,9 +322,8 @@ func TestCorruptMessageBlocksOnlyItsGroup(t *testing.T) {
 	n.send(q, "a1 a2 b1")
 	n.want(q, "b1")
 	n.want(q, "")
-	wantEqual(t, "Status().Corrupt", n.Status().Corrupt, 1)
 
-	n.clock.Advance(corruptVisibilityTimeout)
+	n.clock.Advance(time.Minute)
 	n.want(q, "a2")
 	wantEqual(t, "ReadError of the dead letter", must(n.Peek(t.Context(), engine.PeekParams{Queue: dead.ID, Limit: 1})).Messages[0].ReadError, error(errCorrupt))
 
@@ -337,12 +336,12 @@ func TestCorruptMessageBlocksOnlyItsGroup(t *testing.T) {
 	one := engine.ReceiveParams{Queue: many.ID, Max: 1}
 	res := must(n.Receive(t.Context(), one))
 	wantEqual(t, "More of the first receive", res.More, true)
-	wantEqual(t, "SkippedCorrupt of the first receive", res.SkippedCorrupt, true)
+	wantEqual(t, "the corrupt messages of the first receive", len(res.Corrupt), maxReceiveAttempts)
 	wantEqual(t, "the number of messages of the first receive", len(res.Messages), 0)
 
 	res = must(n.Receive(t.Context(), one))
 	wantEqual(t, "the body of the second receive", res.Messages[0].Body, "whole")
-	wantEqual(t, "SkippedCorrupt of the second receive", res.SkippedCorrupt, true)
+	wantEqual(t, "the corrupt messages of the second receive", len(res.Corrupt), 1)
 }
 
 func TestTheURLOfAChannelIsSealed(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"queues/engine"
 	"queues/engine/store/internal/check"
 	"queues/engine/store/postgres/internal/audit"
 	"queues/engine/store/postgres/internal/schema"
@@ -17,9 +18,10 @@ const longTimeouts = `; set local statement_timeout = 0; set local idle_in_trans
 // violations, joined. It changes nothing and blocks no node. Its run time grows
 // with the data.
 //
-// It returns an [engine.Error] only if the check could not run.
+// It returns an [engine.Error] only if the check could not run, and an [engine.CorruptMessagesError] if the only
+// faults are corrupt messages.
 func Check(ctx context.Context, o Options) error {
-	var findings []error
+	var checked audit.Result
 	err := withStandaloneConn(ctx, o, (*dialer).dial, func(d *driver, c *conn) (err error) {
 		if err := schema.Verify(ctx, c.Conn, d.options.Schema); err != nil {
 			return err
@@ -29,14 +31,21 @@ func Check(ctx context.Context, o Options) error {
 			return err
 		}
 
-		findings, err = audit.Run(ctx, c.Conn)
+		checked, err = audit.Run(ctx, c.Conn)
 		if sqlClass(err) == "XX" || sqlState(err) == stateNoTable { // PostgreSQL itself reports corruption
-			findings = []error{err}
+			checked.Findings = []error{err}
 			err = nil
 		}
 		return err
 	})
-	return errors.Join(append(findings, err)...)
+	if err := errors.Join(append(checked.Findings, err)...); err != nil {
+		return err
+	}
+
+	if len(checked.Corrupt) > 0 {
+		return &engine.CorruptMessagesError{Messages: checked.Corrupt}
+	}
+	return nil
 }
 
 // FixableByDeletingQueues reports whether all findings in an error from [Check] would be resolved by deleting the

@@ -43,8 +43,7 @@ var damages = []struct {
 	{"a list that differs", `update deliveries set due = 1 where due is not null`},
 	{"message belongs to no queue", `update messages set epoch = epoch + 999`},
 	{"a delivery without its message", `delete from messages where id = 1`},
-	{"a message that cannot be read", `update messages set meta = 'x'`},
-	{"a message that cannot be read", `update messages set origin = '\xff'`},
+	{"a message whose history cannot be read", `update messages set origin = '\xff'`},
 	{"message ID or timestamp is out of range", func(s *rules.State) { s.LastID-- }},
 	{"message arrival times are out of order", `update messages set arrived = arrived - id`},
 	{"message has an inconsistent send time", `update messages set sent = 1`},
@@ -116,8 +115,8 @@ func TestCheckFindsCorruption(t *testing.T) {
 			b.sql.do("update states set data = $2 where queue = $1", fifo.Number, st.Encode())
 		}
 
-		if findings, err := audit.Run(ctx, b.sql.Conn); err != nil || !strings.Contains(fmt.Sprint(findings), d.want) {
-			t.Errorf("%v: found %v, %v; want %q", d.do, findings, err, d.want)
+		if checked, err := audit.Run(ctx, b.sql.Conn); err != nil || !strings.Contains(fmt.Sprint(checked.Findings), d.want) {
+			t.Errorf("%v: found %v, %v; want %q", d.do, checked.Findings, err, d.want)
 		}
 		b.sql.do("rollback")
 	}
@@ -200,4 +199,26 @@ func TestCorruptQueueHidesNoOther(t *testing.T) {
 	if err := Check(t.Context(), b.o); err == nil || FixableByDeletingQueues(err) {
 		t.Errorf("Check returned %v, want a finding that deleting does not cure", err)
 	}
+}
+
+func TestChangedMessageIsNamedAndHoldsBackItsGroup(t *testing.T) {
+	t.Parallel()
+	b := newManualNode(t)
+	q := b.create("q.fifo")
+	groups := []string{"a", "a", "b"}
+	b.sendKeyed(q, len(groups), func(i int) engine.Message { return engine.Message{Body: fmt.Sprint("amount ", i), Group: groups[i]} })
+	b.sql.do("update messages set body = 'amount 9' where body = 'amount 0'")
+
+	found, ok := errors.AsType[*engine.CorruptMessagesError](Check(t.Context(), b.o))
+	if !ok || len(found.Messages) != 1 || found.Messages[0].Queue != q.Name {
+		t.Errorf("Check found %+v, want one corrupt message in %s", found, q.Name.Name)
+	}
+
+	// The first node may have the intact message in its cache.
+	got := openManualNode(t, b.o).receiveWithout(q, 10)
+	if len(got.Messages) != 1 || got.Messages[0].Group != "b" || len(got.Corrupt) != 1 {
+		t.Errorf("Receive = %+v, want only the message of group b, and one corrupt message", got)
+	}
+
+	b.wantOK(b.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID}))
 }

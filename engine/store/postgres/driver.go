@@ -187,9 +187,6 @@ func (d *driver) Now() store.Moment {
 // Secret returns the 32 random bytes that were generated when the schema was created.
 func (d *driver) Secret() [32]byte { return d.secret }
 
-// NoteCorruption does nothing. The store logs the corruption, and the node keeps running.
-func (d *driver) NoteCorruption(error) {}
-
 // Close leaves the cluster and closes the connections.
 func (d *driver) Close() error {
 	d.stopNode()

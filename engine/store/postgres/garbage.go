@@ -33,7 +33,7 @@ const collectGarbageSQL = `with
 	m as (delete from messages where ctid = any(array(select place from oldest where bytes_before < $5)) returning id, substr(meta, 1, 33) as head),
 	rest as (select count(*) = $2 or count(*) > (select count(*) from m) as has_messages from oldest),
 	loose as (insert into uploads (body, until) select encode(substr(head, 18), 'hex')::uuid, $3 from m
-		where substr(head, 1, 1) in ('\x05', '\x07') and length(head) = 33 on conflict do nothing),
+		where case when length(head) = 33 then get_byte(head, 0) & 4 <> 0 end on conflict do nothing),
 	d as (delete from deliveries where ctid = any(array(select r.ctid from g cross join lateral (
 		select ctid from deliveries where epoch = g.epoch and id between g.next_id and (select max(id) from m) order by id limit $2) r))),
 	p as (delete from groups where ctid = any(array(select r.ctid from g cross join lateral (

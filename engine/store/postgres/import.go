@@ -168,12 +168,13 @@ func (im *importer) commit() error {
 		return err
 	}
 
-	findings, err := audit.Run(im.ctx, im.conn.Conn)
+	// A corrupt message keeps its checksum, so this store does not deliver it either.
+	checked, err := audit.Run(im.ctx, im.conn.Conn)
 	if err != nil {
 		return err
 	}
-	if len(findings) > 0 {
-		return &engine.Error{Code: engine.Internal, Text: "the imported data did not pass its check", Err: errors.Join(findings...)}
+	if len(checked.Findings) > 0 {
+		return &engine.Error{Code: engine.Internal, Text: "the imported data did not pass its check", Err: errors.Join(checked.Findings...)}
 	}
 
 	im.batch.Queue("commit")

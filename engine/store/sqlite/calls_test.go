@@ -244,7 +244,7 @@ func (f *fixture) wantConsistent() {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	if err := errors.Join(c.Exec("BEGIN"), rowRules().All(context.Background(), c), c.Exec("COMMIT"), c.Close()); err != nil {
+	if err := errors.Join(c.Exec("BEGIN"), rowRules(nil).All(context.Background(), c), c.Exec("COMMIT"), c.Close()); err != nil {
 		f.t.Errorf("the consistency check failed: %v", err)
 	}
 }

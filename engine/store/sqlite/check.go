@@ -17,23 +17,42 @@ import (
 // all findings, joined. Its run time grows with the data.
 //
 // Its errors are as for [Open]; a finding in readable data is not an
-// [engine.Error].
-func Check(ctx context.Context, dir string) error { return datafile.Check(ctx, dir, rowRules()) }
+// [engine.Error]. If the only faults are corrupt messages, it returns an [engine.CorruptMessagesError].
+func Check(ctx context.Context, dir string) error {
+	return checkWith(func(r datafile.Rules) error { return datafile.Check(ctx, dir, r) })
+}
 
 // CheckFile is like [Check], but checks a single database file, such as a backup, without modifying it. No
 // process may be writing to the file.
 func CheckFile(ctx context.Context, path string) error {
-	return datafile.CheckFile(ctx, path, rowRules())
+	return checkWith(func(r datafile.Rules) error { return datafile.CheckFile(ctx, path, r) })
 }
 
-// rowRules returns the consistency checks that package datafile runs on the contents of the tables.
-func rowRules() datafile.Rules {
+// checkWith runs a check with the store's rules. If it passes, the result lists any corrupt messages.
+func checkWith(run func(datafile.Rules) error) error {
+	var corrupt []engine.CorruptMessage
+	if err := run(rowRules(func(found []engine.CorruptMessage) { corrupt = found })); err != nil {
+		return err
+	}
+
+	if len(corrupt) > 0 {
+		return &engine.CorruptMessagesError{Messages: corrupt}
+	}
+	return nil
+}
+
+// rowRules returns the consistency checks that package datafile runs on the contents of the tables. Corrupt
+// messages do not fail them. Each full check passes those messages to onCorrupt, unless it is nil.
+func rowRules(onCorrupt func([]engine.CorruptMessage)) datafile.Rules {
 	return datafile.Rules{
 		AtStartup: func(ctx context.Context, c *sqlitedb.Conn) error { return checkTables(ctx, c, startRules) },
 		All: func(ctx context.Context, c *sqlitedb.Conn) error {
 			fileErr := checkTables(ctx, c, fileRules)
-			rowsErr := checkRows(ctx, c)
+			corrupt, rowsErr := checkRows(ctx, c)
 			tablesErr := checkTables(ctx, c, tableRules)
+			if onCorrupt != nil {
+				onCorrupt(corrupt)
+			}
 			return errors.Join(fileErr, rowsErr, tablesErr)
 		},
 	}
@@ -92,6 +111,7 @@ func checkTables(ctx context.Context, c *sqlitedb.Conn, invariants []tableRule) 
 }
 
 const (
+	checkStatesSQL   = `SELECT queue, epoch, committed, bytes, data FROM states`
 	checkMessagesSQL = `SELECT ` + beforeContent + `m.meta, m.body` + afterContent + `, m.epoch, m.group_key, d.group_key,
 			iif(d.group_number IS NULL, d.list, d.group_key)
 		FROM messages AS m INDEXED BY messages_all` + withDelivery + ` ORDER BY m.epoch, m.id`
@@ -103,23 +123,20 @@ const (
 		ORDER BY 6, 1, 9, 7`
 )
 
-// checkRows feeds the stored rows to the driver-independent [check.Checker] and returns its findings,
-// joined.
-func checkRows(ctx context.Context, conn *sqlitedb.Conn) error {
+// checkRows feeds the stored rows to the driver-independent [check.Checker] and returns the corrupt messages.
+// The error joins its findings.
+func checkRows(ctx context.Context, conn *sqlitedb.Conn) ([]engine.CorruptMessage, error) {
 	lastNumber, err := conn.Int(`SELECT last_number FROM counters`)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	checker := check.New(lastNumber)
 	scanner := rowScanner{checker}
-	for _, table := range []struct {
-		query string
-		scan  func(sqlitedb.Row)
-	}{
+	err = scanTables(ctx, conn, []tableScan{
 		{`SELECT epoch FROM garbage`, scanner.garbage},
 		{readQueues.text, scanner.queue},
-		{`SELECT queue, epoch, committed, bytes, data FROM states`, scanner.state},
+		{checkStatesSQL, scanner.state},
 		{`SELECT queue, at FROM sweeps`, scanner.sweep},
 		{checkMessagesSQL, scanner.message},
 		{checkGroupsSQL, scanner.group},
@@ -128,8 +145,24 @@ func checkRows(ctx context.Context, conn *sqlitedb.Conn) error {
 		{selectBlocks, scanner.block},
 		{`SELECT source, tasks, due FROM move_tasks`, scanner.moveTasks},
 		{`SELECT queue, chunks, bytes, until, body FROM uploads`, scanner.upload},
-		{`SELECT body, count(*), min(number), max(number) FROM chunks GROUP BY body`, scanner.chunks},
-	} {
+		{`SELECT body, number, data FROM chunks ORDER BY body, number`, scanner.chunk},
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	return checker.CorruptMessages(), errors.Join(checker.Findings()...)
+}
+
+// tableScan is a query, and the function that receives its rows.
+type tableScan struct {
+	query string
+	scan  func(sqlitedb.Row)
+}
+
+// scanTables runs the scans in order.
+func scanTables(ctx context.Context, conn *sqlitedb.Conn, tables []tableScan) error {
+	for _, table := range tables {
 		err := conn.Query(table.query, func(r sqlitedb.Row) error {
 			table.scan(r)
 			return ctx.Err()
@@ -138,8 +171,7 @@ func checkRows(ctx context.Context, conn *sqlitedb.Conn) error {
 			return err
 		}
 	}
-
-	return errors.Join(checker.Findings()...)
+	return nil
 }
 
 // rowScanner decodes the rows that checkRows reads and passes them to a checker. It has one method per
@@ -203,6 +235,6 @@ func (s rowScanner) upload(r sqlitedb.Row) {
 	s.to.Upload(engine.BodyID(keyOf(r.Blob(4))), scanUpload(r))
 }
 
-func (s rowScanner) chunks(r sqlitedb.Row) {
-	s.to.Chunks(engine.BodyID(keyOf(r.Blob(0))), r.Int(1), r.Int(2), r.Int(3))
+func (s rowScanner) chunk(r sqlitedb.Row) {
+	s.to.Chunk(engine.BodyID(keyOf(r.Blob(0))), r.Int(1), r.Blob(2))
 }

@@ -41,8 +41,7 @@ var damages = []struct {
 	{"a list that differs", `UPDATE deliveries SET due = 1 WHERE due IS NOT NULL`},
 	{"message belongs to no queue", `UPDATE messages SET epoch = epoch + 999`},
 	{"a delivery without its message", `DELETE FROM messages WHERE id = 1`},
-	{"a message that cannot be read", `UPDATE messages SET meta = x'01'`},
-	{"a message that cannot be read", `UPDATE messages SET origin = x'ff'`},
+	{"a message whose history cannot be read", `UPDATE messages SET origin = x'ff'`},
 	{"message ID or timestamp is out of range", func(s *rules.State) { s.LastID-- }},
 	{"message ID or timestamp is out of range", `UPDATE deliveries SET last_received = 1 << 50`},
 	{"message arrival times are out of order", `UPDATE messages SET arrived = arrived - id`},
@@ -114,7 +113,7 @@ func TestCheckFindsCorruption(t *testing.T) {
 			err = errors.Join(err, changeState(do))
 		}
 
-		found := rowRules().All(t.Context(), c)
+		found := rowRules(nil).All(t.Context(), c)
 		if found == nil || !strings.Contains(found.Error(), d.want) {
 			t.Errorf("%v: the check found %v, want %q", d.do, found, d.want)
 		}
@@ -213,12 +212,12 @@ func TestCorruptMessage(t *testing.T) {
 }
 
 // TestReceiveOfOnlyCorruptMessages checks that a long poll is told about intact messages behind corrupt
-// ones. It must not be told to retry if it would get the same corrupt messages, because it would spin.
+// ones. It must not be told to retry once they are all hidden, because it would spin.
 func TestReceiveOfOnlyCorruptMessages(t *testing.T) {
 	t.Parallel()
 	f := open(t)
 	q := f.createFIFO("q.fifo")
-	f.sendGrouped(q, "a-1 b-1 c-1")
+	f.sendGrouped(q, "a-1 a-2")
 	f.finish()
 	execOn(t, f.o.Dir, "UPDATE messages SET meta = zeroblob(length(meta))")
 
@@ -230,14 +229,11 @@ func TestReceiveOfOnlyCorruptMessages(t *testing.T) {
 	}
 	f.open()
 
-	for _, tc := range []struct {
-		name  string
-		ready int
-	}{{"the first receive", 1}, {"its repetition", 0}} {
+	for _, wantWakeup := range []bool{true, false} {
 		ready = 0
-		r, err := f.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1, AttemptID: "attempt"})
-		if err != nil || len(r.Messages) != 0 || !r.More || ready != tc.ready {
-			t.Errorf("%s gave %+v, %v and reported %d ready; want nothing but more, and %d", tc.name, r, err, ready, tc.ready)
+		r, err := f.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 2, AttemptID: "attempt", Visibility: new(time.Duration)})
+		if err != nil || len(r.Messages) != 0 || (ready > 0) != wantWakeup {
+			t.Errorf("Receive gave %+v, %v and reported %d ready; want no messages, and a wakeup: %t", r, err, ready, wantWakeup)
 		}
 	}
 

@@ -245,6 +245,20 @@ func (w *writer) awaitRound() {
 	w.checkpointer.running = false
 	if err != nil {
 		w.checkpointFailed(err)
+		return
+	}
+	w.noteCheckpoint(nil)
+}
+
+// retryFailedCheckpoint starts a background checkpoint if the last checkpoint failed a while ago. Otherwise a store
+// with little traffic would report the failure long after the disk has recovered.
+func (w *writer) retryFailedCheckpoint() {
+	isDue := w.store.checkpointErr.Load() != nil && w.latest.Load() >= w.checkpointFailedAt+checkpointRetryMS
+	if !isDue || w.checkpointer.running {
+		return
+	}
+	if err := w.beginRound(w.checkpointer.from); err != nil {
+		w.checkpointFailed(err)
 	}
 }
 
@@ -256,6 +270,7 @@ func (w *writer) checkpointFailed(err error) {
 		return
 	}
 	w.noteFullDisk(err)
+	w.noteCheckpoint(err)
 	w.postponeCheckpoint()
 	w.log.Warn("a WAL checkpoint failed", slog.Any("error", err))
 }
@@ -277,6 +292,9 @@ func (w *writer) checkpoint(mode string) (busy bool, err error) {
 	defer func() {
 		if err != nil && sqlitedb.SeverityOf(err) == sqlitedb.Fatal {
 			w.fail(err)
+		}
+		if !busy {
+			w.noteCheckpoint(err)
 		}
 	}()
 

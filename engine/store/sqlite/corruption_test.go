@@ -99,7 +99,7 @@ func TestOpenRejectsCorruptDirectory(t *testing.T) {
 		return data
 	}
 
-	const restore = `"queues backup restore"`
+	const restore = `"queues backup restore`
 	for name, tc := range map[string]struct {
 		make   func(*testing.T) (dir, path string)
 		damage func(t *testing.T, dir, path string)
@@ -234,8 +234,8 @@ func TestCorruptPages(t *testing.T) {
 		s, err := Open(t.Context(), Options{Dir: dir, Clock: newTestClock(), Sync: Off})
 		if err != nil {
 			wantBadData(t, fmt.Sprintf("Open with page %d damaged", page), err)
-			if !strings.Contains(err.Error(), adviceRestore) {
-				t.Errorf("Open with page %d corrupt = %v, want the advice %q", page, err, adviceRestore)
+			if !strings.Contains(err.Error(), "queues backup restore") {
+				t.Errorf("Open with page %d corrupt = %v, want the advice to salvage or restore", page, err)
 			}
 			refused++
 			continue
@@ -376,7 +376,7 @@ func TestCheckLeavesNothing(t *testing.T) {
 func wantBadData(t *testing.T, what string, err error) {
 	t.Helper()
 	want := engine.DataUnusable
-	if err != nil && strings.Contains(err.Error(), `"queues backup verify"`) {
+	if err != nil && strings.Contains(err.Error(), `"queues backup verify DIR"`) {
 		want = engine.DataCorrupt
 	}
 	wantCode(t, what, err, want)

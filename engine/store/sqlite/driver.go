@@ -70,8 +70,6 @@ func (d driver) Health(ctx context.Context) error {
 	return noSpace
 }
 
-func (d driver) NoteCorruption(err error) { d.s.markCorrupt(err) }
-
 func (d driver) Failed() error {
 	if err := d.s.failed.Load(); err != nil {
 		return *err

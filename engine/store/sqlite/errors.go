@@ -60,6 +60,8 @@ func unavailable(err error) error {
 		switch e.Code {
 		case sqlite3.ErrFull:
 			text = textDiskFull
+		case sqlite3.ErrCorrupt:
+			text = "the server's data is corrupt; nothing was done, see the server's log"
 		case sqlite3.ErrBusy:
 			text = "another program has locked the data file; nothing was done, stop that program and try again"
 		}

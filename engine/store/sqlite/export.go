@@ -2,6 +2,8 @@ package sqlite
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"queues/engine/internal/codec"
 	"queues/engine/store/internal/rules"
@@ -29,7 +31,7 @@ const (
 // Export checks a data directory that no process has open and passes its contents
 // to use. It leaves the data as it is. Its own errors are as for [Open].
 func Export(ctx context.Context, dir string, use func(transfer.Source) error) error {
-	return datafile.Read(ctx, dir, rowRules(), func(data datafile.Contents) error {
+	return datafile.Read(ctx, dir, rowRules(nil), func(data datafile.Contents) error {
 		source, err := sourceOf(data.Conn)
 		if err != nil {
 			return err
@@ -124,8 +126,12 @@ func (exp export) message(m transfer.Message) error {
 	}
 
 	body, err := codec.DecompressBody(m.Body, m.SavedBytes)
+	if err != nil && !codec.HasChecksum(m.Meta) {
+		return fmt.Errorf(`message %s is corrupt, so start the server and delete it with "queues purge QUEUE --id ID": %w`, codec.DecodeID(m.Meta), err)
+	}
 	if err != nil {
-		return err
+		// The message keeps its size and its checksum, so that it is corrupt in the other store too.
+		body = m.Body + strings.Repeat("\x00", m.SavedBytes)
 	}
 
 	m.Body = body

@@ -58,23 +58,45 @@ func (s *Store) markIfUnwritable(failure error) {
 	}
 }
 
-// markIfCorrupt marks the store unhealthy if err indicates corruption. It ignores other errors.
+// markIfCorrupt marks the store unhealthy, and makes it reject new data until a restart, if err shows that a
+// page is damaged. Such a page can block a whole queue. It ignores other errors.
 func (s *Store) markIfCorrupt(err error) {
 	if datafile.IsCorrupt(err) || errors.Is(err, rules.ErrMissing) {
+		s.hasDamagedPage.Store(true)
 		s.markCorrupt(err)
 	}
 }
+
+// adviceDrain tells the operator what to do about corruption that a running server has found.
+const adviceDrain = "let consumers drain what they can before you stop the server, because it may not start again; then " + datafile.AdviceCorrupt
 
 // markCorrupt records and logs the first corruption error, which makes health checks fail. The store keeps
 // serving intact data.
 func (s *Store) markCorrupt(err error) {
 	var found error = &engine.Error{
 		Code: engine.Unavailable,
-		Text: "the data in " + s.options.Dir + " is corrupt: stop the server, " + datafile.AdviceCorrupt,
+		Text: "the data in " + s.options.Dir + " is corrupt: " + adviceDrain,
 		Err:  err,
 	}
 	if s.corruption.CompareAndSwap(nil, &found) {
-		const message = "the data is corrupt: " + datafile.AdviceCorrupt
+		const message = "the data is corrupt: " + adviceDrain
 		s.log.Error(message, slog.String("dir", s.options.Dir), slog.Any("error", err))
 	}
+}
+
+// noteCheckpoint makes Status report a failed checkpoint until a checkpoint succeeds. err is nil after a success.
+// It ignores a full disk, which Status reports by itself.
+func (w *writer) noteCheckpoint(err error) {
+	if err == nil || sqlitedb.IsDiskFull(err) {
+		w.store.checkpointErr.Store(nil)
+		return
+	}
+
+	w.store.markIfCorrupt(err)
+	w.checkpointFailedAt = w.latest.Load()
+	w.store.checkpointErr.Store(new(error(&engine.Error{
+		Code: engine.Unavailable,
+		Text: "the data file cannot be written, so new data stays in the WAL, which keeps growing: check the disk",
+		Err:  err,
+	})))
 }

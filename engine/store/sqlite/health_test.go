@@ -9,6 +9,7 @@ import (
 	"github.com/mattn/go-sqlite3"
 
 	"queues/engine"
+	"queues/engine/base/polltest"
 	"queues/engine/store/sqlite/sqlitetest"
 )
 
@@ -105,54 +106,49 @@ func TestHealthOfLostData(t *testing.T) {
 		}
 	})
 
-	t.Run("Unreadable", func(t *testing.T) {
-		t.Parallel()
-		for name, timeout := range map[string]time.Duration{"Hidden": time.Minute, "Visible": 0} {
-			t.Run(name, func(t *testing.T) {
-				t.Parallel()
-				f := &fixture{t: t, clock: newTestClock()}
-				f.o = Options{Dir: sqlitetest.Dir(t), Clock: f.clock, Sync: Off}
-				f.open()
-				q := f.create("q")
-				f.send(q, 3)
-				execOn(t, f.o.Dir, "UPDATE messages SET meta = x'01' WHERE id = 2")
-				if err := f.Health(t.Context()); err != nil {
-					t.Fatalf("Health: %v", err)
-				}
-
-				r, err := f.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 3, Visibility: &timeout})
-				if err != nil || len(r.Messages) != 2 {
-					t.Errorf("received %d messages, %v, want the two that can be read", len(r.Messages), err)
-				}
-
-				err = f.Health(t.Context())
-				wantCode(t, "Health", err, engine.Unavailable)
-				if !strings.Contains(err.Error(), adviceRestore) {
-					t.Errorf("Health = %v, want the advice %q", err, adviceRestore)
-				}
-				if err := f.Close(); err != nil {
-					t.Errorf("Close: %v", err)
-				}
-			})
-		}
-	})
-
 	t.Run("Damaged", func(t *testing.T) {
 		t.Parallel()
 		fs := &faults{}
 		f := open(t, withFaults(fs))
 		q := f.create("q")
+		f.sendAll(q, engine.Message{Body: "stored"})
 
 		fs.arm("commit", sqlite3.Error{Code: sqlite3.ErrCorrupt})
 		_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
 		wantCode(t, "the send", err, engine.Unavailable)
 		fs.arm("", nil)
-		f.send(q, 1) // the store keeps serving
+
+		// Consumers can still drain the queue, but a new message might be lost.
+		_, err = f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
+		wantCode(t, "a later send", err, engine.Unavailable)
+		f.ack(q, f.wantReceiveUpTo(q, 10, time.Minute, "stored")...)
 
 		err = f.Health(t.Context())
 		wantCode(t, "Health", err, engine.Unavailable)
-		if !strings.Contains(err.Error(), adviceRestore) {
-			t.Errorf("Health = %v, want the advice %q", err, adviceRestore)
+		if !strings.Contains(err.Error(), adviceDrain) || !f.Status().Corrupt {
+			t.Errorf("Health = %v and Status().Corrupt = %t, want the advice %q and true", err, f.Status().Corrupt, adviceDrain)
 		}
+	})
+}
+
+func TestStatusReportsCheckpointsWhileTheyFail(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	q := f.create("q")
+
+	fs.arm("copying", sqlite3.Error{Code: sqlite3.ErrIoErr, ExtendedCode: sqlite3.ErrIoErrWrite})
+	f.sendPages(q, walPages+100)
+	polltest.Until(t, "Status reports the failed checkpoint", func() bool {
+		f.counts(q)
+		return f.Status().Err != nil
+	})
+
+	// No new page is needed for the next attempt.
+	fs.arm("", nil)
+	polltest.Until(t, "Status reports that the disk has recovered", func() bool {
+		f.clock.advance(checkpointRetryMS * time.Millisecond)
+		f.counts(q)
+		return f.Status().Err == nil
 	})
 }

@@ -48,8 +48,12 @@ type Store struct {
 	failed     atomic.Pointer[error]
 	corruption atomic.Pointer[error]
 	lost       atomic.Pointer[error]
-	// unwritable is set from a failed transaction until the next successful write.
-	unwritable atomic.Pointer[error]
+	// hasDamagedPage is true once a page could not be read. Corruption without it affects only one value.
+	hasDamagedPage atomic.Bool
+	// unwritable is set from a failed transaction until the next successful write, and checkpointErr from a failed
+	// checkpoint until the next successful checkpoint.
+	unwritable    atomic.Pointer[error]
+	checkpointErr atomic.Pointer[error]
 	// backingUp is true while a backup is made or read.
 	backingUp      atomic.Bool
 	backupHoldsWAL atomic.Bool
@@ -199,7 +203,7 @@ func (o *Options) directoryOptions() datafile.Options {
 		Dir:             o.Dir,
 		Synced:          o.Sync == Full,
 		SkipReserveFile: o.Sync == Off,
-		Rules:           rowRules(),
+		Rules:           rowRules(o.OnCorruptMessages),
 		Configure:       o.configureWriter,
 		OnRestore:       o.onRestore,
 		RestoreProgress: o.RestoreProgress,

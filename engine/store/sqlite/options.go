@@ -56,7 +56,10 @@ type Options struct {
 	// OnRestore, if not nil, can change the records of a backup during [Restore]. If it returns an error,
 	// nothing is restored.
 	OnRestore func(context.Context, engine.RecordStore) error
-	// RestoreProgress, if not nil, receives the bytes of a backup as they are restored.
+	// OnCorruptMessages, if not nil, receives the corrupt messages that [Restore] has found in a backup, which are
+	// restored like the others. A later call replaces the earlier list.
+	OnCorruptMessages func([]engine.CorruptMessage)
+	// RestoreProgress, if not nil, receives the bytes of a backup as they are restored, or of the data that [Salvage] reads.
 	RestoreProgress io.Writer
 	// ExpiryGrace suspends expiry after Open if the last stored time is more than
 	// an hour ago: either the store was down, or the clock is wrong. Zero disables

@@ -31,6 +31,7 @@ func (s *Store) Status() engine.StoreStatus {
 		DataBytes:         -1,
 		WALBytes:          s.file.WALSize(),
 		FreeBytes:         s.file.FreeSpace(),
+		Corrupt:           s.corruption.Load() != nil,
 		DeletedWithQueues: s.DeletedWithQueues(),
 	}
 	_, status.Clock = s.writer.moment()
@@ -42,7 +43,7 @@ func (s *Store) Status() engine.StoreStatus {
 		status.Err = *err
 	} else if s.diskFull.Load() {
 		status.Err = engine.ErrDiskFull
-	} else if err := s.unwritable.Load(); err != nil {
+	} else if err := cmp.Or(s.unwritable.Load(), s.checkpointErr.Load()); err != nil {
 		status.Err = *err
 	}
 	return status

@@ -47,8 +47,8 @@ func (t *tx) NextNumber() (int64, error) {
 	return t.lastNumber, nil
 }
 
-// FreeSpace returns which operations the free disk space allows. If the disk is full or a data file is missing,
-// it also returns the error with which to reject new data.
+// FreeSpace returns which operations the free disk space allows. If the disk is full, a data file is missing
+// or a page is damaged, it also returns the error with which to reject new data.
 func (t *tx) FreeSpace() (rules.FreeSpace, error) {
 	space := t.w.reserve.freeSpace()
 	if lost := t.w.store.lost.Load(); lost != nil {
@@ -56,6 +56,12 @@ func (t *tx) FreeSpace() (rules.FreeSpace, error) {
 			Code: engine.Unavailable,
 			Text: "one of the server's data files is missing, so new data could be lost; nothing was done, see the server's log",
 			Err:  *lost,
+		}
+	}
+	if t.w.store.hasDamagedPage.Load() {
+		return space, &engine.Error{
+			Code: engine.Unavailable,
+			Text: "the server's data is corrupt, so new data could be lost; nothing was done, see the server's log",
 		}
 	}
 	if space != rules.SpaceForAll {

@@ -27,6 +27,8 @@ const (
 	// fileCheckPauseMS is the interval, in milliseconds, between checks that the files
 	// exist. walCheckEvery transactions also trigger a check.
 	fileCheckPauseMS = 1000
+	// checkpointRetryMS is the time, in milliseconds, after which a failed checkpoint is repeated even without new pages.
+	checkpointRetryMS = 10_000
 )
 
 // walState holds the counters with which the writer schedules checkpoints and other file maintenance.
@@ -44,6 +46,8 @@ type walState struct {
 	nextWALCheck   int
 	postponedTo    int
 	postponedPages int
+	// checkpointFailedAt is the time of the last failed checkpoint.
+	checkpointFailedAt int64
 	// filesCheckedAt is the time of the last check that the files exist. sinceFileCheck counts the
 	// transactions since.
 	filesCheckedAt int64
@@ -148,6 +152,7 @@ func (w *writer) maintainWAL() {
 		return // a backup holds the WAL and checkpoints it afterwards
 	}
 
+	w.retryFailedCheckpoint()
 	w.postponedPages += w.grown
 	if (w.grown > 0 || ended) && !w.postponed() {
 		w.checkpointIfDue(ended)

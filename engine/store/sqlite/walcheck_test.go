@@ -50,7 +50,7 @@ func openWith(t *testing.T, dir string, wal []byte) (visible int64, err error) {
 		if after, _ := os.ReadFile(path + "-wal"); !bytes.Equal(after, wal) {
 			t.Error("the refused WAL was changed")
 		}
-		for _, advice := range []string{"corrupt", adviceRestore, LockName} {
+		for _, advice := range []string{"corrupt", "restore a backup", LockName} {
 			if !strings.Contains(opened.Error(), advice) {
 				t.Errorf("the error does not say %q: %v", advice, opened)
 			}

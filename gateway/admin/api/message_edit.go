@@ -172,7 +172,14 @@ func messageTrace(r *request, edit engine.Grant) (string, error) {
 	if !r.api.engine.May(r.ctx, r.who, engine.ActionPeek, edit.Queue) {
 		return "", nil
 	}
-	m, err := messageHead(r)
+
+	g, err := r.openToPeek(r.queue())
+	if err != nil {
+		return "", err
+	}
+
+	// Only the whole message can be compared with its checksum.
+	m, err := peekMessage(r, g, engine.WholeBody)
 	if err != nil {
 		return "", err
 	}

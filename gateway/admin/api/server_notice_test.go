@@ -23,7 +23,7 @@ func TestStoreNoticeIsOnEveryPage(t *testing.T) {
 		storeErr = engine.ErrDiskFull
 		e.get(path).wantFields("serverNotice.text", "New messages cannot be stored because the disk is full. You can still receive, delete and purge messages to free space.")
 		storeErr = errors.New("/data/queues.db is gone")
-		e.get(path).wantFields("serverNotice.text", "New messages cannot be stored safely because the server's data cannot be written, or is corrupt or missing. See the server log for the cause.")
+		e.get(path).wantFields("serverNotice.text", "New messages cannot be stored safely because the server's data cannot be written, or is missing. See the server log for the cause.")
 	}
 }
 

@@ -27,7 +27,7 @@ func (o *Options) server(s sink) {
 	s.metric("queues_certificate_expiring")(oneIf(node.Certificate.NeedsRenewal))
 	s.metric("queues_certificate_expiry_timestamp_seconds")(float64(max(node.Certificate.Expires.Unix(), 0)))
 	s.metric("queues_encryption_key_missing")(oneIf(keys.Missing != nil))
-	s.metric("queues_encryption_corrupt_total")(float64(keys.Corrupt))
+	s.metric("queues_corrupt_messages_total")(float64(node.CorruptMessages.Found))
 
 	s.metric("queues_migration_problems")(float64(len(node.Migration)))
 	deliveries := s.metric("queues_deleted_topic_deliveries_total")

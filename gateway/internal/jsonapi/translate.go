@@ -105,7 +105,8 @@ var translations = map[engine.Code]struct {
 		code:   "unavailable",
 		text:   "The server cannot tell whether this was done. Retrying a send can create a duplicate message.",
 	},
-	engine.Closed: {status: 503, code: "unavailable", text: "The server is shutting down."},
+	engine.MessageCorrupt: {status: 500, code: "internal", text: ""},
+	engine.Closed:         {status: 503, code: "unavailable", text: "The server is shutting down."},
 
 	engine.TopicNotFound:             {status: 404, code: "topic_not_found", text: ""},
 	engine.TopicSubscriptionNotFound: {status: 404, code: "topic_subscription_not_found", text: ""},

@@ -35,6 +35,8 @@ type Found struct {
 	Large int
 	// Orphaned is the number of orphaned chunks that had not been swept yet.
 	Orphaned int
+	// Corrupt lists the messages that could not be read. Only [Keys.OfDamaged] allows them.
+	Corrupt []engine.CorruptMessage
 }
 
 // Keys is the path of a server's key file; empty for a server that does not encrypt.
@@ -45,7 +47,21 @@ func Of(ctx context.Context, dir string) (Found, error) { return Keys("").Of(ctx
 
 // Of reads and deletes all messages in a data directory that no process has open. It fails if the store's
 // integrity check fails, or if k is set and the files contain plaintext.
-func (k Keys) Of(ctx context.Context, dir string) (found Found, err error) {
+func (k Keys) Of(ctx context.Context, dir string) (Found, error) {
+	return withoutCorrupt(k.OfDamaged(ctx, dir))
+}
+
+// withoutCorrupt returns its arguments, but fails if a message was corrupt.
+func withoutCorrupt(found Found, err error) (Found, error) {
+	if err == nil && len(found.Corrupt) > 0 {
+		err = &engine.CorruptMessagesError{Messages: found.Corrupt}
+	}
+	return found, err
+}
+
+// OfDamaged is like [Keys.Of], but allows corrupt messages. It leaves them in the store, and so does not get the
+// messages that they hold back.
+func (k Keys) OfDamaged(ctx context.Context, dir string) (found Found, err error) {
 	if k != "" {
 		if err := ScanFiles(dir); err != nil {
 			return found, err
@@ -66,7 +82,7 @@ func (k Keys) Of(ctx context.Context, dir string) (found Found, err error) {
 		return found, fmt.Errorf("the data cannot be closed: %w", err)
 	}
 
-	if err := sqlite.Check(ctx, dir); err != nil {
+	if err := sqlite.Check(ctx, dir); err != nil && !errors.As(err, new(*engine.CorruptMessagesError)) {
 		return found, fmt.Errorf("the data is corrupt: %w", err)
 	}
 
@@ -77,17 +93,19 @@ func (k Keys) Of(ctx context.Context, dir string) (found Found, err error) {
 // OfDatabase reads and deletes all messages in a PostgreSQL schema that no node has open.
 func (k Keys) OfDatabase(ctx context.Context, url, schema string) (Found, error) {
 	clock := &manualClock{at: time.Now().UTC().Truncate(time.Millisecond).Add(ahead)}
-	return k.readAll(ctx, clock, chunksInSchema(url, schema), func() (engine.Store, error) {
+	return withoutCorrupt(k.readAll(ctx, clock, chunksInSchema(url, schema), func() (engine.Store, error) {
 		return postgres.Open(ctx, postgres.Options{URL: url, Schema: schema, Clock: clock, NoListen: true})
-	})
+	}))
 }
 
 // reader takes the messages out of a store.
 type reader struct {
 	Found
 	store engine.Store
-	// engine opens large bodies. It is nil unless the messages are those of an encrypted load.
+	// engine opens large bodies.
 	engine *engine.Engine
+	// encrypted is true if the store encrypts. Every message then has an attribute.
+	encrypted bool
 }
 
 func (r *reader) read(ctx context.Context) error {
@@ -129,6 +147,10 @@ func (r *reader) readQueue(ctx context.Context, q *engine.Queue) error {
 		if err != nil {
 			return err
 		}
+		for _, m := range got.Corrupt {
+			m.Queue = q.Name
+			r.Corrupt = append(r.Corrupt, m)
+		}
 		if len(got.Messages) == 0 && !got.More {
 			return got.KeyError
 		}
@@ -136,10 +158,15 @@ func (r *reader) readQueue(ctx context.Context, q *engine.Queue) error {
 		refs := make([]engine.Ref, len(got.Messages))
 		for i, m := range got.Messages {
 			stored, err := r.identify(ctx, q, m.Message)
+			refs[i] = m.Ref
+			if errors.Is(err, engine.ErrMessageCorrupt) {
+				r.Corrupt = append(r.Corrupt, engine.CorruptMessage{Queue: q.Name, Sequence: m.Sequence, ID: m.ID})
+				continue
+			}
 			if err != nil {
 				return err
 			}
-			refs[i] = m.Ref
+
 			r.Total++
 			r.Messages[q.Name.Name] = append(r.Messages[q.Name.Name], stored)
 		}

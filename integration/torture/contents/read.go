@@ -76,7 +76,7 @@ func (k Keys) readAll(ctx context.Context, clock engine.Clock, chunks chunkCount
 	if err != nil {
 		return found, err
 	}
-	if left > 0 {
+	if left > 0 && len(found.Corrupt) == 0 {
 		return found, fmt.Errorf("%d orphaned chunks remain after sweeping", left)
 	}
 	return found, nil
@@ -84,13 +84,20 @@ func (k Keys) readAll(ctx context.Context, clock engine.Clock, chunks chunkCount
 
 // decrypt drains a store, through the encryption layer if k is set.
 func (k Keys) decrypt(ctx context.Context, clock engine.Clock, s engine.Store) (found Found, err error) {
-	r := reader{store: s}
-	if k == "" {
-		err = r.read(ctx)
+	o := encryption.Options{Wakeups: engine.NewWakeups(clock), Log: slog.New(slog.DiscardHandler)}
+	read := func(s engine.Store) (Found, error) {
+		r := reader{
+			store:     s,
+			engine:    engine.New(s, engine.Options{Clock: clock, Log: o.Log, Wakeups: o.Wakeups}),
+			encrypted: k != "",
+		}
+		err := r.read(ctx)
 		return r.Found, err
 	}
+	if k == "" {
+		return read(s)
+	}
 
-	o := encryption.Options{Wakeups: engine.NewWakeups(clock), Log: slog.New(slog.DiscardHandler)}
 	if o.Keys, err = encryption.OpenKeys(string(k), o.Log, nil); err != nil {
 		return found, err
 	}
@@ -102,15 +109,12 @@ func (k Keys) decrypt(ctx context.Context, clock engine.Clock, s engine.Store) (
 	}
 	defer layer.Stop()
 
-	r.store = layer
-	r.engine = engine.New(layer, engine.Options{Clock: clock, Log: o.Log, Wakeups: o.Wakeups})
-	err = r.read(ctx)
-	return r.Found, err
+	return read(layer)
 }
 
 // identify converts a stored message for the history checker, and verifies its body and attribute.
 func (r *reader) identify(ctx context.Context, q *engine.Queue, m engine.Message) (stored history.Stored, err error) {
-	if m.Large != nil && r.engine != nil {
+	if m.Large != nil {
 		if m.Body, err = r.largeBody(ctx, q, m); err != nil {
 			return stored, fmt.Errorf("the message %v is without its body: %w", m.ID, err)
 		}
@@ -123,7 +127,8 @@ func (r *reader) identify(ctx context.Context, q *engine.Queue, m engine.Message
 	stored.Group = m.Group
 
 	isEnvelope := stored.Sequence != "" // it has the attribute in its body
-	if r.engine != nil && !isEnvelope && !strings.HasPrefix(stored.Key, load.Ballast) {
+	hasAttribute := r.encrypted || len(m.Attributes) > 0
+	if hasAttribute && !isEnvelope && !strings.HasPrefix(stored.Key, load.Ballast) {
 		a := m.Attributes
 		want := load.Attribute(history.PublishedKey(stored.Key))
 		stored.Altered = stored.Altered || len(a) != 1 || a[0].Name != load.AttributeName || string(a[0].Value) != want

@@ -34,6 +34,9 @@ type Checker struct {
 
 	findings []error
 	broken   map[string]int
+	// violations counts the calls of Report.
+	violations int
+	corrupt    []engine.CorruptMessage
 }
 
 // queue holds the stored and the recomputed state of one partition.
@@ -70,11 +73,19 @@ func New(lastNumber int64) *Checker {
 // Report records a violation of a rule. format and args describe where it occurred. Drivers call Report
 // for rules that are specific to their own tables.
 func (c *Checker) Report(rule, format string, args ...any) {
+	c.violations++
 	c.broken[rule]++
 	if c.broken[rule] <= maxFindings {
 		c.findings = append(c.findings, fmt.Errorf("%s: %s", rule, fmt.Sprintf(format, args...)))
 	}
 }
+
+// Violations returns how many violations have been reported so far.
+func (c *Checker) Violations() int { return c.violations }
+
+// CorruptMessages returns the messages whose body or attributes have changed. They are not among the
+// [Checker.Findings], because they do not affect the rest of the store.
+func (c *Checker) CorruptMessages() []engine.CorruptMessage { return c.corrupt }
 
 // Garbage records that an epoch belongs to a purged or deleted queue, so that its remaining rows are not
 // reported as violations.

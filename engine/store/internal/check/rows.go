@@ -1,6 +1,9 @@
 package check
 
 import (
+	"crypto/sha256"
+	"hash"
+
 	"github.com/google/uuid"
 
 	"queues/engine"
@@ -18,8 +21,7 @@ func (c *Checker) owner(epoch rules.Epoch, rule string) *queue {
 	return q
 }
 
-// MessageRow is a stored message with its Meta and its index columns. Its Body is needed only if it is
-// compressed.
+// MessageRow is a stored message with its content and its index columns.
 type MessageRow struct {
 	Epoch rules.Epoch
 	// The checker sets Group, DataKey and Large.
@@ -52,6 +54,7 @@ func (c *Checker) Message(m *MessageRow) {
 	if q.fifo() {
 		m.Group = m.FIFOGroup
 	}
+	c.content(q, m)
 	if rule := m.violation(q); rule != "" {
 		c.Report(rule, "queue %s, message %d", q.name, m.ID)
 	}
@@ -67,15 +70,34 @@ func (c *Checker) Message(m *MessageRow) {
 	}
 }
 
-// violation describes the first rule that the message violates, or returns "" if the message is valid.
-func (m *MessageRow) violation(q *queue) string {
-	const unreadable = "a message that cannot be read"
-	content, err := codec.DecodeMessage(m.Meta)
+// content checks a message's body and attributes. A large body is checked later, when its chunks have been read.
+func (c *Checker) content(q *queue, m *MessageRow) {
+	identity := engine.CorruptMessage{Queue: q.Name, Sequence: uint64(m.ID), ID: codec.DecodeID(m.Meta)}
+	content, err := m.DecodeContent()
 	if err != nil {
-		return unreadable
+		c.corrupt = append(c.corrupt, identity)
+		return
 	}
-	if _, err := codec.DecompressBody(m.Body, m.SavedBytes); err != nil || m.OriginErr != nil {
-		return unreadable
+
+	if m.Group != rules.GroupKey(q.Kind, content.Group) {
+		c.Report("a message in the wrong group", "queue %s, message %d", q.name, m.ID)
+	}
+	if HasPlainChunks(&content) {
+		b := c.body(content.Large.ID)
+		b.owner = identity
+		b.wantedDigest = content.Large.Digest
+	}
+}
+
+// HasPlainChunks reports whether a message has a large body that can be compared with its digest without a key.
+func HasPlainChunks(m *engine.Message) bool {
+	return m.Large != nil && m.Key == 0 && m.Large.Secret == "" && m.Large.Digest != ""
+}
+
+// violation describes the first rule that the message's row violates, or returns "" if the row is valid.
+func (m *MessageRow) violation(q *queue) string {
+	if m.OriginErr != nil {
+		return "a message whose history cannot be read"
 	}
 
 	otherGroup := m.FIFOGroup
@@ -93,9 +115,9 @@ func (m *MessageRow) violation(q *queue) string {
 		return "message arrival times are out of order"
 	case m.Aged != m.IsAged() || wronglyAged:
 		return "message has an inconsistent send time"
-	case m.Group != rules.GroupKey(q.Kind, content.Group) || otherGroup != rules.Key{}:
+	case otherGroup != rules.Key{}:
 		return "a message in the wrong group"
-	case !m.placeFits(q):
+	case !m.PlaceFits(q.Kind):
 		return "invalid delivery state"
 	case m.ListKey != m.Message.ListKey(q.Kind):
 		return "a message in the wrong list"
@@ -103,8 +125,8 @@ func (m *MessageRow) violation(q *queue) string {
 	return ""
 }
 
-// placeFits reports whether the message's Place is consistent with its other delivery fields.
-func (m *MessageRow) placeFits(q *queue) bool {
+// PlaceFits reports whether the message's Place is consistent with its other delivery fields.
+func (m *MessageRow) PlaceFits(kind engine.Kind) bool {
 	hasDueTime := m.Due != 0
 	dueFits := hasDueTime == m.Place.Hidden()
 
@@ -123,7 +145,7 @@ func (m *MessageRow) placeFits(q *queue) bool {
 	case m.Place == rules.Delayed:
 		return m.Receives == 0
 	}
-	return m.Place == rules.InFlight || m.Place == rules.VisiblePlace(q.Kind, m.Receives)
+	return m.Place == rules.InFlight || m.Place == rules.VisiblePlace(kind, m.Receives)
 }
 
 // groupTally is a group's row as recomputed from its messages.
@@ -231,8 +253,13 @@ type body struct {
 	// upload is nil if the body has no upload row.
 	upload *rules.Upload
 	chunks int64
-	// gapless is true if its chunks count from zero without a gap.
-	gapless bool
+	// hasGap is true unless its chunks count from zero without a gap.
+	hasGap bool
+	// wantedDigest is the SHA-256 that the message owner expects. It is empty if the body cannot be checked.
+	wantedDigest string
+	owner        engine.CorruptMessage
+	// digest hashes the chunks until the last has been read.
+	digest hash.Hash
 }
 
 func (c *Checker) body(id engine.BodyID) *body {
@@ -245,11 +272,26 @@ func (c *Checker) body(id engine.BodyID) *body {
 // Upload registers the row of an upload.
 func (c *Checker) Upload(id engine.BodyID, u rules.Upload) { c.body(id).upload = &u }
 
-// Chunks registers how many chunks a body has, and their lowest and highest index.
-func (c *Checker) Chunks(id engine.BodyID, count, first, last int64) {
+// Chunk registers a chunk of a body. Chunks must be passed after all messages, and in the order of their indexes.
+func (c *Checker) Chunk(id engine.BodyID, index int64, data []byte) {
 	b := c.body(id)
-	b.chunks = count
-	b.gapless = first == 0 && last == count-1
+	b.hasGap = b.hasGap || index != b.chunks
+	b.chunks++
+	if b.wantedDigest == "" {
+		return
+	}
+
+	if b.digest == nil {
+		b.digest = sha256.New()
+	}
+	b.digest.Write(data)
+
+	if b.chunks == b.wanted {
+		if string(b.digest.Sum(nil)) != b.wantedDigest {
+			c.corrupt = append(c.corrupt, b.owner)
+		}
+		b.digest = nil
+	}
 }
 
 func (c *Checker) compareBodies() {
@@ -262,7 +304,7 @@ func (c *Checker) compareBodies() {
 
 // violation describes the first rule that the body violates, or returns "" if the body is valid.
 func (b *body) violation() string {
-	hasAllChunks := func(chunks int64) bool { return b.gapless && b.chunks == chunks }
+	hasAllChunks := func(chunks int64) bool { return !b.hasGap && b.chunks > 0 && b.chunks == chunks }
 	hasMessageAndUpload := b.messages == 1 && b.upload != nil
 	switch {
 	case b.messages > 1 || hasMessageAndUpload:

@@ -199,7 +199,7 @@ func TestFailedReadEndsTheTransaction(t *testing.T) {
 	q := store.standard(row{})
 	store.readError = errors.New("no answer")
 	wantEqual(t, "a receive", store.try(func() { q.receive(1) }), store.readError)
-	wantEqual(t, "a view", store.try(func() { rules.Views{rules.NewView(q.join(nil), nil)}.Peek(engine.PeekParams{Limit: 1}) }), store.readError)
+	wantEqual(t, "a view", store.try(func() { rules.Views{rules.NewView(q.join(nil))}.Peek(engine.PeekParams{Limit: 1}) }), store.readError)
 }
 
 func TestLostRowEndsTheTransaction(t *testing.T) {

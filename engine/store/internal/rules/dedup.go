@@ -57,7 +57,8 @@ func (s SentEntry) Encode() []byte {
 	return appendNumbers(s.MessageID[:], int64(s.ID), s.GroupHash)
 }
 
-func decodeSentEntry(b []byte) (s SentEntry, ok bool) {
+// DecodeSentEntry reads what [SentEntry.Encode] wrote. ok is false for a truncated value.
+func DecodeSentEntry(b []byte) (s SentEntry, ok bool) {
 	if len(b) <= len(s.MessageID) {
 		return s, false
 	}

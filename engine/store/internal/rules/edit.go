@@ -141,6 +141,5 @@ func (ed editor) move(e engine.Edit, m *Message, to *Queue) (engine.Sent, error)
 
 	letter := moveDeadLetter(q, to, m)
 	readyGroups{to}.update()
-	decoded, _ := codec.DecodeMessage(letter.Meta) // a corrupt message moves too, but its ID is unknown
-	return engine.Sent{ID: decoded.ID, Sequence: uint64(letter.ID)}, nil
+	return engine.Sent{ID: codec.DecodeID(letter.Meta), Sequence: uint64(letter.ID)}, nil
 }

@@ -108,9 +108,9 @@ func TestEveryKindOfMoveTakesTheLargeBodyAlong(t *testing.T) {
 		keepsID bool
 	}{
 		"a move":                {engine.EditMove, false, false},
-		"a damaged move":        {engine.EditMove, true, false},
+		"a damaged move":        {engine.EditMove, true, true},
 		"a dead letter":         {engine.EditDeadLetter, false, true},
-		"a damaged dead letter": {engine.EditDeadLetter, true, false},
+		"a damaged dead letter": {engine.EditDeadLetter, true, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			forEachCacheMode(t, func(store *fakeStore) {
@@ -126,7 +126,7 @@ func TestEveryKindOfMoveTakesTheLargeBodyAlong(t *testing.T) {
 
 				wantEqual(store, "Sequence", edited.Sequence, 1)
 				wantEqual(store, fmt.Sprintf("the ID from Edit (%v) is the old ID", edited.ID), edited.ID == messageID(2), c.keepsID)
-				wantEqual(store, fmt.Sprintf("the ID from Edit (%v) is set", edited.ID), edited.ID != engine.MessageID{}, !c.damaged)
+				wantEqual(store, fmt.Sprintf("the ID from Edit (%v) is set", edited.ID), edited.ID != engine.MessageID{}, true)
 				wantEqual(store, "stored", q.stored(), "1")
 				wantEqual(store, "Orphaned", q.last.Bodies[engine.BodyID{1}].Orphaned, false)
 				if target.state.Bytes < bytes {

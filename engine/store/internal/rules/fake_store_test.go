@@ -283,19 +283,18 @@ func (q *queue) settle() {
 	q.do(func(*rules.Queue) {})
 }
 
-// view looks at the stored queue, and returns the IDs that the view has found corrupt.
-func (q *queue) view(look func(rules.View)) (damaged []rules.ID) {
+// view looks at the stored queue.
+func (q *queue) view(look func(rules.View)) {
 	q.store.Helper()
 	snapshot := rules.New(q.settings, q.number, q.state)
 	snapshot.Begin(q.store.newTx())
 	err := rules.Run(func() error {
-		look(rules.NewView(snapshot, func(id rules.ID, _ error) { damaged = append(damaged, id) }))
+		look(rules.NewView(snapshot))
 		return nil
 	})
 	if err != nil {
 		q.store.Fatal(err)
 	}
-	return damaged
 }
 
 // ids returns the IDs of the stored messages for which pass returns true, formatted by [runs].

@@ -60,6 +60,8 @@ func (r row) message(kind engine.Kind, id rules.ID, now rules.Time) *rules.Messa
 	if r.size > 0 {
 		m.Body = strings.Repeat("x", r.size-len(m.Meta))
 	}
+	content.Body = m.Body
+	m.Meta = codec.EncodeMessage(&content) // the checksum covers the body
 	m.Size = int64(len(m.Meta) + len(m.Body))
 	if r.source != nil {
 		m.Origin = &rules.Origin{Source: r.source.settings.Name, Receives: 2, FirstReceived: m.Sent}

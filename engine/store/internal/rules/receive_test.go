@@ -3,7 +3,6 @@ package rules_test
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -283,7 +282,7 @@ func TestMessageThatLeavesBeforeItIsReadIsLeftOut(t *testing.T) {
 	q.acknowledge(2)
 	r.finish(store)
 	wantEqual(t, "received", r.ids(), "1 3")
-	wantEqual(t, "damaged", len(r.damaged), 0)
+	wantEqual(t, "withheld", r.withheld, nil)
 }
 
 func TestClaimThatCannotBeReadIsUndoneEvenAfterItsDeadline(t *testing.T) {
@@ -312,12 +311,10 @@ func TestCorruptMessageIsReportedAndBlocksNothing(t *testing.T) {
 		q := store.standard(row{n: 4})
 		q.message(1).Meta = []byte("damaged")
 		q.message(3).OriginErr = rules.ErrOrigin
-		wantEqual(store, "damaged in a view", len(q.view(func(v rules.View) { rules.Views{v}.Peek(engine.PeekParams{Limit: 4}) })), 2)
+
 		r := q.receive(4)
 		wantEqual(store, "received", r.ids(), "2 4")
-		wantEqual(store, "SkippedCorrupt", r.SkippedCorrupt, true)
-		if want := []rules.ID{1, 3}; !slices.Equal(r.damaged, want) {
-			store.Errorf("Receive reported %v as damaged, want %v", r.damaged, want)
-		}
+		wantEqual(store, "corrupt", len(r.withheld.Corrupt), 2)
+		wantEqual(store, "undone", len(r.withheld.Undone), 0)
 	})
 }

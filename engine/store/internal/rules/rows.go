@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -173,30 +172,64 @@ type content struct {
 	meta  []byte
 	body  string
 	saved int
+	// group is the key of a FIFO message's group. It comes from the row, because meta may be corrupt.
+	group Key
 	// dedupByID is true for a FIFO queue's dead letter, whose deduplication ID is its message ID.
 	dedupByID bool
 	originErr error
 }
 
 func (m *Message) content(kind engine.Kind) content {
-	return content{
+	c := content{
 		meta:      m.Meta,
 		body:      m.Body,
 		saved:     m.SavedBytes,
-		dedupByID: kind == engine.FIFO && m.isDeadLetter(),
 		originErr: m.OriginErr,
 	}
+	if kind == engine.FIFO {
+		c.group = m.Group
+		c.dedupByID = m.isDeadLetter()
+	}
+	return c
 }
 
-// decode returns the message. After an error it also returns the parts that could be read, which a peek shows.
+// decode returns the message, or an error if it is corrupt. c.body must be the whole body.
 func (c content) decode() (engine.Message, error) {
+	m, err := c.decodeUnchecked()
+	if err != nil {
+		return engine.Message{}, err
+	}
+	if err := codec.Verify(c.meta, m.Body); err != nil {
+		return engine.Message{}, err
+	}
+	return m, nil
+}
+
+// decodeUnchecked is like decode, but ignores the checksum, so that a prefix of the body is enough.
+func (c content) decodeUnchecked() (engine.Message, error) {
+	if c.originErr != nil {
+		return engine.Message{}, c.originErr
+	}
+
 	m, err := codec.DecodeMessage(c.meta)
-	body, bodyErr := codec.DecompressBody(c.body, c.saved)
-	m.Body = body
+	if err != nil {
+		return engine.Message{}, err
+	}
+
+	m.Body, err = codec.DecompressBody(c.body, c.saved)
+	if err != nil {
+		return engine.Message{}, err
+	}
+
 	if c.dedupByID {
 		m.Dedup = m.ID.String()
 	}
-	return m, cmp.Or(bodyErr, c.originErr, err)
+	return m, nil
+}
+
+// DecodeContent returns the message that Meta and the whole Body hold, or an error if they are corrupt.
+func (m *Message) DecodeContent() (engine.Message, error) {
+	return content{meta: m.Meta, body: m.Body, saved: m.SavedBytes}.decode()
 }
 
 // Delivery is the mutable state of a message. A [Fresh] message has no delivery row, and a zero Delivery.

@@ -279,7 +279,9 @@ func (tbl *tables) findings(number rules.Number, settings *engine.Queue) error {
 		}
 		c.Message(&row)
 		if m.Large != nil {
-			c.Chunks(m.Large.ID, int64(m.Large.Chunks()), 0, int64(m.Large.Chunks()-1))
+			for index := range m.Large.Chunks() {
+				c.Chunk(m.Large.ID, int64(index), nil)
+			}
 		}
 		members[m.Group] = append(members[m.Group], m)
 	}

@@ -1,26 +1,20 @@
 package rules
 
 import (
-	"errors"
 	"strings"
 
 	"queues/engine"
 	"queues/engine/internal/codec"
 )
 
-var errCorruptBody = &engine.Error{Code: engine.Unavailable, Text: "The stored body is corrupt. Delete the message, or restore a backup."}
-
 // View gives read-only access to one queue in a database snapshot. It accounts for expirations and
 // timeouts that no transaction has applied yet. Its methods must be called inside [Run].
 type View struct {
 	q *Queue
-	// onCorrupt is called for each message that cannot be fully decoded. The view still shows the readable
-	// parts, so that an operator can find and remove the message.
-	onCorrupt func(ID, error)
 }
 
 // NewView returns a view of q. The caller must have called [Queue.Begin], but not [Queue.Settle].
-func NewView(q *Queue, onCorrupt func(ID, error)) View { return View{q: q, onCorrupt: onCorrupt} }
+func NewView(q *Queue) View { return View{q: q} }
 
 // Received returns the message that a delivery reference refers to; see [engine.ChunkStore].
 func (v View) Received(ref engine.Ref) (engine.Message, error) {
@@ -29,7 +23,12 @@ func (v View) Received(ref engine.Ref) (engine.Message, error) {
 		return engine.Message{}, err
 	}
 	v.q.rows.loadContents(m)
-	return m.content(v.q.Kind).decode()
+
+	message, err := m.content(v.q.Kind).decode()
+	if err != nil {
+		return engine.Message{}, engine.ErrMessageCorrupt
+	}
+	return message, nil
 }
 
 // read runs queries without adding their rows to the working set.
@@ -148,9 +147,17 @@ func (v View) peeked(m *Message, bodyBytes int) engine.Peeked {
 		c.saved = 0 // the body was not read, so there is nothing to decompress
 	}
 
-	message, err := c.decode()
+	decode := c.decodeUnchecked
+	inlineBody := int(m.Size) - len(m.Meta)
+	if len(c.body)+c.saved == inlineBody {
+		decode = c.decode
+	}
+
+	message, err := decode()
 	if err != nil {
-		v.onCorrupt(m.ID, err)
+		// Show what an operator needs to find and delete the message.
+		readable, _ := codec.DecodeMessage(m.Meta) // zero after an error
+		message = engine.Message{ID: codec.DecodeID(m.Meta), Group: readable.Group, Key: m.DataKey, Large: m.Large}
 	}
 
 	prefix := message.Body
@@ -163,7 +170,6 @@ func (v View) peeked(m *Message, bodyBytes int) engine.Peeked {
 
 	state, until := v.state(m)
 	history := m.history()
-	inlineBody := int(m.Size) - len(m.Meta)
 	result := engine.Peeked{
 		Message:       message,
 		Sequence:      uint64(m.ID),
@@ -181,8 +187,8 @@ func (v View) peeked(m *Message, bodyBytes int) engine.Peeked {
 		FirstReceived: history.FirstReceived.UTC(),
 	}
 	result.Body = prefix
-	if errors.Is(err, codec.ErrBody) {
-		result.ReadError = errCorruptBody
+	if err != nil {
+		result.ReadError = engine.ErrMessageCorrupt
 	}
 	if m.Receives > 0 {
 		result.LastReceived = m.LastReceived.UTC()

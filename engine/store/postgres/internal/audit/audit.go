@@ -35,16 +35,23 @@ type audit struct {
 	checker *check.Checker
 }
 
-// Run checks all tables and returns the violated invariants as findings. err is set only if the check
+// Result is what [Run] has found.
+type Result struct {
+	// Findings are the violated invariants.
+	Findings []error
+	Corrupt  []engine.CorruptMessage
+}
+
+// Run checks all tables. It returns an error only if the check
 // could not run. The connection must be in a transaction in which the tables do not change, with the
 // store's schema as its search path.
-func Run(ctx context.Context, c *pgx.Conn) (findings []error, err error) {
+func Run(ctx context.Context, c *pgx.Conn) (Result, error) {
 	if _, err := c.Exec(ctx, settingsSQL); err != nil {
-		return nil, err
+		return Result{}, err
 	}
 	var lastNumber int64
 	if err := c.QueryRow(ctx, lastNumberSQL).Scan(&lastNumber); err != nil {
-		return nil, err
+		return Result{}, err
 	}
 
 	a := &audit{checker: check.New(lastNumber)}
@@ -52,10 +59,10 @@ func Run(ctx context.Context, c *pgx.Conn) (findings []error, err error) {
 		step()
 	}
 	if err := c.SendBatch(ctx, &a.batch).Close(); err != nil {
-		return nil, err
+		return Result{}, err
 	}
 
-	return a.checker.Findings(), nil
+	return Result{Findings: a.checker.Findings(), Corrupt: a.checker.CorruptMessages()}, nil
 }
 
 // each adds a query to the batch. When the batch runs, each row is scanned into scans and then visit is

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	messagesSQL = `select epoch, id, arrived, coalesce(sent, arrived), sent is not null, origin, meta, octet_length(meta) + octet_length(body),
+	messagesSQL = `select epoch, id, arrived, coalesce(sent, arrived), sent is not null, origin, meta, body, octet_length(meta) + octet_length(body),
 			d.id is not null, coalesce(place, 0), coalesce(due, 0), coalesce(first, 0), coalesce(received, 0), coalesce(receives, 0), m.group_key, d.group_key, list
 		from messages m left join deliveries d using (epoch, id) order by epoch, id`
 	strayDeliveriesSQL = `select epoch, id from deliveries d where not exists (select from messages where epoch = d.epoch and id = d.id)`
@@ -24,19 +24,20 @@ const (
 	sharedPositionsSQL = `select epoch, position from groups where position is not null group by epoch, position having count(*) > 1`
 
 	uploadsSQL = `select body, queue, chunks, bytes, until from uploads`
-	chunksSQL  = `select body, count(*), min(n), max(n) from chunks group by body`
+	chunksSQL  = `select body, n, data from chunks order by body, n`
 )
 
 func (a *audit) messages() {
 	var m check.MessageRow
 	var place int64
-	var origin []byte
+	var origin, body []byte
 	var fifoGroup, fairGroup, list pgtype.UUID
 	scans := []any{
-		&m.Epoch, &m.ID, &m.Arrived, &m.Sent, &m.Aged, &origin, &m.Meta, &m.Size,
+		&m.Epoch, &m.ID, &m.Arrived, &m.Sent, &m.Aged, &origin, &m.Meta, &body, &m.Size,
 		&m.HasDelivery, &place, &m.Due, &m.FirstReceived, &m.LastReceived, &m.Receives, &fifoGroup, &fairGroup, &list,
 	}
 	a.each(messagesSQL, scans, func() {
+		m.Body = string(body)
 		m.SetStoredPlace(place)
 		m.Origin, m.OriginErr = rules.DecodeOrigin(origin)
 		m.FIFOGroup = fifoGroup.Bytes
@@ -106,6 +107,8 @@ func (a *audit) bodies() {
 	var body engine.BodyID
 	var u rules.Upload
 	a.each(uploadsSQL, []any{(*[16]byte)(&body), &u.Queue, &u.Chunks, &u.Bytes, &u.Until}, func() { a.checker.Upload(body, u) })
-	var count, first, last int64
-	a.each(chunksSQL, []any{(*[16]byte)(&body), &count, &first, &last}, func() { a.checker.Chunks(body, count, first, last) })
+
+	var index int64
+	var data []byte
+	a.each(chunksSQL, []any{(*[16]byte)(&body), &index, &data}, func() { a.checker.Chunk(body, index, data) })
 }

@@ -20,7 +20,7 @@ import (
 )
 
 // Version is the format number: the number of the last migration. Raise it when you add a migration.
-const Version = 1
+const Version = 2
 
 //go:embed migrations/*.sql
 var files embed.FS

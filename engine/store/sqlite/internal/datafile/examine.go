@@ -20,38 +20,21 @@ const fullCheckLimit = 64 << 20
 // examine checks the directory before anything modifies it. It rejects a corrupt
 // store, because opening one would worsen or hide the corruption.
 func (d *Directory) examine() error {
+	size, walSize, err := d.examineFiles()
+	if err != nil {
+		return err
+	}
+	if size <= 1 {
+		return nil
+	}
+
 	path := d.path()
-	size, err := sizeOf(path)
+	recovered, err := recoverJournal(path)
 	if err != nil {
 		return err
 	}
-
-	walSize, err := sizeOf(path + "-wal")
-	if err != nil {
-		return err
-	}
-
-	if size <= 1 { // SQLite takes a file of one byte for an empty one
-		return d.examineEmpty(path, size, walSize)
-	}
-	if d.unclean && walSize < 0 && !isCopy(path) {
-		return unusable("the last server on "+d.options.Dir+" was killed, and its WAL "+path+"-wal is missing. It holds the latest messages: put it back, or "+
-			adviceRestore+"; if another program such as sqlite3 has opened the data since, nothing is lost: remove "+filepath.Join(d.options.Dir, LockName), nil)
-	}
-
-	journalSize, err := sizeOf(path + "-journal")
-	if err != nil {
-		return err
-	}
-	if journalSize > 0 {
-		// A rollback journal comes from another journal mode or from a renewal. SQLite
-		// must roll it back, which needs a writable connection.
-		return d.recoverJournal(path)
-	}
-	if d.synced && walSize > 0 {
-		if err := d.checkWAL(); err != nil {
-			return err
-		}
+	if recovered {
+		return nil
 	}
 
 	c, err := openReadOnly(path)
@@ -61,6 +44,32 @@ func (d *Directory) examine() error {
 
 	err = d.examineData(c, path, size, walSize)
 	return errors.Join(err, c.Close())
+}
+
+// examineFiles checks that no file is missing, and that the WAL is intact. It writes nothing, and returns
+// the sizes of the data file and the WAL, which are -1 for a missing file.
+func (d *Directory) examineFiles() (size, walSize int64, err error) {
+	path := d.path()
+	size, err = sizeOf(path)
+	if err != nil {
+		return 0, 0, err
+	}
+
+	walSize, err = sizeOf(path + "-wal")
+	if err != nil {
+		return 0, 0, err
+	}
+
+	switch {
+	case size <= 1: // SQLite takes a file of one byte for an empty one
+		err = d.examineEmpty(path, size, walSize)
+	case d.unclean && walSize < 0 && !isCopy(path):
+		err = unusable("the last server on "+d.options.Dir+" was killed, and its WAL "+path+"-wal is missing. It holds the latest messages: put it back, or "+
+			adviceRestore+"; if another program such as sqlite3 has opened the data since, nothing is lost: remove "+filepath.Join(d.options.Dir, LockName), nil)
+	case d.synced && walSize > 0:
+		err = d.checkWAL()
+	}
+	return size, walSize, err
 }
 
 // examineEmpty rejects a data file that is empty or missing (size -1) in a
@@ -210,12 +219,21 @@ func checkPages(ctx context.Context, c *sqlitedb.Conn, checks ...string) error {
 	return nil
 }
 
-// recoverJournal lets SQLite roll back an interrupted transaction.
-func (d *Directory) recoverJournal(path string) error {
+// recoverJournal lets SQLite roll back an interrupted transaction if the database has a rollback journal, and reports
+// whether it has. Such a journal comes from another journal mode or from a renewal, and needs a writable connection.
+func recoverJournal(path string) (recovered bool, err error) {
+	journalSize, err := sizeOf(path + "-journal")
+	if err != nil {
+		return false, err
+	}
+	if journalSize <= 0 {
+		return false, nil
+	}
+
 	c, err := sqlitedb.Open(path)
 	if err != nil {
-		return err
+		return false, err
 	}
 	_, err = identify(c)
-	return errors.Join(err, c.Close())
+	return true, errors.Join(err, c.Close())
 }

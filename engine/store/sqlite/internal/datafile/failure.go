@@ -6,16 +6,17 @@ import (
 	"github.com/mattn/go-sqlite3"
 
 	"queues/engine"
-	"queues/engine/internal/codec"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
 // Advice for error messages.
 const (
 	adviceRestore = "restore a backup with \"queues backup restore\""
-	// AdviceCorrupt tells the operator what to do about corrupt data.
-	AdviceCorrupt = "check it with \"queues backup verify\", and " + adviceRestore + " into another directory"
-	adviceEmpty   = "to start without data, use another directory or empty this one"
+	// AdviceCorrupt tells the operator what to do about the corrupt data of a stopped server. It begins with a
+	// verification, because a failed read looks like corruption too.
+	AdviceCorrupt = `run "queues backup verify DIR", and start the server again if that finds nothing; ` +
+		`otherwise copy the intact messages with "queues backup restore --salvage DIR --data NEW_DIR", and restore a backup only if that refuses`
+	adviceEmpty = "to start without data, use another directory or empty this one"
 )
 
 // unusable returns a DataUnusable error.
@@ -35,9 +36,6 @@ func Incomplete(path string, err error) error {
 
 // IsCorrupt reports whether a failure means that the data is corrupt.
 func IsCorrupt(err error) bool {
-	if errors.Is(err, codec.ErrMessage) {
-		return true
-	}
 	e, ok := errors.AsType[sqlite3.Error](err)
 	return ok && (e.Code == sqlite3.ErrCorrupt || e.Code == sqlite3.ErrNotADB)
 }

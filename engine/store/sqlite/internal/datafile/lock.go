@@ -22,25 +22,35 @@ const (
 	syncedMark = "synced\n"
 )
 
-// Values for the create parameter of lockDirectory.
+// lockMode says what [lockDirectory] may write.
+type lockMode int
+
 const (
-	createLockFile   = true
-	existingLockOnly = false
+	// createLockFile creates the lock file if necessary.
+	createLockFile lockMode = iota
+	// existingLockOnly leaves a directory without a lock file unlocked.
+	existingLockOnly
+	// lockToRead is like existingLockOnly, but does not even record the process ID, so it works on a read-only disk.
+	lockToRead
 )
 
 // lockDirectory locks a directory or fails with DataInUse. If the data file is a
-// link, it locks the target's directory. Unless create is set, a directory without a
-// lock file stays unlocked. It does not write to a directory that [CheckHeader] rejects.
-func lockDirectory(o Options, create bool) (*Directory, error) {
+// link, it locks the target's directory. It does not write to a directory that [CheckHeader] rejects.
+func lockDirectory(o Options, mode lockMode) (*Directory, error) {
 	if err := CheckHeader(o.Dir); err != nil {
 		return nil, err
 	}
 
 	dir := filepath.Dir(dataPath(o.Dir))
 	path := filepath.Join(dir, LockName)
-	file, err := os.OpenFile(path, os.O_RDWR, 0o600)
+	access := os.O_RDWR
+	if mode == lockToRead {
+		access = os.O_RDONLY
+	}
+
+	file, err := os.OpenFile(path, access, 0o600)
 	absent := errors.Is(err, fs.ErrNotExist)
-	if absent && !create {
+	if absent && mode != createLockFile {
 		return &Directory{options: o}, nil
 	}
 	if absent {
@@ -49,6 +59,9 @@ func lockDirectory(o Options, create bool) (*Directory, error) {
 			absent = false
 			file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 		}
+	}
+	if err != nil && mode == lockToRead {
+		return nil, unusable("the data directory "+dir+" cannot be read: run the command as the user who owns it", err)
 	}
 	if err != nil {
 		return nil, unusable("the data directory cannot be written: check that "+dir+" belongs to this user", err)
@@ -90,6 +103,10 @@ func lockDirectory(o Options, create bool) (*Directory, error) {
 	}
 
 	f.synced = strings.HasSuffix(string(text), "\n"+syncedMark+openMark)
+	if mode == lockToRead {
+		return f, nil
+	}
+
 	mark := ""
 	switch {
 	case f.synced:

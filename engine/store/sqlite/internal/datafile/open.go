@@ -54,10 +54,10 @@ func (d *Directory) Open() (*File, error) {
 	}
 	file := &File{dir: d, path: d.path(), synced: d.options.Synced}
 	for _, step := range []func() error{
-		file.checkNotOpenElsewhere, // no other process may have the data open
-		d.checkNotMoved,            // the data must not have moved to another store
-		d.removeLeftovers,          // their space may be needed
-		d.examine,                  // the store is intact or empty
+		func() error { return checkNotOpenElsewhere(file.path) }, // no other process may have the data open
+		d.checkNotMoved,   // the data must not have moved to another store
+		d.removeLeftovers, // their space may be needed
+		d.examine,         // the store is intact or empty
 
 		file.clearSyncedMark, // before anything is written without a sync
 		file.rewriteWAL,      // before any append or checkpoint

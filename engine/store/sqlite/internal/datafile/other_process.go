@@ -19,8 +19,8 @@ const openByte = 128
 // another program. Opening the data would then write to a WAL that is in use.
 // Call it only while this process has no connection: closing the file drops all
 // of the process's locks on it.
-func (f *File) checkNotOpenElsewhere() error {
-	file, err := os.Open(f.path + "-shm")
+func checkNotOpenElsewhere(path string) error {
+	file, err := os.Open(path + "-shm")
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -42,7 +42,7 @@ func (f *File) checkNotOpenElsewhere() error {
 	}
 	return &engine.Error{
 		Code: engine.DataInUse,
-		Text: "the data file " + f.path + " is open in another program" + owner +
+		Text: "the data file " + path + " is open in another program" + owner +
 			", a server whose lock file was removed or a tool such as sqlite3: stop that program",
 	}
 }

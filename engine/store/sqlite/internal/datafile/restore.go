@@ -44,6 +44,12 @@ type source struct {
 }
 
 func restoreFrom(ctx context.Context, from source, o Options) error {
+	return restoreInto(o, func(d *Directory) error { return d.restore(ctx, from) })
+}
+
+// restoreInto locks the directory o.Dir, which must have no data, and calls fill to create its data file. If that
+// fails, it removes the directories and the lock file that it has created.
+func restoreInto(o Options, fill func(*Directory) error) error {
 	newDirs, err := missingDirs(o.Dir)
 	if err != nil {
 		return unusable("the data directory cannot be opened: check the path", err)
@@ -54,7 +60,11 @@ func restoreFrom(ctx context.Context, from source, o Options) error {
 		return err
 	}
 
-	if err := f.restore(ctx, from); err != nil {
+	err = f.requireNoData()
+	if err == nil {
+		err = fill(f)
+	}
+	if err != nil {
 		if !f.createdLock {
 			return errors.Join(err, f.release())
 		}
@@ -86,54 +96,70 @@ func missingDirs(path string) (paths []string, err error) {
 	}
 }
 
-// restore copies a backup to a temporary file in the directory, verifies it and renames it to the data
-// file.
-func (d *Directory) restore(ctx context.Context, from source) (err error) {
+// requireNoData returns an error if the directory has data files.
+func (d *Directory) requireNoData() error {
 	dir := d.options.Dir
-	path := filepath.Join(dir, DataName)
-	if existing := existingDataFiles(path); len(existing) > 0 {
+	if existing := existingDataFiles(filepath.Join(dir, DataName)); len(existing) > 0 {
 		return unusable("there is data in "+dir+" already, which is not overwritten: restore into an empty directory, or move "+
 			strings.Join(existing, " and ")+" away", nil)
 	}
+	return nil
+}
 
+// restore copies a backup into the directory, and verifies it.
+func (d *Directory) restore(ctx context.Context, from source) error {
 	in, err := from.open()
 	if err != nil {
 		return err
 	}
 	defer func() { _ = in.Close() }() // it was only read
 
+	return d.install(func(staged string) error {
+		if err := writeFile(ctx, d.withProgress(in), staged); err != nil {
+			if sqlitedb.IsDiskFull(err) {
+				return unusable("there is not enough disk space for "+from.name, err)
+			}
+			return unusable(from.name+" cannot be copied into "+d.options.Dir, err)
+		}
+
+		err := d.prepareRestored(ctx, staged)
+		if err == nil || errors.As(err, new(*engine.Error)) {
+			return err
+		}
+		return unusable(from.name+" is incomplete or corrupt and was not restored: use another backup", err)
+	})
+}
+
+// install lets create write a temporary file in the directory, and renames it to the data file. After a failure,
+// it removes all temporary files.
+func (d *Directory) install(create func(staged string) error) (err error) {
 	if err := d.removeLeftovers(); err != nil {
 		return err
 	}
-	staged := filepath.Join(dir, restoreName)
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, d.removeLeftovers())
 		}
 	}()
 
-	var content io.Reader = in
-	if d.options.RestoreProgress != nil {
-		content = io.TeeReader(in, d.options.RestoreProgress)
-	}
-	if err := writeFile(ctx, content, staged); err != nil {
-		if sqlitedb.IsDiskFull(err) {
-			return unusable("there is not enough disk space for "+from.name, err)
-		}
-		return unusable(from.name+" cannot be copied into "+dir, err)
+	dir := d.options.Dir
+	staged := filepath.Join(dir, restoreName)
+	if err := create(staged); err != nil {
+		return err
 	}
 
-	if err := d.prepareRestored(ctx, staged); err != nil {
-		if errors.As(err, new(*engine.Error)) {
-			return err
-		}
-		return unusable(from.name+" is incomplete or corrupt and was not restored: use another backup", err)
-	}
-
-	if err := system.Rename(staged, path); err != nil {
+	if err := system.Rename(staged, filepath.Join(dir, DataName)); err != nil {
 		return err
 	}
 	return system.SyncDirectory(dir)
+}
+
+// withProgress returns a reader that also passes the bytes of r to RestoreProgress.
+func (d *Directory) withProgress(r io.Reader) io.Reader {
+	if d.options.RestoreProgress == nil {
+		return r
+	}
+	return io.TeeReader(r, d.options.RestoreProgress)
 }
 
 // existingDataFiles returns the existing files of a database. A lone WAL index does not count.

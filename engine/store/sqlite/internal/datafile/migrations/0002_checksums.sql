@@ -1,0 +1,1 @@
+-- Format 2 changes no table. Format 1 could not read a message's checksum.

@@ -1,0 +1,204 @@
+package sqlite
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/store/internal/rules"
+	"queues/engine/store/sqlite/internal/sqlitedb"
+)
+
+// Each of these statements takes the first and the last key (?1 and ?2), and returns the key in its first column.
+var (
+	scanMessageIndex = newRangeStatements("salvage.index", `SELECT id, rowid FROM messages INDEXED BY messages_all
+		WHERE id BETWEEN ?1 AND ?2 AND epoch = ?3 ORDER BY id`)
+	scanMessageTable = newRangeStatements("salvage.messages", `SELECT rowid, epoch, id FROM messages NOT INDEXED
+		WHERE rowid BETWEEN ?1 AND ?2 ORDER BY rowid`)
+	scanChunkTable = newRangeStatements("salvage.chunks", `SELECT rowid, body, number FROM chunks NOT INDEXED
+		WHERE rowid BETWEEN ?1 AND ?2 ORDER BY rowid`)
+)
+
+// rangeStatements read a range of keys in both directions.
+type rangeStatements struct {
+	forward  *statement
+	backward *statement
+}
+
+func newRangeStatements(name, text string) rangeStatements {
+	return rangeStatements{
+		forward:  newStatement(name, text),
+		backward: newStatement(name+"_backward", text+" DESC"),
+	}
+}
+
+// maxSplits limits how often a range is halved without finding a row. A damaged page can cover any number of unused keys.
+const maxSplits = 12
+
+// lastKey is higher than every row ID and message ID, and can still be incremented.
+const lastKey = math.MaxInt64 - 1
+
+// rangeScan reads the rows of a table or an index that its damaged pages do not hide.
+type rangeScan struct {
+	session *session
+	sql     rangeStatements
+	// args are the parameters that follow the range.
+	args []any
+	// each receives the rows, in no particular order.
+	each func(sqlitedb.Row)
+}
+
+// run reads the keys from first to last. It reads from both ends up to a damaged page, and then looks for intact pages
+// in both halves of the rest, as long as splits is positive.
+func (s rangeScan) run(ctx context.Context, first, last int64, splits int) error {
+	for _, sql := range []*statement{s.sql.forward, s.sql.backward} {
+		if first > last {
+			return nil
+		}
+
+		err := s.session.query(sql, func(row sqlitedb.Row) error {
+			s.each(row)
+
+			// A damaged page can yield any key.
+			if key := row.Int(0); key >= first && key <= last {
+				splits = maxSplits
+				if sql == s.sql.forward {
+					first = key + 1
+				} else {
+					last = key - 1
+				}
+			}
+			return ctx.Err()
+		}, append([]any{first, last}, s.args...)...)
+		if !isDamage(err) {
+			return err
+		}
+	}
+
+	if first >= last || splits == 0 {
+		return ctx.Err()
+	}
+
+	// If the end of the range is unknown, the next rows are far closer to its start than to its middle.
+	middle := first + min((last-first)/2, first+1024)
+	if err := s.run(ctx, first, middle, splits-1); err != nil {
+		return err
+	}
+	return s.run(ctx, middle+1, last, splits-1)
+}
+
+// rowLocation says which row of the table holds a message.
+type rowLocation struct {
+	id    rules.ID
+	rowID int64
+}
+
+// locateMessages returns the locations of a queue's messages, ordered by ID.
+//
+// The index is preferred, because it also lists the messages of a damaged page, and omits the deleted messages that
+// an outdated page of the table would hold. The table is scanned only if the index disagrees with the queue's count.
+func (s *salvage) locateMessages(ctx context.Context, state *rules.State) ([]rowLocation, error) {
+	var found []rowLocation
+	index := rangeScan{
+		session: s.from,
+		sql:     scanMessageIndex,
+		args:    []any{int64(state.Epoch)},
+		each: func(row sqlitedb.Row) {
+			found = append(found, rowLocation{id: rules.ID(row.Int(0)), rowID: row.Int(1)})
+		},
+	}
+
+	// An empty queue's floor is undefined.
+	lastID := int64(state.LastID)
+	floor := lastID + 1
+	if state.Messages() > 0 {
+		floor = state.Lists[rules.AllList].Floor
+	}
+	if err := index.run(ctx, floor, lastID, maxSplits); err != nil {
+		return nil, err
+	}
+
+	// There are no later messages, unless the state is outdated.
+	if err := index.run(ctx, lastID+1, lastKey, 0); err != nil {
+		return nil, err
+	}
+
+	if int64(len(found)) != state.Messages() {
+		if err := s.scanMessageTable(ctx); err != nil {
+			return nil, err
+		}
+		found = append(found, plausibleRows(s.tableRows[state.Epoch], rules.ID(floor))...)
+	}
+
+	slices.SortFunc(found, func(a, b rowLocation) int { return cmp.Or(cmp.Compare(a.id, b.id), cmp.Compare(a.rowID, b.rowID)) })
+	return slices.Compact(found), nil
+}
+
+// plausibleRows returns the rows of one queue that can be trusted without the index. The messages below floor were
+// deleted. A queue's IDs rise with its row IDs, so an ID that does not fit between its neighbors has changed, and would
+// put its message out of order.
+func plausibleRows(rows []rowLocation, floor rules.ID) (kept []rowLocation) {
+	rows = slices.DeleteFunc(rows, func(r rowLocation) bool { return r.id < floor })
+	slices.SortFunc(rows, func(a, b rowLocation) int { return cmp.Compare(a.rowID, b.rowID) })
+
+	for i, row := range rows {
+		previous := floor - 1
+		if i > 0 {
+			previous = rows[i-1].id
+		}
+		next := rules.ID(lastKey)
+		if i+1 < len(rows) {
+			next = rows[i+1].id
+		}
+
+		neighborsAgree := previous < next
+		fits := previous < row.id && row.id < next
+		if fits || !neighborsAgree {
+			kept = append(kept, row)
+		}
+	}
+	return kept
+}
+
+// scanMessageTable fills s.tableRows, unless it is filled.
+func (s *salvage) scanMessageTable(ctx context.Context) error {
+	if s.tableRows != nil {
+		return nil
+	}
+
+	s.tableRows = map[rules.Epoch][]rowLocation{}
+	table := rangeScan{
+		session: s.from,
+		sql:     scanMessageTable,
+		each: func(row sqlitedb.Row) {
+			epoch := rules.Epoch(row.Int(1))
+			s.tableRows[epoch] = append(s.tableRows[epoch], rowLocation{id: rules.ID(row.Int(2)), rowID: row.Int(0)})
+		},
+	}
+	return table.run(ctx, 0, lastKey, maxSplits)
+}
+
+// chunkKey identifies a chunk of a large body.
+type chunkKey struct {
+	body  engine.BodyID
+	index int
+}
+
+// scanChunkTable fills s.chunkRows, unless it is filled. It needs no index, so a damaged index costs no body.
+func (s *salvage) scanChunkTable(ctx context.Context) error {
+	if s.chunkRows != nil {
+		return nil
+	}
+
+	s.chunkRows = map[chunkKey]int64{}
+	table := rangeScan{
+		session: s.from,
+		sql:     scanChunkTable,
+		each: func(row sqlitedb.Row) {
+			s.chunkRows[chunkKey{body: engine.BodyID(keyOf(row.Blob(1))), index: int(row.Int(2))}] = row.Int(0)
+		},
+	}
+	return table.run(ctx, 0, lastKey, maxSplits)
+}
