@@ -25,6 +25,8 @@ type Update struct {
 	// AllowTopic is the ARN of a topic that the queue's policy must let send, or empty. The statement is
 	// appended inside the transaction, so that concurrent updates keep each other's statements.
 	AllowTopic string
+	// KeepStored applies a shorter retention period only to later messages. In SQS it also applies to stored messages.
+	KeepStored bool
 	// Verify, unless nil, applies an API's stricter rules to the changed queue inside the transaction.
 	Verify func(*engine.Queue) error
 	// DryRun checks everything and stores nothing.
@@ -191,6 +193,9 @@ func (s *Service) UpdateOpened(ctx context.Context, grant engine.Grant, update U
 		return &original, &updated, nil
 	}
 
+	if update.KeepStored {
+		grant = grant.KeepingStored()
+	}
 	if err := grant.Update(ctx, update.hasSettings(), change); err != nil {
 		return nil, nil, err
 	}

@@ -78,6 +78,9 @@ type Peeked struct {
 	// differ for the dead letters of standard queues.
 	Sent    time.Time
 	Arrived time.Time
+	// Expires is when its retention ends, unless messages are removed or the period is changed. For a message that waits
+	// for messages with an [EarlierRetention], it is the earliest such time.
+	Expires time.Time
 	// SentTimestamp is the send time that consumers see, as in [Delivery].Sent. It and FirstReceived are
 	// wall time, and the other times use the engine's clock.
 	SentTimestamp time.Time

@@ -67,6 +67,8 @@ type Queue struct {
 	DedupPerGroup bool
 	// DedupScopeChange is set by the store when an update changes [ExtraDedupScope].
 	DedupScopeChange DedupScopeChange
+	// EarlierRetention is set by the store when an update reduces the retention period.
+	EarlierRetention EarlierRetention
 	// AddedPartitions is the number of partitions minus one. Only the store changes it.
 	AddedPartitions int
 	Settings

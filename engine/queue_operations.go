@@ -191,9 +191,10 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 	checkUpstream := g.engine.updateCheck(ctx, g.Queue)
 	for {
 		updated, err := g.engine.updateQueue(ctx, UpdateQueueParams{
-			Queue:    g.ID,
-			Touch:    touch,
-			Requires: required,
+			Queue:      g.ID,
+			Touch:      touch,
+			KeepStored: g.keepsStored,
+			Requires:   required,
 			Change: func(q *Queue) error {
 				var before QueueName
 				if q.Redrive != nil {

@@ -19,7 +19,7 @@ type Settings struct {
 	// MaxMessageBytes is the maximum [Message.Size]. Zero means no limit.
 	MaxMessageBytes int
 	// Retention is how long a message is kept after it was sent. A change also applies to existing
-	// messages.
+	// messages, unless an [EarlierRetention] protects them. [Queue.RetentionWith] returns the period that applies.
 	Retention time.Duration
 	// ReceiveWait is the default wait of a receive.
 	ReceiveWait time.Duration

@@ -78,6 +78,9 @@ type UpdateQueueParams struct {
 	Change func(*Queue) error
 	// Touch sets Modified to the time of the commit.
 	Touch bool
+	// KeepStored lets the stored messages keep their retention period if Change reduces it; see [EarlierRetention].
+	// Without it, a reduction applies to all messages, and ends any earlier period. An equal or higher value never does.
+	KeepStored bool
 	// MaxMemory makes the call fail with MemoryLimit if the queues would take too much memory.
 	MaxMemory QueueMemoryLimit
 	// Requires optionally names a queue that must exist at commit time. If it does not, the call returns

@@ -43,7 +43,7 @@ func (v *View) Misconfiguration(q *Queue) Misconfiguration {
 
 	// A FIFO message's age is reset when it is dead-lettered, so only standard queues are affected.
 	kept := target.Queue.Retention
-	if q.Queue.Kind == engine.Standard && kept <= q.Queue.Retention && kept < LongestRetention {
+	if q.Queue.Kind == engine.Standard && kept <= q.Queue.RetentionWith(q.Counts.Oldest) && kept < LongestRetention {
 		return ShortRetention
 	}
 	return ""

@@ -101,7 +101,7 @@ func (q *Queue) FirstExpires() time.Time {
 	if q.Counts.Oldest.IsZero() {
 		return time.Time{}
 	}
-	return q.Counts.Oldest.Add(q.Queue.Retention)
+	return q.Counts.Oldest.Add(q.Queue.RetentionWith(q.Counts.Oldest))
 }
 
 // HasNotice reports whether the queue has a notice with the code.

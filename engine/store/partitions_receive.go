@@ -72,7 +72,9 @@ func (s *Store) partitionSnapshot(ctx context.Context, e *Entry) (*snapshot, err
 // counts messages that have timed out or expired. Only a transaction updates those counts.
 func (s *snapshot) mayOvercountInFlight(p *engine.ReceiveParams) bool {
 	nearLimit := p.InFlightLimit > 0 && s.sumExcept(0, inFlightOf)+int64(p.Max) > p.InFlightLimit
-	isBehind := func(p QueueState) bool { return p.State.HasDue(s.now) || p.State.Oldest <= s.now.Back(s.Retention) }
+	isBehind := func(p QueueState) bool {
+		return p.State.HasDue(s.now) || p.State.Oldest <= s.now.Back(s.RetentionWith(p.State.Oldest.UTC()))
+	}
 	return nearLimit && slices.ContainsFunc(s.partitions, isBehind)
 }
 

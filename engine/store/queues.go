@@ -212,6 +212,12 @@ func (c catalog) updateQueue(queue *rules.Queue, params *engine.UpdateQueueParam
 	}
 
 	updated.DedupScopeChange = queue.NextDedupScopeChange(updated, queue.Now().UTC())
+	if updated.Retention < queue.Retention {
+		updated.EarlierRetention = engine.EarlierRetention{}
+		if params.KeepStored {
+			updated.EarlierRetention = rules.RetentionToKeep(queue)
+		}
+	}
 	if params.Touch {
 		updated.Modified = c.t.rules.Wall(queue.Now()).UTC()
 	}

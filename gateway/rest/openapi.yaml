@@ -405,7 +405,7 @@ components:
     QueueType: {type: string, x-extensible-enum: [standard, fifo]}
     Policy: {type: object, description: The same document as the `Policy` attribute of SQS.}
     VisibilityTimeout: {type: integer, minimum: 0, maximum: 43200, description: How long a received message stays in flight. The default is 30.}
-    Retention: {type: integer, minimum: 60, maximum: 1209600, description: How many seconds a message is kept. The default is 345600 (4 days). A change also applies to stored messages.}
+    Retention: {type: integer, minimum: 60, maximum: 1209600, description: How many seconds a message is kept. The default is 345600 (4 days). Stored messages keep their period if it is reduced.}
     Delay: {type: integer, minimum: 0, maximum: 1209599, description: "How long a new message is delayed. A delay over 900 seconds requires the queue tag queues:max-delay and a retention period longer than the delay."}
     Wait: {type: integer, minimum: 0, maximum: 20, description: How long a receive waits for a first message.}
     MessageBytes: {type: integer, minimum: 1024, maximum: 1048576, description: The maximum size of a message in bytes including its attributes. The default is 262144.}

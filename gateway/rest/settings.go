@@ -70,6 +70,7 @@ func (e *edit) update() *compat.Update {
 		Values:      e.Values,
 		Redrive:     e.resolved,
 		SetsRedrive: e.Redrive.Given,
+		KeepStored:  true,
 		Verify:      e.checkKey,
 	}
 	if e.Key.Given {

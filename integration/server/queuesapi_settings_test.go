@@ -89,14 +89,21 @@ func TestQueuesAPISettings(t *testing.T) {
 		})
 	})
 
-	runOverBothAPIs(t, "RetentionChangeAppliesToStoredMessages", func(t *testing.T, c *dualClient) {
+	runOverBothAPIs(t, "ShorterRetentionAppliesToStoredMessagesOnlyInSQS", func(t *testing.T, c *dualClient) {
 		q := c.createQueue(t, nil)
 		q.sendEach(t, "old")
 
 		advance(61 * time.Second)
 		q.sendEach(t, "new")
 		q.set(t, "retentionSeconds", 60).wantOK(t)
-		q.wantMessages(t, "new")
+		if c.overSQS {
+			q.wantMessages(t, "new")
+			return
+		}
+
+		// Terraform or a configuration file may set the same value again.
+		q.callSQS(t, "SetQueueAttributes", args{"Attributes": args{"MessageRetentionPeriod": "60"}})
+		q.wantMessages(t, "old", "new")
 	})
 
 	runOverBothAPIs(t, "RedriveChangeAppliesToStoredMessages", func(t *testing.T, c *dualClient) {

@@ -13,6 +13,7 @@ type storedSettings struct {
 	Delay             time.Duration     `json:"delay"`
 	MaxMessageBytes   int               `json:"max_message_bytes"`
 	Retention         time.Duration     `json:"retention"`
+	EarlierRetention  storedRetention   `json:"earlier_retention,omitzero"`
 	ReceiveWait       time.Duration     `json:"receive_wait"`
 	VisibilityTimeout time.Duration     `json:"visibility_timeout"`
 	ContentDedup      bool              `json:"content_dedup,omitempty"`
@@ -26,6 +27,11 @@ type storedSettings struct {
 	AddedPartitions   int               `json:"added_partitions,omitempty"`
 	DedupScopeChange  storedScopeChange `json:"dedup_scope_change,omitzero"`
 	CreatedAhead      time.Duration     `json:"created_ahead,omitempty"`
+}
+
+type storedRetention struct {
+	Period time.Duration `json:"period"`
+	Until  time.Time     `json:"until"`
 }
 
 type storedScopeChange struct {
@@ -84,6 +90,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 		Dismissed:         storedDismissed(q.Dismissed),
 		HasUpstream:       q.HasUpstream,
 		AddedPartitions:   q.AddedPartitions,
+		EarlierRetention:  storedRetention(q.EarlierRetention),
 		DedupScopeChange:  storedScopeChange(q.DedupScopeChange),
 		CreatedAhead:      q.CreatedAhead,
 	}
@@ -128,6 +135,7 @@ func DecodeSettings(settings, tags string, q *engine.Queue) error {
 
 	q.AddedPartitions = stored.AddedPartitions
 	q.CreatedAhead = stored.CreatedAhead
+	q.EarlierRetention = engine.EarlierRetention(stored.EarlierRetention)
 	q.DedupScopeChange = engine.DedupScopeChange(stored.DedupScopeChange)
 	q.Settings = engine.Settings{
 		Delay:             stored.Delay,

@@ -148,7 +148,7 @@ func (s *Store) newestDeadLetters(ctx context.Context, q *engine.Queue) map[engi
 // hasExpired reports whether a missing message must have expired, because its retention period is over and
 // it cannot have been deleted or moved.
 func (s *Store) hasExpired(ctx context.Context, m unresolved) bool {
-	isOverdue := !s.options.Clock.Now().Before(m.Sent.Add(m.Queue.Retention))
+	isOverdue := !s.options.Clock.Now().Before(m.Sent.Add(m.Queue.RetentionWith(m.Sent)))
 	if !isOverdue || !m.lifecycle.observed {
 		return false
 	}

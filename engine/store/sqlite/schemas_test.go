@@ -50,6 +50,7 @@ var schemaQueues = map[string]struct {
 	"sealed":      {1, "large unreadable \x00\xff"},
 	"sealed.fifo": {1, "unreadable behind"},
 	"compressed":  {1, compressibleBody},
+	"reduced":     {2, "kept"},
 }
 
 // fill uses every feature of the current schema.
@@ -127,6 +128,20 @@ func fill(f *fixture) {
 	send(counted, 0, "second")
 	fillSealed(f, create("sealed"))
 	send(create("compressed"), 0, compressibleBody)
+
+	reduced := create("reduced")
+	send(reduced, 0, "kept")
+	_, err := f.UpdateQueue(f.t.Context(), engine.UpdateQueueParams{
+		Queue:      reduced.ID,
+		KeepStored: true,
+		Change: func(q *engine.Queue) error {
+			q.Retention = time.Minute
+			return nil
+		},
+	})
+	if err != nil {
+		f.t.Fatal(err)
+	}
 }
 
 func fillSealed(f *fixture, sealed *engine.Queue) {

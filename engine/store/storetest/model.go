@@ -99,6 +99,9 @@ type modelQueue struct {
 	sends map[string]modelSend
 	// untrusted is true while nothing expires.
 	untrusted bool
+	// keepsEarlier is true while the queue has a message from before the reduction in EarlierRetention. Only the start
+	// of a call ends it.
+	keepsEarlier bool
 	// deadLettersPending is true while receives have left messages that must become dead
 	// letters.
 	deadLettersPending bool
@@ -245,7 +248,37 @@ func (d *modelData) commit(all ...engine.Report) {
 // expired reports whether the message has expired. It is false if the clock was
 // untrusted when the queue was last settled.
 func (q *modelQueue) expired(msg *modelMessage, now time.Time) bool {
-	return !q.untrusted && !now.Before(msg.sent.Add(q.Retention))
+	return !q.untrusted && !now.Before(msg.sent.Add(q.period()))
+}
+
+// period returns the retention period that applies to all of the queue's messages.
+func (q *modelQueue) period() time.Duration {
+	if q.keepsEarlier {
+		return max(q.Retention, q.EarlierRetention.Period)
+	}
+	return q.Retention
+}
+
+// isFromBeforeReduction reports whether a message was sent under the queue's earlier retention period.
+func (q *modelQueue) isFromBeforeReduction(msg *modelMessage) bool {
+	return !msg.sent.After(q.EarlierRetention.Until)
+}
+
+// expires returns the earliest time at which a message expires if no message is removed.
+func (q *modelQueue) expires(msg *modelMessage) time.Time {
+	at := msg.sent.Add(q.Retention)
+	if q.period() == q.Retention {
+		return at
+	}
+	if q.isFromBeforeReduction(msg) {
+		return msg.sent.Add(q.period())
+	}
+
+	oldest := slices.MinFunc(q.messages, func(a, b *modelMessage) int { return a.sent.Compare(b.sent) })
+	if first := oldest.sent.Add(q.period()); first.After(at) {
+		return first
+	}
+	return at
 }
 
 // find returns the unexpired message with the given arrival number, or nil.
@@ -263,6 +296,9 @@ func (q *modelQueue) find(arrival uint64, now time.Time) *modelMessage {
 func (m *Model) settle(q *modelQueue, now time.Time) int {
 	ready := 0
 	q.untrusted = !m.clock.Trusted()
+	q.keepsEarlier = slices.ContainsFunc(q.messages, func(msg *modelMessage) bool {
+		return q.isFromBeforeReduction(msg) && (q.untrusted || now.Before(msg.sent.Add(q.EarlierRetention.Period)))
+	})
 
 	var kept []*modelMessage
 	for _, msg := range q.messages {
@@ -351,7 +387,7 @@ func (m *Model) Sweep(ctx context.Context) (engine.SweepResult, error) {
 		result.Next = earlier(result.Next, q.nextDue(now))
 		for _, msg := range q.messages {
 			if !q.expired(msg, now) {
-				result.Next = earlier(result.Next, msg.sent.Add(q.Retention))
+				result.Next = earlier(result.Next, q.expires(msg))
 			}
 		}
 	}

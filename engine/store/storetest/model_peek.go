@@ -9,7 +9,7 @@ import (
 )
 
 // peeked returns a message as a peek shows it.
-func (msg *modelMessage) peeked(bodyBytes int) engine.Peeked {
+func (q *modelQueue) peeked(msg *modelMessage, bodyBytes int) engine.Peeked {
 	p := engine.Peeked{
 		Message:       copyMessage(msg.Message),
 		Sequence:      msg.sequence,
@@ -18,6 +18,7 @@ func (msg *modelMessage) peeked(bodyBytes int) engine.Peeked {
 		State:         engine.StateVisible,
 		Sent:          msg.sent,
 		Arrived:       msg.arrived,
+		Expires:       q.expires(msg),
 		Receives:      msg.receives,
 		ReceivesHere:  msg.receivesHere,
 		FirstReceived: msg.first,
@@ -72,7 +73,7 @@ func (m *Model) Peek(ctx context.Context, p engine.PeekParams) (res engine.PeekR
 		}
 
 		res.Scanned++
-		found := msg.peeked(p.BodyBytes)
+		found := q.peeked(msg, p.BodyBytes)
 		if p.State == engine.AnyState || p.State == found.State {
 			res.Messages = append(res.Messages, found)
 			bytes += inlineSize(&msg.Message)

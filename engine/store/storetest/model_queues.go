@@ -189,6 +189,14 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 
 	changed.DedupPerGroup = q.DedupPerGroup // only Settings and Tags may change
 	q.DedupScopeChange = q.NextDedupScopeChange(changed, now)
+	if changed.Retention < q.Retention {
+		period := q.period()
+		q.keepsEarlier = p.KeepStored && len(q.messages) > 0
+		q.EarlierRetention = engine.EarlierRetention{}
+		if q.keepsEarlier {
+			q.EarlierRetention = engine.EarlierRetention{Period: period, Until: now}
+		}
+	}
 	q.Settings = changed.Settings.Clone()
 	q.Tags = maps.Clone(changed.Tags)
 	if q.Kind == engine.FIFO {

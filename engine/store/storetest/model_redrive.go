@@ -46,6 +46,7 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 		} else {
 			letter.sent = msg.sent
 			letter.sentShown = msg.sentShown
+			target.keepsEarlier = target.keepsEarlier || target.isFromBeforeReduction(letter)
 		}
 
 		otherFIFOGroup := q.Kind == engine.FIFO && msg.Group != dead[0].Group

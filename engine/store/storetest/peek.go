@@ -163,6 +163,7 @@ func testPeekDeadLetter(t testing.TB, e *env) {
 		SentTimestamp: start,
 		FirstReceived: start.Add(time.Second),
 		Arrived:       start.Add(2 * time.Second),
+		Expires:       start.Add(dead.Retention),
 		LastReceived:  e.clock.Now(),
 		Receives:      2,
 		ReceivesHere:  1,

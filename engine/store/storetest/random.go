@@ -136,11 +136,23 @@ func runRandomTest(t testing.TB, h Harness, seed uint64, steps int) {
 			}
 		}
 
+		w.sweepEarlierRetention()
 		w.checkWaiters()
 		w.spotCheck()
 	}
 
 	w.finish()
+}
+
+// sweepEarlierRetention runs the due sweeps if a queue has had an earlier retention period. Only a transaction finds that
+// the last message with that period has expired, so a peek may show later messages until then.
+func (rt *randomTest) sweepEarlierRetention() {
+	for _, q := range rt.queues {
+		if mq := rt.model.data.queues[q.model]; mq != nil && mq.EarlierRetention.Period > mq.Retention {
+			rt.e.drain()
+			return
+		}
+	}
 }
 
 // queue chooses a random queue: usually the hot queue, and occasionally a deleted queue. It may return

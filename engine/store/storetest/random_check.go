@@ -20,7 +20,7 @@ func (rt *randomTest) edges(q *queuePair) []time.Time {
 
 	var all []time.Time
 	for _, msg := range mq.messages {
-		all = append(all, msg.sent.Add(mq.Retention))
+		all = append(all, mq.expires(msg))
 		if msg.place != visible {
 			all = append(all, msg.due)
 		}

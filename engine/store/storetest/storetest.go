@@ -78,6 +78,7 @@ func areas(f Features) []area {
 		{"Release", releaseTests()},
 		{"Purge", purgeTests()},
 		{"Expiry", expiryTests()},
+		{"KeptRetention", keptRetentionTests()},
 		{"Counts", countsTests()},
 		{"Totals", totalsTests()},
 		{"Stats", statsTests()},

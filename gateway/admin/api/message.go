@@ -21,7 +21,6 @@ func getMessage(r *request) (any, error) {
 	}
 
 	receives := knownReceives(r, g, m)
-	expires := m.Sent.Add(g.Retention)
 	d := apitypes.MessageDetail{
 		Message:         rowOf(m),
 		MaxReceiveCount: receiveLimit(r, g),
@@ -30,8 +29,8 @@ func getMessage(r *request) (any, error) {
 		TraceHeader:     m.Trace,
 		FirstReceivedAt: wallStamp(m.FirstReceived),
 		LastReceivedAt:  stamp(m.LastReceived),
-		ExpiresAt:       stamp(expires),
-		Events:          timeline(m, senderName(r, g, m.Sender), receives, expires),
+		ExpiresAt:       stamp(m.Expires),
+		Events:          timeline(m, senderName(r, g, m.Sender), receives, m.Expires),
 		Can:             r.permissions(g.Queue),
 	}
 	d.Start, d.FirstBytes = previewLarge(r, g, m)

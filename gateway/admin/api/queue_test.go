@@ -189,3 +189,34 @@ func TestFailureOfTheStoreIsLoggedAndNotShown(t *testing.T) {
 		t.Errorf("the log is %q, want the cause twice and a line for createQueue", got)
 	}
 }
+
+func TestExpiryFollowsAnEarlierRetentionPeriod(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	old := pathOf("q", e.send("q", "old")[0].Sequence)
+	e.advance(time.Hour)
+	e.must(e.open("q", engine.ActionConfigure).KeepingStored().Update(t.Context(), engine.SetModified, func(q *engine.Queue) error {
+		q.Retention = 2 * time.Minute
+		return nil
+	}))
+
+	e.advance(time.Second)
+	later := pathOf("q", e.send("q", "later")[0].Sequence)
+	e.advance(time.Hour)
+
+	const fourDaysAfterTheFirstSend = "2026-03-08T03:00:00.000Z"
+	e.get(old).wantFields("expiresAt", fourDaysAfterTheFirstSend)
+	e.get(later).wantFields("expiresAt", fourDaysAfterTheFirstSend)
+	e.get("/api/queues/q").wantFields("firstExpires", fourDaysAfterTheFirstSend)
+	if page := e.get("/api/queues/q").Body.String(); strings.Contains(page, `"expiring"`) {
+		t.Errorf("the queue has the notice expiring, although nothing expires for days: %s", page)
+	}
+
+	// The commands ask for --force if an effect has a warning.
+	const update = `{"dryRun":true,"settings":{"retentionSeconds":%d}}`
+	e.do("PATCH", "/api/queues/q", fmt.Sprintf(update, 60)).wantFields("effects.0.warning", true)
+	e.do("PATCH", "/api/queues/q", fmt.Sprintf(update, 120)).wantFields("effects", []any{})
+	e.do("PATCH", "/api/queues/q", fmt.Sprintf(update, 300)).wantFields("effects.0.warning", nil,
+		"effects.0.text", "Messages are kept for 5 min instead of 2 min. Messages from before the last reduction are still kept for 4 days.")
+}

@@ -29,13 +29,19 @@ func settingEffects(was, is *engine.Queue, counts engine.Counts, now time.Time) 
 	span("retentionSeconds", "Messages are kept for", was.Retention, is.Retention)
 	age := now.Sub(counts.Oldest)
 	shortened := is.Retention < was.Retention
+	if is.Retention > was.Retention && was.RetentionWith(counts.Oldest) > is.Retention {
+		effects[0].Text += " Messages from before the last reduction are still kept for " + diagnose.Period(was.EarlierRetention.Period) + "."
+	}
 	if shortened && !counts.Oldest.IsZero() && age >= is.Retention {
 		effects[0].Warning = true
 		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + diagnose.Age(age) + "."
 	}
 
-	hasLongDelays := counts.Delayed > 0 && was.MaxDelay() > engine.DefaultMaxDelay
-	if shortened && hasLongDelays && is.Retention <= was.MaxDelay() {
+	// Stored messages may have been delayed under an earlier, longer period.
+	applied := *was
+	applied.Retention = was.RetentionWith(counts.Oldest)
+	hasLongDelays := counts.Delayed > 0 && applied.MaxDelay() > engine.DefaultMaxDelay
+	if shortened && hasLongDelays && is.Retention <= applied.MaxDelay() {
 		effects[0].Warning = true
 		effects[0].Text += " Messages with a longer delay will expire before they become visible."
 	}

@@ -297,7 +297,7 @@ func (q *queue) latestSweep() rules.Time {
 	at := rules.Time(rules.Never)
 	if q.counted.Oldest != rules.Never {
 		// Expiry may be put off for a minute.
-		at = max(q.counted.Oldest.Add(q.Retention), st.Committed.Add(time.Minute))
+		at = max(q.counted.Oldest.Add(q.RetentionWith(q.counted.Oldest.UTC())), st.Committed.Add(time.Minute))
 	}
 	if due := q.counted.Lists[rules.DueList]; due.Size > 0 {
 		at = min(at, max(rules.Time(due.Floor), st.Committed))

@@ -80,6 +80,11 @@ func rowChange(existed, exists bool) RowChange {
 // new commit waits for the standby. If replicated is true, such a response therefore forces a write of the
 // state.
 func (q *Queue) Changes(replicated bool) Changes {
+	// The shorter period begins, and may need a sweep, as soon as the last message with an earlier period has gone.
+	if q.period() > q.Retention {
+		q.retention().findOldest()
+	}
+
 	rows := &q.rows
 	minute := q.History().record()
 	changes := Changes{

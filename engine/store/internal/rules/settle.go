@@ -3,12 +3,19 @@ package rules
 import (
 	"sort"
 	"time"
+
+	"queues/engine"
 )
 
 // Settle brings the queue up to the transaction's time, with a bounded amount of work. It removes expired
 // messages, applies a FIFO queue's changed delay, and makes due messages visible.
 func (q *Queue) Settle() {
+	period := q.period()
 	q.retention().removeExpired()
+	if q.period() != period { // the last message with an earlier period has expired
+		q.retention().removeExpired()
+	}
+
 	delays{q}.redelay()
 	delays{q}.promote()
 }
@@ -20,8 +27,29 @@ type retention struct {
 	upTo Time
 }
 
+// period returns the retention period that applies to the queue's messages. While an earlier period applies, each commit
+// makes State.Oldest exact. Within a transaction it may be too low, which keeps messages longer.
+func (q *Queue) period() time.Duration { return q.RetentionWith(q.State.Oldest.UTC()) }
+
+// RetentionToKeep returns the period that the messages in all partitions of q have now, for an update that reduces the
+// period. It returns zero if there are no messages.
+func RetentionToKeep(q *Queue) (kept engine.EarlierRetention) {
+	var until Time
+	for _, partition := range AllPartitions(q) {
+		until = max(until, partition.now) // each partition has its own time of the last commit
+		if partition.State.Messages() > 0 {
+			kept.Period = max(kept.Period, partition.period())
+		}
+	}
+
+	if kept.Period > 0 {
+		kept.Until = until.UTC()
+	}
+	return kept
+}
+
 func (q *Queue) retention() retention {
-	upTo := q.now.Back(q.Retention)
+	upTo := q.now.Back(q.period())
 	if !q.tx.MayExpire || upTo < q.tx.retainFrom() {
 		return retention{q: q}
 	}
@@ -150,8 +178,8 @@ func (r retention) nextSweep() Time {
 	next := q.rows.firstDue()
 	if q.State.Oldest != Never {
 		// The rows do not show that the clock delays expiry, so the consistency check allows only a short delay.
-		heldUntil := min(q.tx.retainFrom().Add(q.Retention), q.now.Add(distrustPause))
-		end := max(q.State.Oldest.Add(q.Retention), heldUntil)
+		heldUntil := min(q.tx.retainFrom().Add(q.period()), q.now.Add(distrustPause))
+		end := max(q.State.Oldest.Add(q.period()), heldUntil)
 		switch {
 		case !q.tx.MayExpire:
 			end = max(end, q.now.Add(distrustPause))

@@ -180,6 +180,7 @@ func (v View) peeked(m *Message, bodyBytes int) engine.Peeked {
 		SentTimestamp: m.sentTimestamp().UTC(),
 		Sent:          m.Sent.UTC(),
 		Arrived:       m.Arrived.UTC(),
+		Expires:       v.expires(m).UTC(),
 		Source:        history.Source,
 		LastError:     history.LastError,
 		Receives:      int(history.Receives),
@@ -194,6 +195,12 @@ func (v View) peeked(m *Message, bodyBytes int) engine.Peeked {
 		result.LastReceived = m.LastReceived.UTC()
 	}
 	return result
+}
+
+// expires returns when a message's retention ends. No message expires before the oldest.
+func (v View) expires(m *Message) Time {
+	q := v.q
+	return max(m.Sent.Add(q.RetentionWith(m.Sent.UTC())), q.State.Oldest.Add(q.period()))
 }
 
 // OldestQueries returns the queries that [State.Stats] needs to find the queue's oldest message.

@@ -112,6 +112,7 @@ func TestPeekDescribesAMessage(t *testing.T) {
 		Sent:          store.in(-time.Hour),
 		SentTimestamp: store.in(-time.Hour),
 		Arrived:       store.in(-time.Minute),
+		Expires:       store.in(23 * time.Hour),
 		Receives:      3,
 		ReceivesHere:  1,
 		FirstReceived: store.in(-time.Hour),

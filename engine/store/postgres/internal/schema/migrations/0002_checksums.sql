@@ -1,1 +1,2 @@
--- Format 2 changes no table. Format 1 could not read a message's checksum.
+-- Format 2 changes no table. Format 1 could not read a message's checksum, and would drop a queue's earlier
+-- retention period.
