@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -46,17 +47,41 @@ func Execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 // runSelected runs the chosen command, prints its error and returns the exit code.
 func runSelected(ctx context.Context, line *kong.Context, env Env) int {
 	line.BindTo(ctx, (*context.Context)(nil))
-	var err error
-	if flags := clientFlagsOf(line); flags != nil {
-		err = runInSession(ctx, line, flags, env)
-	} else {
-		err = line.Run(env)
-	}
-
+	err := checkAndRun(ctx, line, env)
 	if err != nil {
 		printError(env.Err, err, line.Args)
 	}
 	return exitCode(err)
+}
+
+func checkAndRun(ctx context.Context, line *kong.Context, env Env) error {
+	if err := rejectEmptyNames(line); err != nil {
+		return err
+	}
+	if flags := clientFlagsOf(line); flags != nil {
+		return runInSession(ctx, line, flags, env)
+	}
+	return line.Run(env)
+}
+
+// rejectEmptyNames returns an error if an argument, or a flag that names a queue, is an empty string. That
+// usually comes from an unset variable, and must not count as an omitted argument, which can mean all queues.
+// An argument that may be empty has the tag "empty", or is not a plain string.
+func rejectEmptyNames(line *kong.Context) error {
+	for _, step := range line.Path {
+		value := step.Positional
+		if step.Flag != nil && step.Flag.Tag.Has("queue") {
+			value = step.Flag.Value
+		}
+		if value == nil || value.Tag.Has("empty") {
+			continue
+		}
+
+		if text, isString := value.Target.Interface().(string); isString && text == "" {
+			return usage("%s is empty; if it comes from a variable, check that the variable is set", strings.Trim(value.ShortSummary(), "[]"))
+		}
+	}
+	return nil
 }
 
 // runInSession runs a command that works on a running server.

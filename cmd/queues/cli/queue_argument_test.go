@@ -52,3 +52,14 @@ func TestURLOfAnotherServerChangesNothing(t *testing.T) {
 	w.run(piped(""), "purge 000000000000/jobs --yes").wantExit(0, "on the server at "+w.proxy.URL)
 	w.run(piped(""), "delete jobs --yes").wantExit(0, "on the server at "+w.proxy.URL)
 }
+
+func TestEmptyNameIsRejected(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+
+	w.run(piped(""), "send", "", "x").wantExit(2, "<queue> is empty")
+	w.run(piped(""), "migrate check", "").wantExit(2, "<queue> is empty")
+	w.run(piped(""), "alarm delete", "").wantExit(2, "<alarm> is empty")
+	w.run(piped(""), "update jobs", "--dead-letter-queue", "").wantExit(2, "--dead-letter-queue is empty")
+	w.run(piped(""), "list", "").wantExit(0, "jobs")
+}
