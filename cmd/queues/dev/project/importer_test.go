@@ -219,7 +219,7 @@ func TestAdviceLeavesRealDeploymentsAlone(t *testing.T) {
 	harmful := []string{"serverless.yml", "terraform apply", "queues env"}
 
 	for name, want := range map[string]string{
-		"serverless.ts": "queues dev printed.yml",
+		"serverless.ts": `"serverless print --stage dev > printed.yml", and then "queues dev printed.yml"`,
 		"main.tf":       "new state",
 		"Pulumi.yaml":   "queues help config-file",
 		"sst.config.ts": "queues help config-file",

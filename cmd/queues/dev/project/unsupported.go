@@ -25,7 +25,8 @@ To run a script by hand instead, see "queues help from-emulator".`
 		`Do not apply this directory to the local server, because its state would lose your real queues`
 
 	// The printed file must not be named serverless.yml, which Serverless would prefer for every stage.
-	printServerless = `this is a Serverless service in JavaScript, which Queues cannot run: run "serverless print > printed.yml", and then "queues dev printed.yml". ` +
+	// Without --stage, Serverless would fetch the secrets of the default stage, which may be production.
+	printServerless = `this is a Serverless service in JavaScript, which Queues cannot run: run "serverless print --stage dev > printed.yml", and then "queues dev printed.yml". ` +
 		`That file can contain secrets, so delete it before you commit or deploy`
 )
 
