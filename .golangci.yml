@@ -90,9 +90,9 @@ linters:
           deny:
             - { pkg: queues/engine/store, desc: the model is the oracle and shares no code with the store }
         sdk:
-          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!${base-path}/cmd/queues/server/*_test.go", "!**/project/aws/*.go", "!${base-path}/gateway/upstream/*.go", "!**/queuestest/*.go", "!${base-path}/cmd/queues/bench/*.go"]
+          files: ["!${base-path}/integration/**", "!${base-path}/gateway/sigv4/*_test.go", "!${base-path}/cmd/queues/server/*_test.go", "!**/project/aws/*.go", "!${base-path}/gateway/upstream/*.go", "!**/queuestest/*.go", "!${base-path}/cmd/queues/bench/*.go", "!${base-path}/cmd/queues/dev/tables/request.go"]
           deny:
-            - { pkg: github.com/aws, desc: the AWS SDK is for the export from AWS, upstreams, queues admin bench, and tests of the whole server and of signatures }
+            - { pkg: github.com/aws, desc: the AWS SDK is for the export from AWS, upstreams, queues admin bench, signing calls to emulators, and tests of the whole server and of signatures }
         importer:
           files: ["${base-path}/cmd/queues/dev/project/**", "!$test"]
           deny:

@@ -134,6 +134,19 @@ const (
 // Close closes the idle connections.
 func (f *Forwarder) Close() { f.transport.CloseIdleConnections() }
 
+// Target returns the URL of the server that provides a service, or nil. The caller must not change it.
+func (f *Forwarder) Target(service string) *url.URL { return f.targets.Of(service) }
+
+// Send sends a request of this server's own to the [Forwarder.Target] of a service, which the request's URL
+// must name. It follows no redirect and uses no proxy.
+func (f *Forwarder) Send(service string, r *http.Request) (*http.Response, error) {
+	if err := f.prepare(r, service); err != nil {
+		return nil, err
+	}
+	r.Header.Add("Via", f.via)
+	return f.transport.RoundTrip(r)
+}
+
 // Route returns the route to the server that is configured for the AWS service of r, or nil if this server
 // should handle r itself. The application's own traffic is recognized first, by its host and then by its path,
 // because it may have any header, query and body.

@@ -77,7 +77,7 @@ func (a otherServiceAPI) Serve(x *gateway.Exchange) {
 	advice := "Set AWS_ENDPOINT_URL_SQS and AWS_ENDPOINT_URL_SNS instead of AWS_ENDPOINT_URL, so that other clients keep their endpoints."
 	if a.canForward { // "queues env" and "queues run" set AWS_ENDPOINT_URL themselves
 		advice = fmt.Sprintf(`Start "queues dev --forward %s=URL" with the URL of an emulator for that service, or %s. `+
-			"Then create your tables or buckets in the emulator, because Queues creates only queues and topics.", a.service, ImageAdvice)
+			"With --run-functions, Queues then creates the tables and buckets that your project declares. Create other resources in the emulator yourself.", a.service, ImageAdvice)
 	}
 	text := "This is Queues, which serves SQS and SNS, and not " + a.service + ". " + advice
 

@@ -16,7 +16,7 @@ const (
 var adviceByMistake = map[Mistake]string{
 	WrongClock:   "The clocks of client and server differ by more than 15 minutes, or a presigned URL is too old. Check both clocks.",
 	WrongService: "The client signs for another service. Set its signing name to the one in the error.",
-	OtherService: `This server provides only SQS and SNS. Give other services their own endpoints. In development, use "queues dev --forward" or the queues-dev image, and create your tables or buckets there.`,
+	OtherService: `This server provides only SQS and SNS. Give other services their own endpoints. In development, use "queues dev --forward" or the queues-dev image, where --run-functions creates your project's tables and buckets.`,
 	NoAction:     "This is not an SQS call. Send health checks to /health/ready on the admin port.",
 }
 

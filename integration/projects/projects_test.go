@@ -80,7 +80,7 @@ func (p *project) wantOrdersProcessed(deadLetterQueue string) {
 	p.publish("download", "declined")
 	p.wantMessages(deadLetterQueue, "declined")
 
-	for _, text := range []string{"unwanted", "label for declined", " note="} {
+	for _, text := range []string{"unwanted", "label for declined", "warning about the configuration file"} {
 		if strings.Contains(p.output.String(), text) {
 			p.t.Errorf("the output of queues dev contains %q, want it absent", text)
 		}
@@ -91,9 +91,12 @@ func (p *project) wantOrdersProcessed(deadLetterQueue string) {
 type project struct {
 	t         *testing.T
 	directory string
-	output    gatewaytest.Log
-	sqs       *sqs.Client
-	sns       *sns.Client
+	// environment has further variables for the server and its functions, as NAME=value.
+	environment []string
+	output      gatewaytest.Log
+	server      *harness.Process
+	sqs         *sqs.Client
+	sns         *sns.Client
 }
 
 func check(t *testing.T, err error) {
@@ -103,12 +106,19 @@ func check(t *testing.T, err error) {
 	}
 }
 
+// toolDirectory returns the directory of a tool that .ci/check has installed.
+func toolDirectory(t *testing.T, variable string) string {
+	t.Helper()
+	directory := os.Getenv(variable)
+	if directory == "" {
+		t.Fatalf("%s is not set: run make check SUITE=dev/projects", variable)
+	}
+	return directory
+}
+
 func newProject(t *testing.T, name string) *project {
 	t.Parallel()
-	installed := os.Getenv("CDK_PACKAGES")
-	if installed == "" {
-		t.Fatal("CDK_PACKAGES is not set: run make check SUITE=dev/projects")
-	}
+	installed := toolDirectory(t, "CDK_PACKAGES")
 
 	p := &project{t: t, directory: t.TempDir()}
 	check(t, os.CopyFS(p.directory, os.DirFS("testdata/functions")))
@@ -121,10 +131,10 @@ func newProject(t *testing.T, name string) *project {
 
 // command returns a command line that runs in the project, without the user's AWS credentials.
 func (p *project) command(args ...string) []string {
-	return append([]string{
+	return slices.Concat([]string{
 		"sh", "-c", `cd "$0" && exec "$@"`, p.directory, "env", "-i", "PATH=" + os.Getenv("PATH"), "HOME=" + p.t.TempDir(),
 		"AWS_EC2_METADATA_DISABLED=true", "CDK_DISABLE_CLI_TELEMETRY=true", "npm_config_offline=true", "npm_config_update_notifier=false",
-	}, args...)
+	}, p.environment, args)
 }
 
 func (p *project) synthesize() {
@@ -134,10 +144,12 @@ func (p *project) synthesize() {
 	}
 }
 
-func (p *project) start() {
+func (p *project) start(flags ...string) {
 	binary, err := filepath.Abs("../../bin/queues")
 	check(p.t, err)
-	server := &harness.Process{Args: p.command(binary, "dev", ".", "--run-functions", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0")}
+	args := append([]string{binary, "dev", ".", "--run-functions", "--listen=127.0.0.1:0", "--admin=127.0.0.1:0"}, flags...)
+	server := &harness.Process{Args: p.command(args...)}
+	p.server = server
 	server.OnLine = func(line string) bool {
 		fmt.Fprintln(&p.output, line)
 		return false

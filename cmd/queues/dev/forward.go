@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"queues/cmd/queues/dev/image"
+	"queues/cmd/queues/dev/tables"
 	"queues/cmd/queues/server"
+	"queues/compat/queuefile"
 	"queues/gateway/awsapi"
 )
 
@@ -47,4 +49,21 @@ func (s *session) openForwarder() {
 
 	s.OnClose(s.forwarder.Close)
 	s.Probes.Forwarded = func(ctx context.Context) []string { return s.forwarder.Reachable(ctx, listed) }
+}
+
+// emulatedRows returns the banner's rows for the tables and buckets of a file that have an emulator.
+func (c *Config) emulatedRows(file *queuefile.File) (rows []server.ResourceRow) {
+	targets, _ := awsapi.ParseTargets(c.Forward) // they are validated
+	for _, r := range tables.ResourcesOf(file) {
+		row := server.ResourceRow{Kind: r.Kind, Name: r.Name, Namespace: r.Namespace}
+		if target := targets.Of(r.Service); target != nil {
+			row.Text = "in the emulator at " + target.String()
+		} else if c.usesMiniStack() {
+			row.Text = "in MiniStack"
+		} else {
+			continue // a warning names the resource and --forward
+		}
+		rows = append(rows, row)
+	}
+	return rows
 }

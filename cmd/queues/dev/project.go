@@ -45,13 +45,14 @@ func (c *Config) readSource() (project.Result, error) {
 func (c *Config) importOptions() project.Options {
 	defaults := c.WithDefaults()
 	o := project.Options{
-		Account:             defaults.Account,
-		Region:              cmp.Or(c.Region, c.ShellRegion, defaults.Region),
-		Parameters:          c.Parameter,
-		Properties:          c.emulated.properties,
-		Directory:           c.project.Directory,
-		ConfineOwnFormat:    c.IsProject,
-		SkipInvalidPolicies: !c.hasAccessKeys(),
+		Account:              defaults.Account,
+		Region:               cmp.Or(c.Region, c.ShellRegion, defaults.Region),
+		Parameters:           c.Parameter,
+		Properties:           c.emulated.properties,
+		Directory:            c.project.Directory,
+		ConfineOwnFormat:     c.IsProject,
+		SkipInvalidPolicies:  !c.hasAccessKeys(),
+		ReadTablesAndBuckets: c.FunctionRunner != nil,
 	}
 	if c.ConfigFile == "" {
 		o.Text = c.DeclaredText()
@@ -74,6 +75,7 @@ func (s *session) summary() server.Summary {
 
 	if c.ConfigFile != "" {
 		summary.Project = c.project.Chosen.String()
+		summary.OtherResources = c.emulatedRows(s.source.first.File)
 		summary.Details = s.projectDetails()
 		functions := s.source.first.File.FunctionEntries(engine.Namespace{})
 		summary.CouldRunFunctions = !summary.RunsFunctions && slices.ContainsFunc(functions, queuefile.FunctionEntry.CanRun)

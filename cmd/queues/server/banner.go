@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 
+	"queues/engine"
 	"queues/engine/monitor/diagnose"
 )
 
@@ -22,6 +23,8 @@ type Summary struct {
 	// Project names the loaded project, and Details are lines about that project.
 	Project string
 	Details []string
+	// OtherResources are listed after the project's queues and topics.
+	OtherResources []ResourceRow
 	// Suggestion is printed if nothing was loaded.
 	Suggestion string
 	// RunsFunctions is true with --run-functions. CouldRunFunctions is true if adding that flag would
@@ -30,6 +33,14 @@ type Summary struct {
 	CouldRunFunctions bool
 	// DemoFunction names the function that --demo runs itself.
 	DemoFunction string
+}
+
+// ResourceRow is a line of the banner about a resource of another service, such as a table.
+type ResourceRow struct {
+	Kind      string
+	Name      string
+	Namespace engine.Namespace
+	Text      string
 }
 
 // printBanner tells the user where the server listens and what it loaded. With JSON

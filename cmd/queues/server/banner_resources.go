@@ -42,6 +42,9 @@ func (s *Server) describeLoaded(w *strings.Builder) {
 	if len(rows) == 0 {
 		rows = []string{"no queues or topics"}
 	}
+	for _, r := range s.config.Summary.OtherResources {
+		rows = append(rows, r.Kind+"\t"+strings.Map(printable, r.Name)+s.location(r.Namespace)+"\t"+r.Text)
+	}
 	writeRows(w, rows)
 	writeRows(w, s.config.Summary.Details)
 	w.WriteString("\n")

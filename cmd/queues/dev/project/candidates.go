@@ -20,6 +20,7 @@ var (
 
 	assemblyMark      = regexp.MustCompile(`"(aws:cloudformation:stack|cdk:cloud-assembly)"`)
 	queueResourceMark = regexp.MustCompile(`AWS::(SQS|SNS|Serverless|Lambda)::`)
+	queueOrTableMark  = regexp.MustCompile(queueResourceMark.String() + `|AWS::DynamoDB::|AWS::S3::Bucket\b`)
 	elasticMQMark     = regexp.MustCompile(`(?m)^\s*(queues|rest-sqs|node-address)\s*[{=.:]`)
 	emulatorMark      = regexp.MustCompile(`(?i)localstack|floci|elasticmq|alpine-sqs|queues-dev|:4566\b|create-(queue|topic)`)
 	initScriptMark    = regexp.MustCompile(`\b(awslocal|create-queue|create-topic|sns\s+subscribe|Action=Create(Queue|Topic))\b|--endpoint-url`)
@@ -40,7 +41,7 @@ func (dir directory) candidates() (all Candidates) {
 	add("Serverless service", dir.matching("serverless.yml", "serverless.yaml", "serverless.json"))
 	add("ElasticMQ configuration", dir.elasticMQFiles())
 
-	templates := dir.otherTemplates()
+	templates := dir.otherTemplates(queueResourceMark)
 	if len(all) == 0 && len(templates) > 1 {
 		add("with the other CloudFormation templates in its directory", templates[:1])
 	} else if !dir.isAssembly(dir.path) {
@@ -91,15 +92,18 @@ func (dir directory) cdkFiles() []string {
 	return nil
 }
 
-func (dir directory) isTemplate(path string) bool {
+// isTemplate reports whether the file at path is a template with queues, topics or functions.
+func (dir directory) isTemplate(path string) bool { return dir.isTemplateWith(path, queueResourceMark) }
+
+func (dir directory) isTemplateWith(path string, mark *regexp.Regexp) bool {
 	data, err := dir.access.readFile(path)
-	return err == nil && queueResourceMark.Match(data) && kindOf(path, data) == template
+	return err == nil && mark.Match(data) && kindOf(path, data) == template
 }
 
-// otherTemplates returns the templates that do not have SAM's default name.
-func (dir directory) otherTemplates() []string {
+// otherTemplates returns the templates that do not have SAM's default name, and whose content matches mark.
+func (dir directory) otherTemplates(mark *regexp.Regexp) []string {
 	return slices.DeleteFunc(dir.matching("[^.]*.yaml", "[^.]*.yml", "[^.]*.template", "[^.]*.json"), func(path string) bool {
-		return slices.Contains(templateNames, filepath.Base(path)) || !dir.isTemplate(path)
+		return slices.Contains(templateNames, filepath.Base(path)) || !dir.isTemplateWith(path, mark)
 	})
 }
 

@@ -55,6 +55,9 @@ type Options struct {
 	// SkipInvalidPolicies omits the invalid policies in another tool's file, with a warning. Set it only for a
 	// server that enforces no policies.
 	SkipInvalidPolicies bool
+	// ReadTablesAndBuckets adds the project's DynamoDB tables and S3 buckets to [Result.File], for a caller
+	// that creates them. Only then does a table without a name get a name.
+	ReadTablesAndBuckets bool
 }
 
 // Result is the outcome of an import.
@@ -187,15 +190,22 @@ func (s source) siblingTemplates(access *Access) []string {
 		return nil
 	}
 
+	// Tables and buckets often have a stack of their own.
+	mark := queueResourceMark
+	if s.options.ReadTablesAndBuckets {
+		mark = queueOrTableMark
+	}
+
 	access.recordInput(dir.path) // to notice a new template
 	// The source stays first even if it has become invalid, so that its error is reported.
-	return append([]string{s.path}, slices.DeleteFunc(dir.otherTemplates(), func(path string) bool { return path == s.path })...)
+	return append([]string{s.path}, slices.DeleteFunc(dir.otherTemplates(mark), func(path string) bool { return path == s.path })...)
 }
 
 // confinedDraft returns a draft that reads files and environment variables through access.
 func (o Options) confinedDraft(access *Access) *draft.Draft {
 	d := &draft.Draft{Account: cmp.Or(o.Account, "000000000000"), Region: cmp.Or(o.Region, "us-east-1")}
 	d.SkipsInvalidPolicies = o.SkipInvalidPolicies
+	d.ReadsTablesAndBuckets = o.ReadTablesAndBuckets
 	d.LookupEnv = access.LookupEnv
 	d.ReadFile = access.readFile
 	d.ReadManifest = access.readManifest

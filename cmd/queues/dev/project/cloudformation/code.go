@@ -16,7 +16,10 @@ import (
 )
 
 // outputProperties are the BuildProperties of esbuild that do not change what a handler does.
-var outputProperties = []string{"EntryPoints", "External", "Format", "Minify", "OutExtension", "Packages", "Sourcemap", "SourcesContent", "Target", "UseNpmCi"}
+var outputProperties = []string{
+	"Bundle", "EntryPoints", "External", "Format", "LegalComments", "LogLevel", "Metafile", "Minify", "OutExtension", "Packages", "Platform",
+	"Sourcemap", "SourcesContent", "Target", "TreeShaking", "UseNpmCi",
+}
 
 // program returns the handler or command, directory and environment that run a function locally. It
 // returns the zero value if the function has no handler, and an error if its code cannot run locally.
@@ -156,23 +159,39 @@ func (t *template) addVariables(to map[string]string, environment *yaml.Node) {
 	variables := configfile.Field(environment, "Variables")
 	if variables == nil || isIntrinsic(variables) {
 		var whole struct{ Variables map[string]string }
+		t.usedInventedNames = nil
 		if err := t.decode(environment, &whole); err != nil {
 			t.Note(t.at(environment), "skipped Environment: %v", err)
 		}
 		for name, value := range whole.Variables {
-			to[name] = t.localAddress(environment, value)
+			t.setVariable(to, environment, name, value)
 		}
 		return
 	}
 
 	for key, node := range configfile.Fields(variables) {
 		var value *string
+		t.usedInventedNames = nil
 		if err := t.decode(node, &value); isInvalid(err) {
 			t.skipOn(err, key)
 		} else if err != nil {
 			t.Note(t.at(key), "skipped the variable %s, so the function inherits it from your shell: %v", key.Value, err)
 		} else if value != nil {
-			to[key.Value] = t.localAddress(key, *value)
+			t.setVariable(to, key, key.Value, *value)
 		}
 	}
+}
+
+// setVariable adds a variable whose value has just been evaluated to a function's environment. If that
+// value has a name that we invented for a table or a bucket, the shell's variable takes precedence,
+// because the user may have created the resource under another name.
+func (t *template) setVariable(to map[string]string, at *yaml.Node, name, value string) {
+	isInvented := slices.ContainsFunc(t.usedInventedNames, func(invented string) bool { return strings.Contains(value, invented) })
+	if isInvented && t.ReadsTablesAndBuckets {
+		if _, isSet := t.LookupEnv(name); isSet {
+			t.Note(t.at(at), "the function inherits %s from your shell, instead of the generated value %q", name, value)
+			return
+		}
+	}
+	to[name] = t.localAddress(at, value)
 }

@@ -5,7 +5,8 @@
 // Reading has three phases. First, all stacks are loaded, and the resources that SAM generates are
 // added to them. Second, queues, topics and functions are declared. Third, the resources that
 // connect them are read. A value is evaluated only when it is needed, so the order of the stacks
-// does not matter, and neither do the properties of other services' resources.
+// does not matter, and neither do the properties of other services' resources. Tables and buckets are
+// read only on request.
 package cloudformation
 
 import (
@@ -51,6 +52,8 @@ type deployment struct {
 	policies            map[settable]string
 	subscribedFunctions []subscribedFunction
 	subscribedQueues    map[*draft.Queue]draft.Place
+	// usedInventedNames grows whenever an expression uses a name that was invented for a table or a bucket.
+	usedInventedNames []string
 	// foreign counts the resources and events of other services, by type.
 	foreign map[string]int
 }
@@ -191,6 +194,12 @@ func (d *deployment) read() {
 	d.forEach(func(t *template, id, resource *yaml.Node) error { return t.mapping(id, propertyOf(resource)) }, mappingType)
 	d.forEach((*template).subscriptions, topicType, subscriptionType)
 	d.forEach((*template).attach)
+
+	if d.ReadsTablesAndBuckets {
+		for _, t := range d.stacks {
+			t.addTablesAndBuckets()
+		}
+	}
 
 	// Only now is it known which functions have a queue.
 	for _, s := range d.subscribedFunctions {

@@ -263,6 +263,20 @@ func (t *template) branch(items []*yaml.Node) (*yaml.Node, error) {
 	return items[2], nil
 }
 
+// selectBranch returns the node that any Fn::If at the top of n selects, without evaluating that node.
+func (t *template) selectBranch(n *yaml.Node) (_ *yaml.Node, err error) {
+	for n != nil {
+		name, argument := intrinsic(n)
+		if name != "If" {
+			break
+		}
+		if n, err = t.branch(configfile.Items(argument)); err != nil {
+			return nil, err
+		}
+	}
+	return n, nil
+}
+
 func (t *template) findInMap(items []*yaml.Node) (any, error) {
 	if len(items) < 3 {
 		return nil, errShape

@@ -40,6 +40,16 @@ func (t *template) physicalName(id string) (string, error) {
 		return name, nil
 	}
 
+	if kind := t.typeOf(id); slices.Contains(tableAndBucketTypes, kind) {
+		// A bucket always gets a name, because queue policies need its ARN.
+		if !t.isCreated(kind) && kind != bucketType {
+			return "", fmt.Errorf("only AWS knows the value of %s", id)
+		}
+		name = t.inventName(id)
+		t.usedInventedNames = append(t.usedInventedNames, name)
+		return name, nil
+	}
+
 	name = t.generatedName(id)
 	err = t.decode(cmp.Or(propertyOf(resource, "FifoQueue"), propertyOf(resource, "FifoTopic")), &fifo)
 	if err != nil {

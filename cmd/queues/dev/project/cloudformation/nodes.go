@@ -53,6 +53,15 @@ func fieldsOf(n *yaml.Node, except ...string) object {
 	return fields
 }
 
+// onlyFields returns a copy of a mapping that has only the named fields.
+func onlyFields(n *yaml.Node, names ...string) *yaml.Node {
+	fields := object{}
+	for _, name := range names {
+		fields[name] = configfile.Field(n, name)
+	}
+	return build(n, fields)
+}
+
 // propertyOf returns the node at a path below the Properties of a resource or an event, or nil.
 func propertyOf(resource *yaml.Node, path ...string) *yaml.Node {
 	return configfile.Field(configfile.Field(resource, "Properties"), path...)

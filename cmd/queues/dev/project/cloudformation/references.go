@@ -20,26 +20,28 @@ type naming struct {
 	arn      string // a format of partition, region, account and name
 }
 
-// namings has the types that queue policies and event sources commonly refer to.
+const tableARN = "arn:%s:dynamodb:%s:%s:table/%s"
+
+// namings has the types that queue policies, event sources and functions commonly refer to.
 var namings = map[string]naming{
-	queueType:         {"QueueName", "arn:%s:sqs:%s:%s:%s"},
-	topicType:         {"TopicName", "arn:%s:sns:%s:%s:%s"},
-	functionType:      {"FunctionName", "arn:%s:lambda:%s:%s:function:%s"},
-	samFunctionType:   {"FunctionName", "arn:%s:lambda:%s:%s:function:%s"},
-	ruleType:          {"Name", "arn:%s:events:%s:%s:rule/%s"},
-	"AWS::S3::Bucket": {"BucketName", "arn:%s:s3:::%[4]s"},
-	"AWS::IAM::Role":  {"RoleName", "arn:%s:iam::%[3]s:role/%s"},
-	"AWS::IAM::User":  {"UserName", "arn:%s:iam::%[3]s:user/%s"},
+	queueType:        {"QueueName", "arn:%s:sqs:%s:%s:%s"},
+	topicType:        {"TopicName", "arn:%s:sns:%s:%s:%s"},
+	functionType:     {"FunctionName", "arn:%s:lambda:%s:%s:function:%s"},
+	samFunctionType:  {"FunctionName", "arn:%s:lambda:%s:%s:function:%s"},
+	ruleType:         {"Name", "arn:%s:events:%s:%s:rule/%s"},
+	tableType:        {"TableName", tableARN},
+	globalTableType:  {"TableName", tableARN},
+	simpleTableType:  {"TableName", tableARN},
+	bucketType:       {"BucketName", "arn:%s:s3:::%[4]s"},
+	"AWS::IAM::Role": {"RoleName", "arn:%s:iam::%[3]s:role/%s"},
+	"AWS::IAM::User": {"UserName", "arn:%s:iam::%[3]s:user/%s"},
 }
 
 // nameProperties maps other resource types to the property that Ref returns. Functions often use these
 // names in environment variables.
 var nameProperties = map[string]string{
-	"AWS::DynamoDB::Table":         "TableName",
-	"AWS::DynamoDB::GlobalTable":   "TableName",
-	"AWS::SSM::Parameter":          "Name",
-	"AWS::Serverless::SimpleTable": "TableName",
-	"AWS::Events::EventBus":        "Name",
+	"AWS::SSM::Parameter":   "Name",
+	"AWS::Events::EventBus": "Name",
 }
 
 // reference evaluates NAME as Ref does, and NAME.ATTRIBUTE as Fn::GetAtt does.
@@ -197,7 +199,7 @@ func (t *template) attribute(reference string) (any, error) {
 		case kind == queueType && (attribute == "" || attribute == "QueueUrl"):
 			return draft.QueueURL(t.home, name), err
 		case attribute == "" || attribute == naming.property:
-			if isUnnamedForeign(resource) {
+			if err == nil && isUnnamedForeign(resource) && !t.isCreated(kind) {
 				t.Note(t.at(resource), "%s has no %s: references to it resolve to %q", id, naming.property, name)
 			}
 			return name, err

@@ -67,6 +67,8 @@ type template struct {
 	synonyms map[string]string
 	// shortIDs counts the resources by type and logical ID without the CDK's hash.
 	shortIDs map[shortIDKey]int
+	// inventedNames holds the results of inventName, by logical ID.
+	inventedNames map[string]string
 	// hasMacros reports whether a macro or a plugin could change the template, so that an apparent mistake may be valid.
 	hasMacros bool
 }
@@ -91,6 +93,7 @@ func (t *template) indexResources() {
 	t.resources = map[string]*yaml.Node{}
 	t.synonyms = map[string]string{}
 	t.shortIDs = map[shortIDKey]int{}
+	t.inventedNames = map[string]string{}
 	t.hasMacros = t.isService || usesMacros(t.root)
 
 	for id, resource := range configfile.Fields(configfile.Field(t.root, "Resources")) {
@@ -151,21 +154,22 @@ func (t *template) enabledResources(types ...string) iter.Seq2[*yaml.Node, *yaml
 }
 
 // enabled evaluates the Condition of a resource or an output. It notes a skipped resource only if
-// that resource could affect messages.
+// that resource could affect messages, or is a table or bucket whose condition is unknown.
 func (t *template) enabled(id, resource *yaml.Node) bool {
 	name := configfile.Text(resource, "Condition")
 	if name == "" {
 		return true
 	}
 
+	kind := configfile.Text(resource, "Type")
 	holds, err := t.condition(name)
+	mayBeNeeded := err != nil && t.isCreated(kind)
 	if err == nil && !holds {
 		err = fmt.Errorf("the condition %s is false", name)
 	}
 
-	kind := configfile.Text(resource, "Type")
 	connectsMessaging := slices.Contains([]string{mappingType, samFunctionType, connectorType, stackType, applicationType}, kind)
-	if isMessagingType(kind) || connectsMessaging || isInvalid(err) {
+	if isMessagingType(kind) || connectsMessaging || mayBeNeeded || isInvalid(err) {
 		t.skipOn(err, id)
 	}
 	return err == nil
@@ -200,7 +204,7 @@ func (t *template) attach(id, resource *yaml.Node) error {
 		return nil // read in an earlier phase, or through references
 	case "AWS::Lambda::Permission", "AWS::CDK::Metadata":
 		return nil // no local equivalent is needed
-	case "AWS::S3::Bucket", "Custom::S3BucketNotifications", ruleType, "AWS::Scheduler::Schedule", "AWS::Pipes::Pipe":
+	case bucketType, "Custom::S3BucketNotifications", ruleType, "AWS::Scheduler::Schedule", "AWS::Pipes::Pipe":
 		if t.refersToQueueOrTopic(properties) {
 			return fmt.Errorf("%s is not emulated, so it sends no messages to its queue or topic", kind)
 		}
@@ -209,7 +213,9 @@ func (t *template) attach(id, resource *yaml.Node) error {
 	if isMessagingType(strings.ToUpper(kind)) {
 		return invalid("CloudFormation has no resource type %s", kind)
 	}
-	t.foreign[kind]++
+	if !t.isCreated(kind) {
+		t.foreign[kind]++
+	}
 	return nil
 }
 

@@ -59,7 +59,11 @@ type Draft struct {
 	ReadManifest func(string) ([]byte, error)
 	// SkipsInvalidPolicies turns an invalid policy of a queue or topic from an error into a warning.
 	SkipsInvalidPolicies bool
-	// Skipped counts the resources and events of services other than SQS and SNS.
+	// ReadsTablesAndBuckets makes an importer fill Tables and Buckets, and name those that have no name.
+	ReadsTablesAndBuckets bool
+	Tables                []queuefile.Table
+	Buckets               []queuefile.Bucket
+	// Skipped counts the resources and events of services other than SQS and SNS, except Tables and Buckets.
 	Skipped int
 
 	queues    map[engine.QueueName]*Queue

@@ -41,6 +41,8 @@ func (d *Draft) Finish() (*queuefile.File, []configfile.Problem, error) {
 		}
 	}
 
+	file.Tables = d.Tables
+	file.Buckets = d.Buckets
 	d.addTopics(file)
 	for in, functions := range d.functions {
 		d.section(file, in).Functions = functions

@@ -24,13 +24,27 @@ const (
 
 var liftKeys = []string{"type", "worker", "fifo", "delay", "maxRetries", "batchSize", "maxBatchingWindow", "maxConcurrency", "extensions"}
 
-// addConstruct adds what Lift deploys for a queue: the queue, its dead-letter queue and its worker.
+// addConstruct adds the resources of one of Lift's constructs.
 func (s *service) addConstruct(stack string, key, construct *yaml.Node) {
-	kind := configfile.Text(construct, "type")
-	if kind != "queue" {
+	switch kind := configfile.Text(construct, "type"); {
+	case kind == "queue":
+		s.addQueueConstruct(stack, key, construct)
+	case kind == liftStorage && s.ReadsTablesAndBuckets:
+		set(s.resources, constructID(key.Value, "bucket"), typed(bucketType, mapping(key)))
+	case kind == liftDatabase && s.ReadsTablesAndBuckets:
+		s.addConstructTable(key, construct)
+	default:
 		s.Note(s.at(key), "skipped the construct %s: its type is %q, but only the type queue is supported", key.Value, kind)
 		return
 	}
+
+	for part, extension := range configfile.Fields(configfile.Field(construct, "extensions")) {
+		s.extend(constructID(key.Value, part.Value), extension)
+	}
+}
+
+// addQueueConstruct adds what Lift deploys for a queue: the queue, its dead-letter queue and its worker.
+func (s *service) addQueueConstruct(stack string, key, construct *yaml.Node) {
 	for field := range configfile.Fields(construct) {
 		if !slices.Contains(liftKeys, field.Value) {
 			s.Note(s.at(field), "skipped %s of the construct %s", field.Value, key.Value)
@@ -39,9 +53,6 @@ func (s *service) addConstruct(stack string, key, construct *yaml.Node) {
 
 	s.addConstructQueues(stack, key, construct)
 	s.addConstructWorker(stack, key, construct)
-	for part, extension := range configfile.Fields(configfile.Field(construct, "extensions")) {
-		s.extend(constructID(key.Value, part.Value), extension)
-	}
 }
 
 func (s *service) addConstructQueues(stack string, key, construct *yaml.Node) {
@@ -58,7 +69,7 @@ func (s *service) addConstructQueues(stack string, key, construct *yaml.Node) {
 	set(deadLetters, "MessageRetentionPeriod", scalar(key, liftDeadLetterRetention))
 	set(s.resources, constructID(key.Value, "dlq"), typed("AWS::SQS::Queue", deadLetters))
 
-	redrive := singleField("deadLetterTargetArn", constructVariable(key, key.Value+".dlqArn"))
+	redrive := singleField("deadLetterTargetArn", s.constructVariable(key, key.Value+".dlqArn"))
 	set(redrive, "maxReceiveCount", cmp.Or(configfile.Field(construct, "maxRetries"), scalar(key, liftRetries)))
 
 	queue := singleField("QueueName", scalar(key, name+suffix))
@@ -93,7 +104,7 @@ func (s *service) addConstructWorker(stack string, key, construct *yaml.Node) {
 		return
 	}
 
-	event := singleField("arn", constructVariable(key, key.Value+".queueArn"))
+	event := singleField("arn", s.constructVariable(key, key.Value+".queueArn"))
 	set(event, "batchSize", cmp.Or(configfile.Field(construct, "batchSize"), scalar(key, liftBatchSize)))
 	set(event, "maximumBatchingWindow", configfile.Field(construct, "maxBatchingWindow"))
 	set(event, "maximumConcurrency", configfile.Field(construct, "maxConcurrency"))
@@ -104,19 +115,37 @@ func (s *service) addConstructWorker(stack string, key, construct *yaml.Node) {
 	s.addFunction(stack, scalar(key, key.Value+"Worker"), function)
 }
 
-// constructID returns the logical ID of a construct's "queue" or "dlq".
+// constructID returns the logical ID of a construct's "queue", "dlq", "table" or "bucket".
 func constructID(construct, part string) string { return construct + " " + part }
 
 // constructVariable returns the CloudFormation expression for ${construct:ADDRESS}, with an address such
 // as jobs.queueUrl.
-func constructVariable(at *yaml.Node, address string) *yaml.Node {
+func (s *service) constructVariable(at *yaml.Node, address string) *yaml.Node {
 	construct, variable, _ := strings.Cut(address, ".")
 	switch variable {
 	case "queueUrl", "dlqUrl":
-		return singleField("Ref", scalar(at, constructID(construct, strings.TrimSuffix(variable, "Url"))))
+		return constructRef(at, construct, strings.TrimSuffix(variable, "Url"))
 	case "queueArn", "dlqArn":
-		id := constructID(construct, strings.TrimSuffix(variable, "Arn"))
-		return singleField("Fn::GetAtt", list(at, scalar(at, id), scalar(at, "Arn")))
+		return constructARN(at, construct, strings.TrimSuffix(variable, "Arn"))
 	}
-	return unknown(at, "only queueUrl, queueArn, dlqUrl and dlqArn of a construct are supported")
+
+	if !s.ReadsTablesAndBuckets {
+		return unknown(at, "only queueUrl, queueArn, dlqUrl and dlqArn of a construct are supported")
+	}
+
+	switch variable {
+	case "tableName", "bucketName":
+		return constructRef(at, construct, strings.TrimSuffix(variable, "Name"))
+	case "tableArn", "bucketArn":
+		return constructARN(at, construct, strings.TrimSuffix(variable, "Arn"))
+	}
+	return unknown(at, "the value "+variable+" of a construct is not available locally")
+}
+
+func constructRef(at *yaml.Node, construct, part string) *yaml.Node {
+	return singleField("Ref", scalar(at, constructID(construct, part)))
+}
+
+func constructARN(at *yaml.Node, construct, part string) *yaml.Node {
+	return singleField("Fn::GetAtt", list(at, scalar(at, constructID(construct, part)), scalar(at, "Arn")))
 }

@@ -154,6 +154,9 @@ func (s *service) events(function, events *yaml.Node) *yaml.Node {
 				set(converted, name, typed("SQS", s.sqsEvent(event)))
 			case "sns":
 				set(converted, name, typed("SNS", s.snsEvent(event)))
+			case "s3":
+				s.addBucket(event)
+				set(converted, name, typed(kind.Value, mapping(kind)))
 			case "batchSize", "arn", "maximumBatchingWindow", "functionResponseType":
 				s.Note(s.at(kind), "skipped %s, which is outside its event: indent it further", kind.Value)
 			case "snsSqs":

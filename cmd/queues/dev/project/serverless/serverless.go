@@ -187,13 +187,15 @@ func (s *service) extendAll() {
 	}
 }
 
-// extend overrides the properties of a queue or topic. It skips other resources, because their generated
-// form differs from the framework's.
+// extend overrides the properties of a queue or topic, or of a table or bucket that will be created. It
+// skips other resources, because their generated form differs from the framework's.
 func (s *service) extend(id string, extension *yaml.Node) {
 	kind := configfile.Text(s.resources, id, "Type")
 	properties := configfile.Field(s.resources, id, "Properties")
 	isQueueOrTopic := kind == "AWS::SQS::Queue" || kind == "AWS::SNS::Topic"
-	if properties == nil || !isQueueOrTopic {
+	isCreated := s.ReadsTablesAndBuckets && (kind == tableType || kind == bucketType)
+	isExtensible := isQueueOrTopic || isCreated
+	if properties == nil || !isExtensible {
 		s.Note(s.at(extension), "skipped the extension of %s: only the properties of queues and topics can be extended", id)
 		return
 	}

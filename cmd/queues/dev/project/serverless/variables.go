@@ -201,7 +201,7 @@ func (s *service) source(at *yaml.Node, name, argument, address string) *yaml.No
 	case name == "file":
 		return s.file(at, argument, address)
 	case name == "construct":
-		return constructVariable(at, address)
+		return s.constructVariable(at, address)
 	case name == "sls" && address == "stage":
 		return scalar(at, s.stage())
 	case name == "aws" && address == "region":

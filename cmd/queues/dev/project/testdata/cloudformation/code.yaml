@@ -27,7 +27,7 @@ Resources:
     Properties: {Runtime: nodejs22.x, Handler: orders.handler, CodeUri: ., Events: *events}
     Metadata:
       BuildMethod: esbuild
-      BuildProperties: {Minify: true, EntryPoints: [lib/mails.ts, lib/orders.ts], Define: {DEBUG: "false"}}
+      BuildProperties: {Bundle: true, Minify: true, EntryPoints: [lib/mails.ts, lib/orders.ts], Define: {DEBUG: "false"}}
   Compiled:
     Type: AWS::Serverless::Function
     Properties: {Runtime: provided.al2023, Handler: bootstrap, Environment: !ImportValue shared, Events: *events}
