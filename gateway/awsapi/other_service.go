@@ -70,10 +70,8 @@ type otherServiceAPI struct {
 	canForward bool
 }
 
-// Serve responds that the service is not supported, with status 400 so that SDKs do not retry.
+// Serve responds that the service is not supported.
 func (a otherServiceAPI) Serve(x *gateway.Exchange) {
-	x.DiscardBody(maxSkipped)
-
 	advice := "Set AWS_ENDPOINT_URL_SQS and AWS_ENDPOINT_URL_SNS instead of AWS_ENDPOINT_URL, so that other clients keep their endpoints."
 	if a.canForward { // "queues env" and "queues run" set AWS_ENDPOINT_URL themselves
 		advice = fmt.Sprintf(`Start "queues dev --forward %s=URL" with the URL of an emulator for that service, or %s. `+
@@ -81,23 +79,48 @@ func (a otherServiceAPI) Serve(x *gateway.Exchange) {
 	}
 	text := "This is Queues, which serves SQS and SNS, and not " + a.service + ". " + advice
 
-	const code = "UnsupportedService"
+	x.Entry.Mistake = requestlog.OtherService
+	writeUnsupported(x, a.service, "UnsupportedService", text)
+}
+
+// Reject ignores the rejection and responds that the AWS service is not supported, because the client must
+// fix that problem first.
+func (a otherServiceAPI) Reject(x *gateway.Exchange, _ *gateway.Rejection) { a.Serve(x) }
+
+// isRPCv2CBOR reports whether a request uses the protocol RPC v2 CBOR, which AWS's SDKs use for some other services.
+//
+// https://smithy.io/2.0/additional-specs/protocols/smithy-rpc-v2.html
+func isRPCv2CBOR(r *http.Request) bool { return r.Header.Get("Smithy-Protocol") == rpcV2CBOR }
+
+const rpcV2CBOR = "rpc-v2-cbor"
+
+// cborAPI rejects requests in the protocol RPC v2 CBOR.
+type cborAPI struct{}
+
+// Serve responds that the protocol is not supported.
+func (cborAPI) Serve(x *gateway.Exchange) {
+	const text = "This is Queues, which does not support the protocol RPC v2 CBOR. " +
+		"Use a version of your AWS SDK that calls SQS with the JSON or Query protocol, and SNS with the Query protocol."
+	writeUnsupported(x, signedService(x.Request), "UnsupportedProtocol", text)
+}
+
+// Reject ignores the rejection, because the client must change its protocol first.
+func (a cborAPI) Reject(x *gateway.Exchange, _ *gateway.Rejection) { a.Serve(x) }
+
+// writeUnsupported logs an error and writes it in the request's protocol, with status 400 so that SDKs do not retry.
+func writeUnsupported(x *gateway.Exchange, service, code, text string) {
+	x.DiscardBody(maxSkipped)
 	x.Entry.Code = code
 	x.Entry.Text = text
 	x.Entry.Cause = errors.New(text)
-	x.Entry.Mistake = requestlog.OtherService
 
-	response, headers := serviceError(x.Request, a.service, code, text)
+	response, headers := serviceError(x.Request, service, code, text)
 	for name, value := range headers {
 		x.SetHeader(name, value)
 	}
 	response.Status = http.StatusBadRequest
 	x.Write(response)
 }
-
-// Reject ignores the rejection and responds that the AWS service is not supported, because the client must
-// fix that problem first.
-func (a otherServiceAPI) Reject(x *gateway.Exchange, _ *gateway.Rejection) { a.Serve(x) }
 
 // serviceError returns the body and headers of an error in the protocol of the given service. The caller
 // sets the status.
@@ -118,9 +141,9 @@ func serviceError(r *http.Request, service, code, text string) (gateway.Response
 		return asXML("<Response><Errors><Error>", "</Error></Errors></Response>"), headers
 	case isQuery(r), service == "route53", service == "cloudfront":
 		return asXML("<ErrorResponse><Error><Type>Sender</Type>", "</Error></ErrorResponse>"), headers
-	case strings.Contains(contentType, "cbor"):
-		headers["smithy-protocol"] = "rpc-v2-cbor"
-		return gateway.Response{ContentType: contentType, Body: cborMap("__type", code, "message", text)}, headers
+	case strings.Contains(contentType, "cbor"), isRPCv2CBOR(r): // a call without input has no content type
+		headers["smithy-protocol"] = rpcV2CBOR
+		return gateway.Response{ContentType: cmp.Or(contentType, "application/cbor"), Body: cborMap("__type", code, "message", text)}, headers
 	}
 
 	body := fmt.Appendf(nil, `{"__type":"%s","message":%s}`, code, protocol.AppendJSONString(nil, text))

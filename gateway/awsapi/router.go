@@ -34,6 +34,8 @@ func (r *Router) Choose(x *gateway.Exchange) gateway.API {
 		return r.Probes
 	case other != "":
 		return otherServiceAPI{service: other, canForward: r.CanForward}
+	case isRPCv2CBOR(x.Request):
+		return cborAPI{}
 	case len(x.Request.Header["X-Amz-Target"]) > 0:
 		return r.SQS // no other service here speaks JSON
 	case x.HasEndpointToken() && isForSTS(x):

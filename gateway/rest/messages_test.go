@@ -22,6 +22,15 @@ const (
 
 func bodyOf(size int) string { return `{"body":"` + strings.Repeat("b", size) + `"}` }
 
+func TestLongDelayNamesTheTagThatAllowsIt(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	q := e.create(`{"name":"q"}`)
+
+	const want = "delaySeconds must be from 0 to 900. The queue's tag queues:max-delay raises that limit, up to just below the retention period."
+	e.call("POST", q+"/messages", `{"messages":[{"body":"b","delaySeconds":901}]}`).wantError(400, "invalid_request", "error.message", want)
+}
+
 func TestSendIsAtomic(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)

@@ -153,8 +153,8 @@ func checkResponse(t *testing.T, res *http.Response, body []byte) {
 		if res.Header.Get("Content-Security-Policy") == "" {
 			t.Errorf("a page without a security policy: %q", body)
 		}
-	case res.Header.Get("X-Amzn-Errortype") == "UnsupportedService":
-		// Its content type is the one that the other service's client has sent.
+	case slices.Contains([]string{"UnsupportedService", "UnsupportedProtocol"}, res.Header.Get("X-Amzn-Errortype")):
+		// Its content type is the one that the client has sent.
 	case slices.Contains([]string{"application/x-amz-json-1.0", "application/json"}, kind):
 		if !json.Valid(body) {
 			t.Errorf("the response body is %q, want valid JSON", body)

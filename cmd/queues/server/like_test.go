@@ -280,6 +280,21 @@ func TestPublicURLWithAPath(t *testing.T) {
 	s.WantResponse(t, "200 ", "GET /mq/_localstack/health")
 }
 
+func TestRPCv2CBORGetsAnErrorThatNamesTheProtocol(t *testing.T) {
+	t.Parallel()
+	s := run(t, devLike(t, ""))
+	const (
+		protocol = "Smithy-Protocol: rpc-v2-cbor"
+		cbor     = "Content-Type: application/cbor"
+		// The CBOR encoding of the key __type and its value.
+		code = "\x79\x00\x06__type\x79\x00\x13UnsupportedProtocol"
+	)
+
+	s.WantResponse(t, "protocol RPC v2 CBOR", "POST /service/AmazonSQS/operation/ListQueues \xa0", servertest.SignedFor("sqs"), protocol, cbor)
+	s.WantResponse(t, code, "POST /service/SNS/operation/ListTopics", servertest.SignedFor("sns"), protocol)
+	s.WantResponse(t, "and not monitoring", "POST /service/Granite/operation/ListMetrics \xa0", servertest.SignedFor("monitoring"), protocol, cbor)
+}
+
 func TestOtherServicesGetAnErrorInTheirFormat(t *testing.T) {
 	t.Parallel()
 	s := run(t, devLike(t, ""))

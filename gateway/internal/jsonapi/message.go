@@ -77,6 +77,16 @@ func invalidContents(text string) error {
 	return Errorf(http.StatusBadRequest, "invalid_message_contents", "%s", text)
 }
 
+// checkDelay returns an error if a message's delay is outside the queue's range. Nil is valid.
+func checkDelay(q *engine.Queue, seconds *int) error {
+	allowed := compat.DelayRange(q)
+	if int64(valueOf(seconds)) > allowed.Max {
+		const text = "delaySeconds must be from %d to %d. The queue's tag %s raises that limit, up to just below the retention period."
+		return Invalid(text, allowed.Min, allowed.Max, engine.TagMaxDelay)
+	}
+	return CheckRange("delaySeconds", seconds, allowed)
+}
+
 // checkMetadata validates a message's delay, IDs, trace header, attributes and size, and converts it for the
 // engine. It does not validate the contents of the body.
 func (m NewMessage) checkMetadata(q *engine.Queue) (engine.NewMessage, error) {
@@ -95,7 +105,7 @@ func (m NewMessage) checkMetadata(q *engine.Queue) (engine.NewMessage, error) {
 	if err := q.CheckIDs(m.GroupID, m.DedupID); err != nil {
 		return engine.NewMessage{}, err
 	}
-	if err := CheckRange("delaySeconds", m.DelaySeconds, compat.DelayRange(q)); err != nil {
+	if err := checkDelay(q, m.DelaySeconds); err != nil {
 		return engine.NewMessage{}, err
 	}
 
