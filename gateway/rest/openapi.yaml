@@ -30,7 +30,7 @@ paths:
     post:
       operationId: CreateQueue
       summary: Create a queue
-      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewQueue'}}}}
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/QueueInput'}}}}
       responses:
         '201':
           description: The queue. `Location` has its path.
@@ -155,7 +155,7 @@ paths:
     post:
       operationId: StartRedrive
       summary: Move the messages out of a dead-letter queue
-      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/NewRedrive'}}}}
+      requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/RedriveInput'}}}}
       responses:
         '202':
           description: The redrive has started. `Location` has its path.
@@ -301,7 +301,7 @@ paths:
       summary: Push the messages of the queue to an endpoint
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/NewSubscription'}}}
+        content: {application/json: {schema: {$ref: '#/components/schemas/SubscriptionInput'}}}
       responses:
         '201':
           description: The subscription.
@@ -417,7 +417,7 @@ components:
       description: >-
         The name, alias or ARN of the key for new messages; SQS's `KmsMasterKeyId`. Null selects the server's default key.
         It is not checked until a send. Without a key file on the server it has no effect.
-    NewQueue:
+    QueueInput:
       type: object
       additionalProperties: false
       required: [name]
@@ -511,7 +511,7 @@ components:
       type: object
       properties:
         tags: {type: object, maxProperties: 50, additionalProperties: {type: string}}
-    NewRedrive:
+    RedriveInput:
       type: object
       additionalProperties: false
       properties:
@@ -540,14 +540,14 @@ components:
       additionalProperties: false
       required: [messages]
       properties:
-        messages: {type: array, minItems: 1, maxItems: 100, items: {$ref: '#/components/schemas/NewMessage'}}
+        messages: {type: array, minItems: 1, maxItems: 100, items: {$ref: '#/components/schemas/MessageInput'}}
     ContentType:
       type: string
       x-extensible-enum: [text, json, bytes]
       description: >-
         What the string `body` holds: text (the default), JSON text, or base64. `json` and `bytes` are stored as the reserved attribute
         `queues.contentType`, which counts towards the ten attributes and the size. With `largeBody` it describes the body to fetch.
-    NewMessage:
+    MessageInput:
       type: object
       additionalProperties: false
       required: [body]
@@ -666,7 +666,7 @@ components:
         ok: {type: boolean}
         visibleAt: {type: string, format: date-time}
         error: {$ref: '#/components/schemas/ErrorInfo'}
-    NewSubscription:
+    SubscriptionInput:
       allOf: [{$ref: '#/components/schemas/SubscriptionChange'}, {required: [endpoint]}]
     SubscriptionChange:
       type: object

@@ -198,6 +198,6 @@ func TestInvalidTagsAndPoliciesAreRejected(t *testing.T) {
 
 func TestOpenAPIFollowsTheSettings(t *testing.T) {
 	t.Parallel()
-	contract.CheckQueueSettings(t, "NewQueue", "QueueChange", "Queue")
+	contract.CheckQueueSettings(t, "QueueInput", "QueueChange", "Queue")
 	contract.CheckSubscriptionSettings(t, "SubscriptionChange", "Subscription")
 }

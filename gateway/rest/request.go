@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"net/http"
@@ -171,6 +172,11 @@ func (r *request) may(action engine.Action, q *engine.Queue) bool {
 func (r *request) decode(into any) error {
 	body := r.body
 	r.body = nil
+
+	// A generated Go client sends null if its caller omits an optional body.
+	if string(bytes.TrimSpace(body)) == "null" {
+		body = nil
+	}
 	return jsonapi.DecodeBody(r.exchange, body, into)
 }
 

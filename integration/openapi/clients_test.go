@@ -17,6 +17,14 @@ import (
 // tools is the directory with the generator, the TypeScript compiler and the Python client's dependencies.
 var tools = os.Getenv("OPENAPI_GENERATOR")
 
+func TestGoClient(t *testing.T) {
+	t.Parallel()
+	url := startServer(t)
+	dir := generate(t, "go", url, "--additional-properties", "disallowAdditionalPropertiesIfNotPresent=false")
+
+	run(t, dir, "go", "test", ".", "-server", url, "-later", startLaterRelease(t))
+}
+
 func TestPythonClient(t *testing.T) {
 	t.Parallel()
 	url := startServer(t)
@@ -75,7 +83,7 @@ func startLaterRelease(t *testing.T) string {
 }
 
 // generate returns a directory with the programs of testdata, and a client for the file that the server at url serves.
-func generate(t *testing.T, generator, url string) string {
+func generate(t *testing.T, generator, url string, options ...string) string {
 	t.Helper()
 	if tools == "" {
 		t.Fatal(`OPENAPI_GENERATOR is not set; run "make check SUITE=clients/openapi"`)
@@ -85,8 +93,12 @@ func generate(t *testing.T, generator, url string) string {
 	if err := os.CopyFS(dir, os.DirFS("testdata")); err != nil {
 		t.Fatal(err)
 	}
-	run(t, dir, "java", "-cp", filepath.Join(tools, "jars/*"), "org.openapitools.codegen.OpenAPIGenerator",
-		"generate", "--generator-name", generator, "--input-spec", url+"/v1/openapi.yaml")
+
+	args := []string{
+		"-cp", filepath.Join(tools, "jars/*"), "org.openapitools.codegen.OpenAPIGenerator",
+		"generate", "--generator-name", generator, "--input-spec", url + "/v1/openapi.yaml",
+	}
+	run(t, dir, "java", append(args, options...)...)
 	return dir
 }
 

@@ -10,7 +10,7 @@ const later = new DefaultApi(new Configuration({ basePath: process.argv[3] }))
 
 // Creates a queue, and returns the parameters that address it.
 async function create(name, settings) {
-  const { id } = await api.createQueue({ project: 'default', newQueue: { name, ...settings } })
+  const { id } = await api.createQueue({ project: 'default', queueInput: { name, ...settings } })
   return { project: 'default', queue: id }
 }
 
@@ -62,7 +62,7 @@ test('tags', async () => {
 
 test('subscription', async () => {
   const queue = await create('pushed')
-  assert.equal((await api.createSubscription({ ...queue, newSubscription: { endpoint: 'http://127.0.0.1:1/' } })).state, 'active')
+  assert.equal((await api.createSubscription({ ...queue, subscriptionInput: { endpoint: 'http://127.0.0.1:1/' } })).state, 'active')
   assert.equal((await api.testSubscription(queue)).status, null)
   assert.equal((await api.pauseSubscription(queue)).stateReason, 'manual')
 })

@@ -11,13 +11,13 @@ later = client.DefaultApi(client.ApiClient(client.Configuration(host=sys.argv.po
 
 def create(name, **settings):
     """Creates a queue, and returns the arguments that address it."""
-    return "default", api.create_queue("default", client.NewQueue(name=name, **settings)).id
+    return "default", api.create_queue("default", client.QueueInput(name=name, **settings)).id
 
 
 class Calls(unittest.TestCase):
     def test_message_round_trip(self):
         queue = create("orders")
-        api.send_messages(*queue, client.Send(messages=[client.NewMessage(body="héllo", attributes={"from": "shop"})]))
+        api.send_messages(*queue, client.Send(messages=[client.MessageInput(body="héllo", attributes={"from": "shop"})]))
 
         [message] = api.receive_messages(*queue).messages
         self.assertEqual((message.body, message.attributes), ("héllo", {"from": "shop"}))
@@ -57,7 +57,7 @@ class Calls(unittest.TestCase):
 
     def test_subscription(self):
         queue = create("pushed")
-        self.assertEqual(api.create_subscription(*queue, client.NewSubscription(endpoint="http://127.0.0.1:1/")).state, "active")
+        self.assertEqual(api.create_subscription(*queue, client.SubscriptionInput(endpoint="http://127.0.0.1:1/")).state, "active")
         self.assertIsNone(api.test_subscription(*queue).status)
         self.assertEqual(api.pause_subscription(*queue).state_reason, "manual")
 
