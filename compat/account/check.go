@@ -68,12 +68,14 @@ func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, e
 
 	for _, state := range s.attachment.CachedResources() {
 		var f findings
-		const remedy = `Correct that on AWS, and run "queues migrate attach" again.`
+		const remedy = `Fix the cause, and run "queues migrate attach" again.`
 		switch outdated := outdatedPolicy(state); {
-		case state.Error != "" && state.IsOutdated:
-			f.add(upstream.Stop, "It cannot be imported, so it keeps its previous policy, including permissions that were revoked on AWS: %s. %s", state.Error, remedy)
+		case state.Error != "" && policyDiffers(state):
+			f.add(upstream.Stop, "It cannot be imported, so it keeps its previous policy, including any permission that was revoked on AWS: %s. %s", state.Error, remedy)
 		case state.Error != "":
 			f.add(upstream.Stop, "It cannot be imported: %s. %s", state.Error, remedy)
+		case state.IsOutdated:
+			f.add(upstream.Stop, "%s", outdated)
 		case outdated != "":
 			f.add(upstream.Note, "%s", outdated)
 		}
@@ -198,7 +200,7 @@ func (c *connection) checkTopic(ctx context.Context, f *findings, name topic.Nam
 	c.recordPublish(ctx, state, err)
 
 	if key := t.Attributes[topic.KMSMasterKeyID]; key != "" {
-		f.add(upstream.Note, "It is encrypted under %s, so the server's credentials need kms:Decrypt and kms:GenerateDataKey. "+
+		f.add(upstream.Note, "AWS encrypts it under %s, so the server's credentials need kms:Decrypt and kms:GenerateDataKey. "+
 			"The key's policy does not restrict this server's callers, so restrict them in the topic's policy or the keys file.", protocol.Clip(key, 200))
 	}
 	if risk := protectionRisk(state); risk != "" {

@@ -99,7 +99,6 @@ func (s *Service) CheckDetach(ctx context.Context, who engine.Principal, force b
 		return plan, invalid(text, strings.Join(plan.SyncFailures, " "))
 	}
 
-	plan.Outdated = s.outdatedPolicies()
 	plan.RemovedTopics, err = s.prepareDetach(ctx, a, force)
 	if err != nil {
 		return plan, err
@@ -110,6 +109,7 @@ func (s *Service) CheckDetach(ctx context.Context, who engine.Principal, force b
 		return plan, err
 	}
 	plan.NotImported = s.notImported(queues, topics)
+	plan.Outdated = s.outdatedCopies(plan.NotImported)
 	return plan, nil
 }
 

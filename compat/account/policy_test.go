@@ -1,11 +1,16 @@
 package account_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"queues/engine/auth/keyring"
 	"queues/engine/upstream"
+	"queues/protocol"
+	"queues/protocol/sns"
+	"queues/protocol/sqs"
 )
 
 const keepsPolicy = "keeps its previous policy"
@@ -64,13 +69,87 @@ func TestPolicyThatWaitsAfterAChangeIsReportedWithoutANotice(t *testing.T) {
 		w.wantCurrentPolicies()
 
 		w.denyOnAWS(`'StringEquals':{'aws:username':'app'}`)
-		w.must(w.Attach(w.Context(), operator, address))
+		for range 2 { // two syncs within a minute can read the same stale policy
+			w.must(w.Attach(w.Context(), operator, address))
+		}
 		w.wantText(w.status().Queues, keepsPolicy)
 		w.wantFindings(upstream.Note, "topic news has another policy")
 		w.wantNoProblems()
 
 		w.awaitSync()
 		w.wantCurrentPolicies()
+	})
+}
+
+// keepChanging changes the queue dead and the topic news through the server, every 30 seconds for three minutes.
+func (w *world) keepChanging() {
+	w.Helper()
+	for range 6 {
+		value := fmt.Sprint(time.Now().Unix())
+		w.app.must("sqs:TagQueue {'QueueUrl':'dead','Tags':{'changed':'" + value + "'}}")
+		w.app.must("sns:SetTopicAttributes {'TopicArn':'$T:news','AttributeName':'DisplayName','AttributeValue':'" + value + "'}")
+		time.Sleep(30 * time.Second)
+	}
+}
+
+func TestPolicyThatFrequentChangesPostponeRaisesANotice(t *testing.T) {
+	attached(t, func(w *world) {
+		w.keepChanging()
+		w.wantNoProblems()
+
+		w.denyOnAWS(`'StringEquals':{'aws:username':'bob'}`)
+		w.keepChanging()
+		for _, resource := range []string{"queue dead", "topic news"} {
+			w.wantText(w.PolicyProblems(), resource+" has another policy on AWS")
+			w.wantText(w.Problems(), resource+" has another policy on AWS")
+			w.wantFindings(upstream.Stop, resource+" has another policy on AWS")
+		}
+
+		w.awaitSync()
+		w.wantNoProblems()
+		w.wantCurrentPolicies()
+	})
+}
+
+func TestFailedReadReportsOnlyAPolicyThatDiffers(t *testing.T) {
+	readsOfTags := []protocol.Operation{sqs.ListQueueTags, sns.ListTagsForResource}
+	readsOfPolicies := []protocol.Operation{sqs.GetQueueAttributes, sns.GetTopicAttributes}
+
+	attached(t, func(w *world) {
+		for _, failing := range [][]protocol.Operation{readsOfTags, readsOfPolicies} {
+			w.fail(errDown, failing...)
+			w.awaitSync()
+
+			w.wantText(w.Problems(), "The queue jobs cannot be imported")
+			w.wantText(w.status().Outdated, "The topic news cannot be imported")
+			found, err := w.Check(w.Context(), operator)
+			w.must(err)
+			if got := fmt.Sprint(w.PolicyProblems(), w.Problems(), w.status().Outdated, found); strings.Contains(got, "revoked") {
+				w.Errorf("while %v fail, got %s, want nothing about revoked permissions", failing, got)
+			}
+		}
+
+		// The difference is still known when the policy can no longer be read.
+		w.denyOnAWS(`'StringEquals':{'aws:username':'bob'}`)
+		for _, failing := range [][]protocol.Operation{readsOfTags, readsOfPolicies} {
+			w.fail(errDown, failing...)
+			w.awaitSync()
+
+			if got := w.PolicyProblems(); len(got) != 2 {
+				w.Errorf("while %v fail, PolicyProblems() = %q, want the queue dead and the topic news", failing, got)
+			}
+		}
+	})
+}
+
+func TestFailedReadOfABusyResourceIsForgotten(t *testing.T) {
+	attached(t, func(w *world) {
+		w.fail(errDown, sqs.ListQueueTags, sns.ListTagsForResource)
+		w.awaitSync()
+
+		w.aws.SetHook(nil)
+		w.keepChanging()
+		w.wantNoProblems()
 	})
 }
 

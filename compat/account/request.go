@@ -135,15 +135,16 @@ func (r *request) syncNow(ctx context.Context, name upstream.ResourceName, mode 
 	}
 	defer waitForAWS(r.caller.Request)()
 	name.Name = strings.Clone(name.Name) // it outlives the request
-	syncErr := c.sync(ctx, name, mode)
+	s := c.beginSync(name, mode)
+	syncErr := s.run(ctx)
 	if syncErr == nil {
 		return nil
 	}
 
 	// Callers choose the names, so only a resource that exists gets a record.
-	if hasCopy, err := c.hasLocalCopy(ctx, name); err == nil && hasCopy && ctx.Err() == nil {
+	if local, err := s.findLocalCopy(ctx); err == nil && local.exists && ctx.Err() == nil {
 		// The caller needs syncErr. If it cannot be recorded now, the periodic sync records the failure.
-		_ = c.recordFailure(ctx, name, syncErr, hasCopy)
+		_ = s.recordFailure(ctx, syncErr, local)
 	}
 	return unavailable("the %s cannot be imported from AWS: %s", name, textOf(syncErr))
 }

@@ -39,12 +39,12 @@ func (s remoteSubscription) convert() (*topic.Subscription, []upstream.AWSOnly) 
 		endpoint = consumer.Origin(s.Endpoint)
 	}
 	if !s.isImportable() {
-		return nil, []upstream.AWSOnly{{SubscriptionID: s.id, Text: fmt.Sprintf("Only AWS can deliver to the %.20s subscriber %s.", s.Protocol, endpoint)}}
+		return nil, s.awsOnly(fmt.Sprintf("Only AWS can deliver to the %.20s subscriber %s.", s.Protocol, endpoint))
 	}
 
 	attributes, err := s.NormalizedAttributes()
 	if err != nil {
-		return nil, []upstream.AWSOnly{{SubscriptionID: s.id, Text: fmt.Sprintf("The subscription of %s cannot be imported: %s.", endpoint, textOf(err))}}
+		return nil, s.awsOnly(fmt.Sprintf("The subscription of %s cannot be imported: %s.", endpoint, textOf(err)))
 	}
 
 	return &topic.Subscription{
@@ -58,12 +58,26 @@ func (s remoteSubscription) convert() (*topic.Subscription, []upstream.AWSOnly) 
 	}, nil
 }
 
+// awsOnly describes a subscription that cannot be imported.
+func (s remoteSubscription) awsOnly(reason string) []upstream.AWSOnly {
+	a := upstream.AWSOnly{SubscriptionID: s.id, Text: reason}
+	if queue, ok := deadLetterQueueIn(s.Attributes[topic.RedrivePolicy], s.Topic.Namespace); ok {
+		a.DeadLetterQueue = queue.Name
+	}
+	return []upstream.AWSOnly{a}
+}
+
 // maxAWSOnly bounds the size of a topic's record.
 const maxAWSOnly = 100
 
 func addAWSOnly(state *upstream.Resource, added []upstream.AWSOnly) {
 	for _, a := range added {
-		if len(state.AWSOnly) < maxAWSOnly && !slices.Contains(state.AWSOnly, a) && !slices.Contains(state.Unsubscribed, a.SubscriptionID) {
+		i := slices.IndexFunc(state.AWSOnly, func(old upstream.AWSOnly) bool {
+			return old.SubscriptionID == a.SubscriptionID && old.Text == a.Text && old.IsTemporary == a.IsTemporary
+		})
+		if i >= 0 {
+			state.AWSOnly[i] = a
+		} else if len(state.AWSOnly) < maxAWSOnly && !slices.Contains(state.Unsubscribed, a.SubscriptionID) {
 			state.AWSOnly = append(state.AWSOnly, a)
 		}
 	}
@@ -238,13 +252,26 @@ func (r *topicRequest) configureSubscription(ctx context.Context) (compat.Result
 // canonicalRedrivePolicy rewrites a subscription's policy so that AWS cannot find a different
 // dead-letter queue in it than this server authorizes.
 func (r *topicRequest) canonicalRedrivePolicy(policy string) (string, error) {
+	queue, ok := deadLetterQueueIn(policy, r.name.Namespace)
+	if !ok {
+		return "", sns.Invalid("RedrivePolicy: deadLetterTargetArn must be a SQS queue in the account and region of the subscription")
+	}
+	return `{"deadLetterTargetArn":"` + compat.QueueARN(queue) + `"}`, nil
+}
+
+// deadLetterQueueIn returns the target of a queue's or a subscription's redrive policy, or false unless the policy names a
+// queue in the namespace.
+func deadLetterQueueIn(policy string, space engine.Namespace) (engine.QueueName, bool) {
 	const maxBytes = 16 << 10
 	var members map[string]any
-	if len(policy) <= maxBytes && json.Unmarshal([]byte(policy), &members) == nil {
-		arn, _ := members["deadLetterTargetArn"].(string)
-		if queue, ok := compat.ParseQueueARN(arn); ok && queue.Namespace == r.name.Namespace {
-			return `{"deadLetterTargetArn":"` + compat.QueueARN(queue) + `"}`, nil
-		}
+	if len(policy) > maxBytes || json.Unmarshal([]byte(policy), &members) != nil {
+		return engine.QueueName{}, false
 	}
-	return "", sns.Invalid("RedrivePolicy: deadLetterTargetArn must be a SQS queue in the account and region of the subscription")
+
+	arn, _ := members["deadLetterTargetArn"].(string)
+	queue, ok := compat.ParseQueueARN(arn)
+	if !ok || queue.Namespace != space {
+		return engine.QueueName{}, false
+	}
+	return queue, true
 }

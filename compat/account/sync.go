@@ -3,15 +3,18 @@ package account
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"maps"
 	"path"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"queues/compat"
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/topic"
@@ -49,13 +52,51 @@ type resourceSync struct {
 	isOvertaken bool
 	// keepsPolicy is true if the sync has not applied the policy that the topic has on AWS.
 	keepsPolicy bool
+	// hasFailed is true if the topic's import has failed, which [resourceSync.recordFailure] records.
+	hasFailed bool
+	// seen is filled in as soon as AWS has returned the resource's attributes.
+	seen *observation
 }
 
-// sync makes one local queue or topic match AWS. It only reads from AWS.
-func (c *connection) sync(ctx context.Context, resource upstream.ResourceName, mode syncMode) error {
-	s := resourceSync{connection: c, resource: resource, mode: mode, began: c.attachment.Now()}
-	name := engine.QueueName{Namespace: c.account.Namespace(), Name: resource.Name}
-	if resource.Type == upstream.TopicResource {
+// observation is what a sync knows about a resource on AWS, even if the sync then fails or skips the import.
+type observation struct {
+	// isKnown is false if the resource's attributes have not been read.
+	isKnown bool
+	// policy is the access policy as JSON, or empty.
+	policy string
+	// deadLetterQueue is the name of a queue's dead-letter queue, or empty.
+	deadLetterQueue string
+}
+
+// hasOtherPolicy reports whether AWS's policy differs from the local policy in more than its formatting. It ignores a removal
+// that has been reported as such.
+func (o *observation) hasOtherPolicy(local string, state *upstream.Resource) bool {
+	isReportedRemoval := o.policy == "" && slices.Contains(state.Missing, missingPolicy)
+	if o.policy == local || isReportedRemoval {
+		return false
+	}
+
+	var remoteValue, localValue any
+	if json.Unmarshal([]byte(o.policy), &remoteValue) != nil || json.Unmarshal([]byte(local), &localValue) != nil {
+		return true
+	}
+	return !reflect.DeepEqual(remoteValue, localValue)
+}
+
+func (c *connection) beginSync(resource upstream.ResourceName, mode syncMode) resourceSync {
+	return resourceSync{
+		connection: c,
+		resource:   resource,
+		mode:       mode,
+		began:      c.attachment.Now(),
+		seen:       new(observation),
+	}
+}
+
+// run makes the local queue or topic match AWS. It only reads from AWS.
+func (s resourceSync) run(ctx context.Context) error {
+	name := engine.QueueName{Namespace: s.account.Namespace(), Name: s.resource.Name}
+	if s.resource.Type == upstream.TopicResource {
 		return s.syncTopic(ctx, topic.Name(name))
 	}
 	return s.syncQueue(ctx, name)
@@ -74,7 +115,7 @@ func (s resourceSync) keepsRemoved(state *upstream.Resource, isSwitched bool) bo
 	return s.mode != acceptingRemovals && (isSwitched || len(state.Missing) > 0)
 }
 
-// finish clears the resource's stored sync error unless keepsPolicy is set, and updates its CallError.
+// finish clears the resource's stored sync error unless hasFailed is set, and updates its CallError.
 // It records the features that only AWS can serve (awsOnly) and, unless the resource changed recently, what
 // was deleted on AWS but kept locally (missing).
 func (s resourceSync) finish(ctx context.Context, missing []string, awsOnly []upstream.AWSOnly) error {
@@ -84,9 +125,10 @@ func (s resourceSync) finish(ctx context.Context, missing []string, awsOnly []up
 	}
 
 	after, err := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {
-		state.IsOutdated = s.keepsPolicy
-		if !s.keepsPolicy {
+		if !s.hasFailed {
 			state.Error = ""
+			state.DeadLetterQueue = ""
+			s.notePolicy(state, s.keepsPolicy)
 		}
 		state.CallError = callError
 		state.AWSOnly = slices.DeleteFunc(state.AWSOnly, func(a upstream.AWSOnly) bool { return a.IsTemporary })
@@ -106,6 +148,25 @@ func (s resourceSync) finish(ctx context.Context, missing []string, awsOnly []up
 		s.synced.Store(s.resource, true)
 	}
 	return nil
+}
+
+// notePolicy records whether the sync leaves the resource with another policy than AWS's. Soon after a change, AWS may have
+// reported a stale policy. Frequent changes can postpone the import forever, though, so a difference that lasts for a sync
+// interval counts too.
+func (s resourceSync) notePolicy(state *upstream.Resource, differs bool) {
+	if !differs {
+		state.PolicyDiffersSince = time.Time{}
+		state.IsOutdated = false
+		return
+	}
+
+	if state.PolicyDiffersSince.IsZero() {
+		state.PolicyDiffersSince = s.began
+	}
+	hasLasted := s.began.Sub(state.PolicyDiffersSince) >= s.attachment.Interval()
+	if hasLasted || !s.changedRecently(state) {
+		state.IsOutdated = true
+	}
 }
 
 // callError returns the value of [upstream.Resource].CallError for the local queue or topic.
@@ -254,54 +315,72 @@ func inParallel(workers, n int, do func(i int) error) error {
 // syncAndReport syncs a resource and records a failure in its state. It returns only errors that end the
 // whole sync.
 func (c *connection) syncAndReport(ctx context.Context, name upstream.ResourceName) error {
-	syncErr := c.sync(ctx, name, ordinary)
+	s := c.beginSync(name, ordinary)
+	syncErr := s.run(ctx)
 	if syncErr == nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
 
-	hasCopy, err := c.hasLocalCopy(ctx, name)
+	local, err := s.findLocalCopy(ctx)
 	if err != nil {
 		return err
 	}
-	return c.recordFailure(ctx, name, syncErr, hasCopy)
+	return s.recordFailure(ctx, syncErr, local)
 }
 
-// recordFailure stores why a resource could not be synced, so that every node reports it. A local copy stays in use,
+// recordFailure stores why the resource could not be synced, so that every node reports it. A local copy stays in use,
 // because rejecting its calls would turn a harmless change on AWS into an outage.
-func (c *connection) recordFailure(ctx context.Context, name upstream.ResourceName, syncErr error, hasCopy bool) error {
+func (s resourceSync) recordFailure(ctx context.Context, syncErr error, local localCopy) error {
 	var isNew bool
-	_, err := c.attachment.UpdateResource(ctx, name, func(state *upstream.Resource) {
+	_, err := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {
 		isNew = state.Error == ""
 		state.Error = textOf(syncErr)
-		state.IsOutdated = hasCopy
+
+		// Without the attributes, the result of the last comparison stands.
+		if s.seen.isKnown {
+			state.DeadLetterQueue = s.seen.deadLetterQueue
+			s.notePolicy(state, local.exists && s.seen.hasOtherPolicy(local.policy, state))
+		}
 	})
 	if err != nil {
 		return err
 	}
 
-	if isNew && hasCopy {
-		c.options.Log.LogAttrs(ctx, slog.LevelWarn, "an import from AWS failed, so the previous policy stays in effect",
-			slog.String("resource", name.String()), slog.String("error", textOf(syncErr)))
+	if isNew && local.exists {
+		s.options.Log.LogAttrs(ctx, slog.LevelWarn, "an import from AWS failed, so the previous settings stay in effect",
+			slog.String("resource", s.resource.String()), slog.String("error", textOf(syncErr)))
 	}
 	return nil
 }
 
-// hasLocalCopy reports whether a queue or topic exists on this server.
-func (c *connection) hasLocalCopy(ctx context.Context, resource upstream.ResourceName) (bool, error) {
-	name := engine.QueueName{Namespace: c.account.Namespace(), Name: resource.Name}
-	if resource.Type == upstream.TopicResource {
-		t, err := c.findTopic(ctx, topic.Name(name))
+// localCopy describes a queue or topic on this server.
+type localCopy struct {
+	exists bool
+	// policy is the access policy as JSON, or empty.
+	policy string
+}
+
+func (s resourceSync) findLocalCopy(ctx context.Context) (localCopy, error) {
+	name := engine.QueueName{Namespace: s.account.Namespace(), Name: s.resource.Name}
+	if s.resource.Type == upstream.TopicResource {
+		t, err := s.findTopic(ctx, topic.Name(name))
 		if err != nil {
-			return false, err
+			return localCopy{}, err
 		}
-		return t.Topic != nil, nil
+		if t.Topic == nil {
+			return localCopy{}, nil
+		}
+		return localCopy{exists: true, policy: t.Attributes[topic.Policy]}, nil
 	}
 
-	q, err := c.findQueue(ctx, name)
+	q, err := s.findQueue(ctx, name)
 	if err != nil {
-		return false, err
+		return localCopy{}, err
 	}
-	return q != nil, nil
+	if q == nil {
+		return localCopy{}, nil
+	}
+	return localCopy{exists: true, policy: compat.PolicyOf(q)}, nil
 }
 
 // listQueues lists the queues on AWS. It fails if their URLs name another account, because credentials can

@@ -59,37 +59,42 @@ func (s resourceSync) syncQueue(ctx context.Context, name engine.QueueName) erro
 	return s.finish(ctx, missing, nil)
 }
 
-// skipQueue records whether AWS reports another policy for a queue that has changed too recently to be imported.
+// skipQueue records what AWS reports about a queue that has changed too recently to be imported.
 func (s resourceSync) skipQueue(ctx context.Context, local, remote *engine.Queue) error {
 	if local == nil || remote == nil {
 		return nil
 	}
 
 	_, err := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {
-		state.IsOutdated = state.Error != "" || compat.PolicyOf(local) != compat.PolicyOf(remote)
+		state.Error = ""
+		state.DeadLetterQueue = s.seen.deadLetterQueue
+		s.notePolicy(state, s.seen.hasOtherPolicy(compat.PolicyOf(local), state))
 	})
 	return err
 }
 
-func (c *connection) readQueue(ctx context.Context, name engine.QueueName) (*engine.Queue, error) {
+func (s resourceSync) readQueue(ctx context.Context, name engine.QueueName) (*engine.Queue, error) {
 	if !compat.IsQueueName(name.Name) {
 		return nil, errors.New("its name is invalid")
 	}
 
-	url := c.account.QueueAddress(name.Name).URL
+	url := s.account.QueueAddress(name.Name).URL
 	in := &sqs.GetQueueAttributesInput{QueueURL: &url, AttributeNames: []string{"All"}}
-	shown, err := read[sqs.GetQueueAttributesOutput](ctx, c, sqs.Service, sqs.GetQueueAttributes, in)
+	shown, err := read[sqs.GetQueueAttributesOutput](ctx, s.connection, sqs.Service, sqs.GetQueueAttributes, in)
 	if err != nil {
 		return nil, err
 	}
 
-	tagged, err := read[sqs.ListQueueTagsOutput](ctx, c, sqs.Service, sqs.ListQueueTags, &sqs.ListQueueTagsInput{QueueURL: &url})
+	deadLetterQueue, _ := deadLetterQueueIn(shown.Attributes["RedrivePolicy"], name.Namespace)
+	*s.seen = observation{isKnown: true, policy: shown.Attributes["Policy"], deadLetterQueue: deadLetterQueue.Name}
+
+	tagged, err := read[sqs.ListQueueTagsOutput](ctx, s.connection, sqs.Service, sqs.ListQueueTags, &sqs.ListQueueTagsInput{QueueURL: &url})
 	if err != nil {
 		return nil, err
 	}
 	dropSystemTags(tagged.Tags)
 
-	return compat.ImportedQueue(name, shown.Attributes, tagged.Tags, c.engine.HasAuthorizer())
+	return compat.ImportedQueue(name, shown.Attributes, tagged.Tags, s.engine.HasAuthorizer())
 }
 
 // keepRemovedSettings copies the access policy and the redrive policy from local to remote if the queue on

@@ -85,7 +85,8 @@ func (s resourceSync) applyTopic(ctx context.Context, name topic.Name, local *to
 	})
 
 	isApplied := importErr == nil && !s.changedRecently(state)
-	s.keepsPolicy = !isApplied && local != nil && local.Attributes[topic.Policy] != remote.Attributes[topic.Policy]
+	s.keepsPolicy = !isApplied && local != nil && s.seen.hasOtherPolicy(local.Attributes[topic.Policy], state)
+	s.hasFailed = importErr != nil
 
 	awsOnly := remote.awsOnly
 	if importErr != nil {
@@ -204,20 +205,23 @@ func (s *Service) deleteLocalTopic(ctx context.Context, name topic.Name) error {
 	return err
 }
 
-func (c *connection) readTopic(ctx context.Context, name topic.Name) (*remoteTopic, error) {
+func (s resourceSync) readTopic(ctx context.Context, name topic.Name) (*remoteTopic, error) {
 	arn := name.ARN()
-	shown, err := read[sns.GetTopicAttributesOutput](ctx, c, sns.Service, sns.GetTopicAttributes, &sns.GetTopicAttributesInput{TopicARN: &arn})
+	shown, err := read[sns.GetTopicAttributesOutput](ctx, s.connection, sns.Service, sns.GetTopicAttributes, &sns.GetTopicAttributesInput{TopicARN: &arn})
 	if err != nil {
 		return nil, err
 	}
 
-	attributes, unsupported, err := c.options.SNS.ImportedAttributes(name, attributeMap(shown.Attributes))
+	onAWS := attributeMap(shown.Attributes)
+	attributes, unsupported, err := s.options.SNS.ImportedAttributes(name, onAWS)
 	if err != nil {
+		*s.seen = observation{isKnown: true, policy: onAWS[topic.Policy]}
 		return nil, attributesError{err}
 	}
+	*s.seen = observation{isKnown: true, policy: attributes[topic.Policy]} // without AWS's default policy
 
 	t := &remoteTopic{Definition: topic.Definition{Attributes: attributes, Tags: map[string]string{}}}
-	if isProtected, err := c.hasDataProtection(ctx, name); err != nil {
+	if isProtected, err := s.hasDataProtection(ctx, name); err != nil {
 		t.protectionError = textOf(err)
 	} else if isProtected {
 		unsupported = append(unsupported, "DataProtectionPolicy")
@@ -226,7 +230,7 @@ func (c *connection) readTopic(ctx context.Context, name topic.Name) (*remoteTop
 		t.awsOnly = append(t.awsOnly, upstream.AWSOnly{Text: "This server does not support its " + attribute + "."})
 	}
 
-	tagged, err := read[sns.ListTagsForResourceOutput](ctx, c, sns.Service, sns.ListTagsForResource, &sns.ListTagsForResourceInput{ResourceARN: &arn})
+	tagged, err := read[sns.ListTagsForResourceOutput](ctx, s.connection, sns.Service, sns.ListTagsForResource, &sns.ListTagsForResourceInput{ResourceARN: &arn})
 	if err != nil {
 		return nil, err
 	}
@@ -237,12 +241,12 @@ func (c *connection) readTopic(ctx context.Context, name topic.Name) (*remoteTop
 
 	err = eachPage(func(token *string) (*string, error) {
 		in := &sns.ListSubscriptionsByTopicInput{TopicARN: &arn, NextToken: token}
-		page, err := read[sns.ListSubscriptionsByTopicOutput](ctx, c, sns.Service, sns.ListSubscriptionsByTopic, in)
+		page, err := read[sns.ListSubscriptionsByTopicOutput](ctx, s.connection, sns.Service, sns.ListSubscriptionsByTopic, in)
 		if err != nil {
 			return nil, err
 		}
 		for _, listed := range page.Subscriptions {
-			if err := c.readSubscription(ctx, name, listed, t); err != nil && !isNotFound(err) {
+			if err := s.readSubscription(ctx, name, listed, t); err != nil && !isNotFound(err) {
 				return nil, err
 			}
 		}
@@ -299,14 +303,20 @@ func (c *connection) readSubscription(ctx context.Context, name topic.Name, list
 			Owner:    name.Account,
 		},
 	}
-	if remote.isImportable() {
+
+	// The dead-letter queue of any other subscription must stay on AWS. Only the subscription's owner may read it.
+	isOwn := cmp.Or(deref(listed.Owner), name.Account) == name.Account
+	mayNameDeadLetterQueue := isOwn && remote.id != "" && len(t.awsOnly) < maxAWSOnly
+	if remote.isImportable() || mayNameDeadLetterQueue {
 		in := &sns.GetSubscriptionAttributesInput{SubscriptionARN: listed.SubscriptionARN}
 		shown, err := read[sns.GetSubscriptionAttributesOutput](ctx, c, sns.Service, sns.GetSubscriptionAttributes, in)
-		if err != nil {
+		switch {
+		case err == nil:
+			remote.Attributes = attributeMap(shown.Attributes)
+			maps.DeleteFunc(remote.Attributes, func(key, value string) bool { return value == "" || !slices.Contains(deliveryAttributes, key) })
+		case remote.isImportable(): // any other subscriber must still be recorded, or it would miss local publishes
 			return err
 		}
-		remote.Attributes = attributeMap(shown.Attributes)
-		maps.DeleteFunc(remote.Attributes, func(key, value string) bool { return value == "" || !slices.Contains(deliveryAttributes, key) })
 	}
 
 	sub, awsOnly := remote.convert()

@@ -60,9 +60,10 @@ type world struct {
 	subscription string
 
 	model *storetest.Model
-	// options and forbidden apply to new nodes.
-	options   engine.Options
-	forbidden string
+	// options, forbidden and hasConsumer apply to new nodes.
+	options     engine.Options
+	forbidden   string
+	hasConsumer func(engine.QueueName) bool
 	// principals stand for the keys file in a check.
 	principals []*keyring.Principal
 }
@@ -115,7 +116,14 @@ func (w *world) start() *node {
 	parts := enginetest.New(w, enginetest.Options{Model: w.model, Engine: w.options})
 	n := &node{engine: parts.Engine, topics: accounttest.NewTopics(w, parts.Engine)}
 	isOperator := func(_ context.Context, who engine.Principal) bool { return who.ID == operator.ID }
-	n.upstreams = upstream.New(n.engine, upstream.Options{Connect: w.messages.Connect, IsOperator: isOperator, Log: parts.Log, Topics: n.topics.DeliveringTo})
+	n.upstreams = upstream.New(n.engine, upstream.Options{
+		Connect:               w.messages.Connect,
+		IsOperator:            isOperator,
+		Log:                   parts.Log,
+		Topics:                n.topics.DeliveringTo,
+		HasConsumer:           w.hasConsumer,
+		TopicDeadLetterQueues: n.topics.DeadLetterQueues,
+	})
 	w.Cleanup(n.upstreams.Close)
 
 	var err error

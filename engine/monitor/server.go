@@ -30,7 +30,7 @@ type ServerStatus struct {
 	Certificate        CertificateStatus
 	// Migration has a sentence for each problem of the attached AWS account.
 	Migration []string
-	// OutdatedPolicies has the sentences of Migration that are about a policy which could not be imported.
+	// OutdatedPolicies has the sentences of Migration that are about a policy which differs from AWS's.
 	OutdatedPolicies []string
 	DeletedTopics    topic.DeletedTopics
 	// CorruptMessages is the result of [engine.Engine.Corruption].

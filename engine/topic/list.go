@@ -64,18 +64,18 @@ func (s *Service) OwnSubscriptions(ctx context.Context, who engine.Principal, sp
 	return sortedByARN(own), nil
 }
 
-// DeadLetterQueues returns the set of queues that subscriptions use as dead-letter queues. It checks no
-// permissions.
-func (s *Service) DeadLetterQueues(ctx context.Context) (map[engine.QueueName]bool, error) {
+// DeadLetterQueues maps each dead-letter queue of subscriptions to the queues of those subscriptions, with a zero name
+// for each subscriber that is not a queue. It checks no permissions.
+func (s *Service) DeadLetterQueues(ctx context.Context) (map[engine.QueueName][]engine.QueueName, error) {
 	topics, err := s.All(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	queues := map[engine.QueueName]bool{}
+	queues := map[engine.QueueName][]engine.QueueName{}
 	for _, t := range topics {
 		for _, sub := range t.subscriptions {
-			queues[sub.DeadLetterQueue] = true
+			queues[sub.DeadLetterQueue] = append(queues[sub.DeadLetterQueue], sub.Queue)
 		}
 	}
 	delete(queues, engine.QueueName{})

@@ -47,9 +47,15 @@ type Resource struct {
 	Changed time.Time `json:"changed,omitzero"`
 	// Error is why the last sync of the resource failed.
 	Error string `json:"error,omitempty"`
-	// IsOutdated is true if the last sync has left a local copy with its previous policy. Error has the reason. Without
-	// an Error, AWS has reported another policy, but too soon after Changed to be trusted.
+	// PolicyDiffersSince is when a sync first left the local copy with another policy than AWS reported. It is zero if the
+	// policies were the same when they were last compared.
+	PolicyDiffersSince time.Time `json:"policyDiffersSince,omitzero"`
+	// IsOutdated is true once a stale read of AWS no longer explains that difference. Error has the reason. Without an Error,
+	// frequent changes keep postponing the import.
 	IsOutdated bool `json:"outdated,omitempty"`
+	// DeadLetterQueue names the dead-letter queue that a queue has on AWS. It is set only if the last sync has not imported
+	// the queue.
+	DeadLetterQueue string `json:"deadLetterQueue,omitempty"`
 	// Missing names what was removed on AWS and kept locally, such as "its policy".
 	Missing []string `json:"missing,omitempty"`
 	// CallError is why this server rejects message calls that AWS may accept, as of the last sync. It consists of sentences.
@@ -78,6 +84,8 @@ type AWSOnly struct {
 	SubscriptionID string `json:"subscriptionId,omitempty"`
 	// Text is a sentence for operators. It contains no path or password of a URL.
 	Text string `json:"text"`
+	// DeadLetterQueue names the subscription's dead-letter queue in the attached account, or is empty.
+	DeadLetterQueue string `json:"deadLetterQueue,omitempty"`
 	// IsTemporary is true for a failed read, which the next successful sync clears.
 	IsTemporary bool `json:"temporary,omitempty"`
 }

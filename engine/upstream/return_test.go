@@ -371,8 +371,8 @@ func TestFIFODeadLettersOfAQueueAreReturnedWithoutAPause(t *testing.T) {
 
 func TestFIFODeadLettersOfATopicAreReturnedWithoutAPause(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.options.TopicDeadLetterQueues = func(context.Context) (map[engine.QueueName]bool, error) {
-			return map[engine.QueueName]bool{named("dead.fifo"): true}, nil
+		w.options.TopicDeadLetterQueues = func(context.Context) (map[engine.QueueName][]engine.QueueName, error) {
+			return map[engine.QueueName][]engine.QueueName{named("dead.fifo"): {named("jobs.fifo")}}, nil
 		}
 		n := w.start()
 		n.rolledBack("dead.fifo", "a1")

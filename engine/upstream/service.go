@@ -35,8 +35,9 @@ type Options struct {
 	// HasConsumer reports whether a queue has a push subscription, or a function on this node. Nil disables the
 	// check that a queue has a consumer before it leaves Proxy.
 	HasConsumer func(engine.QueueName) bool
-	// TopicDeadLetterQueues returns the dead-letter queues of all subscriptions to topics. It may be nil.
-	TopicDeadLetterQueues func(context.Context) (map[engine.QueueName]bool, error)
+	// TopicDeadLetterQueues maps the dead-letter queues of subscriptions to the subscribed queues, with a zero name for
+	// each subscriber that is not a queue. It may be nil.
+	TopicDeadLetterQueues func(context.Context) (map[engine.QueueName][]engine.QueueName, error)
 	// StartsPaused reports whether a new upstream is paused, as after a restore. It may be nil.
 	StartsPaused func(context.Context) (bool, error)
 	// PauseIfCopied calls [PauseRestored] if the store has been replaced by a copy, and otherwise records that it is

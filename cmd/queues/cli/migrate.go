@@ -26,7 +26,7 @@ const (
 // migrateCommand is "queues migrate".
 type migrateCommand struct {
 	Status migrateStatusCommand `cmd:"" default:"withargs" suggest:"list" help:"Show the stages of the queues and topics, their problems and the next commands."`
-	Check  migrateCheckCommand  `cmd:"" help:"Check whether the application will work through this server, without changing anything."`
+	Check  migrateCheckCommand  `cmd:"" help:"Look for problems that the application would have through this server, without changing anything."`
 	Attach migrateAttachCommand `cmd:"" suggest:"create" help:"Attach an AWS account, or a single SQS queue."`
 	Switch migrateSwitchCommand `cmd:"" suggest:"cutover" help:"Switch a queue or a topic from AWS to this server, or back."`
 	Return migrateReturnCommand `cmd:"" suggest:"rollback" help:"Move the local messages and dead letters of rolled-back queues to AWS."`
@@ -69,7 +69,7 @@ type migrateAttachCommand struct {
 func (*migrateAttachCommand) Help() string {
 	return "Without arguments, the command attaches the server's account and region, which must be empty on the server, and imports their queues and topics. " +
 		"It changes nothing on AWS. From then on, authorized SQS and SNS calls are forwarded with the server's AWS credentials, including purges and deletions. " +
-		"Run it again to sync immediately or to change the profile. It fails if a queue or topic keeps its previous policy.\n\n" +
+		"Run it again to sync immediately or to change the profile. It fails if a local queue or topic cannot be imported again, or keeps its previous policy.\n\n" +
 		"A single attached queue forwards only message calls. Its policy on AWS does not apply to this server's callers, so with access keys the command asks for confirmation." +
 		examples("queues migrate attach --profile prod", "queues migrate attach orders https://sqs.eu-west-1.amazonaws.com/123456789012/orders")
 }
@@ -152,7 +152,7 @@ func (c *migrateAttachCommand) attachAccount(ctx context.Context, s *session) er
 		s.narration().Say(terminal.Warn, "%s", text)
 	}
 	if len(account.Outdated) > 0 {
-		return errors.New(`not every policy on AWS applies on this server; resolve the problems that "queues migrate status" shows, and repeat this command`)
+		return errors.New(`some queues or topics may differ from AWS; resolve the problems that "queues migrate status" shows, and repeat this command`)
 	}
 
 	s.narration().Say(terminal.Plain, `Point AWS_ENDPOINT_URL_SQS and AWS_ENDPOINT_URL_SNS at this server, and then run "queues migrate status".`)

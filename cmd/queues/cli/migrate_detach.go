@@ -172,7 +172,7 @@ func detachWarnings(d apitypes.Detached) []string {
 	}
 
 	for _, r := range d.NotImported {
-		warnings = append(warnings, fmt.Sprintf("The %s was never imported, so it stays on AWS, and its clients must call AWS: %s.", r.ResourceName, r.Error))
+		warnings = append(warnings, fmt.Sprintf("The %s has not been imported, so it stays on AWS, and its clients must call AWS: %s.", r.ResourceName, r.Error))
 	}
 	if len(d.RemovedTopics) > 0 {
 		warnings = append(warnings, fmt.Sprintf("After the detach, these topics exist only on AWS: %s.", strings.Join(d.RemovedTopics, ", ")))

@@ -50,7 +50,7 @@ func TestDetachNamesWhatWasNeverImportedBeforeItAsks(t *testing.T) {
 	m.aws.sqs("CreateQueue", `{"QueueName":"odd","Attributes":{"Policy":%q}}`, policy)
 	m.run(typed(""), "migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr()).wantExit(0, "cannot be imported")
 
-	const warning = "The queue odd was never imported"
+	const warning = "The queue odd has not been imported"
 	m.run(typed("n\n"), "migrate detach").wantExit(1, warning, "canceled")
 	m.run(typed("y\n"), "migrate detach").wantExit(0).wantOccurrences(warning, 1)
 }

@@ -224,6 +224,33 @@ func TestQueueWithoutAKnownConsumerStaysInProxy(t *testing.T) {
 	m.run(typed(""), "migrate check").wantExit(0)
 }
 
+func TestPatternLeavesTheDeadLettersOfAnotherTeamOnAWS(t *testing.T) {
+	m := newMoveWithKeys(t)
+	m.aws.applyConfig(`queues: {jobs-dlq: , jobs: {redrive: {deadLetterQueue: jobs-dlq, maxReceiveCount: 3}},
+  thumbs-dlq: , thumbs: {redrive: {deadLetterQueue: thumbs-dlq, maxReceiveCount: 3}}}`).wantExit(0)
+	m.run(typed(""), "migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr()).wantExit(0)
+	m.poll("jobs")
+
+	m.run(typed(""), "migrate switch --queue * --to local --yes").wantExit(1, "Done: 2 of 4 queues.", "its source queue")
+	m.wantListed("jobs-dlq local")
+	m.wantListed("thumbs-dlq proxy")
+}
+
+func TestSingleDeadLetterQueueWaitsForASourceThatOnlyTheUpstreamNames(t *testing.T) {
+	m := newMove(t, "jobs", "thumbs", "dead")
+	m.aws.run(piped(""), "update thumbs --dead-letter-queue dead --max-receive-count 3").wantExit(0)
+	m.run(piped(""), "update jobs --dead-letter-queue dead --max-receive-count 3").wantExit(0)
+	for _, name := range []string{"jobs", "thumbs", "dead"} {
+		m.add(name)
+	}
+
+	m.poll("jobs")
+	m.run(typed(""), "migrate switch dead --to local --yes").wantExit(1, "its source queue thumbs")
+
+	m.poll("thumbs")
+	m.run(typed(""), "migrate switch dead --to local --yes").wantExit(0)
+}
+
 func TestRedriveReportsTheDeadLettersThatStayUpstream(t *testing.T) {
 	m := newMove(t, "jobs", "dead", "local-dead")
 	m.aws.run(piped(""), "send dead remote").wantExit(0)

@@ -43,7 +43,7 @@ type AttachedAccount struct {
 	Synced      Time   `json:"synced"`
 	Paused      bool   `json:"paused,omitempty"`
 	TopicsError string `json:"topicsError,omitempty"`
-	// Outdated has sentences about each queue and topic that keeps a policy which AWS may no longer have.
+	// Outdated has sentences about each local queue and topic whose last import has failed, or that has another policy on AWS.
 	Outdated []string `json:"outdated,omitempty"`
 	Advice
 }

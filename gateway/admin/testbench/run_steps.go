@@ -39,7 +39,7 @@ type clockRun struct {
 	pushed map[engine.QueueID]bool
 	// deadLetterQueues has the dead-letter queues of topic subscriptions, whose messages the store does
 	// not count as dead letters.
-	deadLetterQueues map[engine.QueueName]bool
+	deadLetterQueues map[engine.QueueName][]engine.QueueName
 	// consumersBack is true once all consumers have polled again in this round. A step may end their long
 	// polls, but any delivery starts a new round.
 	consumersBack bool
@@ -197,7 +197,7 @@ func (run *clockRun) step(next clock.Next, changed <-chan struct{}) outcome {
 
 // isIdle reports whether a queue is empty, or contains only visible dead letters and has no push consumer.
 func (run *clockRun) isIdle(q engine.QueueStats) bool {
-	allDead := q.Counts.Visible <= q.Totals.DeadArrived || run.deadLetterQueues[q.Queue.Name]
+	allDead := q.Counts.Visible <= q.Totals.DeadArrived || len(run.deadLetterQueues[q.Queue.Name]) > 0
 	onlyDeadLetters := q.Messages() == q.Counts.Visible && allDead
 	awaitsOperator := onlyDeadLetters && !run.pushed[q.Queue.ID]
 	return q.Messages() == 0 || awaitsOperator

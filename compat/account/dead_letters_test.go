@@ -1,0 +1,174 @@
+package account_test
+
+import (
+	"testing"
+
+	"queues/engine"
+	"queues/engine/upstream"
+)
+
+func redriveTo(queue string) string {
+	return `'RedrivePolicy':'{\'deadLetterTargetArn\':\'$Q:` + queue + `\',\'maxReceiveCount\':3}'`
+}
+
+func (c client) createQueue(name, attributes string) {
+	c.t.Helper()
+	c.must("sqs:CreateQueue {'QueueName':'" + name + "','Attributes':{" + attributes + "}}")
+}
+
+func (c client) subscribeWithDeadLetterQueue(protocol, endpoint, queue string) {
+	c.t.Helper()
+	c.must("sns:Subscribe {'TopicArn':'$T:news','Protocol':'" + protocol + "','Endpoint':'" + endpoint + "'," +
+		`'Attributes':{'RedrivePolicy':'{\'deadLetterTargetArn\':\'$Q:` + queue + `\'}'}}`)
+}
+
+// attachWithConsumerOfJobs attaches the account to a server that checks consumers, and polls only the queue jobs.
+func (w *world) attachWithConsumerOfJobs() {
+	w.Helper()
+	w.hasConsumer = func(engine.QueueName) bool { return false }
+	w.attach()
+	w.app.wantMessages("jobs")
+}
+
+func (w *world) adviceFor(name string) (blockers []string, next string) {
+	w.Helper()
+	q, err := w.engine.LookupName(w.Context(), engine.QueueName{Namespace: home, Name: name})
+	w.must(err)
+	advice := w.status().Queues[q.ID]
+	return advice.Blockers, advice.Next
+}
+
+// wantStaysInProxy checks that the switch of a queue fails for a reason, and that the status agrees.
+func (w *world) wantStaysInProxy(name, reason string) {
+	w.Helper()
+	blockers, next := w.adviceFor(name)
+	w.wantText(blockers, reason)
+	if next != "" {
+		w.Errorf("the status advises %q, want no command for %s", next, name)
+	}
+	w.wantText(w.switchQueue(name, upstream.Local), reason)
+}
+
+// wantLeavesProxy checks that the status advises the switch of a queue, and that it needs no force.
+func (w *world) wantLeavesProxy(name string) {
+	w.Helper()
+	want := "queues migrate switch " + name + " --to pull"
+	if blockers, next := w.adviceFor(name); next != want {
+		w.Errorf("the status advises %q with the blockers %q, want %q", next, blockers, want)
+	}
+	w.must(w.switchQueue(name, upstream.Pull))
+}
+
+func (w *world) forceSwitch(name string) {
+	w.Helper()
+	_, err := w.SwitchQueue(w.Context(), operator, engine.QueueName{Namespace: home, Name: name}, upstream.SwitchParams{To: upstream.Local, Force: true})
+	w.must(err)
+}
+
+// waysToDeadLetter lists how the queue thumbs can send dead letters to the queue target.
+var waysToDeadLetter = map[string]func(w *world, target string){
+	"RedrivePolicy": func(w *world, target string) {
+		w.direct.createQueue("thumbs", redriveTo(target))
+	},
+	"Chain": func(w *world, target string) {
+		w.direct.createQueue("retries", redriveTo(target))
+		w.direct.createQueue("thumbs", redriveTo("retries"))
+	},
+	"Subscription": func(w *world, target string) {
+		w.direct.createQueue("thumbs", admitsTopics)
+		w.direct.subscribeWithDeadLetterQueue("sqs", "$Q:thumbs", target)
+	},
+}
+
+func TestDeadLetterQueueWaitsForTheConsumersOfItsSources(t *testing.T) {
+	for way, declare := range waysToDeadLetter {
+		// The queue dead also belongs to jobs, whose consumer has moved.
+		for _, target := range []string{"own", "dead"} {
+			t.Run(way+"/"+target, func(t *testing.T) {
+				inWorld(t, func(w *world) {
+					w.direct.createQueue("own", "")
+					declare(w, target)
+					w.attachWithConsumerOfJobs()
+					w.wantStaysInProxy(target, "No consumer has polled its source queue")
+
+					// An operator who looks at the dead letters does not own them.
+					w.app.wantMessages(target)
+					w.wantStaysInProxy(target, "No consumer has polled its source queue thumbs")
+
+					w.app.wantMessages("thumbs")
+					w.wantLeavesProxy(target)
+				})
+			})
+		}
+	}
+}
+
+func TestDeadLetterQueueFollowsAForcedSource(t *testing.T) {
+	for way, declare := range waysToDeadLetter {
+		t.Run(way, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.direct.createQueue("own", "")
+				declare(w, "own")
+				w.attachWithConsumerOfJobs()
+
+				w.forceSwitch("thumbs")
+				w.wantLeavesProxy("own")
+			})
+		})
+	}
+}
+
+func TestDeadLetterQueueOfASourceThatOnlyAWSHasNeedsForce(t *testing.T) {
+	for source, declare := range map[string]func(*world){
+		"a subscription to the topic news": func(w *world) {
+			w.direct.subscribeWithDeadLetterQueue("lambda", "arn:aws:lambda:eu-west-1:111111111111:function:f", "dead")
+		},
+		"the queue odd": func(w *world) {
+			w.direct.createQueue("odd", redriveToDead+","+policyOf(denies(`'Bool':{'aws:New':'true'}`)))
+		},
+	} {
+		t.Run(source, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				declare(w)
+				w.attachWithConsumerOfJobs()
+				w.awaitSync()
+
+				w.wantStaysInProxy("dead", "It is the dead-letter queue of "+source)
+				w.forceSwitch("dead")
+			})
+		})
+	}
+}
+
+func TestQueuesThatDeadLetterToEachOtherNeedAConsumer(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.direct.createQueue("first", "")
+		w.direct.createQueue("second", redriveTo("first"))
+		w.direct.must("sqs:SetQueueAttributes {'QueueUrl':'first','Attributes':{" + redriveTo("second") + "}}")
+		w.attachWithConsumerOfJobs()
+		w.wantStaysInProxy("first", "No consumer has polled it")
+		w.wantStaysInProxy("second", "No consumer has polled it")
+
+		w.app.wantMessages("first")
+		w.wantLeavesProxy("first")
+		w.wantLeavesProxy("second")
+	})
+}
+
+func TestCheckAdvisesAChangeOnAWSForADeletedDeadLetterQueue(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.direct.must("sqs:DeleteQueue {'QueueUrl':'dead'}")
+		w.attach()
+		const want = "Its dead-letter queue dead does not exist on AWS"
+
+		found, err := w.CheckQueue(w.Context(), operator, jobs)
+		w.must(err)
+		w.wantText(found, want)
+
+		w.upstreams.RefreshCounts(w.Context(), 0, func(engine.QueueID) bool { return true })
+		w.wantStaysInProxy("jobs", want)
+
+		w.direct.must(setOnJobs("'RedrivePolicy':''"))
+		w.must(w.switchQueue("jobs", upstream.Local))
+	})
+}
