@@ -143,6 +143,9 @@ func newShop(t *testing.T, configure func(*Config)) *shop {
 	t.Cleanup(webhook.Close)
 	s.command("alarm channel create team --url " + webhook.URL)
 	s.command("alarm create problems --notices --notify team")
+
+	// Otherwise the alarm's first evaluation could run while the test has prepared only half of its incident.
+	s.advance(0)
 	return s
 }
 
