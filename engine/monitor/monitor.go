@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"queues/engine"
@@ -36,11 +37,14 @@ type ReceiveLog interface {
 
 // Monitor keeps the latest [View]. It is safe for concurrent use.
 type Monitor struct {
-	// Keys, Topics, Upstreams and Alarms may be set before the first read.
+	// The exported fields may be set before the first read.
 	Keys      Keys
 	Topics    *topic.Service
 	Upstreams func() []upstream.Status
 	Alarms    func() FiringAlarms
+	// ReportsIgnoredKeys is true if the server encrypts nothing, and its operator should know which KMS keys
+	// therefore have no effect.
+	ReportsIgnoredKeys bool
 
 	engine     *engine.Engine
 	receiveLog ReceiveLog
@@ -49,6 +53,8 @@ type Monitor struct {
 	// latest holds the view while nobody updates it. Others wait for that update
 	// rather than repeat its work.
 	latest chan *View
+	// ignoredKeys is separate from the view, so that reading it never waits for the store.
+	ignoredKeys atomic.Pointer[IgnoredKeys]
 }
 
 // New returns a monitor of the statistics and problems of the engine's queues. It reads nothing until a
@@ -62,6 +68,7 @@ func New(e *engine.Engine, receiveLog ReceiveLog, consumers func() []consumer.St
 		latest:     make(chan *View, 1),
 	}
 	mon.latest <- &View{}
+	mon.ignoredKeys.Store(&IgnoredKeys{})
 	return mon
 }
 
@@ -168,6 +175,9 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	}
 	if err := mon.updateTopics(ctx, &v); err != nil {
 		return nil, err
+	}
+	if mon.ReportsIgnoredKeys {
+		mon.ignoredKeys.Store(mon.findIgnoredKeys(&v))
 	}
 	return &v, nil
 }

@@ -19,8 +19,10 @@ type ServerStatus struct {
 	Store engine.StoreStatus
 	// MissingKey is not nil if the store is encrypted and this node lacks the key.
 	MissingKey error
-	Audit      audit.Status
-	Backup     BackupStatus
+	// IgnoredKeys is the result of [Monitor.IgnoredKeys].
+	IgnoredKeys IgnoredKeys
+	Audit       audit.Status
+	Backup      BackupStatus
 	// Each of these is the reason why the latest version of a watched file is not in use.
 	// It is nil if the file is in use or is not configured.
 	KeysFile           error
@@ -194,6 +196,10 @@ func (s ServerStatus) Notices() []ServerNotice {
 		const text = "A corrupt message could not be delivered in the last 24 hours. In a FIFO queue, it holds back its message group " +
 			`until it is deleted, dead-lettered or expired. Find its ID in the server log, delete it with "queues purge QUEUE --id ID", and check the disk.`
 		add(ServerNotice{Code: diagnose.CorruptMessages, Text: text})
+	}
+
+	if s.IgnoredKeys.Count > 0 {
+		add(ServerNotice{Code: diagnose.NotEncrypted, Text: s.IgnoredKeys.text()})
 	}
 
 	if durability.Asynchronous {

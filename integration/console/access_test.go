@@ -50,7 +50,7 @@ func TestReadOnly(t *testing.T) {
 	p := open(t, s.console, "/")
 	const changes = "Send.*|Create queue|Purge|Pause|Edit.*|Delete.*|Redrive.*|Select.*|Retain for.*"
 	look := func(body string, values bool) {
-		for path, text := range map[string]string{"/": "jobs", "/topology": "jobs-dlq", "/q/jobs": body, "/q/jobs-dlq": "never deleted.*" + body, message: body + ".*Timeline"} {
+		for path, text := range map[string]string{"/": "jobs", "/topology": "jobs-dlq", "/q/jobs": body, "/q/jobs-dlq": "Received .*" + body, message: body + ".*Timeline"} {
 			p.visit(path)
 			p.see("read-only access", text)
 			if _, err := p.findElement("button", changes); !errors.Is(err, errAbsent) {

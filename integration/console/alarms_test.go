@@ -78,7 +78,7 @@ func TestCreateSilenceAndDeleteAlarm(t *testing.T) {
 	p.click("button", "Edit")
 	p.fill("spinbutton", "Threshold", "2")
 	p.click("button", "Update visible")
-	p.see("All alarms are OK")
+	p.see("No alarm is firing")
 
 	p.click("button", "Delete")
 	p.click("button", `Delete permanently\?`)

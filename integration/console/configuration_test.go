@@ -69,7 +69,7 @@ func TestEditTagsPolicyAndEncryptionKey(t *testing.T) {
 	p.auditAs("Settings")
 
 	p.click("button", "Save 2 changes")
-	p.see("Maximum delay 3 days")
+	p.see("Maximum delay 3 days", `Encryption key billing \(not.encrypted\)`)
 	s.wantAttribute("jobs", "KmsMasterKeyId", "billing")
 
 	p.click("button", "Edit tags")
@@ -84,7 +84,7 @@ func TestEditTagsPolicyAndEncryptionKey(t *testing.T) {
 	p.picture("queue")
 
 	p.click("link", "team")
-	p.see("No problems found.*jobs")
+	p.see("Messages are not encrypted.*The server needs attention.*jobs")
 	p.seeNo("other")
 }
 

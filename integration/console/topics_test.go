@@ -279,3 +279,15 @@ func TestTopicPagesEscapeUntrustedText(t *testing.T) {
 }
 
 type subscriberSettings = apitypes.TopicSubscriptionSettings
+
+func TestMissingMessageLeadsToCountsWithoutRecentMessages(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.create("billing")
+	s.admin("POST", "/topics", `{"name":"orders"}`, &struct{}{})
+	s.admin("POST", "/topics/orders/subscriptions", `{"queue":"billing","filter":"{\"event\":[\"paid\"]}"}`, &struct{}{})
+	s.admin("POST", "/topics/orders/messages", `{"body":"order 1"}`, &struct{}{})
+
+	p := open(t, s.console, "/q/billing")
+	p.click("link", `Missing a message\?`)
+	p.see("Filtered out.*billing 0 1 0")
+}

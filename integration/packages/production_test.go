@@ -88,7 +88,7 @@ func TestProductionGuide(t *testing.T) {
 	m.await("ls /var/backups/queues/queues-*.db")
 
 	m.run("queues create after-backup")
-	survives("restore", func() { m.follow("operate/backups.md", "systemctl stop") })
+	survives("restore", func() { m.follow("operate/backups.md", "backup restore /var/backups/queues") })
 	shop.stop()
 	if queues := m.run("queues admin resume; queues list"); strings.Contains(queues, "after-backup") {
 		t.Errorf("the server still has its old data:\n%s", queues)

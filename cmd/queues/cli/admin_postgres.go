@@ -42,11 +42,11 @@ func (c postgresMigrateCommand) Run(ctx context.Context, env Env) error {
 type postgresRenewCommand struct {
 	Database server.Database `embed:""`
 	jsonFlag
-	Resume bool `help:"Leave subscriptions and migrations active instead of pausing them."`
+	Resume bool `help:"Leave subscriptions, alarm channels and migrations active instead of pausing them."`
 }
 
 func (postgresRenewCommand) Help() string {
-	return "This prevents sequence numbers and receipt handles issued after the backup from being reused, and pauses subscriptions and migrations. " +
+	return "This prevents sequence numbers and receipt handles issued after the backup from being reused, and pauses subscriptions, alarm channels and migrations. " +
 		"Run it before starting a node, because an unpaused copy calls your real endpoints and takes production messages from AWS." +
 		examples("queues admin postgres renew --store postgres://owner@db/queues")
 }

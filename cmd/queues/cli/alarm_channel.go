@@ -138,6 +138,7 @@ func (c *channelFlags) put(ctx context.Context, s *session) error {
 	}
 
 	s.done(got, `The channel %s sends to %s. Try it with "queues alarm channel test %[1]s".`, c.Channel, got.value.Address)
+	s.errOut.Say(terminal.Warn, "%s", s.notice(got.value.Notice))
 	if got.value.SigningSecret != "" && !s.json {
 		s.out.Say(terminal.Plain, "Its signing secret is shown only once: %s", got.value.SigningSecret)
 	}
@@ -171,7 +172,8 @@ type channelTestCommand struct {
 }
 
 func (*channelTestCommand) Help() string {
-	return examples("queues alarm channel test team")
+	return "The exit status is 1 if the test does not arrive, or if the channel is paused." +
+		examples("queues alarm channel test team")
 }
 
 func (c *channelTestCommand) Run(ctx context.Context, s *session) error {
@@ -182,6 +184,10 @@ func (c *channelTestCommand) Run(ctx context.Context, s *session) error {
 	if !got.value.Delivered {
 		return fmt.Errorf("cannot deliver a test notification to the channel %s: %s", c.Channel, got.value.Error)
 	}
+	if got.value.Warning != "" {
+		return errors.New("the test arrived, but alarms will not. " + got.value.Warning)
+	}
+
 	s.done(got, "The test reached the channel %s.", c.Channel)
 	return nil
 }

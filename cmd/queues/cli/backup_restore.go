@@ -20,15 +20,15 @@ type backupRestoreCommand struct {
 	jsonFlag
 	File    string `arg:"" name:"file" help:"Backup file, a directory of backups to restore the newest from, or - for standard input. With --salvage, the damaged data directory."`
 	Data    string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data directory to restore into. It must not contain data (default: ./${default})."`
-	Resume  bool   `help:"Leave subscriptions and migrations active instead of pausing them."`
+	Resume  bool   `help:"Leave subscriptions, alarm channels and migrations active instead of pausing them."`
 	Salvage bool   `help:"Instead of a backup, copy the intact messages from the damaged data directory of a stopped server, and list what was lost. The damaged directory is not changed."`
 	// Store exists only to be rejected with advice.
 	Store string `env:"QUEUES_STORE" hidden:""`
 }
 
 func (backupRestoreCommand) Help() string {
-	return "Subscriptions and migrations start paused, so that a test restore cannot affect production. " +
-		`Resume them with "queues admin resume" and "queues migrate resume".` +
+	return "Subscriptions, alarm channels and migrations start paused, so that a copy cannot affect production. " +
+		`If the restored server replaces the original, resume them with "queues admin resume" and "queues migrate resume".` +
 		examples("queues backup restore today.db --data restored", "queues backup restore /var/backups/queues --data /var/lib/queues",
 			"queues backup restore --salvage data --data salvaged")
 }
@@ -81,7 +81,7 @@ func pausedLine(paused server.PausedCounts, resume bool) string {
 	if resume {
 		return ""
 	}
-	const text = "subscriptions paused: %d. Alarm channels and new subscriptions also start paused. Unless this is a test restore, run \"queues admin resume\" after starting the server\n"
+	const text = "subscriptions paused: %d. Alarm channels and new subscriptions also start paused. If this server replaces the original, run \"queues admin resume\" after starting the server\n"
 	lines := fmt.Sprintf(text, paused.Subscriptions)
 	if paused.Upstreams > 0 {
 		lines += fmt.Sprintf("upstreams paused: %d, because they would consume production messages. \"queues migrate status\" shows how to resume them\n", paused.Upstreams)

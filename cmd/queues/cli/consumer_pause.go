@@ -28,12 +28,11 @@ type (
 	consumerTestCommand struct{ consumerChoice }
 )
 
-// act posts an action such as "pause" to the selected consumer, and decodes the result into response. It
-// fails if the arguments match several consumers.
-func (c *consumerChoice) act(ctx context.Context, s *session, verb string, response any) error {
+// find returns the selected consumer. It fails if the arguments match several consumers.
+func (c *consumerChoice) find(ctx context.Context, s *session) (*apitypes.Consumer, error) {
 	found, err := s.findConsumers(ctx, c.Name, c.Consumer)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	if len(found) > 1 {
@@ -41,10 +40,31 @@ func (c *consumerChoice) act(ctx context.Context, s *session, verb string, respo
 		for _, one := range found {
 			names = append(names, terminal.Escape(one.Name))
 		}
-		return usage("%s has several consumers; add one of these names to the command: %s", c.Name, strings.Join(names, ", "))
+		return nil, usage("%s has several consumers; add one of these names to the command: %s", c.Name, strings.Join(names, ", "))
+	}
+	return &found[0], nil
+}
+
+// act posts an action such as "pause" to the selected consumer, and decodes the result into response.
+func (c *consumerChoice) act(ctx context.Context, s *session, verb string, response any) error {
+	found, err := c.find(ctx, s)
+	if err != nil {
+		return err
+	}
+	return s.Send(ctx, http.MethodPost, consumerPath(found)+"/"+verb, struct{}{}, response)
+}
+
+// warnIfPaused says that a consumer is paused, because a successful change or test suggests that it delivers messages.
+func (s *session) warnIfPaused(c *apitypes.Consumer) {
+	if c.State != string(consumer.Paused) {
+		return
 	}
 
-	return s.Send(ctx, http.MethodPost, consumerPath(&found[0])+"/"+verb, struct{}{}, response)
+	if c.Reason == consumer.ReasonManual {
+		s.errOut.Say(terminal.Warn, `The consumer is paused. Run "queues consumer resume %s %s" to deliver messages.`, c.Queue, c.Name)
+	} else {
+		s.errOut.Say(terminal.Warn, "%s", s.notice(c.Notice))
+	}
 }
 
 func (*consumerPauseCommand) Help() string {
@@ -57,7 +77,7 @@ func (c *consumerPauseCommand) Run(ctx context.Context, s *session) error {
 	if err := c.act(ctx, s, "pause", &got); err != nil {
 		return err
 	}
-	s.done(got, "Paused %s. Messages stay in %s until they expire.", titleOf(&got.value.Consumer), got.value.Queue)
+	s.done(got, "Paused %s. It takes no more messages from %s, where they can still expire.", titleOf(&got.value.Consumer), got.value.Queue)
 	return nil
 }
 
@@ -80,12 +100,19 @@ func (*consumerTestCommand) Help() string {
 }
 
 func (c *consumerTestCommand) Run(ctx context.Context, s *session) error {
-	var got verbatim[apitypes.Delivery]
-	if err := c.act(ctx, s, "test", &got); err != nil {
+	found, err := c.find(ctx, s)
+	if err != nil {
 		return err
 	}
+
+	var got verbatim[apitypes.Delivery]
+	if err := s.Send(ctx, http.MethodPost, consumerPath(found)+"/test", struct{}{}, &got); err != nil {
+		return err
+	}
+
 	d := deliveryOf(got.value)
 	s.done(got, "Test message → %s in %s ms.", d.status(), number(d.TookMS))
+	s.warnIfPaused(found)
 	if d.Result != string(consumer.Answered) || d.Retried+d.DeadLettered > 0 {
 		return errors.New("the test failed: " + cmp.Or(d.Text, "the message was not acknowledged"))
 	}

@@ -33,7 +33,7 @@ func FuzzAnswers(f *testing.F) {
 			t.Errorf("the output of Screen.JSON decodes to %v, %v; want %v", got, err, want)
 		}
 
-		s.printQueue(&q, "")
+		s.printQueue(&q, nil, "")
 		s.printCallers(&q)
 		s.printMessages(&q, []verbatim[apitypes.Message]{{value: m.value.Message}}, true)
 		var recent apitypes.RecentRow

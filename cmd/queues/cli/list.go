@@ -25,7 +25,7 @@ const (
 // listCommand is "queues list".
 type listCommand struct {
 	Flags
-	Find  string  `arg:"" queue:"read" optional:"" empty:"" name:"text" help:"List only queues whose names contain this text."`
+	Find  string  `arg:"" queue:"read" optional:"" empty:"" name:"text" help:"List only queues whose names contain each word of this text."`
 	Only  string  `enum:"all,problems,fifo,paused,idle" default:"all" placeholder:"WHICH" help:"Which queues to list: all, problems, fifo, paused or idle (default: ${default})."`
 	Order string  `enum:"worst,name,available,visible,oldest,sent" default:"worst" placeholder:"BY" help:"Sort order: worst, name, available, oldest or sent (default: ${default})."`
 	Limit *uint32 `short:"n" placeholder:"N" help:"Maximum number of queues to list, or 0 for all (default: 40 on a terminal, otherwise all)."`

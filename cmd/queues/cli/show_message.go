@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -57,6 +58,9 @@ func (c *showCommand) showMessage(ctx context.Context, s *session) error {
 
 func (s *session) printMessage(m *apitypes.MessageDetail, raw bool) {
 	s.out.Say(terminal.Bold, "%s", s.local(m.Why.Text))
+	if slices.ContainsFunc(m.Events, func(e apitypes.Event) bool { return e.Ended == "deleted_late" }) {
+		s.out.Say(terminal.Warn, "A consumer's delete arrived too late, so the message may already have been processed.")
+	}
 	s.out.BlankLine()
 	s.printDecodedBody(&m.Message, raw)
 	if m.LargeBody != nil {
@@ -135,6 +139,9 @@ func eventText(e apitypes.Event) string {
 		text := "Received by " + cmp.Or(e.Who, "a consumer") + "."
 		if end := map[string]string{"timed_out": "timed out", "released": "was released"}[e.Ended]; end != "" {
 			text += " It " + end + " after " + seconds(int64(e.Held)) + "."
+		}
+		if e.Ended == "deleted_late" {
+			text += " Its delete arrived after the visibility timeout."
 		}
 		return text
 	case "not_kept":

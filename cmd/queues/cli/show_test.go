@@ -2,11 +2,13 @@ package cli_test
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"queues/cmd/queues/cli"
+	"queues/cmd/queues/internal/servertest"
 	"queues/cmd/queues/server"
 	"queues/engine/base/polltest"
 )
@@ -64,9 +66,31 @@ func TestShowComparesDeadLettersWithProcessedMessages(t *testing.T) {
 		return view.Shared.Processed >= 10
 	})
 	w.run(typed(""), "show dead -n0").wantExit(0,
-		"Of 12  Dead letters  Processed  Common values",
-		"   11           91%         0%  --where provider=acme",
+		"Of 12  Dead letters  Recently processed  Common values",
+		"   11           91%                  0%  --where provider=acme",
 		"provider=acme stands out: 91% of dead letters have it, and 0% of 1")
+	w.run(typed(""), "show jobs -n0").wantExit(0, "provider=acme stands out: 91% of dead letters have it", "queues show dead --source jobs")
+}
+
+func TestShowOfSourceQueueHidesValuesFromViewer(t *testing.T) {
+	t.Parallel()
+	w := withDeadLetters(t, 3)
+	w.stop()
+	w.config.Keys = filepath.Join(t.TempDir(), "keys.yaml")
+	tokens := map[string]string{}
+	for _, role := range []string{"viewer", "oncall"} {
+		_, token, _ := servertest.Execute(t, "key", "create", role, "--token", "--role", role, "--keys", w.config.Keys)
+		tokens[role] = strings.TrimSpace(token)
+	}
+	w.start()
+
+	for role, want := range map[string]bool{"viewer": false, "oncall": true} {
+		w.token = tokens[role]
+		out := w.run(piped(""), "show jobs").wantExit(0, "dead_letters").out.String()
+		if got := strings.Contains(out, "acme"); got != want {
+			t.Errorf("queues show jobs as %s shows a dead letter's value: %t, want %t", role, got, want)
+		}
+	}
 }
 
 // Programs get every queue, one a line, over more than one page of the API.
@@ -187,6 +211,24 @@ func TestShowSuggestsAVisibilityTimeoutForLateDeletes(t *testing.T) {
 	}
 
 	w.run(piped(""), "show jobs").wantExit(0, "Processing takes up to 1 min 20 s. Use a visibility timeout of at least 3 min.")
+}
+
+func TestTimelineOfDeadLetterShowsLateDelete(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{})
+	w.run(piped(""), "create jobs --dead-letter-queue dead --max-receive-count 1").wantExit(0)
+	w.send("jobs", "slow")
+
+	job := w.receive("jobs")[0]
+	w.clock.Advance(time.Minute)
+	polltest.Until(t, "the dead letter", func() bool {
+		w.receive("jobs")
+		return w.visible("dead") == 1
+	})
+	w.sqs("DeleteMessage", `{"QueueUrl":"jobs","ReceiptHandle":%q}`, job.ReceiptHandle)
+
+	w.run(piped(""), "show dead", job.MessageID).wantExit(0, `"ended":"deleted_late"`)
+	w.run(typed(""), "show dead", job.MessageID).wantExit(0, "delete arrived after the visibility timeout", "may already have been processed")
 }
 
 func TestAdviceForBlockedGroupKeepsTheMessage(t *testing.T) {

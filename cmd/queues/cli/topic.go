@@ -47,7 +47,7 @@ func (*topicListCommand) Run(ctx context.Context, s *session) error {
 type topicShowCommand struct {
 	Flags
 	Topic  string `arg:"" topic:"" help:"Name or ARN of the topic."`
-	Recent bool   `help:"Show the topic's last messages, and what each subscription did with them."`
+	Recent bool   `help:"Show the topic's last messages, and what each subscription did when they were published."`
 	Limit  uint16 `short:"n" default:"5" placeholder:"N" help:"Maximum number of messages to show with --recent, up to 20 (default: ${default})."`
 }
 
@@ -200,6 +200,7 @@ func (s *session) printTopic(t *apitypes.TopicDetail, keepsRecent bool) {
 	s.out.Fields(
 		terminal.Cells("ARN", t.ARN),
 		terminal.Cells("Attributes", formatPairs(t.Attributes)),
+		ignoredKeyRow(t.KeyIgnored, t.Attributes),
 		terminal.Cells("Tags", formatPairs(t.Tags)),
 		terminal.Cells("Published", published),
 		terminal.Cells("Last publish", s.clock(t.LastPublish.Time)),

@@ -128,7 +128,8 @@ func (s *session) printOutcomes(outcomes []apitypes.Outcome) {
 			style = terminal.Warn
 			result = "dead-lettered to " + o.Subscription.DeadLetterQueue
 		case o.Result == topic.Delivered && o.Subscription.Protocol != topic.SQS:
-			result = "queued for delivery"
+			// The outcome is from the time of publishing. The copy may have been delivered or dropped since.
+			result = "accepted for delivery"
 		}
 		s.out.Say(style, "  %s: %s", subscriberTitle(&o.Subscription), strings.TrimSpace(result+". "+o.Reason))
 	}
@@ -167,6 +168,10 @@ func (s *session) printRecent(ctx context.Context, name string, limit int) error
 		s.printRecentMessage(&m.value)
 	}
 
+	if len(recent.Messages) > 0 && !s.json {
+		s.out.BlankLine()
+		s.out.Say(terminal.Dim, `These are the results at the time of publishing. "queues topic show %s" counts later deliveries and drops.`, name)
+	}
 	if len(recent.Messages) == 0 && !s.json {
 		s.out.Say(terminal.Plain, `This node has no recent messages for %s. "queues topic publish %[1]s --dry-run" shows how a message would be delivered.`, name)
 	}

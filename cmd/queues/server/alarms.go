@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"net/url"
+	"time"
 
 	"queues/engine/monitor"
 	"queues/engine/monitor/alarm"
@@ -16,11 +17,31 @@ func (s *Server) newAlarms() *alarm.Service {
 		Pusher:        s.pusher,
 		Topics:        s.topics,
 		View:          func(ctx context.Context) (*monitor.View, error) { return s.monitor.Read(ctx) },
-		ServerNotices: func() []diagnose.Notice { return s.status().AlarmNotices() },
+		ServerNotices: s.alarmNotices,
 		Log:           s.log,
 		ConsoleURL:    s.ConsoleURL(s.config.linkHost()),
 		Home:          s.Home(),
 	})
+}
+
+// alarmNotices returns the server's notices that fire an alarm.
+func (s *Server) alarmNotices(ctx context.Context) []diagnose.Notice {
+	// The monitor finds ignored keys only when it is read, which may not have happened since the start.
+	if s.monitor.ReportsIgnoredKeys {
+		s.refreshMonitor(ctx)
+	}
+	return s.status().AlarmNotices()
+}
+
+// refreshMonitor reads the monitor, but waits only briefly, because an alarm must also report a store that hangs.
+// Another goroutine reads, because a store cannot abandon a read that has begun.
+func (s *Server) refreshMonitor(ctx context.Context) {
+	ctx, done := context.WithTimeout(ctx, 2*time.Second)
+	go func() {
+		defer done()
+		_, _ = s.monitor.Read(ctx) // after an error, the previous result remains
+	}()
+	<-ctx.Done()
 }
 
 // linkHost returns the host name to use for console links in alarm notifications.
@@ -41,5 +62,6 @@ func (s *Server) newMonitor() *monitor.Monitor {
 	mon.Keys = s.encrypted
 	mon.Topics = s.topics
 	mon.Upstreams = s.upstreams.All
+	mon.ReportsIgnoredKeys = s.credentials.encryptionKeys == nil && !s.config.Dev
 	return mon
 }

@@ -23,6 +23,9 @@ func (s *Server) status() monitor.ServerStatus {
 		status.TestBench = s.config.Hooks.Notice()
 	}
 	status.CorruptMessages = s.engine.Corruption()
+	if status.MissingKey == nil { // otherwise sends fail instead of storing plain text
+		status.IgnoredKeys = s.monitor.IgnoredKeys()
+	}
 
 	creds := s.credentials
 	if creds.keys != nil {

@@ -99,10 +99,7 @@ func (s *Service) StatusOf(c Channel) (ChannelState, *diagnose.Notice) {
 }
 
 // paused reports whether delivery to all channels is paused, as it is after a restore.
-func (s *Service) paused() bool {
-	status, _ := s.options.Consumers.Status(consumer.AlarmsID)
-	return status.State == consumer.Paused
-}
+func (s *Service) paused() bool { return s.options.Consumers.IsPaused(s.consumerSpec()) }
 
 // Channels returns the channels of all namespaces, ordered by account, region and name.
 func (s *Service) Channels(ctx context.Context) ([]Channel, error) {

@@ -178,7 +178,7 @@ func (s *failingStore) Lease(ctx context.Context, p engine.LeaseParams) (bool, e
 	return s.Store.Lease(ctx, p)
 }
 
-func (f *fixture) serverNotices() (notices []diagnose.Notice) {
+func (f *fixture) serverNotices(context.Context) (notices []diagnose.Notice) {
 	if f.diskFull.Load() {
 		notices = append(notices, *diagnose.OfStore(true))
 	}

@@ -47,7 +47,7 @@ func (s *Service) watchServer(ctx context.Context) {
 		hasStarted = true
 
 		now := clock.Skew().Wall(clock.Now()).Add(engine.SkewOf(s.engine.Clock()).Ahead) // comparable with the engine's times
-		s.readServerNotices(now)
+		s.readServerNotices(ctx, now)
 		for _, a := range defs.alarms {
 			if a.Rule.coversServer() && !s.paused() {
 				s.notifyOfServer(ctx, a, defs.channelsOf(a), notified, now)
@@ -112,10 +112,10 @@ func without(causes, others []Cause) []Cause {
 
 // readServerNotices caches the server's current problems, such as a full disk, in serverCauses. A continuing
 // problem keeps its start time.
-func (s *Service) readServerNotices(now time.Time) {
+func (s *Service) readServerNotices(ctx context.Context, now time.Time) {
 	old := *s.serverCauses.Load()
 	var causes []Cause
-	for _, n := range s.options.ServerNotices() {
+	for _, n := range s.options.ServerNotices(ctx) {
 		c := Cause{Subject: Subject{Kind: KindServer}, Since: now, Notice: n.Code, Text: n.Text}
 		if i := slices.IndexFunc(old, func(o Cause) bool { return o.Notice == n.Code }); i >= 0 {
 			c.Since = old[i].Since

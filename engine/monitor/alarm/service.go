@@ -30,8 +30,8 @@ type Options struct {
 	Topics    *topic.Service
 	// View is [monitor.Monitor.Read]. It is not called before [Service.Start].
 	View func(context.Context) (*monitor.View, error)
-	// ServerNotices returns the notices of the server itself. It must not wait for the store.
-	ServerNotices func() []diagnose.Notice
+	// ServerNotices returns the notices of the server itself. It must return within seconds even if the store hangs.
+	ServerNotices func(context.Context) []diagnose.Notice
 	Log           *slog.Logger
 	// ConsoleURL is the base of links in notifications and ends in a slash. If it is empty, there are no
 	// links.

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"queues/engine"
@@ -46,13 +47,13 @@ func alarmOf(s *callerView, a alarm.Alarm) apitypes.Alarm {
 }
 
 // changedAlarm returns the API response for an alarm that was just modified, or err if it is not nil.
-func changedAlarm(r *request, a alarm.Alarm, err error) (any, error) {
+func changedAlarm(r *request, a alarm.Alarm, err error) (apitypes.Alarm, error) {
 	if err != nil {
-		return nil, err
+		return apitypes.Alarm{}, err
 	}
 	s, err := viewFor(r, 0)
 	if err != nil {
-		return nil, err
+		return apitypes.Alarm{}, err
 	}
 	return alarmOf(s, a), nil
 }
@@ -130,8 +131,25 @@ func putAlarm(r *request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
+
+	channels, err := r.api.options.Alarms.Channels(r.ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	put, err := r.api.options.Alarms.Put(r.ctx, alarmNameInPath(r), in, alarm.Owner{})
-	return changedAlarm(r, put, err)
+	out, err := changedAlarm(r, put, err)
+	if err != nil {
+		return nil, err
+	}
+
+	// Without this warning, the response would suggest that the alarm's notifications arrive.
+	for _, c := range channels {
+		if _, notice := r.api.options.Alarms.StatusOf(c); notice != nil && put.Notifies(c.Name) {
+			out.Warning = strings.TrimSpace(out.Warning + " " + notice.Text)
+		}
+	}
+	return out, nil
 }
 
 func deleteAlarm(r *request) (any, error) {
@@ -211,10 +229,12 @@ func testChannel(r *request) (any, error) {
 		return nil, err
 	}
 
+	var channel alarm.Channel
 	if i := slices.IndexFunc(channels, func(c alarm.Channel) bool { return c.Name == name }); i >= 0 {
-		if err := authorizeChannelTopic(r, channels[i].Topic); err != nil {
-			return nil, err
-		}
+		channel = channels[i]
+	}
+	if err := authorizeChannelTopic(r, channel.Topic); err != nil {
+		return nil, err
 	}
 
 	r.exchange.Waiting(true) // waiting for the webhook must not mark the server as stuck
@@ -224,5 +244,9 @@ func testChannel(r *request) (any, error) {
 		return nil, err
 	}
 
-	return apitypes.ChannelTest{Delivered: failure == "", Error: failure}, nil
+	result := apitypes.ChannelTest{Delivered: failure == "", Error: failure}
+	if state, notice := r.api.options.Alarms.StatusOf(channel); state == alarm.ChannelPaused {
+		result.Warning = notice.Text
+	}
+	return result, nil
 }

@@ -21,7 +21,7 @@ func newAlarms(t testing.TB, o *api.Options, log *slog.Logger) *alarm.Service {
 		Pusher:        endpoints{},
 		Topics:        o.Topics,
 		Log:           log,
-		ServerNotices: func() []diagnose.Notice { return nil },
+		ServerNotices: func(context.Context) []diagnose.Notice { return nil },
 		View:          func(ctx context.Context) (*monitor.View, error) { return o.Monitor.Read(ctx) },
 	})
 	t.Cleanup(s.Close)

@@ -48,6 +48,8 @@ func knownReceives(r *request, g engine.Grant, m *engine.Peeked) map[int]apitype
 
 		held := c.Until.Sub(c.At).Seconds()
 		switch {
+		case c.End == requestlog.DeletedLate:
+			e.Ended = "deleted_late"
 		case c.Number == m.Receives && m.State == engine.StateInFlight:
 			e.Ended = "" // this receive is still in flight
 		case c.End == requestlog.InFlight, c.Queue != g.ID && c.Until.After(m.Arrived):

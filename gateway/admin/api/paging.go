@@ -54,7 +54,13 @@ func listQueryOf(r *request) (listQuery, error) {
 		return listQuery{}, err
 	}
 
-	query := listQuery{find: strings.ToLower(r.query.Get("find")), limit: limit}
+	// Each word is compared with every row.
+	find := r.query.Get("find")
+	if len(find) > maxFindBytes {
+		return listQuery{}, jsonapi.Invalid("The parameter find can have at most %d bytes.", maxFindBytes)
+	}
+
+	query := listQuery{find: strings.ToLower(find), limit: limit}
 	if after := r.query.Get("after"); after != "" {
 		query.after, err = parseCursor(after)
 		if err != nil {
@@ -65,12 +71,23 @@ func listQueryOf(r *request) (listQuery, error) {
 }
 
 // matchesSearch reports whether a row matches the lower-case search term find. A term that starts with "tag:" is
-// compared with q's tags, and any other term must be a substring of text.
+// compared with q's tags. Otherwise text must contain each of its words.
 func (r *request) matchesSearch(find string, q *monitor.Queue, text string) bool {
 	if wanted, byTag := strings.CutPrefix(find, tagPrefix); byTag {
 		return hasTag(r.queueTags(q.Queue), wanted)
 	}
-	return find == "" || strings.Contains(strings.ToLower(text), find)
+	return find == "" || containsWords(text, find)
+}
+
+// containsWords reports whether text contains each word of the lower-case search term find, in any order.
+func containsWords(text, find string) bool {
+	text = strings.ToLower(text)
+	for word := range strings.FieldsSeq(find) {
+		if !strings.Contains(text, word) {
+			return false
+		}
+	}
+	return true
 }
 
 // pager picks one page out of any number of rows, without sorting them all.

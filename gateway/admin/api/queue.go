@@ -35,6 +35,8 @@ func (v *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 	}
 	if on, unusable := v.api.engine.Encrypts(q.Queue); on || unusable != nil {
 		d.EncryptedBy = q.Queue.EncryptionKey()
+	} else {
+		d.KeyIgnored = v.api.options.Monitor.IgnoresKeyOf(q)
 	}
 	d.Attributes = compat.OtherAttributes(q.Queue)
 	maps.Copy(d.Tags, v.queueTags(q.Queue))

@@ -41,6 +41,8 @@ func TestQueuesAreOrderedAndFiltered(t *testing.T) {
 		"show=paused":           "[held]",
 		"show=idle":             "[left old a.fifo]",
 		"find=bUS":              "[Busy]",
+		"find=fifo+A":           "[a.fifo]",
+		"find=l+D&order=name":   "[dlq held old]",
 	} {
 		e.get("/api/queues?"+query).wantFields("queues.*.name", want, "summary", "map[all:7 deadLetters:10 fifo:1 idle:3 main:6 needAttention:2 paused:1]")
 	}

@@ -70,6 +70,7 @@ func (v *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
 		Can:               v.topicPermissions(t.Topic),
 		Attributes:        t.Attributes,
 		Tags:              v.topicTags(t.Topic),
+		KeyIgnored:        v.api.options.Monitor.IgnoresKeyOfTopic(t),
 	}
 
 	for _, sub := range worstFirst(t) {

@@ -108,7 +108,7 @@ func topicsPage(r *request) (page, error) {
 // topicsLike returns the caller's topics whose name, or a subscriber's name, contains the lower-case text.
 // A text that starts with tagPrefix matches tags instead.
 func (v *callerView) topicsLike(text string) (found []*monitor.Topic) {
-	has := func(name string) bool { return strings.Contains(strings.ToLower(name), text) }
+	has := func(name string) bool { return containsWords(name, text) }
 	subscriberHas := func(sub topic.SubscriptionStatus) bool { return has(subscriberName(sub.Subscription)) }
 	matches := func(t *monitor.Topic) bool {
 		if wanted, byTag := strings.CutPrefix(text, tagPrefix); byTag {

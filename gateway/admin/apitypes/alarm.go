@@ -82,4 +82,6 @@ type Channel struct {
 type ChannelTest struct {
 	Delivered bool   `json:"delivered"`
 	Error     string `json:"error,omitempty"`
+	// Warning says why alarms do not reach the channel although the test did. It is empty unless the channel is paused.
+	Warning string `json:"warning,omitempty"`
 }

@@ -72,6 +72,7 @@ type QueueDetail struct {
 	ExtendedLimits ExtendedLimits      `json:"extendedLimits,omitzero"`
 	Partitions     int                 `json:"partitions"`
 	EncryptedBy    string              `json:"encryptedBy,omitempty"`
+	KeyIgnored     bool                `json:"keyIgnored,omitempty"`
 	URL            string              `json:"url"`
 	ARN            string              `json:"arn"`
 	CreatedAt      Time                `json:"createdAt"`

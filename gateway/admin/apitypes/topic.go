@@ -88,6 +88,8 @@ type TopicDetail struct {
 	// Attributes has the SNS attributes that were set.
 	Attributes map[string]string `json:"attributes,omitempty"`
 	Tags       map[string]string `json:"tags,omitempty"`
+	// KeyIgnored is true if the attribute KmsMasterKeyId has no effect, because the server has no key file.
+	KeyIgnored bool `json:"keyIgnored,omitempty"`
 	// Subscriptions lists all subscriptions, in the same order as Subscribers.
 	Subscriptions []TopicSubscription `json:"subscriptions"`
 	// QueueNeedsPolicy is true if the request names a queue whose policy lacks a statement that allows the topic.

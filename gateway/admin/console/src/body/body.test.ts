@@ -1,6 +1,6 @@
 import { deepEqual, equal, ok } from 'node:assert/strict'
 import { test } from 'node:test'
-import { arrangeFields, fieldsOf, rankFields, commonFields } from './fields'
+import { arrangeFields, fieldsOf, rankFields, commonFields, shortenUUIDs } from './fields'
 import { indentJSON } from './json'
 import { truncateLines, plainLines, rowsOf, textOf } from './lines'
 import { formatBody } from './pretty'
@@ -89,4 +89,9 @@ test('a very long line is split into rows at character boundaries', () => {
   const rows = rowsOf(plainLines(`${long}\nb`))
   deepEqual([rows.length, rows.flatMap(row => row.number ?? [])], [71, [1, 2]])
   equal(Buffer.concat(rows.map(row => Buffer.from(textOf([row.spans])))).toString(), `${long}b`)
+})
+
+test('a summary abbreviates UUIDs, and nothing else', () => {
+  equal(shortenUUIDs('5a94e38c-a94b-4eba-a061-b19209762530 paid'), '5a94e38c…2530 paid')
+  equal(shortenUUIDs('5a94e38ca94bcebaea061b1920976253'), '5a94e38ca94bcebaea061b1920976253')
 })

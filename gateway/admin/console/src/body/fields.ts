@@ -52,3 +52,7 @@ export function arrangeFields(fields: Fields, order: string[], same: Fields): [s
   const own = [...fields].filter(([path]) => !same.has(path))
   return own.length ? own.sort((a, b) => place(a[0]) - place(b[0])) : [...fields]
 }
+
+/** Abbreviates each UUID, which would crowd out the rest of a row. The end stays, because UUIDv7s begin alike. */
+export const shortenUUIDs = (text: string) =>
+  text.replace(/\b([\da-f]{8})(?:-[\da-f]{4}){3}-[\da-f]{8}([\da-f]{4})\b/gi, '$1…$2')

@@ -73,6 +73,7 @@ function Form({ queue, metric, alarm, list }: Props & { list: Schema['AlarmList'
       throw new Error(
         `The alarm was saved, but the test notification did not reach the webhook: ${test.error}.`,
       )
+    if (test?.warning) throw new Error(`The alarm was saved, and the test arrived. ${test.warning}`)
     const outcome = saved.warning ?? `Saved the alarm ${name}. Condition: ${labelCondition(saved.condition)}.`
     return test ? `${outcome} The test notification reached the webhook.` : outcome
   }

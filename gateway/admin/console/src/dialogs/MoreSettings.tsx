@@ -129,14 +129,16 @@ export function MoreSettings({ queue, attributes, setAttributes, tags, setTags }
           mark={name => managedSuffix(queue, `tags.${name}`)}
         />
       </div>
-      {lacksKeys && (
-        <p class="note above-2">
-          Messages are not encrypted because the server was started without --encryption-keys.
-        </p>
-      )}
+      {lacksKeys && <NotEncrypted />}
     </details>
   )
 }
+
+const NotEncrypted = () => (
+  <p class="note above-2">
+    Messages are not encrypted because the server was started without --encryption-keys.
+  </p>
+)
 
 const TOPIC: FieldSpec[] = [
   ['DisplayName', 'Display name', 'none'],
@@ -173,6 +175,7 @@ export function TopicSettings({ topic, canEdit }: { topic: Topic; canEdit: boole
           set={setValues}
         />
       </div>
+      {topic.keyIgnored && <NotEncrypted />}
     </ActionDialog>
   )
 }

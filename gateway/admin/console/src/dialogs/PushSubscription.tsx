@@ -120,8 +120,8 @@ export function PushSubscriptionDialog({ queue: name, existing, headerNames = []
       </div>
       {!existing && (
         <p class="soft">
-          Delivery starts immediately and includes the messages already in the queue. Messages are deleted
-          when the endpoint returns a 2xx status.
+          The endpoint also gets the messages that are already in the queue. Messages are deleted when the
+          endpoint returns a 2xx status.
         </p>
       )}
     </ActionDialog>

@@ -7,6 +7,8 @@ interface Props {
   /** The name of the resource that the notice is about. */
   of: string
   text: string
+  /** Follows the text. */
+  hint?: ComponentChildren
   columns: number
   isPause?: boolean
   /** Links and buttons that help to resolve the problem. */
@@ -22,7 +24,7 @@ export function ProblemsIcon({ problems }: { problems?: Schema['Notice'][] }) {
 }
 
 /** A notice in a table, below the row that it is about. */
-export const NoticeRow = ({ of, text, columns, isPause, children }: Props) => (
+export const NoticeRow = ({ of, text, hint, columns, isPause, children }: Props) => (
   <tr>
     <td colSpan={columns}>
       <div class="notice">
@@ -32,7 +34,7 @@ export const NoticeRow = ({ of, text, columns, isPause, children }: Props) => (
           <Icon name="warning" tone="warn" label={`${of} needs attention`} />
         )}
         <p>
-          <ServerText text={text} />
+          <ServerText text={text} /> {hint}
         </p>
         {children}
       </div>

@@ -49,3 +49,10 @@ export function TagSection({ of }: { of: Resource }) {
     </section>
   )
 }
+
+/** The KMS key of a queue or topic, on a server that encrypts nothing. */
+export const IgnoredKey = ({ of }: { of: { attributes?: Record<string, string> } }) => (
+  <>
+    {of.attributes?.KmsMasterKeyId} <span class="warn">(not&nbsp;encrypted)</span>
+  </>
+)

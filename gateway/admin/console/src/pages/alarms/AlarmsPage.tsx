@@ -22,7 +22,7 @@ function headline(alarms: Alarm[]) {
   if (!alarms.length) return { title: 'No alarms yet' }
   const firing = alarms.filter(alarm => alarm.firing).length
   return {
-    title: firing ? pluralize(firing, 'alarm is firing', 'alarms are firing') : 'All alarms are OK',
+    title: firing ? pluralize(firing, 'alarm is firing', 'alarms are firing') : 'No alarm is firing',
     about: `${formatInteger(alarms.length)} in total.`,
   }
 }

@@ -37,8 +37,10 @@ function Row({ channel }: { channel: Channel }) {
   const { run, error } = useAction()
   const test = () =>
     run(async () => {
-      const { error } = await api('post', '/api/channels/{channel}/test', { channel: name })
+      const { error, warning } = await api('post', '/api/channels/{channel}/test', { channel: name })
       if (error) throw new Error(`The test notification failed: ${error}.`)
+      if (warning)
+        throw new Error('The test notification arrived, but alarms will not while the channel is paused.')
       return `The test notification reached ${name}.`
     })
   const remove = () =>

@@ -209,7 +209,7 @@ const Deliveries = ({ consumer }: { consumer: Consumer }) => (
         This consumer is running on another node. Open that node's console to view its deliveries.
       </p>
     ) : (
-      !consumer.deliveries.length && <p class="soft">No deliveries yet.</p>
+      !consumer.deliveries.length && <p class="soft">No deliveries since this node started.</p>
     )}
     {!!consumer.otherNodes && !consumer.elsewhere && (
       <p class="soft above-1">

@@ -15,6 +15,12 @@ interface Entry {
   detail?: string
 }
 
+const ENDS = {
+  timed_out: 'timed out',
+  released: 'released',
+  deleted_late: 'delete arrived after the visibility timeout',
+}
+
 const isFuture = ({ what }: Event) => what === 'due' || what === 'returns' || what === 'expires'
 
 function entryOf(event: Event, message: Message): Entry {
@@ -25,14 +31,12 @@ function entryOf(event: Event, message: Message): Entry {
     case 'received': {
       const holds =
         message.state === 'in_flight' && event === message.events.findLast(e => e.what === 'received')
-      const end = event.ended
-        ?.replace('_', ' ')
-        .concat(event.held ? ` after ${formatElapsed(event.held)}` : '')
+      const end = event.ended && ENDS[event.ended] + (event.held ? ` after ${formatElapsed(event.held)}` : '')
       return {
         icon: 'in_flight',
         tone: 'flight',
         title: `Received, ${message.maxReceiveCount ? `${n} of ${message.maxReceiveCount}` : `attempt ${n}`}`,
-        detail: holds ? `being processed by ${who ?? 'a consumer'}` : [who, end].filter(Boolean).join(', '),
+        detail: holds ? `held by ${who ?? 'a consumer'}` : [who, end].filter(Boolean).join(', '),
       }
     }
     case 'not_kept':

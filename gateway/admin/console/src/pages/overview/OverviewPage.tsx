@@ -38,6 +38,7 @@ function headline(
   { needAttention, topicsNeedAttention = 0 }: Schema['Summary'],
   serverNotice: Schema['Notice'] | undefined,
   elsewhere: Schema['Namespace'][],
+  can: Schema['Can'],
   failingCalls = 0,
 ) {
   const failing = failingCalls > 0 && `${pluralize(failingCalls, 'call keeps', 'calls keep')} failing`
@@ -57,7 +58,10 @@ function headline(
   if (serverNotice && !serverNotice.informational) return { title: 'The server needs attention' }
   if (failing) return { title: failing }
   if (elsewhere.length) return { title: 'Another region or account needs attention' }
-  return { title: 'No problems found' }
+  return {
+    title: 'No problems found',
+    about: !can.operate && 'Without queue:Operate, most problems of the server itself are not checked.',
+  }
 }
 
 /**
@@ -124,7 +128,7 @@ export function OverviewPage({ server }: { server?: Schema['Server'] }) {
 
   return (
     <div class={unfolded ? '' : 'folded'}>
-      <PageHeader {...headline(summary, data.serverNotice, elsewhere, failingCalls?.total)}>
+      <PageHeader {...headline(summary, data.serverNotice, elsewhere, can, failingCalls?.total)}>
         {can.send && <button onClick={openSend}>Send message</button>}
         {ownsConfiguration && can.create && <button onClick={openNewQueue}>Create queue</button>}
       </PageHeader>

@@ -5,6 +5,7 @@ import { NoticeRow } from '../../parts/NoticeRow'
 import { LiveTable } from '../../parts/LiveTable'
 import { href, queuePath } from '../../state/route'
 import { pluralize, formatInteger, formatCompact } from '../../text/format'
+import { CommonValueHint, hasClue } from '../queue/Problems'
 import { AWS_NAMES, noticeLink } from '../queue/queue'
 import { RemedyButton, useRemedy, textBeside } from '../queue/remedy'
 
@@ -25,6 +26,9 @@ interface Props {
   source: unknown
   caption: string
 }
+
+/** Each clue makes the server read a sample of dead letters, so only the rows of about one screen get a clue. */
+const MAX_CLUES = 5
 
 const RESOLVED: Schema['Notice'] = { code: 'alarm', text: 'This problem is resolved.' }
 
@@ -50,9 +54,17 @@ export const QueueTable = ({ queues, can, ...props }: Props) => (
     rowKey={queue => queue.name}
     update={keepNoticeCount}
   >
-    {rows => rows.map(queue => <Row key={queue.name} queue={queue} can={can} />)}
+    {rows => {
+      const withClue = can.bodies ? rows.filter(mayHaveClue).slice(0, MAX_CLUES) : []
+      return rows.map(queue => (
+        <Row key={queue.name} queue={queue} can={can} showsClue={withClue.includes(queue)} />
+      ))
+    }}
   </LiveTable>
 )
+
+const mayHaveClue = ({ problems, deadLetters, deadLetteredHour }: Queue) =>
+  deadLetteredHour > 0 && !!deadLetters?.count && problems?.some(hasClue)
 
 function Columns() {
   return (
@@ -81,7 +93,7 @@ function Columns() {
   )
 }
 
-function Row({ queue, can }: { queue: Queue; can: Schema['Can'] }) {
+function Row({ queue, can, showsClue }: { queue: Queue; can: Schema['Can']; showsClue: boolean }) {
   const { name, problems = [], trend } = queue
   const tone = TREND_TONES[trend.state]
   return (
@@ -128,7 +140,13 @@ function Row({ queue, can }: { queue: Queue; can: Schema['Can'] }) {
         </td>
       </tr>
       {problems.map((problem, i) => (
-        <Problem queue={queue} notice={problem} above={problems.slice(0, i)} can={can} />
+        <Problem
+          queue={queue}
+          notice={problem}
+          above={problems.slice(0, i)}
+          can={can}
+          showsClue={showsClue && i === problems.findIndex(hasClue)}
+        />
       ))}
     </tbody>
   )
@@ -140,9 +158,10 @@ interface ProblemProps {
   /** The notices above this notice, whose links it does not repeat. */
   above: Schema['Notice'][]
   can: Schema['Can']
+  showsClue: boolean
 }
 
-function Problem({ queue, notice, above, can }: ProblemProps) {
+function Problem({ queue, notice, above, can, showsClue }: ProblemProps) {
   const remedy = useRemedy(queue.name, notice, can)
   const linkOf = (notice: Schema['Notice']) =>
     noticeLink(queue, notice) ?? { path: queuePath(queue.name), label: 'View queue' }
@@ -152,6 +171,15 @@ function Problem({ queue, notice, above, can }: ProblemProps) {
     <NoticeRow
       of={queue.name}
       text={textBeside(remedy, notice.text)}
+      hint={
+        showsClue && (
+          <CommonValueHint
+            from={queue.name}
+            letters={queue.deadLetters!.queue}
+            deadLettered={queue.deadLetteredHour}
+          />
+        )
+      }
       isPause={notice.code === 'paused'}
       columns={8}
     >

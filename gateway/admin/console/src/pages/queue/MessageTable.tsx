@@ -1,6 +1,14 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useMemo } from 'preact/hooks'
-import { arrangeFields, fieldsOf, previewOf, rankFields, commonFields, type Fields } from '../../body/fields'
+import {
+  arrangeFields,
+  fieldsOf,
+  previewOf,
+  rankFields,
+  commonFields,
+  shortenUUIDs,
+  type Fields,
+} from '../../body/fields'
 import { withoutProlog } from '../../body/xml'
 import { Pager } from '../../parts/Pager'
 import { LiveTable } from '../../parts/LiveTable'
@@ -137,14 +145,14 @@ export function BodySummary({ row, fields, order, same = new Map() }: BodySummar
         {pluralize(row.largeBody?.size ?? row.size, 'byte')} <span class="soft">{row.fields?.join(' ')}</span>
       </>
     )
-  if (!fields.size) return <bdi>{withoutProlog(previewOf(row).trim()).slice(0, MAX_TEXT)}</bdi>
+  if (!fields.size) return <bdi>{shortenUUIDs(withoutProlog(previewOf(row).trim()).slice(0, MAX_TEXT))}</bdi>
   return (
     <>
       {arrangeFields(fields, order, same)
         .slice(0, MAX_FIELDS)
         .map(([path, value]) => (
           <bdi>
-            <span class="soft">{path}</span> {value.slice(0, MAX_TEXT) || '""'}{' '}
+            <span class="soft">{path}</span> {shortenUUIDs(value.slice(0, MAX_TEXT)) || '""'}{' '}
           </bdi>
         ))}
     </>

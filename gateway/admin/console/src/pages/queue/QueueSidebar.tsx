@@ -3,7 +3,7 @@ import { SetUpstream } from '../../dialogs/SetUpstream'
 import { openSettings } from '../../dialogs/Dialog'
 import { Export } from '../../dialogs/Export'
 import { Time } from '../../parts/values'
-import { PolicyButton, TagSection } from '../../parts/sidebar'
+import { IgnoredKey, PolicyButton, TagSection } from '../../parts/sidebar'
 import { dialog, useOwnsConfiguration } from '../../state/frame'
 import { href, queuePath } from '../../state/route'
 import { pluralize, formatCompact, formatPeriod, formatExactSize } from '../../text/format'
@@ -70,10 +70,10 @@ export function QueueSidebar({ queue }: { queue: Queue }) {
           <dd>
             <PolicyButton of={queue} />
           </dd>
-          {queue.encryptedBy && (
+          {(queue.encryptedBy || queue.keyIgnored) && (
             <>
               <dt title="KmsMasterKeyId">Encryption key</dt>
-              <dd>{queue.encryptedBy}</dd>
+              <dd>{queue.encryptedBy ?? <IgnoredKey of={queue} />}</dd>
             </>
           )}
           {queue.type === 'fifo' && (

@@ -145,7 +145,7 @@ function List({ queue, open }: { queue?: Queue; open?: string }) {
       {data && (
         <p class="soft above-2">
           {!data.messages.length &&
-            (query.find ? `No messages contain “${query.find}”. ` : 'No messages yet. ')}
+            (query.find ? `No recent messages contain “${query.find}”. ` : 'No recent messages. ')}
           {data.more && 'Search to find older messages. '}
           This node keeps recent messages in memory until a purge or a restart.{' '}
           {data.otherNodes > 0 &&

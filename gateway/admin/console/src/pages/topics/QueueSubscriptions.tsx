@@ -1,6 +1,8 @@
 import type { Schema } from '../../api/client'
 import { Icon } from '../../parts/Icon'
+import { keepsRecent } from '../../state/frame'
 import { topicPath } from '../../state/route'
+import { useStore } from '../../state/store'
 import type { Queue } from '../queue/queue'
 import { hrefIn, subscriberLabel, STATES } from './parts'
 
@@ -11,7 +13,9 @@ function describeFeed({ deadLetters, subscription }: Schema['Feed']) {
 }
 
 /** The section of a queue's sidebar that lists the topics that deliver to the queue. */
-export function QueueSubscriptions({ queue: { topics } }: { queue: Queue }) {
+export function QueueSubscriptions({ queue: { topics, can } }: { queue: Queue }) {
+  // Without recent messages, the counts of the topic's Subscriptions tab say where messages went.
+  const show = useStore(keepsRecent) && can.bodies ? 'recent' : undefined
   if (!topics) return null
   return (
     <section>
@@ -24,7 +28,7 @@ export function QueueSubscriptions({ queue: { topics } }: { queue: Queue }) {
             <a href={hrefIn(path, feed.in)}>{feed.topic}</a>
             {notice && <Icon name="warning" tone="warn" label="needs attention" />}
             <span class="soft grow">{describeFeed(feed)}</span>
-            <a href={hrefIn(path, feed.in, { show: 'recent', find: name })}>Missing a message?</a>
+            <a href={hrefIn(path, feed.in, { show, find: name })}>Missing a message?</a>
           </p>
         )
       })}

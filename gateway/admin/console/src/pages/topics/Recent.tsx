@@ -1,6 +1,7 @@
 import { api, type Schema } from '../../api/client'
 import { useLoad } from '../../api/useLoad'
 import { attributesOf, bodyOf, editableOf } from '../../body/content'
+import { shortenUUIDs } from '../../body/fields'
 import { Close, Dialog } from '../../dialogs/Dialog'
 import { Publish } from '../../dialogs/Publish'
 import { BodyViews } from '../../parts/Body'
@@ -77,8 +78,9 @@ export function Recent({ topic }: { topic: Topic }) {
       </LiveTable>
       {data && (
         <p class="soft above-2">
-          {!data.messages.length && (find ? `No messages contain “${find}”. ` : 'No messages yet. ')}
-          This node keeps up to 20 messages in memory.{' '}
+          {!data.messages.length &&
+            (find ? `No recent messages contain “${find}”. ` : 'No recent messages. ')}
+          This node keeps up to 20 messages in memory, with their results at the time of publishing.{' '}
           {data.otherNodes > 0 &&
             `Messages published through ${pluralize(data.otherNodes, 'other node')} are not shown.`}
         </p>
@@ -89,6 +91,7 @@ export function Recent({ topic }: { topic: Topic }) {
 
 function Row({ topic, recent }: { topic: Topic; recent: Message }) {
   const outcomes = matchingOutcomes(recent.outcomes)
+  const preview = recent.summary ?? bodyOf(recent.message) ?? ''
   // Recent messages are kept only briefly, so they open in a dialog and have no URL.
   function open(event: MouseEvent) {
     event.preventDefault()
@@ -101,9 +104,7 @@ function Row({ topic, recent }: { topic: Topic; recent: Message }) {
       </td>
       <td>
         <a class="row-link" href={currentHref({})} aria-haspopup="dialog" onClick={open}>
-          <div class="mono cut">
-            {(recent.summary ?? bodyOf(recent.message))?.slice(0, MAX_SHOWN).trim() || 'blank'}
-          </div>
+          <div class="mono cut">{shortenUUIDs(preview.slice(0, MAX_SHOWN)).trim() || 'blank'}</div>
         </a>
       </td>
       <td>

@@ -1,7 +1,7 @@
 import { TopicSettings } from '../../dialogs/MoreSettings'
 import { DetailList } from '../../parts/DetailList'
 import { Count, Time } from '../../parts/values'
-import { PolicyButton, TagSection } from '../../parts/sidebar'
+import { IgnoredKey, PolicyButton, TagSection } from '../../parts/sidebar'
 import { dialog, useOwnsConfiguration } from '../../state/frame'
 import { formatExactSize } from '../../text/format'
 import { ManagedByAWS } from '../migration/ManagedByAWS'
@@ -40,7 +40,7 @@ export function TopicSidebar({ topic }: { topic: Topic }) {
             'Maximum message size': formatExactSize(topic.maxMessageBytes),
             Deduplication: topic.type === 'fifo' && (topic.contentBasedDedup ? 'content-based' : 'by ID'),
             'Delivery policy': attributes.DeliveryPolicy ? 'custom' : 'default',
-            'Encryption key': attributes.KmsMasterKeyId,
+            'Encryption key': topic.keyIgnored ? <IgnoredKey of={topic} /> : attributes.KmsMasterKeyId,
             'Access policy': <PolicyButton of={topic} />,
           }}
         />

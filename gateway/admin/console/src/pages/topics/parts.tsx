@@ -24,11 +24,12 @@ export function subscriberLabel({ protocol, name, in: namespace }: Subscriber) {
 
 export const STATES = { confirmed: '', pending: 'pending confirmation', deleted: 'unsubscribed' }
 
-/** Whether a subscriber's label contains the text of the page's search filter. */
-export const matchesSearch = (to: Subscriber) =>
-  subscriberLabel(to)
-    .toLowerCase()
-    .includes(param('find')?.toLowerCase() ?? '')
+/** Whether a subscriber's label contains each word of the page's search filter. */
+export function matchesSearch(to: Subscriber) {
+  const label = subscriberLabel(to).toLowerCase()
+  const words = (param('find') ?? '').toLowerCase().split(/\s+/)
+  return words.every(word => label.includes(word))
+}
 
 const MAX_NOTICES = 5
 

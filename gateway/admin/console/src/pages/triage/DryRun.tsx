@@ -51,7 +51,7 @@ export const DryRun = ({ plan, back, assignments, tried }: Props) => (
             {fails ? lead : `${queue} needs attention.`}{' '}
             <ServerText text={fails ? noticeDetail(notice.text) : notice.text} />
             {fails &&
-              ` Unless ${plan.changed ? 'the change helps' : 'the cause is fixed'}, the messages will be dead-lettered again.`}
+              ` Unless ${plan.changed ? 'the change helps' : 'the cause is fixed'}, the messages may fail again.`}
           </Finding>
         )
       })}

@@ -66,6 +66,12 @@ export function MessagePanel({ queue, id, opened, close, choose }: Props) {
             <DeliverySummary message={message} />{' '}
             <a href={href(queuePath(name, message.sequence), { order: 'newest' })}>View timeline</a>
           </p>
+          {message.events.some(event => event.ended === 'deleted_late') && (
+            <p class="note below-4">
+              A consumer's delete arrived after the visibility timeout, so this message may already have been
+              processed. Check that before you redrive it.
+            </p>
+          )}
           <LastError text={message.lastError} />
           <Body queue={name} message={message} />
           {can.edit && (
@@ -102,7 +108,7 @@ function DeliverySummary({
       )}{' '}
       at <Time at={sentAt} />.
       {receiveCount > 0 &&
-        ` Received ${pluralize(receiveCount, 'time')}${consumers.length ? `, by ${summarizeNames(consumers)},` : ''} and never deleted.`}
+        ` Received ${pluralize(receiveCount, 'time')}${consumers.length ? ` by ${summarizeNames(consumers)}` : ''}.`}
     </>
   )
 }
