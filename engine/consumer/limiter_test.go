@@ -18,8 +18,10 @@ func TestShortOutageReportedAsRetriesCostsNoMessage(t *testing.T) {
 		}
 		e := r.consume(consumer.Settings{}, all.answer)
 
+		// The outage ends before the first retry, which the jitter puts between 10 and 12 seconds. A second failure
+		// would delay its messages for another minute.
 		r.send(numbered(500, "")...)
-		advance(10 * time.Second)
+		advance(10*time.Second - time.Millisecond)
 		r.wantState(consumer.Failing, consumer.ReasonEndpointFailing)
 		r.wantEqual("the error", r.status().LastError, "the response asked to retry every message")
 

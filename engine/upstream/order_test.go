@@ -16,9 +16,11 @@ import (
 func crashAtCommit(w *world, after bool) (next *node, local queue) {
 	n := w.start()
 	_, remote := n.pair("q", nil)
-	remote.send("a b")
 	n.atCommit.Store(new(func(isDone bool) { n.isDead.Store(isDone == after) }))
+
+	// If the messages were already waiting, the node could die before the switch has returned.
 	n.startSwitch("q", upstream.Pull)
+	remote.send("a b")
 	time.Sleep(time.Second)
 	n.kill()
 	next = w.start()
