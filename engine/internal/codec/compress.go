@@ -37,7 +37,7 @@ func CompressBody(m *engine.Message) string {
 	defer compressBuffers.Put(buffer)
 
 	scratch := slices.Grow((*buffer)[:0], s2.MaxEncodedLen(size))
-	*buffer = s2.Encode(scratch, readOnlyBytes(m.Body))
+	*buffer = s2.Encode(scratch, readOnlyBytes(m.Body)) //nolint:staticcheck // the library prefers MinLZ, but S2 is our stored format
 	if len(*buffer) > size-size/4 {
 		return ""
 	}

@@ -139,7 +139,7 @@ func (s *service) constructVariable(at *yaml.Node, address string) *yaml.Node {
 	case "tableArn", "bucketArn":
 		return constructARN(at, construct, strings.TrimSuffix(variable, "Arn"))
 	}
-	return unknown(at, "the value "+variable+" of a construct is not available locally")
+	return unknown(at, "the value %s of a construct is not available locally", variable)
 }
 
 func constructRef(at *yaml.Node, construct, part string) *yaml.Node {
