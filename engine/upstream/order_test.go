@@ -16,11 +16,17 @@ import (
 func crashAtCommit(w *world, after bool) (next *node, local queue) {
 	n := w.start()
 	_, remote := n.pair("q", nil)
-	n.atCommit.Store(new(func(isDone bool) { n.isDead.Store(isDone == after) }))
-
-	// If the messages were already waiting, the node could die before the switch has returned.
-	n.startSwitch("q", upstream.Pull)
 	remote.send("a b")
+
+	// The pull begins during the switch, which would fail if the node died before it has returned.
+	switched := make(chan struct{})
+	n.atCommit.Store(new(func(isDone bool) {
+		<-switched
+		n.isDead.Store(isDone == after)
+	}))
+	n.startSwitch("q", upstream.Pull)
+	close(switched)
+
 	time.Sleep(time.Second)
 	n.kill()
 	next = w.start()
