@@ -206,8 +206,8 @@ func TestChangedMessageIsNamedAndHoldsBackItsGroup(t *testing.T) {
 	b := newManualNode(t)
 	q := b.create("q.fifo")
 	groups := []string{"a", "a", "b"}
-	b.sendKeyed(q, len(groups), func(i int) engine.Message { return engine.Message{Body: fmt.Sprint("amount ", i), Group: groups[i]} })
-	b.sql.do("update messages set body = 'amount 9' where body = 'amount 0'")
+	b.sendKeyed(q, len(groups), func(i int) engine.Message { return engine.Message{Group: groups[i]} })
+	b.sql.do("update messages set body = '9' where body = '0'") // sendKeyed numbers the bodies
 
 	found, ok := errors.AsType[*engine.CorruptMessagesError](Check(t.Context(), b.o))
 	if !ok || len(found.Messages) != 1 || found.Messages[0].Queue != q.Name {
