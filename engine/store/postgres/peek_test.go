@@ -29,8 +29,8 @@ func TestPeekShowsCorruptionAndWaitsForNoLock(t *testing.T) {
 	q := b.create("q")
 	b.fill(q, 1, nil)
 	b.sql.do(`update messages set meta = 'x', origin = '\xff'`).do("select pg_advisory_lock($1)", b.driver.lockKey(q.Number))
-	if got := b.peekAll(q, engine.AnyState); len(got) != 1 || got[0].Body != "0" {
-		t.Errorf("Peek = %+v, want one message with the body 0", got)
+	if got := b.peekAll(q, engine.AnyState); len(got) != 1 || got[0].ReadError == nil || got[0].Body != "" {
+		t.Errorf("Peek = %+v, want one message with an error and no body", got)
 	}
 }
 
