@@ -163,6 +163,21 @@ func TestServerNoticesAreNotifiedSeparately(t *testing.T) {
 	})
 }
 
+func TestServerNoticeIsResolvedAfterAStopDuringItsDelivery(t *testing.T) {
+	withFixture(t, nil, func(f *fixture) {
+		f.responseDelay.Store(int64(time.Second))
+		f.backupFails.Store(true)
+		f.alarm("trouble", alarm.Rule{Notices: alarm.AllNotices})
+		f.wantNotifications("team", "firing +the server")
+
+		f.stop()
+		f.backupFails.Store(false)
+		f.start()
+		f.advance(time.Minute)
+		f.wantNotifications("team", "ok -the server")
+	})
+}
+
 func TestRecreatedAlarmSendsServerNoticeAgain(t *testing.T) {
 	withFixture(t, nil, func(f *fixture) {
 		f.channel("other")

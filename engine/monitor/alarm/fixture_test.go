@@ -41,6 +41,8 @@ type fixture struct {
 
 	diskFull    atomic.Bool
 	backupFails atomic.Bool
+	// responseDelay is the time.Duration between a webhook's receipt of a notification and its response.
+	responseDelay atomic.Int64
 	// commits counts the sends that have stored a change, and views the evaluations.
 	commits atomic.Int64
 	views   atomic.Int64
@@ -209,7 +211,22 @@ type webhook struct {
 func (w webhook) Reserve(context.Context) (consumer.Slot, error) { return w, nil }
 func (webhook) Cancel()                                          {}
 
-func (w webhook) Deliver(_ context.Context, b consumer.Batch) consumer.Result {
+func (w webhook) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
+	result := w.receive(b)
+	delay := time.Duration(w.responseDelay.Load())
+	if delay == 0 {
+		return result
+	}
+
+	select {
+	case <-time.After(delay):
+		return result
+	case <-ctx.Done():
+		return consumer.Result{Kind: consumer.Unreached, Text: "canceled"}
+	}
+}
+
+func (w webhook) receive(b consumer.Batch) consumer.Result {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.down[w.name] {

@@ -10,6 +10,9 @@ import (
 	"queues/engine"
 )
 
+// stopGrace is how long a stop waits for the response to a notification about the server.
+const stopGrace = 2 * time.Second
+
 // route is a pair of an alarm and one of its channels.
 type route struct {
 	alarm   Name
@@ -151,12 +154,27 @@ func (s *Service) notifyOfServer(ctx context.Context, a Alarm, channels []Channe
 			t.before.Since = last[0].Since
 		}
 
-		if err := s.send(ctx, c, s.notificationOf(t)); err != nil {
+		if err := s.sendWithGrace(ctx, c, s.notificationOf(t)); err != nil {
 			s.options.Log.Debug("cannot send the server's notice to an alarm channel", slog.String("channel", c.Name.Name), slog.Any("error", err))
 			continue
 		}
 		notified[r] = firing
 	}
+}
+
+// sendWithGrace is like send, but an attempt that has begun continues for stopGrace after ctx is canceled. The
+// channel may already have the notification, and its problem is only resolved later if the delivery is recorded.
+func (s *Service) sendWithGrace(ctx context.Context, c Channel, n Notification) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+
+	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, cancel) })
+	defer stop()
+
+	return s.send(sending, c, n)
 }
 
 // withCauses returns a copy of the alarm with additional causes before its own. It stores nothing.
