@@ -171,7 +171,13 @@ func (s *Service) sendWithGrace(ctx context.Context, c Channel, n Notification) 
 
 	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, cancel) })
+
+	stop := context.AfterFunc(ctx, func() {
+		grace, end := context.WithTimeout(sending, stopGrace)
+		defer end()
+		<-grace.Done()
+		cancel()
+	})
 	defer stop()
 
 	return s.send(sending, c, n)
