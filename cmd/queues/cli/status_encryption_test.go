@@ -33,7 +33,7 @@ func TestIgnoredKMSKeyIsReported(t *testing.T) {
 	w.run(typed(""), "topic show news").wantExit(0, "alias/prod (not encrypted")
 }
 
-func TestIgnoredKMSKeyFiresAlarm(t *testing.T) {
+func TestIgnoredKMSKeyFiresAlarmUntilServerHasKeyFile(t *testing.T) {
 	t.Parallel()
 	var posted gatewaytest.Log
 	webhook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -41,23 +41,22 @@ func TestIgnoredKMSKeyFiresAlarm(t *testing.T) {
 		posted.Write(body)
 	}))
 	t.Cleanup(webhook.Close)
+	awaitPost := func(text string) {
+		t.Helper()
+		polltest.Until(t, "a notification with "+text, func() bool { return strings.Contains(posted.String(), text) })
+	}
 
 	w := startFixture(t, server.Config{})
 	w.sqs("CreateQueue", queueWithKMSKey)
 	w.run(piped(""), "alarm channel create team --url "+webhook.URL).wantExit(0)
 	w.run(piped(""), "alarm create problems --notices --notify team").wantExit(0)
+	awaitPost("not_encrypted")
 
-	polltest.Until(t, "the notification", func() bool { return strings.Contains(posted.String(), "not_encrypted") })
-}
-
-func TestKMSKeyInKeyFileIsNoProblem(t *testing.T) {
-	t.Parallel()
-	keys := filepath.Join(t.TempDir(), "encryption.yaml")
-	servertest.WantExit(t, 0, "Added", "admin", "encryption", "create", "prod", "--alias", "alias/prod", "--encryption-keys", keys)
-	w := startFixture(t, server.Config{EncryptionKeys: keys})
-	w.sqs("CreateQueue", queueWithKMSKey)
-
-	w.run(typed(""), "status --check").wantExit(0, "No problems found")
+	w.stop()
+	w.config.EncryptionKeys = filepath.Join(t.TempDir(), "encryption.yaml")
+	servertest.WantExit(t, 0, "Added", "admin", "encryption", "create", "prod", "--alias", "alias/prod", "--encryption-keys", w.config.EncryptionKeys)
+	w.start()
+	awaitPost("is resolved")
 	w.run(typed(""), "show orders").wantExit(0, "Encrypted by")
 }
 
