@@ -42,7 +42,7 @@ type commands struct {
 	Consumer consumerCommand `cmd:"" group:"Commands" suggest:"webhook" help:"Manage the push subscriptions and functions that consume queues."`
 	Alarm    alarmCommand    `cmd:"" group:"Commands" suggest:"alert alerts" help:"Manage alarms and the channels that they notify."`
 	Config   configCommand   `cmd:"" group:"Commands" help:"Manage queues, topics and alarms with a configuration file."`
-	Migrate  migrateCommand  `cmd:"" group:"Commands" suggest:"upstream" help:"Migrate queues from Amazon SQS without downtime."`
+	Migrate  migrateCommand  `cmd:"" group:"Commands" suggest:"upstream" help:"Migrate live queues from Amazon SQS (preview)."`
 	Backup   backupCommand   `cmd:"" group:"Commands" help:"Create, verify and restore backups."`
 	Key      keyCommand      `cmd:"" group:"Commands" suggest:"token" help:"Manage access keys and tokens."`
 	Admin    adminCommand    `cmd:"" group:"Commands" help:"Perform occasional maintenance tasks."`

@@ -35,7 +35,8 @@ type migrateCommand struct {
 }
 
 func (migrateCommand) Help() string {
-	return `Attach your AWS account, point your application at this server, and then switch one queue or topic at a time. ` +
+	return `The migration is a preview, because it has never run against AWS, only against moto and a simulation. ` +
+		`Attach your AWS account, point your application at this server, and then switch one queue or topic at a time. ` +
 		`A queue's upstream is the SQS queue that it replaces. See "queues help from-aws".` +
 		examples("queues migrate attach --profile prod", "queues migrate status")
 }
