@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"fmt"
 	"strconv"
 
 	"queues/engine/internal/codec"
@@ -12,15 +13,20 @@ const (
 	// SQLite reads these lengths from the row header, without loading the pages of the body.
 	messageSize = `octet_length(m.meta) + octet_length(m.body)`
 	// beforeContent and afterContent are the columns of scanMessage around meta and body.
-	beforeContent = `m.id, m.arrived, m.sent, ` + messageSize + `, coalesce(m.group_key, d.group_key), m.origin, `
+	beforeContent = `m.id` + afterID
+	afterID       = `, m.arrived, m.sent, ` + messageSize + `, coalesce(m.group_key, d.group_key), m.origin, `
 	afterContent  = `, d.place, d.due, d.stamp, d.receives, d.first_received, d.last_received, d.previous_received, d.touched`
 	withDelivery  = ` LEFT JOIN deliveries AS d ON d.epoch = m.epoch AND d.id = m.id`
 	withMessage   = ` CROSS JOIN messages AS m INDEXED BY messages_all ON m.epoch = d.epoch AND m.id = d.id`
 
+	// confirmedID is the message's ID, or NULL if a damaged index has led to the row of another message. SQLite takes
+	// m.epoch and m.id from the index, so only a second lookup compares them with the row.
+	confirmedID = `(SELECT own.id FROM messages AS own WHERE own.rowid = m.rowid AND own.epoch = m.epoch AND own.id = m.id)`
+
 	// Statements that list messages take the maximum size for which content is returned (?1), the epoch
 	// (?2), the row limit (?3) and up to two more parameters. For a larger message they return only the
 	// first codec.HeadBytes of meta.
-	selectMessages = `SELECT ` + beforeContent + `iif(` + messageSize + ` <= ?1, m.meta, substr(m.meta, 1, 49)),
+	selectMessages = `SELECT ` + confirmedID + afterID + `iif(` + messageSize + ` <= ?1, m.meta, substr(m.meta, 1, 49)),
 		iif(` + messageSize + ` <= ?1, m.body, NULL)` + afterContent
 	fromAllMessages = ` FROM messages AS m INDEXED BY messages_all` + withDelivery + ` WHERE m.epoch = ?2`
 	wantedGroup     = `(SELECT number FROM groups WHERE epoch = ?2 AND group_key = ?5)`
@@ -95,9 +101,7 @@ func (r reader) readMessagesByID(queries []*rules.Query) error {
 	}
 	ids[len(ids)-1] = ']'
 	return r.query(readByIDs, func(row sqlitedb.Row) error {
-		asked := queries[row.Int(len(row)-1)]
-		asked.Messages = []*rules.Message{scanMessage(row)}
-		return nil
+		return addMessage(queries[row.Int(len(row)-1)], row)
 	}, queries[0].ContentUpTo, int64(queries[0].Epoch), string(ids))
 }
 
@@ -106,10 +110,7 @@ func (r reader) runQuery(query *rules.Query) error {
 	epoch := int64(query.Epoch)
 	from := query.From.Key
 	messages := func(sql *statement, args ...any) error {
-		return r.query(sql, func(row sqlitedb.Row) error {
-			query.Messages = append(query.Messages, scanMessage(row))
-			return nil
-		}, args...)
+		return r.query(sql, func(row sqlitedb.Row) error { return addMessage(query, row) }, args...)
 	}
 	groups := func(row sqlitedb.Row) error {
 		query.Groups = append(query.Groups, scanGroup(row))
@@ -161,6 +162,15 @@ func (r reader) runQuery(query *rules.Query) error {
 		}, rules.Generation(rules.Time(from)), epoch, query.Key[:], from)
 	}
 	return r.readUpload(query)
+}
+
+// addMessage adds a result row of selectMessages to the messages of a query.
+func addMessage(query *rules.Query, row sqlitedb.Row) error {
+	if row[0] == nil {
+		return fmt.Errorf("an index leads to the row of another message: %w", rules.ErrMissing)
+	}
+	query.Messages = append(query.Messages, scanMessage(row))
+	return nil
 }
 
 // scanMessage decodes a message and its delivery state from a result row of selectMessages.

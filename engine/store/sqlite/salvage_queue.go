@@ -38,8 +38,12 @@ type salvagedQueue struct {
 	state  rules.State
 	groups map[rules.Key]*rules.Group
 
-	// lastID and lastArrived belong to the last copied message. Before the first, lastArrived is a lower bound.
+	// isIndexWrong is true if the index does not list as many messages as old counts.
+	isIndexWrong bool
+
+	// lastID, lastRowID and lastArrived belong to the last copied message. Before the first, lastArrived is a lower bound.
 	lastID      rules.ID
+	lastRowID   int64
 	lastArrived rules.Time
 	// damaged lists the messages that were found, but could not be read.
 	damaged []rules.ID
@@ -48,7 +52,7 @@ type salvagedQueue struct {
 
 // copyQueue copies the intact messages of a queue in order, and stores its recounted groups and state.
 func (s *salvage) copyQueue(ctx context.Context, q *salvagedQueue) error {
-	locations, err := s.locateMessages(ctx, &q.old)
+	locations, err := s.locateMessages(ctx, q)
 	if err != nil {
 		return err
 	}
@@ -58,6 +62,9 @@ func (s *salvage) copyQueue(ctx context.Context, q *salvagedQueue) error {
 		if at.id == q.lastID {
 			continue // a damaged index has a second location for it
 		}
+		if q.isIndexWrong && q.Kind == engine.FIFO && at.rowID < q.lastRowID {
+			continue // its ID has changed, and would put it behind a message that was stored later
+		}
 		if err := s.copyMessage(ctx, q, at); err != nil {
 			return err
 		}
@@ -66,10 +73,11 @@ func (s *salvage) copyQueue(ctx context.Context, q *salvagedQueue) error {
 		}
 	}
 
-	// The surplus could be deleted messages, and the losses could not be counted.
-	hasOtherMessages := q.state.Messages() == q.old.Messages() && q.state.Bytes != q.old.Bytes
+	// The surplus could be deleted messages, and the losses could not be counted. If the index confirms the messages, a
+	// wrong sum of bytes comes from deleting a message whose stored size had changed.
+	hasOtherMessages := q.isIndexWrong && q.state.Messages() == q.old.Messages() && q.state.Bytes != q.old.Bytes
 	if q.state.Messages() > q.old.Messages() || q.lastID > q.old.LastID || hasOtherMessages {
-		return fmt.Errorf("queue %s has messages that its state does not count", q.Name.Name)
+		return q.errMiscounted()
 	}
 
 	loss := q.finish()
@@ -87,6 +95,10 @@ func (s *salvage) copyQueue(ctx context.Context, q *salvagedQueue) error {
 		return err
 	}
 	return s.flush()
+}
+
+func (q *salvagedQueue) errMiscounted() error {
+	return fmt.Errorf("queue %s has other messages than its state counts", q.Name.Name)
 }
 
 // begin resets the counts and lists of the state, and keeps the rest.
@@ -164,6 +176,7 @@ func (s *salvage) copyMessage(ctx context.Context, q *salvagedQueue, at rowLocat
 	}
 
 	m.Group = rules.GroupKey(q.Kind, content.Group)
+	q.lastRowID = at.rowID
 	q.repairTimes(m)
 	q.repairDelivery(m, hasLostDelivery)
 	if err := s.write(q, m); err != nil {

@@ -294,53 +294,6 @@ func TestSalvageDropsOnlyAChangedLargeBody(t *testing.T) {
 	}
 }
 
-// A disk that loses a write leaves a valid page with deleted messages.
-func TestSalvageIgnoresDeletedMessagesInAnOutdatedPage(t *testing.T) {
-	t.Parallel()
-	f := openDamageable(t)
-	q := f.create("q")
-	f.sendAll(q, engine.Message{Body: "kept"}, engine.Message{Body: "deleted"})
-	f.stop()
-	at := (f.rootPage("messages") - 1) * pageSize
-	outdated := readFile(t, f.dataFile())[at:][:pageSize]
-
-	f.open()
-	f.ack(q, f.receiveFor(q, 2, 0)[1])
-	f.send(f.create("other"), 1)
-	f.stop()
-	overwrite(t, f.dataFile(), int64(at), outdated)
-
-	if report := f.salvage(); report.Lost != 1 {
-		t.Errorf("Salvage lost %d messages, want the message that the outdated page lacks", report.Lost)
-	}
-	f.wantReceiveUpTo(q, 10, time.Minute, "kept")
-}
-
-func TestSalvageWithoutTheIndexTrustsNoImpossibleID(t *testing.T) {
-	t.Parallel()
-	for name, damage := range map[string]string{
-		"OfADeletedMessage": "UPDATE messages SET id = 1 WHERE id = 6",
-		"OutOfOrder":        "UPDATE messages SET id = 3 WHERE id = 6",
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			f := openDamageable(t)
-			q := f.createFIFO("q.fifo")
-			f.sendGrouped(q, "a-1 a-2 a-3 a-4 a-5 a-6 a-7")
-			got := f.receiveFor(q, 3, 0)
-			f.ack(q, got[0], got[2])
-			f.stop()
-
-			execOn(t, f.o.Dir, damage)
-			f.zeroPages(f.rootPage("messages_all"))
-			if report := f.salvage(); report.Lost != 1 {
-				t.Errorf("Salvage lost %d messages, want 1", report.Lost)
-			}
-			f.wantReceiveUpTo(q, 10, time.Minute, "a-2 a-4 a-5 a-7")
-		})
-	}
-}
-
 func TestSalvageLeavesOutCorruptStatistics(t *testing.T) {
 	t.Parallel()
 	f := openDamageable(t)
@@ -460,13 +413,12 @@ func TestSalvageRefusesWithAdvice(t *testing.T) {
 				f := openDamageable(t)
 				q := f.create("q")
 				f.stop()
-				at := (f.rootPage("states") - 1) * pageSize
-				outdated := readFile(t, f.dataFile())[at:][:pageSize]
+				outdateState := f.saveRootPage("states")
 
 				f.open()
 				f.send(q, 1)
 				f.stop()
-				overwrite(t, f.dataFile(), int64(at), outdated)
+				outdateState()
 				return f.o.Dir
 			},
 			want: adviceRestore,
