@@ -234,9 +234,11 @@ functions:
       - s3: {bucket: foreign, existing: true}
       - s3: {bucket: configured}
       - s3: my-scans
-resources: {Resources: {S3BucketMyscans: {Type: "AWS::S3::Bucket"}}}`)
+resources:
+  Resources: {S3BucketMyscans: {Type: "AWS::S3::Bucket"}, Extended: {Type: "AWS::S3::Bucket"}}
+  extensions: {Extended: {Properties: {BucketName: extended-name}}}`)
 
-	want := []string{"my-scans", "photos", "shop-films", "other-name"}
+	want := []string{"my-scans", "extended-name", "photos", "shop-films", "other-name"}
 	if diff := cmp.Diff(want, tableAndBucketNames(r.File)); diff != "" {
 		t.Errorf("buckets from Read (-want +got):\n%s", diff)
 	}

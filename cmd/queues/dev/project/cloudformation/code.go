@@ -187,7 +187,13 @@ func (t *template) addVariables(to map[string]string, environment *yaml.Node) {
 // because the user may have created the resource under another name.
 func (t *template) setVariable(to map[string]string, at *yaml.Node, name, value string) {
 	isInvented := slices.ContainsFunc(t.usedInventedNames, func(invented string) bool { return strings.Contains(value, invented) })
-	if isInvented && t.ReadsTablesAndBuckets {
+	if isInvented && !t.ReadsTablesAndBuckets {
+		// On AWS, a bucket of that name would belong to somebody else.
+		t.Note(t.at(at), "skipped the variable %s, so the function inherits it from your shell: only AWS knows the name of its bucket", name)
+		return
+	}
+
+	if isInvented {
 		if _, isSet := t.LookupEnv(name); isSet {
 			t.Note(t.at(at), "the function inherits %s from your shell, instead of the generated value %q", name, value)
 			return

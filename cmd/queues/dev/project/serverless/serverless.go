@@ -191,16 +191,20 @@ func (s *service) extendAll() {
 // skips other resources, because their generated form differs from the framework's.
 func (s *service) extend(id string, extension *yaml.Node) {
 	kind := configfile.Text(s.resources, id, "Type")
-	properties := configfile.Field(s.resources, id, "Properties")
 	isQueueOrTopic := kind == "AWS::SQS::Queue" || kind == "AWS::SNS::Topic"
 	isCreated := s.ReadsTablesAndBuckets && (kind == tableType || kind == bucketType)
-	isExtensible := isQueueOrTopic || isCreated
-	if properties == nil || !isExtensible {
+	if !isQueueOrTopic && !isCreated {
 		s.Note(s.at(extension), "skipped the extension of %s: only the properties of queues and topics can be extended", id)
 		return
 	}
 
 	replaced := s.merged(configfile.Field(extension, "Properties"))
+	properties := configfile.Field(s.resources, id, "Properties")
+	if properties == nil {
+		set(configfile.Field(s.resources, id), "Properties", replaced)
+		return
+	}
+
 	for key, value := range configfile.Fields(properties) {
 		if configfile.Field(replaced, key.Value) == nil {
 			replaced.Content = append(replaced.Content, key, value)
