@@ -1,10 +1,12 @@
 package account_test
 
 import (
+	"strings"
 	"testing"
 
 	"queues/engine"
 	"queues/engine/upstream"
+	"queues/protocol/sns"
 )
 
 func redriveTo(queue string) string {
@@ -78,6 +80,12 @@ var waysToDeadLetter = map[string]func(w *world, target string){
 		w.direct.createQueue("thumbs", admitsTopics)
 		w.direct.subscribeWithDeadLetterQueue("sqs", "$Q:thumbs", target)
 	},
+	"SubscriptionToATopicThatCannotBeImported": func(w *world, target string) {
+		w.direct.createQueue("thumbs", admitsTopics)
+		w.direct.subscribeWithDeadLetterQueue("sqs", "$Q:thumbs", target)
+		policy := strings.NewReplacer("Policy", "AttributeValue", "sqs:SendMessage", "sns:Publish").Replace(policyOf(denies(`'Bool':{'aws:New':'true'}`)))
+		w.direct.must("sns:SetTopicAttributes {'TopicArn':'$T:news','AttributeName':'Policy'," + policy + "}")
+	},
 }
 
 func TestDeadLetterQueueWaitsForTheConsumersOfItsSources(t *testing.T) {
@@ -134,6 +142,11 @@ func TestDeadLetterQueueOfASourceThatOnlyAWSHasNeedsForce(t *testing.T) {
 				w.awaitSync()
 
 				w.wantStaysInProxy("dead", "It is the dead-letter queue of "+source)
+
+				w.fail(errDown, sns.GetSubscriptionAttributes)
+				w.awaitSync()
+				w.wantStaysInProxy("dead", "It is the dead-letter queue of "+source)
+
 				w.forceSwitch("dead")
 			})
 		})

@@ -23,6 +23,8 @@ type remoteSubscription struct {
 	topics.Subscription
 	// id is empty while the subscription is pending confirmation.
 	id string
+	// knownDeadLetterQueue is the result of an earlier sync. It is set only if the attributes could not be read.
+	knownDeadLetterQueue string
 }
 
 // isImportable reports whether the subscriber is a confirmed queue of the attached account.
@@ -60,7 +62,7 @@ func (s remoteSubscription) convert() (*topic.Subscription, []upstream.AWSOnly) 
 
 // awsOnly describes a subscription that cannot be imported.
 func (s remoteSubscription) awsOnly(reason string) []upstream.AWSOnly {
-	a := upstream.AWSOnly{SubscriptionID: s.id, Text: reason}
+	a := upstream.AWSOnly{SubscriptionID: s.id, Text: reason, DeadLetterQueue: s.knownDeadLetterQueue}
 	if queue, ok := deadLetterQueueIn(s.Attributes[topic.RedrivePolicy], s.Topic.Namespace); ok {
 		a.DeadLetterQueue = queue.Name
 	}

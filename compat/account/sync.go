@@ -64,8 +64,31 @@ type observation struct {
 	isKnown bool
 	// policy is the access policy as JSON, or empty.
 	policy string
-	// deadLetterQueue is the name of a queue's dead-letter queue, or empty.
-	deadLetterQueue string
+	// deadLetterQueues is as in [upstream.Resource], with an empty value for a source without a dead-letter queue.
+	deadLetterQueues map[string]string
+}
+
+// noteDeadLetterQueue notes the target of a redrive policy, which belongs to the queue source or to its subscription.
+func (o *observation) noteDeadLetterQueue(source engine.QueueName, redrivePolicy string) {
+	if o.deadLetterQueues == nil {
+		o.deadLetterQueues = map[string]string{}
+	}
+	target, _ := deadLetterQueueIn(redrivePolicy, source.Namespace)
+	o.deadLetterQueues[source.Name] = target.Name
+}
+
+// addDeadLetterQueuesTo records the dead-letter queues that were seen. It keeps the others, because a failed sync may not
+// have read every subscription.
+func (o *observation) addDeadLetterQueuesTo(state *upstream.Resource) {
+	all := map[string]string{}
+	maps.Copy(all, state.DeadLetterQueues)
+	for source, target := range o.deadLetterQueues {
+		delete(all, source)
+		if target != "" && len(all) < maxAWSOnly {
+			all[source] = target
+		}
+	}
+	state.DeadLetterQueues = all
 }
 
 // hasOtherPolicy reports whether AWS's policy differs from the local policy in more than its formatting. It ignores a removal
@@ -127,7 +150,7 @@ func (s resourceSync) finish(ctx context.Context, missing []string, awsOnly []up
 	after, err := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {
 		if !s.hasFailed {
 			state.Error = ""
-			state.DeadLetterQueue = ""
+			state.DeadLetterQueues = nil
 			s.notePolicy(state, s.keepsPolicy)
 		}
 		state.CallError = callError
@@ -338,7 +361,7 @@ func (s resourceSync) recordFailure(ctx context.Context, syncErr error, local lo
 
 		// Without the attributes, the result of the last comparison stands.
 		if s.seen.isKnown {
-			state.DeadLetterQueue = s.seen.deadLetterQueue
+			s.seen.addDeadLetterQueuesTo(state)
 			s.notePolicy(state, local.exists && s.seen.hasOtherPolicy(local.policy, state))
 		}
 	})

@@ -67,7 +67,7 @@ func (s resourceSync) skipQueue(ctx context.Context, local, remote *engine.Queue
 
 	_, err := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {
 		state.Error = ""
-		state.DeadLetterQueue = s.seen.deadLetterQueue
+		s.seen.addDeadLetterQueuesTo(state)
 		s.notePolicy(state, s.seen.hasOtherPolicy(compat.PolicyOf(local), state))
 	})
 	return err
@@ -85,8 +85,8 @@ func (s resourceSync) readQueue(ctx context.Context, name engine.QueueName) (*en
 		return nil, err
 	}
 
-	deadLetterQueue, _ := deadLetterQueueIn(shown.Attributes["RedrivePolicy"], name.Namespace)
-	*s.seen = observation{isKnown: true, policy: shown.Attributes["Policy"], deadLetterQueue: deadLetterQueue.Name}
+	*s.seen = observation{isKnown: true, policy: shown.Attributes["Policy"]}
+	s.seen.noteDeadLetterQueue(name, shown.Attributes["RedrivePolicy"])
 
 	tagged, err := read[sqs.ListQueueTagsOutput](ctx, s.connection, sqs.Service, sqs.ListQueueTags, &sqs.ListQueueTagsInput{QueueURL: &url})
 	if err != nil {

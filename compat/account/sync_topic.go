@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"queues/compat"
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/topic"
@@ -24,7 +25,11 @@ type remoteTopic struct {
 }
 
 // attributesError reports that this server rejects the attributes that a topic has on AWS.
-type attributesError struct{ error }
+type attributesError struct {
+	error
+	// awsOnly has the topic's subscriptions that only AWS can serve.
+	awsOnly []upstream.AWSOnly
+}
 
 func (e attributesError) Unwrap() error { return e.error }
 
@@ -35,10 +40,12 @@ func (s resourceSync) syncTopic(ctx context.Context, name topic.Name) error {
 	}
 
 	remote, err := s.readTopic(ctx, name)
-	if _, ok := errors.AsType[attributesError](err); ok {
+	if rejected, ok := errors.AsType[attributesError](err); ok {
 		// Until that is corrected, no sync imports new subscribers, so the local copy must not get publishes.
 		reason := upstream.AWSOnly{Text: "Its configuration cannot be imported: " + textOf(err) + ".", IsTemporary: true}
-		_, updateErr := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) { addAWSOnly(state, []upstream.AWSOnly{reason}) })
+		_, updateErr := s.attachment.UpdateResource(ctx, s.resource, func(state *upstream.Resource) {
+			addAWSOnly(state, append([]upstream.AWSOnly{reason}, rejected.awsOnly...))
+		})
 		revertErr := s.revertIfBlocked(ctx, name) // even if the update has failed
 		return cmp.Or(updateErr, revertErr, err)
 	}
@@ -216,7 +223,11 @@ func (s resourceSync) readTopic(ctx context.Context, name topic.Name) (*remoteTo
 	attributes, unsupported, err := s.options.SNS.ImportedAttributes(name, onAWS)
 	if err != nil {
 		*s.seen = observation{isKnown: true, policy: onAWS[topic.Policy]}
-		return nil, attributesError{err}
+
+		// The subscriptions' dead-letter queues must stay on AWS. If they cannot be read now, the next sync tries again.
+		var rejected remoteTopic
+		_ = s.readSubscriptions(ctx, name, &rejected)
+		return nil, attributesError{error: err, awsOnly: rejected.awsOnly}
 	}
 	*s.seen = observation{isKnown: true, policy: attributes[topic.Policy]} // without AWS's default policy
 
@@ -239,8 +250,16 @@ func (s resourceSync) readTopic(ctx context.Context, name topic.Name) (*remoteTo
 	}
 	dropSystemTags(t.Tags)
 
-	err = eachPage(func(token *string) (*string, error) {
-		in := &sns.ListSubscriptionsByTopicInput{TopicARN: &arn, NextToken: token}
+	if err := s.readSubscriptions(ctx, name, t); err != nil {
+		return nil, err
+	}
+	return t, nil
+}
+
+// readSubscriptions adds the topic's subscriptions on AWS to t.
+func (s resourceSync) readSubscriptions(ctx context.Context, name topic.Name, t *remoteTopic) error {
+	return eachPage(func(token *string) (*string, error) {
+		in := &sns.ListSubscriptionsByTopicInput{TopicARN: new(name.ARN()), NextToken: token}
 		page, err := read[sns.ListSubscriptionsByTopicOutput](ctx, s.connection, sns.Service, sns.ListSubscriptionsByTopic, in)
 		if err != nil {
 			return nil, err
@@ -252,10 +271,6 @@ func (s resourceSync) readTopic(ctx context.Context, name topic.Name) (*remoteTo
 		}
 		return page.NextToken, nil
 	})
-	if err != nil {
-		return nil, err
-	}
-	return t, nil
 }
 
 // hasDataProtection reports whether a topic has a data protection policy, which GetTopicAttributes omits.
@@ -289,7 +304,7 @@ var deliveryAttributes = []string{topic.RawMessageDelivery, topic.FilterPolicy, 
 // readSubscription fetches the attributes of a listed subscription from AWS and adds the subscription to
 // t. If the subscription cannot be imported, it adds the reason to t.awsOnly instead. It skips deleted
 // subscriptions.
-func (c *connection) readSubscription(ctx context.Context, name topic.Name, listed sns.Subscription, t *remoteTopic) error {
+func (s resourceSync) readSubscription(ctx context.Context, name topic.Name, listed sns.Subscription, t *remoteTopic) error {
 	if deref(listed.SubscriptionARN) == "Deleted" {
 		return nil
 	}
@@ -309,14 +324,22 @@ func (c *connection) readSubscription(ctx context.Context, name topic.Name, list
 	mayNameDeadLetterQueue := isOwn && remote.id != "" && len(t.awsOnly) < maxAWSOnly
 	if remote.isImportable() || mayNameDeadLetterQueue {
 		in := &sns.GetSubscriptionAttributesInput{SubscriptionARN: listed.SubscriptionARN}
-		shown, err := read[sns.GetSubscriptionAttributesOutput](ctx, c, sns.Service, sns.GetSubscriptionAttributes, in)
+		shown, err := read[sns.GetSubscriptionAttributesOutput](ctx, s.connection, sns.Service, sns.GetSubscriptionAttributes, in)
 		switch {
 		case err == nil:
 			remote.Attributes = attributeMap(shown.Attributes)
 			maps.DeleteFunc(remote.Attributes, func(key, value string) bool { return value == "" || !slices.Contains(deliveryAttributes, key) })
-		case remote.isImportable(): // any other subscriber must still be recorded, or it would miss local publishes
+		case remote.isImportable():
 			return err
+		default: // any other subscriber must still be recorded, or it would miss local publishes
+			if remote.knownDeadLetterQueue, err = s.recordedDeadLetterQueue(ctx, remote.id); err != nil {
+				return err
+			}
 		}
+	}
+
+	if queue, _ := compat.ParseQueueARN(remote.Endpoint); remote.isImportable() {
+		s.seen.noteDeadLetterQueue(queue, remote.Attributes[topic.RedrivePolicy])
 	}
 
 	sub, awsOnly := remote.convert()
@@ -325,6 +348,22 @@ func (c *connection) readSubscription(ctx context.Context, name topic.Name, list
 	}
 	t.awsOnly = append(t.awsOnly, awsOnly...)
 	return nil
+}
+
+// recordedDeadLetterQueue returns the dead-letter queue that an earlier sync has found for a subscription that only AWS
+// can serve, or "".
+func (s resourceSync) recordedDeadLetterQueue(ctx context.Context, subscriptionID string) (string, error) {
+	state, err := s.attachment.Resource(ctx, s.resource)
+	if err != nil {
+		return "", err
+	}
+
+	for _, a := range state.AWSOnly {
+		if a.SubscriptionID == subscriptionID {
+			return a.DeadLetterQueue, nil
+		}
+	}
+	return "", nil
 }
 
 func attributeMap(list []sns.Attribute) map[string]string {

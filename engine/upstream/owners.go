@@ -3,6 +3,7 @@ package upstream
 import (
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -119,8 +120,10 @@ func (s *Service) sourcesOf(ctx context.Context, q *engine.Queue) (from sources,
 			if r.Type == QueueResource {
 				hasFailedImport[r.Name] = r.Error != ""
 			}
-			if r.DeadLetterQueue == q.Name.Name {
-				names = append(names, engine.QueueName{Namespace: q.Name.Namespace, Name: r.Name})
+			for _, source := range slices.Sorted(maps.Keys(r.DeadLetterQueues)) {
+				if r.DeadLetterQueues[source] == q.Name.Name {
+					names = append(names, engine.QueueName{Namespace: q.Name.Namespace, Name: source})
+				}
 			}
 			if slices.ContainsFunc(r.AWSOnly, func(a AWSOnly) bool { return a.DeadLetterQueue == q.Name.Name }) {
 				from.awsOnly = append(from.awsOnly, "a subscription to the topic "+r.Name+" that only AWS can serve")

@@ -53,9 +53,9 @@ type Resource struct {
 	// IsOutdated is true once a stale read of AWS no longer explains that difference. Error has the reason. Without an Error,
 	// frequent changes keep postponing the import.
 	IsOutdated bool `json:"outdated,omitempty"`
-	// DeadLetterQueue names the dead-letter queue that a queue has on AWS. It is set only if the last sync has not imported
-	// the queue.
-	DeadLetterQueue string `json:"deadLetterQueue,omitempty"`
+	// DeadLetterQueues maps the name of a queue, or the names of a topic's subscribed queues, to the dead-letter queue that
+	// the queue or the subscription has on AWS. It is set only if the last sync has not imported the resource.
+	DeadLetterQueues map[string]string `json:"deadLetterQueues,omitempty"`
 	// Missing names what was removed on AWS and kept locally, such as "its policy".
 	Missing []string `json:"missing,omitempty"`
 	// CallError is why this server rejects message calls that AWS may accept, as of the last sync. It consists of sentences.
