@@ -35,6 +35,8 @@ type Plan struct {
 	Ineffective []int `json:",omitempty"`
 	// Skipped counts the bodies that the filter could not read; see [search.Progress].
 	Skipped int64 `json:",omitempty"`
+	// DeletedLate counts the messages of Count that are in [Request].DeletedLate. Only a dry run sets it.
+	DeletedLate int64 `json:",omitempty"`
 }
 
 // Target counts the messages that go to one queue.
@@ -158,7 +160,12 @@ func (s *Service) DryRun(ctx context.Context, who engine.Principal, req Request,
 		}
 	}
 
-	if err := s.scan(ctx, selector, &plan, func(item) {}); err != nil {
+	err = s.scan(ctx, selector, &plan, func(it item) {
+		if req.DeletedLate[it.id] {
+			plan.DeletedLate++
+		}
+	})
+	if err != nil {
 		return Plan{}, err
 	}
 	return plan, nil

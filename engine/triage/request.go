@@ -33,6 +33,8 @@ type Request struct {
 	Rate int `json:"rate,omitempty"`
 	// TryFirst redrives only the first message as a trial, and tracks its [Outcome].
 	TryFirst bool `json:"try_first,omitempty"`
+	// DeletedLate has the messages whose consumer's delete came too late. A dry run counts them, and nothing else reads them.
+	DeletedLate map[engine.MessageID]bool `json:"-"`
 }
 
 // Approval carries the caller's confirmation of a dry run.

@@ -62,6 +62,7 @@ func (p *Progress) leaveOut(it item, why Reason) {
 // item is a selected message and the edit to apply to it.
 type item struct {
 	engine.Edit
+	id     engine.MessageID
 	target engine.Grant
 	// bytes is the message size. inChunks is the part stored in chunks, which a commit does not rewrite.
 	bytes    int
@@ -119,7 +120,7 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 
 // classify returns the edit to apply to a message, or the reason why the message is left out.
 func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, why Reason, err error) {
-	it = item{Edit: engine.Edit{Sequence: m.Sequence, Op: engine.EditRemove}, bytes: m.Bytes}
+	it = item{Edit: engine.Edit{Sequence: m.Sequence, Op: engine.EditRemove}, id: m.ID, bytes: m.Bytes}
 	if m.Large != nil {
 		it.inChunks = int(m.Large.Bytes)
 	}

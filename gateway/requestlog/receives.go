@@ -199,6 +199,21 @@ func (l *Log) Receives(message engine.MessageID) []Receive {
 	return list
 }
 
+// MessagesDeletedLate returns the messages that have a recorded receive with the end [DeletedLate]. It returns nil if l is nil.
+func (l *Log) MessagesDeletedLate() map[engine.MessageID]bool {
+	if l == nil {
+		return nil
+	}
+
+	messages := map[engine.MessageID]bool{}
+	l.receives.scan(func(r *receive, _ unique.Handle[Who]) {
+		if r.end == DeletedLate {
+			messages[r.message] = true
+		}
+	})
+	return messages
+}
+
 // Release records that an operator released an in-flight message. number is the message's receive count.
 func (l *Log) Release(message engine.MessageID, number int) {
 	if l == nil {

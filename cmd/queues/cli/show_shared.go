@@ -109,9 +109,14 @@ func describeComparison(all *apitypes.Shared) string {
 	}
 
 	if f := standoutField(all); f != nil {
+		sample := "dead letters"
+		if int64(all.Sampled) < all.Of {
+			sample = "the newest " + number(all.Sampled) + " dead letters"
+		}
+
 		v := f.Values[0]
-		return fmt.Sprintf("%s stands out: %s of dead letters have it, and %s of %d recently processed messages.",
-			quote(f.Path+"="+v.Value), percentOf(v.Count, all.Sampled), percentOf(v.Processed, f.Compared), f.Compared)
+		return fmt.Sprintf("%s stands out: %s of %s have it, and %s of %d recently processed messages.",
+			quote(f.Path+"="+v.Value), percentOf(v.Count, all.Sampled), sample, percentOf(v.Processed, f.Compared), f.Compared)
 	}
 	return fmt.Sprintf("Compared with a sample of %d recently processed messages. Values that are about as common there are omitted.", all.Processed)
 }

@@ -213,7 +213,7 @@ func TestShowSuggestsAVisibilityTimeoutForLateDeletes(t *testing.T) {
 	w.run(piped(""), "show jobs").wantExit(0, "Processing takes up to 1 min 20 s. Use a visibility timeout of at least 3 min.")
 }
 
-func TestTimelineOfDeadLetterShowsLateDelete(t *testing.T) {
+func TestTimelineAndRedriveOfDeadLetterShowLateDelete(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{})
 	w.run(piped(""), "create jobs --dead-letter-queue dead --max-receive-count 1").wantExit(0)
@@ -229,6 +229,9 @@ func TestTimelineOfDeadLetterShowsLateDelete(t *testing.T) {
 
 	w.run(piped(""), "show dead", job.MessageID).wantExit(0, `"ended":"deleted_late"`)
 	w.run(typed(""), "show dead", job.MessageID).wantExit(0, "delete arrived after the visibility timeout", "may already have been processed")
+
+	w.send("dead", "never received")
+	w.run(typed(""), "redrive dead --to jobs --dry-run").wantExit(0, "2 messages would move", "1 message may already have been processed")
 }
 
 func TestAdviceForBlockedGroupKeepsTheMessage(t *testing.T) {

@@ -116,6 +116,7 @@ func runBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (a
 	}
 
 	if in.DryRun {
+		o.DeletedLate = r.api.options.Calls.MessagesDeletedLate()
 		plan, err := r.api.options.Triage.DryRun(r.ctx, r.who, o, approval.Until, in.After)
 		if err != nil {
 			return nil, triageError(o.To, err)

@@ -20,6 +20,7 @@ func planOf(p *triage.Plan, of int64, can apitypes.Permissions, problemsOf func(
 		Changed:     p.Changed,
 		Scanned:     p.Scanned,
 		Skipped:     p.Skipped,
+		DeletedLate: p.DeletedLate,
 		Of:          of,
 		Targets:     []apitypes.PlanTarget{},
 		Example:     (*apitypes.Example)(p.Example),

@@ -29,6 +29,12 @@ export const DryRun = ({ plan, back, assignments, tried }: Props) => (
           {pluralize(n, 'message')} will be sent {back && 'back '}to {queue}, with the receive count reset
         </Finding>
       ))}
+      {!!plan.deletedLate && (
+        <Finding warning>
+          {pluralize(plan.deletedLate, 'message')} may already have been processed, because a consumer's
+          delete arrived too late
+        </Finding>
+      )}
       {plan.example && plan.changed > 0 && (
         <Finding>
           {pluralize(plan.changed, 'body', 'bodies')} will change:
