@@ -23,6 +23,15 @@ func (q *Queue) RetentionWith(oldest time.Time) time.Duration {
 	return max(q.Retention, earlier.Period)
 }
 
+// MayHaveDelayBeyond reports whether a stored message may have a delay that is at least as long as retention, so that
+// it would expire before it becomes visible. counts are those of q.
+func (q *Queue) MayHaveDelayBeyond(counts Counts, retention time.Duration) bool {
+	// Stored messages may have been delayed under an earlier, longer period.
+	applied := *q
+	applied.Retention = q.RetentionWith(counts.Oldest)
+	return counts.Delayed > 0 && retention <= applied.MaxDelay()
+}
+
 // KeepingStored returns a grant whose [Grant.Update] lets the stored messages keep their retention period if it reduces
 // the period.
 func (g Grant) KeepingStored() Grant {

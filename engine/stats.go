@@ -78,6 +78,9 @@ type QueueStats struct {
 	// It is set only in a result for all queues. A request for the corrupt queue alone returns an error.
 	Corrupt bool
 	Counts  Counts
+	// NextToExpire is the send time of the message that expires first. It is zero if that is the oldest message. It is
+	// another message only if an [EarlierRetention] still applies to some partitions.
+	NextToExpire time.Time
 	// Bytes is the size of the stored messages: their bodies and what is stored with
 	// them, such as attributes and IDs, as engine/internal/codec packs it.
 	Bytes    int64

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"sort"
@@ -96,12 +97,13 @@ func (q *Queue) WaitsSince(now time.Time) time.Time {
 	return q.Counts.Oldest
 }
 
-// FirstExpires returns when the oldest message expires, or zero if there is none.
+// FirstExpires returns when the next message expires, or zero if there is none.
 func (q *Queue) FirstExpires() time.Time {
-	if q.Counts.Oldest.IsZero() {
+	sent := cmp.Or(q.NextToExpire, q.Counts.Oldest)
+	if sent.IsZero() {
 		return time.Time{}
 	}
-	return q.Counts.Oldest.Add(q.Queue.RetentionWith(q.Counts.Oldest))
+	return sent.Add(q.Queue.RetentionWith(sent))
 }
 
 // HasNotice reports whether the queue has a notice with the code.

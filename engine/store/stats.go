@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"slices"
+	"time"
 
 	"queues/engine"
 	"queues/engine/internal/codec"
@@ -162,8 +163,14 @@ func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.Que
 		stats := engine.QueueStats{Corrupt: true}
 		if !q.corrupt() {
 			stats = statsOf(q.partitions[0])
+			next := stats.Counts.Oldest
 			for _, stored := range q.partitions[1:] {
-				addStats(&stats, statsOf(stored))
+				partition := statsOf(stored)
+				addStats(&stats, partition)
+				next = firstToExpire(q.Queue, next, partition.Counts.Oldest)
+			}
+			if !next.Equal(stats.Counts.Oldest) {
+				stats.NextToExpire = next
 			}
 		}
 		stats.Queue = q.Queue
@@ -171,6 +178,15 @@ func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.Que
 	}
 
 	return page, nil
+}
+
+// firstToExpire takes the send times of two partitions' oldest messages, which are zero for an empty partition. It returns
+// the time of the message that expires first.
+func firstToExpire(q *engine.Queue, a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Add(q.RetentionWith(b)).Before(a.Add(q.RetentionWith(a))) {
+		return b
+	}
+	return a
 }
 
 // minutesOf returns a statistics point for each requested minute in which a queue's messages changed.

@@ -253,7 +253,7 @@ func (p *planner) recordGrants(s *queueStep) {
 	}
 }
 
-// checkRetention rejects a shorter retention period if it would delete messages immediately, or if an
+// checkRetention rejects a shorter retention period if it would delete messages before their delivery, or if an
 // operator has raised the period and the queue still has messages that the operator may want to save.
 func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared settings) error {
 	_, setsRetention := s.update.Attributes[keyRetention]
@@ -274,6 +274,8 @@ func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared set
 	switch {
 	case !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention:
 		p.reject(s.resource, "a retention of %s would delete messages now: "+advice, s.after.Retention, s.before.Retention.Seconds())
+	case s.before.MayHaveDelayBeyond(n, s.after.Retention):
+		p.reject(s.resource, "under a retention of %s, delayed messages could expire before they become visible: "+advice, s.after.Retention, s.before.Retention.Seconds())
 	case n.Visible+n.InFlight+n.Delayed > 0 && p.changedByHand(s.resource, keyRetention, declared):
 		p.reject(s.resource, "the retention was raised by hand, and the queue's messages could expire under the file's: "+advice, s.before.Retention.Seconds())
 	}

@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 	"time"
@@ -19,6 +20,7 @@ func keptRetentionTests() []test {
 		{"EmptyQueueRemembersNothing", testKeptEmptyQueueRemembersNothing},
 		{"OnlyALowerValueIsRetroactive", testKeptOnlyALowerValueIsRetroactive},
 		{"DeadLetterFollowsItsNewQueue", testKeptDeadLetterFollowsItsNewQueue},
+		{"StatsNameTheNextMessageToExpire", testKeptStatsNameTheNextMessageToExpire},
 		{"NoSweepWhileWaiting", testKeptNoSweepWhileWaiting},
 	}
 }
@@ -156,6 +158,27 @@ func testKeptDeadLetterFollowsItsNewQueue(_ testing.TB, e *env) {
 
 	e.wantMessagesAfter(dead, 20*time.Minute-time.Millisecond, 1)
 	e.wantMessagesAfter(dead, time.Millisecond, 0)
+}
+
+// A later message expires first if it is in another partition than the message with the earlier period.
+func testKeptStatsNameTheNextMessageToExpire(t testing.TB, e *env) {
+	q := e.create("q", withRetention(time.Hour))
+	e.send(q, "old")
+	e.reduceRetention(q, time.Minute)
+
+	e.clock.Advance(time.Second)
+	for range 8 { // one call each, to reach other partitions
+		e.send(q, "new")
+	}
+
+	var want time.Time
+	for _, m := range peekAll(e, q, engine.PeekParams{}) {
+		want = engine.Earliest(want, m.Expires)
+	}
+
+	stats := statsOf(e, q)
+	sent := cmp.Or(stats.NextToExpire, stats.Counts.Oldest)
+	wantTime(t, "the first expiry", sent.Add(stats.Queue.RetentionWith(sent)), want)
 }
 
 func testKeptNoSweepWhileWaiting(t testing.TB, e *env) {

@@ -195,6 +195,16 @@ func TestFileKeepsMessagesFromAShorterRetention(t *testing.T) {
 	e.apply(fmt.Sprintf(file, day), "deleteMessages").wantFields("changes.#", 1)
 }
 
+func TestFileKeepsDelayedMessagesFromAShorterRetention(t *testing.T) {
+	e := setup{api: withFiles}.start(t)
+	const file = "{owner: shop, queues: {a: {attributes: {DelaySeconds: 900, MessageRetentionPeriod: %d}}}}"
+	e.apply(fmt.Sprintf(file, 3600)).wantStatus(200)
+	e.send("a", "m")
+
+	e.apply(fmt.Sprintf(file, 901)).wantStatus(200)
+	e.apply(fmt.Sprintf(file, 900)).wantStatus(400).wantText("could expire before they become visible")
+}
+
 func TestFileOfACallerIsBounded(t *testing.T) {
 	e := setup{api: withFiles}.start(t)
 	for _, part := range []string{"a,", `""`, "- a\n", "a:\n", "&a ", "\n..."} {

@@ -37,11 +37,7 @@ func settingEffects(was, is *engine.Queue, counts engine.Counts, now time.Time) 
 		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + diagnose.Age(age) + "."
 	}
 
-	// Stored messages may have been delayed under an earlier, longer period.
-	applied := *was
-	applied.Retention = was.RetentionWith(counts.Oldest)
-	hasLongDelays := counts.Delayed > 0 && applied.MaxDelay() > engine.DefaultMaxDelay
-	if shortened && hasLongDelays && is.Retention <= applied.MaxDelay() {
+	if shortened && was.MayHaveDelayBeyond(counts, is.Retention) {
 		effects[0].Warning = true
 		effects[0].Text += " Messages with a longer delay will expire before they become visible."
 	}
