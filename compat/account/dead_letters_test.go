@@ -129,6 +129,7 @@ func TestDeadLetterQueueFollowsAForcedSource(t *testing.T) {
 func TestDeadLetterQueueOfASourceThatOnlyAWSHasNeedsForce(t *testing.T) {
 	for source, declare := range map[string]func(*world){
 		"a subscription to the topic news": func(w *world) {
+			w.direct.must("sns:Unsubscribe {'SubscriptionArn':'" + w.subscription + "'}") // a failed read of it would fail the whole sync
 			w.direct.subscribeWithDeadLetterQueue("lambda", "arn:aws:lambda:eu-west-1:111111111111:function:f", "dead")
 		},
 		"the queue odd": func(w *world) {
