@@ -37,6 +37,9 @@ type fixture struct {
 	denied sync.Map
 }
 
+// corruptBody is the body of a message that a peek cannot decode.
+const corruptBody = "{corrupt"
+
 // spyStore counts a store's calls and injects failures.
 type spyStore struct {
 	engine.Store
@@ -66,7 +69,15 @@ func (s *spyStore) Peek(ctx context.Context, r engine.PeekParams) (engine.PeekRe
 	if s.slow.Load() {
 		time.Sleep(time.Second)
 	}
-	return s.Store.Peek(ctx, r)
+
+	res, err := s.Store.Peek(ctx, r)
+	for i, m := range res.Messages {
+		if m.Body == corruptBody {
+			res.Messages[i].Message = engine.Message{ID: m.ID}
+			res.Messages[i].ReadError = engine.ErrMessageCorrupt
+		}
+	}
+	return res, err
 }
 
 func (s *spyStore) Edit(ctx context.Context, e engine.EditParams) (res engine.EditResult, err error) {

@@ -59,6 +59,9 @@ func (p *Progress) leaveOut(it item, why Reason) {
 	}
 }
 
+// anyGroup stands for the group of a FIFO message whose group cannot be read. Leaving that message out blocks all groups.
+const anyGroup = 1
+
 // item is a selected message and the edit to apply to it.
 type item struct {
 	engine.Edit
@@ -128,6 +131,9 @@ func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, wh
 		hash := fnv.New64a()
 		_, _ = hash.Write([]byte(m.Source.Name + " " + m.Group)) // never fails
 		it.group = hash.Sum64()
+		if m.Group == "" { // the message is corrupt
+			it.group = anyGroup
+		}
 	}
 
 	if m.State == engine.StateInFlight && !s.InFlight {
@@ -165,7 +171,7 @@ func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, wh
 		why = TooLarge
 	case it.Content != nil && len(it.Content.Body) > engine.ChunkBytes:
 		why = LargeBody
-	case held[it.group] || len(held) >= maxBlockedGroups:
+	case held[it.group] || held[anyGroup] || len(held) >= maxBlockedGroups:
 		why = BehindGroup
 	}
 	return it, why, nil

@@ -178,6 +178,19 @@ func TestTaskKeepsTheOrderOfGroups(t *testing.T) {
 	})
 }
 
+func TestEditDoesNotOvertakeAMessageWhoseGroupIsUnreadable(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.create("from.fifo", "")
+		f.create("to.fifo", "")
+		f.send("from.fifo", `{"n":1}`, corruptBody, `{"n":3}`)
+
+		edit := Request{Kind: Redrive, Queue: named("from.fifo"), To: named("to.fifo"), Set: []payload.Assignment{{Path: "n", Value: "0"}}}
+		plan, err := f.DryRun(f.t.Context(), operator, edit, nil, "")
+		f.check(err)
+		f.wantEqual("left out", plan.LeftOut, map[Reason]int64{Unreadable: 1, BehindGroup: 1})
+	})
+}
+
 func TestApprovedCountIsNeverExceeded(t *testing.T) {
 	withFixture(t, func(f *fixture) {
 		f.create("to", "")

@@ -76,8 +76,6 @@ type salvage struct {
 	// tableRows and chunkRows are nil until they are needed.
 	tableRows map[rules.Epoch][]rowLocation
 	chunkRows map[chunkKey]int64
-	// isTableDamaged is true if a damaged page has kept rows out of tableRows.
-	isTableDamaged bool
 }
 
 // messageKey identifies a message in the store.

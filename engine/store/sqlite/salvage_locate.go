@@ -48,13 +48,11 @@ type rangeScan struct {
 	args []any
 	// each receives the rows, in no particular order.
 	each func(sqlitedb.Row)
-	// metDamage is true once SQLite has reported a damaged page.
-	metDamage bool
 }
 
 // run reads the keys from first to last. It reads from both ends up to a damaged page, and then looks for intact pages
 // in both halves of the rest, as long as splits is positive.
-func (s *rangeScan) run(ctx context.Context, first, last int64, splits int) error {
+func (s rangeScan) run(ctx context.Context, first, last int64, splits int) error {
 	for _, sql := range []*statement{s.sql.forward, s.sql.backward} {
 		if first > last {
 			return nil
@@ -77,7 +75,6 @@ func (s *rangeScan) run(ctx context.Context, first, last int64, splits int) erro
 		if !isDamage(err) {
 			return err
 		}
-		s.metDamage = true
 	}
 
 	if first >= last || splits == 0 {
@@ -102,8 +99,7 @@ type rowLocation struct {
 //
 // The index is preferred, because it also lists the messages of a damaged page, and omits the deleted messages that
 // an outdated page of the table would hold. The table is scanned only if the index disagrees with the queue's count.
-func (s *salvage) locateMessages(ctx context.Context, q *salvagedQueue) ([]rowLocation, error) {
-	state := &q.old
+func (s *salvage) locateMessages(ctx context.Context, state *rules.State) ([]rowLocation, error) {
 	var found []rowLocation
 	index := rangeScan{
 		session: s.from,
@@ -129,21 +125,11 @@ func (s *salvage) locateMessages(ctx context.Context, q *salvagedQueue) ([]rowLo
 		return nil, err
 	}
 
-	q.isIndexWrong = int64(len(found)) != state.Messages()
-	if q.isIndexWrong {
+	if int64(len(found)) != state.Messages() {
 		if err := s.scanMessageTable(ctx); err != nil {
 			return nil, err
 		}
-
-		// A wrong count that no damaged page explains comes from an outdated page, which can hold deleted messages.
-		rows := s.tableRows[state.Epoch]
-		isTableOutdated := int64(len(rows)) != state.Messages() && !s.isTableDamaged
-		switch {
-		case !isTableOutdated:
-			found = append(found, plausibleRows(rows, rules.ID(floor))...)
-		case !index.metDamage:
-			return nil, q.errMiscounted()
-		}
+		found = append(found, plausibleRows(s.tableRows[state.Epoch], rules.ID(floor))...)
 	}
 
 	slices.SortFunc(found, func(a, b rowLocation) int { return cmp.Or(cmp.Compare(a.id, b.id), cmp.Compare(a.rowID, b.rowID)) })
@@ -176,7 +162,7 @@ func plausibleRows(rows []rowLocation, floor rules.ID) (kept []rowLocation) {
 	return kept
 }
 
-// scanMessageTable fills s.tableRows and s.isTableDamaged, unless they are filled.
+// scanMessageTable fills s.tableRows, unless it is filled.
 func (s *salvage) scanMessageTable(ctx context.Context) error {
 	if s.tableRows != nil {
 		return nil
@@ -191,12 +177,7 @@ func (s *salvage) scanMessageTable(ctx context.Context) error {
 			s.tableRows[epoch] = append(s.tableRows[epoch], rowLocation{id: rules.ID(row.Int(2)), rowID: row.Int(0)})
 		},
 	}
-	if err := table.run(ctx, 0, lastKey, maxSplits); err != nil {
-		return err
-	}
-
-	s.isTableDamaged = table.metDamage
-	return nil
+	return table.run(ctx, 0, lastKey, maxSplits)
 }
 
 // chunkKey identifies a chunk of a large body.
