@@ -99,7 +99,8 @@ type rowLocation struct {
 //
 // The index is preferred, because it also lists the messages of a damaged page, and omits the deleted messages that
 // an outdated page of the table would hold. The table is scanned only if the index disagrees with the queue's count.
-func (s *salvage) locateMessages(ctx context.Context, state *rules.State) ([]rowLocation, error) {
+func (s *salvage) locateMessages(ctx context.Context, q *salvagedQueue) ([]rowLocation, error) {
+	state := &q.old
 	var found []rowLocation
 	index := rangeScan{
 		session: s.from,
@@ -125,7 +126,8 @@ func (s *salvage) locateMessages(ctx context.Context, state *rules.State) ([]row
 		return nil, err
 	}
 
-	if int64(len(found)) != state.Messages() {
+	q.isIndexWrong = int64(len(found)) != state.Messages()
+	if q.isIndexWrong {
 		if err := s.scanMessageTable(ctx); err != nil {
 			return nil, err
 		}
@@ -160,6 +162,35 @@ func plausibleRows(rows []rowLocation, floor rules.ID) (kept []rowLocation) {
 		}
 	}
 	return kept
+}
+
+// wasDeleted reports whether a row is left over from a deleted message, which a freed or outdated page can hold. It needs
+// no index of messages: a stored message belongs to its FIFO group, has a delivery state, or is in the list of fresh messages.
+// It returns false if a damaged page hides the answer.
+func (s *salvage) wasDeleted(q *salvagedQueue, m *rules.Message, hasLostDelivery bool) (bool, error) {
+	if m.ID > q.old.LastID {
+		return false, nil // the state is outdated, and knows nothing of the message
+	}
+
+	list := q.old.Lists[rules.FreshList]
+	if q.Kind == engine.FIFO {
+		group := rules.Query{Kind: rules.OneGroup, Epoch: q.old.Epoch, Key: m.Group}
+		err := reader{session: s.from}.runQuery(&group)
+		if isDamage(err) {
+			return false, nil
+		}
+		if err != nil {
+			return false, err
+		}
+		if len(group.Groups) == 0 {
+			return true, nil
+		}
+		list = group.Groups[0].Members
+	} else if hasLostDelivery || m.Place != rules.Fresh {
+		return false, nil
+	}
+
+	return list.Size == 0 || int64(m.ID) < list.Floor, nil
 }
 
 // scanMessageTable fills s.tableRows, unless it is filled.

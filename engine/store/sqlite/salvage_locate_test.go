@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -62,29 +63,47 @@ func TestSalvageWithoutTheIndexTrustsNoImpossibleID(t *testing.T) {
 	}
 }
 
-func TestSalvageTrustsNoOutdatedTableWithoutTheIndex(t *testing.T) {
+func TestSalvageWithoutTheIndexIgnoresDeletedMessages(t *testing.T) {
 	t.Parallel()
-	f := openDamageable(t)
-	q := f.create("q")
-	f.sendAll(q, engine.Message{Body: "first"}, engine.Message{Body: "deleted"})
-	f.stop()
-	outdateTable := f.saveRootPage("messages")
-	outdateIndex := f.saveRootPage("messages_all")
+	for name, tc := range map[string]struct {
+		create func(*fixture) *engine.Queue
+		send   func(f *fixture, q *engine.Queue, words ...string)
+	}{
+		"Standard": {
+			create: func(f *fixture) *engine.Queue { return f.create("q") },
+			send: func(f *fixture, q *engine.Queue, words ...string) {
+				for _, word := range words {
+					f.sendAll(q, engine.Message{Body: word})
+				}
+			},
+		},
+		"FIFO": {
+			create: func(f *fixture) *engine.Queue { return f.createFIFO("q.fifo") },
+			send:   func(f *fixture, q *engine.Queue, words ...string) { f.sendGrouped(q, strings.Join(words, " ")) },
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := openDamageable(t)
+			q := tc.create(f)
+			tc.send(f, q, "a-slow", "b-deleted", "c-deleted", "c-waiting")
+			f.stop()
+			outdateTable := f.saveRootPage("messages")
 
-	f.open()
-	f.ack(q, f.receiveFor(q, 2, 0)[1])
-	f.send(q, 2)
-	f.stop()
+			f.open()
+			f.ack(q, slices.DeleteFunc(f.receiveFor(q, 3, time.Minute), func(d engine.Delivery) bool { return d.Body == "a-slow" })...)
+			tc.send(f, q, "d-missing", "e-missing")
+			f.stop()
 
-	outdateTable()
-	outdateIndex()
-	if _, _, err := salvageInto(t, f.o.Dir, f.clock); err == nil || !strings.Contains(err.Error(), adviceRestore) {
-		t.Errorf("Salvage with an outdated index = %v, want the advice to restore", err)
-	}
+			outdateTable()
+			f.zeroPages(f.rootPage("messages_all"))
+			if report := f.salvage(); report.Kept != 2 || report.Lost != 2 {
+				t.Errorf("Salvage kept %d messages and lost %d, want 2 and 2", report.Kept, report.Lost)
+			}
 
-	f.zeroPages(f.rootPage("messages_all"))
-	if report := f.salvage(); report.Kept != 0 || report.Lost != 3 {
-		t.Errorf("Salvage without the index kept %d messages and lost %d, want 0 and 3", report.Kept, report.Lost)
+			f.clock.advance(time.Minute)
+			wantSurvivors(t, f.drain(q), []string{"a-slow", "c-waiting"}, 2)
+		})
 	}
 }
 

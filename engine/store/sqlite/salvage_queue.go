@@ -77,7 +77,7 @@ func (s *salvage) copyQueue(ctx context.Context, q *salvagedQueue) error {
 	// wrong sum of bytes comes from deleting a message whose stored size had changed.
 	hasOtherMessages := q.isIndexWrong && q.state.Messages() == q.old.Messages() && q.state.Bytes != q.old.Bytes
 	if q.state.Messages() > q.old.Messages() || q.lastID > q.old.LastID || hasOtherMessages {
-		return q.errMiscounted()
+		return fmt.Errorf("queue %s has messages that its state does not count", q.Name.Name)
 	}
 
 	loss := q.finish()
@@ -95,10 +95,6 @@ func (s *salvage) copyQueue(ctx context.Context, q *salvagedQueue) error {
 		return err
 	}
 	return s.flush()
-}
-
-func (q *salvagedQueue) errMiscounted() error {
-	return fmt.Errorf("queue %s has other messages than its state counts", q.Name.Name)
 }
 
 // begin resets the counts and lists of the state, and keeps the rest.
@@ -159,6 +155,17 @@ func (s *salvage) copyMessage(ctx context.Context, q *salvagedQueue, at rowLocat
 		return nil //nolint:nilerr // the loss is reported
 	}
 
+	m.Group = rules.GroupKey(q.Kind, content.Group)
+	if q.isIndexWrong {
+		isDeleted, err := s.wasDeleted(q, m, hasLostDelivery)
+		if err != nil {
+			return err
+		}
+		if isDeleted {
+			return nil
+		}
+	}
+
 	if content.Large != nil {
 		intact, err := s.copyLargeBody(ctx, &content)
 		if err != nil {
@@ -175,7 +182,6 @@ func (s *salvage) copyMessage(ctx context.Context, q *salvagedQueue, at rowLocat
 		s.result.Unchecked++
 	}
 
-	m.Group = rules.GroupKey(q.Kind, content.Group)
 	q.lastRowID = at.rowID
 	q.repairTimes(m)
 	q.repairDelivery(m, hasLostDelivery)
