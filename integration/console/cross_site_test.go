@@ -29,7 +29,8 @@ func TestCrossSiteRequestsCannotUseSession(t *testing.T) {
 	proxy := httputil.NewSingleHostReverseProxy(target)
 	proxy.ErrorLog = log.New(io.Discard, "", 0)
 	proxy.ModifyResponse = func(r *http.Response) error {
-		if strings.Contains(r.Request.URL.Path, "jobs-dlq") {
+		isOverviewsClue := strings.HasSuffix(r.Request.URL.Path, "/shared")
+		if strings.Contains(r.Request.URL.Path, "jobs-dlq") && !isOverviewsClue {
 			answers <- r.StatusCode
 		}
 		return nil

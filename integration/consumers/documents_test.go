@@ -159,7 +159,7 @@ func TestReadmeExamples(t *testing.T) {
 		t.Errorf("%sprinted\n%s\nwant the message hello three times", script, output)
 	}
 
-	runShell(t, startOnFreePorts(t, dir, example("--like localstack")), "queues create jobs")
+	runShell(t, startOnFreePorts(t, dir, example("--like localstack")), example("queues create"))
 
 	writeFiles(t, dir, map[string]string{"template.yaml": "Resources:\n  Orders: {Type: AWS::SQS::Queue, Properties: {QueueName: orders}}\n"})
 	startOnFreePorts(t, dir, example("queues dev .")).send(t, "orders", "hello")
