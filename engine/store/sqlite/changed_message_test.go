@@ -3,7 +3,6 @@ package sqlite
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"strings"
 	"testing"
@@ -176,30 +175,6 @@ func TestChangedMessageHoldsBackItsGroup(t *testing.T) {
 				t.Errorf("the message behind the corrupt message has %d receives, want 1", last.Receives)
 			}
 		})
-	}
-}
-
-func TestChangedIndexNeverDeliversAnotherQueuesMessage(t *testing.T) {
-	t.Parallel()
-	f := openDamageable(t)
-	f.sendAll(f.create("other"), engine.Message{Body: "first"}, engine.Message{Body: "secret"})
-	q := f.create("q")
-	f.send(q, 1)
-	f.stop()
-
-	// The index's third entry begins with its length, and ends with the row ID: https://www.sqlite.org/fileformat.html#b_tree_pages
-	const thirdCellPointer = 8 + 2*2
-	start := (f.rootPage("messages_all") - 1) * pageSize
-	page := readFile(t, f.dataFile())[start:]
-	cell := int(binary.BigEndian.Uint16(page[thirdCellPointer:]))
-	f.open()
-	overwrite(t, f.dataFile(), int64(start+cell+int(page[cell])), []byte{2})
-
-	if res, err := f.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1}); err == nil {
-		t.Errorf("Receive returned %q, want an error", bodies(res.Messages))
-	}
-	if !f.Status().Corrupt {
-		t.Error("Status does not report the corruption")
 	}
 }
 

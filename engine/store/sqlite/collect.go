@@ -14,16 +14,16 @@ import (
 
 var (
 	firstUpload  = newStatement("collect.first_upload", `SELECT until, body FROM uploads INDEXED BY uploads_end ORDER BY until LIMIT 1`)
-	deleteChunks = newStatement("collect.chunks", `DELETE FROM chunks WHERE rowid IN (SELECT rowid FROM chunks WHERE body = ? LIMIT ?) RETURNING 1`)
+	deleteChunks = newStatement("collect.chunks", `DELETE FROM chunks WHERE rowid IN (SELECT rowid FROM chunks WHERE body = ?1 LIMIT ?2) RETURNING body = ?1`)
 
 	firstGarbage = newStatement("collect.first_epoch", `SELECT min(epoch) FROM garbage`)
 	// octet_length does not read the value.
 	readGarbageSizes = newStatement("collect.sizes", `SELECT octet_length(meta) + octet_length(body)
 		FROM messages INDEXED BY messages_all WHERE epoch = ? ORDER BY id LIMIT ?`)
 	deleteGarbageMessages = newStatement("collect.messages", `DELETE FROM messages WHERE rowid IN (
-		SELECT rowid FROM messages INDEXED BY messages_all WHERE epoch = ? ORDER BY id LIMIT ?) RETURNING id, substr(meta, 1, 49)`)
+		SELECT rowid FROM messages INDEXED BY messages_all WHERE epoch = ? ORDER BY id LIMIT ?) RETURNING id, substr(meta, 1, 49), epoch`)
 	deleteGarbageGroups = newStatement("collect.groups", `DELETE FROM groups WHERE number IN (
-		SELECT number FROM groups INDEXED BY groups_key WHERE epoch = ? LIMIT ?) RETURNING 1`)
+		SELECT number FROM groups INDEXED BY groups_key WHERE epoch = ?1 LIMIT ?2) RETURNING epoch = ?1`)
 	deleteGarbage = newStatement("collect.epoch", `DELETE FROM garbage WHERE epoch = ?`)
 
 	firstGeneration = newStatement("collect.first_generation", `SELECT min(generation) FROM dedup_entries`)
@@ -125,9 +125,12 @@ func (s *Store) collectDeleted(ctx context.Context) error {
 }
 
 // remove runs a statement that deletes up to limit rows with the given key, and returns the number of
-// deleted rows.
+// deleted rows. For each row, the statement returns whether the row really had the key.
 func (c *collector) remove(sql *statement, key any, limit int64) (removed int64, err error) {
-	err = c.query(sql, func(sqlitedb.Row) error {
+	err = c.query(sql, func(row sqlitedb.Row) error {
+		if row.Int(0) == 0 {
+			return errWrongRow
+		}
 		removed++
 		return nil
 	}, key, limit)
@@ -225,6 +228,10 @@ func (c *collector) deleteMessages(epoch int64) error {
 
 	var bodies []engine.BodyID
 	err = c.query(deleteGarbageMessages, func(row sqlitedb.Row) error {
+		if row.Int(2) != epoch {
+			return errWrongRow
+		}
+
 		last = max(last, row.Int(0))
 		if _, large := codec.DecodeHead(row.Blob(1)); large != nil {
 			bodies = append(bodies, large.ID)

@@ -153,7 +153,7 @@ func (t *tx) writeMessages(changes *rules.Changes) error {
 		}
 	}
 
-	if err := t.deleteByIDs(deleteMessages, epoch, oldMessages); err != nil {
+	if err := t.removeMessages(epoch, oldMessages); err != nil {
 		return err
 	}
 	return t.deleteByIDs(deleteDeliveries, epoch, oldDeliveries)

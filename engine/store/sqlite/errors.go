@@ -3,16 +3,21 @@ package sqlite
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/mattn/go-sqlite3"
 
 	"queues/engine"
 	"queues/engine/store"
+	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/datafile"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
 const textDiskFull = "the disk is full; nothing was done, free some space and try again"
+
+// errWrongRow means that an index is damaged. SQLite itself does not compare an index entry with its row.
+var errWrongRow = fmt.Errorf("an index leads to the wrong row: %w", rules.ErrMissing)
 
 // storageError wraps the failure of a database operation. Callers outside the store see it only as the
 // cause of an [engine.Error].

@@ -16,9 +16,10 @@ import (
 
 // scans are the steps that may read a whole table or sort, by statement.
 var scans = map[string][]string{
-	"queues.read":  {"SCAN queues"},                        // at the start
-	"counters.put": {"SCAN counters"},                      // it has one row
-	"message.read": {"SCAN wanted VIRTUAL TABLE INDEX 1:"}, // the IDs
+	"queues.read":   {"SCAN queues"},                        // at the start
+	"counters.put":  {"SCAN counters"},                      // it has one row
+	"message.read":  {"SCAN wanted VIRTUAL TABLE INDEX 1:"}, // the IDs
+	"changes.count": {"SCAN CONSTANT ROW"},                  // no table
 	// These read the front of an index.
 	"sweeps.due":           {"SCAN sweeps USING COVERING INDEX sweeps_due"},
 	"collect.first_upload": {"SCAN uploads USING COVERING INDEX uploads_end"},
@@ -118,10 +119,10 @@ func TestStatementsOfACycle(t *testing.T) {
 	}{
 		{plain, "", `states.put messages.insert
 			states.put deliveries.insert
-			messages.delete deliveries.delete states.put`},
+			changes.count messages.delete changes.count deliveries.delete states.put`},
 		{fifo, "g", `dedup_entry.read states.put groups.put members.insert dedup_entries.put
 			states.put groups.put deliveries.insert
-			group.delete messages.delete deliveries.delete states.put`},
+			group.delete changes.count messages.delete changes.count deliveries.delete states.put`},
 	} {
 		cycle(tc.q, engine.Message{Group: tc.group, Dedup: tc.group})
 		for _, key := range []engine.KeyID{0, 7} {

@@ -1,7 +1,6 @@
 package sqlite
 
 import (
-	"fmt"
 	"strconv"
 
 	"queues/engine/internal/codec"
@@ -21,7 +20,8 @@ const (
 
 	// confirmedID is the message's ID, or NULL if a damaged index has led to the row of another message. SQLite takes
 	// m.epoch and m.id from the index, so only a second lookup compares them with the row.
-	confirmedID = `(SELECT own.id FROM messages AS own WHERE own.rowid = m.rowid AND own.epoch = m.epoch AND own.id = m.id)`
+	confirmedID  = `(SELECT own.id FROM messages AS own WHERE own.rowid = m.rowid AND own.epoch = m.epoch AND own.id = m.id)`
+	andConfirmed = ` AND ` + confirmedID + ` IS NOT NULL`
 
 	// Statements that list messages take the maximum size for which content is returned (?1), the epoch
 	// (?2), the row limit (?3) and up to two more parameters. For a larger message they return only the
@@ -167,7 +167,7 @@ func (r reader) runQuery(query *rules.Query) error {
 // addMessage adds a result row of selectMessages to the messages of a query.
 func addMessage(query *rules.Query, row sqlitedb.Row) error {
 	if row[0] == nil {
-		return fmt.Errorf("an index leads to the row of another message: %w", rules.ErrMissing)
+		return errWrongRow
 	}
 	query.Messages = append(query.Messages, scanMessage(row))
 	return nil

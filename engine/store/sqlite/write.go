@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"fmt"
 	"slices"
 
 	"queues/engine"
@@ -26,8 +27,9 @@ var (
 	putMinutes          = newInsert("minutes.put", `REPLACE INTO minutes (queue, minute, data) VALUES `, `(?, ?, ?)`)
 	putSweeps           = newInsert("sweeps.put", `REPLACE INTO sweeps (queue, at) VALUES `, `(?, ?)`)
 
-	updateOrigin     = newStatement("message.origin", `UPDATE OR FAIL messages INDEXED BY messages_all SET origin = ? WHERE epoch = ? AND id = ?`)
-	deleteMessages   = newStatement("messages.delete", `DELETE FROM messages INDEXED BY messages_all WHERE epoch = ? AND id BETWEEN ? AND ?`)
+	updateOrigin     = newStatement("message.origin", `UPDATE OR FAIL messages AS m INDEXED BY messages_all SET origin = ? WHERE epoch = ? AND id = ?`+andConfirmed)
+	deleteMessages   = newStatement("messages.delete", `DELETE FROM messages AS m INDEXED BY messages_all WHERE epoch = ? AND id BETWEEN ? AND ?`+andConfirmed)
+	countChanges     = newStatement("changes.count", `SELECT total_changes()`)
 	deleteDeliveries = newStatement("deliveries.delete", `DELETE FROM deliveries WHERE epoch = ? AND id BETWEEN ? AND ?`)
 	deleteGroup      = newStatement("group.delete", `DELETE FROM groups WHERE epoch = ? AND group_key = ?`)
 	deleteSweep      = newStatement("sweep.delete", `DELETE FROM sweeps WHERE queue = ?`)
@@ -110,6 +112,31 @@ func (w rowWriter) putDelivery(sql *statement, epoch rules.Epoch, kind engine.Ki
 // queue uses to serve groups fairly. See [rules.FairList].
 func inFairList(kind engine.Kind, m *rules.Message) bool {
 	return m.Group != rules.Key{} && m.ListKey(kind) == m.Group
+}
+
+// removeMessages deletes the rows of messages, and sorts ids in place. It fails if a damaged index hides one of
+// the rows, because that message could be delivered again after its deletion.
+func (w rowWriter) removeMessages(epoch rules.Epoch, ids []rules.ID) error {
+	if len(ids) == 0 {
+		return nil
+	}
+
+	before, err := w.queryInt(countChanges, 0)
+	if err != nil {
+		return err
+	}
+	if err := w.deleteByIDs(deleteMessages, epoch, ids); err != nil {
+		return err
+	}
+
+	after, err := w.queryInt(countChanges, 0)
+	if err != nil {
+		return err
+	}
+	if after-before != int64(len(ids)) {
+		return fmt.Errorf("an index leads to %d of %d messages to delete: %w", after-before, len(ids), rules.ErrMissing)
+	}
+	return nil
 }
 
 // deleteByIDs deletes rows by message ID, with one statement per range of consecutive IDs. It sorts ids in

@@ -93,7 +93,7 @@ const (
 	smallBytes = 8 << 10
 )
 
-// ErrMissing is the error of a message that lost its row while its queue was locked.
+// ErrMissing means that a row which must exist was not found, so the stored data is damaged.
 var ErrMissing = errors.New("a stored message is missing")
 
 func messageQuery(id ID, contentUpTo int64) Query {

@@ -60,6 +60,9 @@ type Limits struct {
 	// ExactExpiry schedules a sweep for the moment that each message expires. By default, expirations are
 	// batched for a second.
 	ExactExpiry bool
+	// VerifyCounts aborts a transaction with [ErrMissing] if a list has fewer rows than its queue or group has counted.
+	// In a database without page checksums, a damaged index can hide rows, and later messages would overtake them.
+	VerifyCounts bool
 }
 
 // rows caps the number of rows that one query requests.

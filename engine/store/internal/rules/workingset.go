@@ -135,7 +135,7 @@ func (w *workingSet) storeResult(query *Query) {
 	found := int64(len(query.Messages) + len(query.Groups))
 	switch {
 	case query.list != nil && found < query.Limit:
-		query.list.unread = SortKey{Key: Never}
+		w.markFullyRead(query.list)
 	case query.list != nil && last.compare(query.list.unread) >= 0:
 		query.list.unread = last.successor()
 	case query.Kind == OneDedupEntry:
@@ -149,6 +149,14 @@ func (w *workingSet) storeResult(query *Query) {
 	case query.Kind == OneMessage:
 		put(&w.absent, ID(query.From.Key), true)
 	}
+}
+
+// markFullyRead records that the database has no more rows of a list.
+func (w *workingSet) markFullyRead(l *list) {
+	if w.tx.Limits.VerifyCounts && !l.complete() {
+		Abort(ErrMissing)
+	}
+	l.unread = SortKey{Key: Never}
 }
 
 // storeMessage adds a row to the working set and returns the in-memory message. If the message is already
