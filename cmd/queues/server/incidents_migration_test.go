@@ -163,7 +163,7 @@ func TestIncidentsOfFIFORollback(t *testing.T) {
 			configure: withFIFO,
 			traffic:   func(*shop) {},
 			code:      "no_consumer",
-			text:      "The oldest local message expires at",
+			text:      "The first local message expires at",
 			fix:       finishReturn,
 			cause: func(s *shop) {
 				rollBack(s)

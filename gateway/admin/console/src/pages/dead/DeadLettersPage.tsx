@@ -17,7 +17,7 @@ const Columns = () => (
     <th class="num">Messages</th>
     <th class="num">New in the last hour</th>
     <th class="sources not-phone">Source queues</th>
-    <th class="num not-phone">Oldest expires in</th>
+    <th class="num not-phone">First expires in</th>
   </>
 )
 

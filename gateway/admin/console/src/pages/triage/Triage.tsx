@@ -85,7 +85,7 @@ export function Triage({ queue, server }: { queue: Queue; server?: Schema['Serve
             {queue.stage && `, stage ${queue.stage}`}.{' '}
             {firstExpires && (
               <>
-                The oldest expires in <Age ahead at={firstExpires} />.
+                The first expires in <Age ahead at={firstExpires} />.
               </>
             )}
           </>
