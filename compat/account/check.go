@@ -116,12 +116,13 @@ func (s *Service) Check(ctx context.Context, who engine.Principal) ([]Finding, e
 // CheckQueue returns the result of [upstream.Service.CheckQueue]. For a queue outside the attached account, which
 // [Service.Check] does not cover, it adds a stop for each Deny of the local policies that has no effect.
 func (s *Service) CheckQueue(ctx context.Context, who engine.Principal, name engine.QueueName) ([]upstream.Finding, error) {
+	if s.engine.IsAttached(name.Namespace) {
+		return s.checkAttachedQueue(ctx, who, name)
+	}
+
 	found, err := s.options.Upstreams.CheckQueue(ctx, who, name)
 	if err != nil {
 		return nil, err
-	}
-	if s.engine.IsAttached(name.Namespace) {
-		return found, nil
 	}
 
 	q, err := s.engine.LookupName(ctx, name)
@@ -131,6 +132,31 @@ func (s *Service) CheckQueue(ctx context.Context, who engine.Principal, name eng
 
 	access := s.newAccessCheck(name.Namespace)
 	return append(access.unenforcedDenials(access.onQueue(q)), found...), nil
+}
+
+// checkAttachedQueue looks for a queue's dead-letter sources before it checks the queue, as a switch does.
+func (s *Service) checkAttachedQueue(ctx context.Context, who engine.Principal, name engine.QueueName) ([]upstream.Finding, error) {
+	a, err := s.requireAttached(ctx, who)
+	if err != nil {
+		return nil, err
+	}
+
+	g, err := s.engine.Open(ctx, who, engine.ActionConfigure, name)
+	if err != nil {
+		return nil, err
+	}
+
+	var ofSources findings
+	if s.unusable(a) == "" { // the check of the account reports why it is unusable
+		const force = false
+		ofSources = s.checkSources(ctx, who, g.Queue, force)
+	}
+
+	found, err := s.options.Upstreams.CheckQueue(ctx, who, name)
+	if err != nil {
+		return nil, err
+	}
+	return append(found, ofSources...), nil
 }
 
 func (s *Service) checkAccount(a upstream.Account, queues []*engine.Queue) (f findings) {

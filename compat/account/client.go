@@ -148,7 +148,7 @@ func read[Output any](ctx context.Context, c *connection, service *protocol.Serv
 // most. They leave some of the account's quota to other callers.
 //
 // https://docs.aws.amazon.com/general/latest/gr/sns.html
-var readQuotas = map[protocol.Operation]int{sns.ListSubscriptionsByTopic: 25, sns.ListTagsForResource: 9}
+var readQuotas = map[protocol.Operation]int{sns.ListSubscriptions: 25, sns.ListSubscriptionsByTopic: 25, sns.ListTagsForResource: 9}
 
 // quotaWait reserves a call of an operation, and returns how long to wait before making it.
 func (c *connection) quotaWait(op protocol.Operation) time.Duration {

@@ -1,12 +1,16 @@
 package account_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"queues/compat/account"
 	"queues/engine"
 	"queues/engine/upstream"
+	"queues/protocol"
 	"queues/protocol/sns"
+	"queues/protocol/sqs"
 )
 
 func redriveTo(queue string) string {
@@ -184,5 +188,148 @@ func TestCheckAdvisesAChangeOnAWSForADeletedDeadLetterQueue(t *testing.T) {
 
 		w.direct.must(setOnJobs("'RedrivePolicy':''"))
 		w.must(w.switchQueue("jobs", upstream.Local))
+	})
+}
+
+func TestSwitchFindsASourceThatIsNewerThanTheSync(t *testing.T) {
+	for way, declare := range waysToDeadLetter {
+		// The queue jobs passes its dead letters on to the queue dead.
+		for _, target := range []string{"dead", "jobs"} {
+			t.Run(way+"/"+target, func(t *testing.T) {
+				inWorld(t, func(w *world) {
+					w.attachWithConsumerOfJobs()
+					declare(w, target)
+
+					const reason = "No consumer has polled its source queue thumbs"
+					w.wantText(w.switchQueue("dead", upstream.Local), reason)
+					w.wantStaysInProxy("dead", reason)
+
+					w.app.wantMessages("thumbs")
+					w.wantLeavesProxy("dead")
+				})
+			})
+		}
+	}
+}
+
+func TestCheckFindsASourceQueueThatCannotBeRead(t *testing.T) {
+	for name, failure := range map[string]error{"Denied": &account.DeniedError{}, "Hidden": sqs.QueueDoesNotExist.New("")} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.direct.createQueue("secret", redriveToDead)
+				w.aws.SetHook(func(call protocol.Call, _ bool) error {
+					if in, ok := call.Input.(*sqs.GetQueueAttributesInput); ok && strings.HasSuffix(*in.QueueURL, "/secret") {
+						return failure
+					}
+					return nil
+				})
+				w.attachWithConsumerOfJobs()
+
+				const reason = "It is the dead-letter queue of the queue secret"
+				found, err := w.CheckQueue(w.Context(), operator, engine.QueueName{Namespace: home, Name: "dead"})
+				w.must(err)
+				w.wantText(found, reason)
+				w.awaitSync()
+				w.wantStaysInProxy("dead", reason)
+
+				w.direct.must("sqs:SetQueueAttributes {'QueueUrl':'secret','Attributes':{'RedrivePolicy':''}}")
+				w.awaitSync()
+				w.wantLeavesProxy("dead")
+			})
+		})
+	}
+}
+
+const topicOfPartner = "arn:aws:sns:eu-west-1:222222222222:partner"
+
+// subscribeToPartner subscribes to another account's topic, with the dead-letter queue dead.
+func (w *world) subscribeToPartner(kind, endpoint string) {
+	w.Helper()
+	partner := client{t: w.T, do: w.aws.OtherAccount("222222222222").Direct}
+	partner.must("sns:CreateTopic {'Name':'partner'}")
+	w.direct.must("sns:Subscribe {'TopicArn':'" + topicOfPartner + "','Protocol':'" + kind + "','Endpoint':'" + endpoint + "'," +
+		`'Attributes':{'RedrivePolicy':'{\'deadLetterTargetArn\':\'$Q:dead\'}'}}`)
+}
+
+func TestSwitchFindsASubscriptionToAnotherAccountsTopic(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.subscribeToPartner("lambda", "arn:aws:lambda:eu-west-1:111111111111:function:f")
+		w.attachWithConsumerOfJobs()
+
+		const reason = "It is the dead-letter queue of a subscription to the topic " + topicOfPartner
+		w.wantText(w.switchQueue("dead", upstream.Local), reason)
+
+		w.fail(&account.DeniedError{}, sns.ListSubscriptions)
+		w.awaitSync()
+		w.wantStaysInProxy("dead", reason)
+		w.forceSwitch("dead")
+	})
+}
+
+var callsForSources = []protocol.Operation{sqs.ListDeadLetterSourceQueues, sns.ListSubscriptions, sns.GetSubscriptionAttributes}
+
+func TestSwitchNotesARefusedSearchForSources(t *testing.T) {
+	for _, operation := range callsForSources {
+		for name, failure := range map[string]error{"Denied": &account.DeniedError{}, "Unsupported": sqs.UnsupportedOperation.New("Unknown action.")} {
+			t.Run(string(operation)+"/"+name, func(t *testing.T) {
+				inWorld(t, func(w *world) {
+					w.subscribeToPartner("sqs", "$Q:jobs")
+					w.attachWithConsumerOfJobs()
+					w.fail(failure, operation)
+
+					done, err := w.SwitchQueue(w.Context(), operator, jobs, upstream.SwitchParams{To: upstream.Local})
+					w.must(err)
+					w.wantText(done.Findings, "note It is unknown whether it gets dead letters")
+				})
+			})
+		}
+	}
+}
+
+func TestSwitchStopsIfTheSearchForSourcesFailsTemporarily(t *testing.T) {
+	for _, operation := range callsForSources {
+		t.Run(string(operation), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.subscribeToPartner("sqs", "$Q:jobs")
+				w.attachWithConsumerOfJobs()
+
+				w.fail(sqs.RequestThrottled.New("Rate exceeded."), operation)
+				w.wantText(w.switchQueue("dead", upstream.Local), "Rate exceeded. Try again")
+				w.forceSwitch("jobs")
+
+				w.aws.SetHook(nil)
+				w.wantLeavesProxy("dead")
+			})
+		})
+	}
+}
+
+func TestSwitchesOfManyQueuesShareOneScanOfSubscriptions(t *testing.T) {
+	inWorld(t, func(w *world) {
+		const queues = 10
+		for i := range queues {
+			w.direct.createQueue(fmt.Sprint("q", i), redriveToDead)
+			w.subscribeToPartner("sqs", fmt.Sprint("$Q:q", i))
+		}
+		w.attachWithConsumerOfJobs()
+		w.aws.TakeCalls()
+
+		for i := range queues {
+			w.forceSwitch(fmt.Sprint("q", i))
+		}
+
+		got := map[protocol.Operation]int{}
+		for _, call := range w.aws.TakeCalls() {
+			got[call.Operation]++
+		}
+		for operation, want := range map[protocol.Operation]int{
+			sqs.ListDeadLetterSourceQueues: queues,
+			sns.ListSubscriptions:          1,
+			sns.GetSubscriptionAttributes:  queues,
+		} {
+			if got[operation] != want {
+				w.Errorf("got %d calls of %s, want %d", got[operation], operation, want)
+			}
+		}
 	})
 }

@@ -64,6 +64,8 @@ type Service struct {
 
 	// importing is held for reading during each write of a sync, so that a detach can wait for it.
 	importing sync.RWMutex
+	// lastScan is the latest result of [connection.missedSubscriptions], or nil.
+	lastScan atomic.Pointer[subscriptionScan]
 
 	mu            sync.Mutex
 	client        Client

@@ -297,22 +297,25 @@ func (c *connection) listAndSync(ctx context.Context) (topicsError string, _ err
 
 	slices.SortFunc(names, func(a, b upstream.ResourceName) int { return strings.Compare(a.String(), b.String()) })
 	syncErr := c.syncEach(ctx, slices.Compact(names))
+	c.refreshSources(ctx)
 	return topicsError, errors.Join(syncErr, topicsErr)
 }
 
 // parallelImports is how many resources are read at once while an operator waits.
 const parallelImports = 8
 
-func (c *connection) syncEach(ctx context.Context, names []upstream.ResourceName) error {
-	workers := parallelImports
+func (c *connection) workers() int {
 	if c.isPaced {
-		workers = 1
+		return 1
 	}
+	return parallelImports
+}
 
+func (c *connection) syncEach(ctx context.Context, names []upstream.ResourceName) error {
 	// Queues come first, because a local topic returns to Proxy if a new subscriber still has its old policy.
 	for _, kind := range []upstream.ResourceType{upstream.QueueResource, upstream.TopicResource} {
 		ofKind := slices.DeleteFunc(slices.Clone(names), func(name upstream.ResourceName) bool { return name.Type != kind })
-		if err := inParallel(workers, len(ofKind), func(i int) error { return c.syncAndReport(ctx, ofKind[i]) }); err != nil {
+		if err := inParallel(c.workers(), len(ofKind), func(i int) error { return c.syncAndReport(ctx, ofKind[i]) }); err != nil {
 			return err
 		}
 	}

@@ -285,14 +285,8 @@ func (c *connection) hasDataProtection(ctx context.Context, name topic.Name) (bo
 		return deref(out.DataProtectionPolicy) != "", nil
 	}
 
-	// A region or a server without the feature rejects the action. moto responds with a bare 500.
-	e, isResponse := errors.AsType[*protocol.Error](err)
-	if !isResponse {
-		return false, err
-	}
-
-	isBareEmulatorError := c.account.Endpoint != "" && e.Kind.QueryCode == UnknownErrorCode
-	if IsPermanent(err) || isBareEmulatorError {
+	// A region or a server without the feature rejects the action.
+	if _, isResponse := errors.AsType[*protocol.Error](err); isResponse && c.isRefused(err) {
 		return false, nil
 	}
 	return false, err

@@ -44,6 +44,20 @@ func (s *Service) SwitchRisks(ctx context.Context, q *engine.Queue) ([]string, e
 	return nil, nil
 }
 
+// WithSourcesInProxy names the queues whose dead-letter sources decide the [Service.SwitchRisks] of q: q itself, and its known
+// direct and indirect sources in the same namespace, as far as they are in Proxy.
+func (s *Service) WithSourcesInProxy(ctx context.Context, q *engine.Queue) ([]string, error) {
+	if s.options.HasConsumer == nil {
+		return nil, nil
+	}
+
+	o, err := s.ownersOf(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	return o.inProxy, nil
+}
+
 // owners says who is responsible for a queue's messages. That is whoever consumes the queue, and for a dead-letter queue,
 // whoever consumes its sources. SQS does not report its consumers, so a queue that nobody polls through this server is
 // assumed to have a consumer on AWS.
@@ -54,10 +68,17 @@ type owners struct {
 	unpolled []string
 	// awsOnly has a phrase for each source that this server does not have.
 	awsOnly []string
+	// inProxy is the result of [Service.WithSourcesInProxy].
+	inProxy []string
 }
 
 // ownersOf follows the sources of q, and their sources, for as long as they are in Proxy.
 func (s *Service) ownersOf(ctx context.Context, q *engine.Queue) (o owners, _ error) {
+	subscriptions, err := s.subscriptionSources(ctx)
+	if err != nil {
+		return owners{}, err
+	}
+
 	seen := map[engine.QueueName]bool{q.Name: true}
 	for pending := []*engine.Queue{q}; len(pending) > 0; pending = pending[1:] {
 		queue := pending[0]
@@ -69,8 +90,11 @@ func (s *Service) ownersOf(ctx context.Context, q *engine.Queue) (o owners, _ er
 			o.hasLocalOwner = true
 			continue
 		}
+		if queue.Name.Namespace == q.Name.Namespace {
+			o.inProxy = append(o.inProxy, queue.Name.Name)
+		}
 
-		from, err := s.sourcesOf(ctx, queue)
+		from, err := s.sourcesOf(ctx, queue, subscriptions[queue.Name])
 		if err != nil {
 			return owners{}, err
 		}
@@ -102,31 +126,43 @@ type sources struct {
 	awsOnly []string
 }
 
-func (s *Service) sourcesOf(ctx context.Context, q *engine.Queue) (from sources, err error) {
+func (s *Service) sourcesOf(ctx context.Context, q *engine.Queue, subscriptions []subscriptionSource) (from sources, err error) {
 	from.queues, err = s.engine.Local(q).Sources(ctx)
 	if err != nil {
 		return sources{}, err
 	}
 
-	names, err := s.subscribersOf(ctx, q)
-	if err != nil {
-		return sources{}, err
+	var names []engine.QueueName
+	for _, sub := range subscriptions {
+		switch {
+		case sub.awsTopic != "":
+			from.awsOnly = append(from.awsOnly, "a subscription to the topic "+sub.awsTopic+" that only AWS can serve")
+		case sub.queue.Name == "":
+			from.hasEndpoint = true
+		default:
+			names = append(names, sub.queue)
+		}
 	}
 
 	// The upstreams can have redrive policies that the local queues lack.
-	hasFailedImport := map[string]bool{}
+	existsOnAWS := map[string]bool{}
 	if s.engine.IsAttached(q.Name.Namespace) {
 		for _, r := range s.attachment.CachedResources() {
-			if r.Type == QueueResource {
-				hasFailedImport[r.Name] = r.Error != ""
+			if r.Type != QueueResource {
+				continue
 			}
-			for _, source := range slices.Sorted(maps.Keys(r.DeadLetterQueues)) {
-				if r.DeadLetterQueues[source] == q.Name.Name {
+
+			if r.Error != "" {
+				existsOnAWS[r.Name] = true
+			}
+			if r.DeadLetterQueues[r.Name] == q.Name.Name {
+				names = append(names, engine.QueueName{Namespace: q.Name.Namespace, Name: r.Name})
+			}
+			if r.Name == q.Name.Name {
+				for _, source := range r.SourceQueues {
+					existsOnAWS[source] = true
 					names = append(names, engine.QueueName{Namespace: q.Name.Namespace, Name: source})
 				}
-			}
-			if slices.ContainsFunc(r.AWSOnly, func(a AWSOnly) bool { return a.DeadLetterQueue == q.Name.Name }) {
-				from.awsOnly = append(from.awsOnly, "a subscription to the topic "+r.Name+" that only AWS can serve")
 			}
 		}
 	} else {
@@ -134,35 +170,90 @@ func (s *Service) sourcesOf(ctx context.Context, q *engine.Queue) (from sources,
 	}
 
 	for _, name := range names {
-		if name == (engine.QueueName{}) {
-			from.hasEndpoint = true
-			continue
-		}
-
 		source, err := s.engine.LookupName(ctx, name)
 		switch {
 		case err == nil:
 			from.queues = append(from.queues, source)
 		case !engine.HasCode(err, engine.QueueNotFound):
 			return sources{}, err
-		case hasFailedImport[name.Name]:
+		case existsOnAWS[name.Name]:
 			from.awsOnly = append(from.awsOnly, "the queue "+name.Name+", which has not been imported")
 		}
 	}
 	return from, nil
 }
 
-// subscribersOf returns the entry of [Options].TopicDeadLetterQueues for q.
-func (s *Service) subscribersOf(ctx context.Context, q *engine.Queue) ([]engine.QueueName, error) {
-	if s.options.TopicDeadLetterQueues == nil {
-		return nil, nil
+// subscriptionSource is a subscription that has a dead-letter queue. It is the zero value if this server delivers to an
+// HTTP endpoint or a function.
+type subscriptionSource struct {
+	// queue is the subscribed queue.
+	queue engine.QueueName
+	// awsTopic is set instead if only AWS can serve the subscription.
+	awsTopic string
+}
+
+// subscriptionSources returns the known subscriptions on this server and on AWS, by their dead-letter queue. It can
+// repeat a subscription.
+func (s *Service) subscriptionSources(ctx context.Context) (map[engine.QueueName][]subscriptionSource, error) {
+	all := map[engine.QueueName][]subscriptionSource{}
+	if s.options.TopicDeadLetterQueues != nil {
+		local, err := s.options.TopicDeadLetterQueues(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for dead, queues := range local {
+			for _, queue := range queues {
+				all[dead] = append(all[dead], subscriptionSource{queue: queue})
+			}
+		}
 	}
 
-	all, err := s.options.TopicDeadLetterQueues(ctx)
+	space := s.attachment.Cached().Namespace()
+	if !s.engine.IsAttached(space) {
+		return all, nil
+	}
+
+	add := func(deadLetterQueue string, sub SourceSubscription) {
+		dead := engine.QueueName{Namespace: space, Name: deadLetterQueue}
+		all[dead] = append(all[dead], subscriptionSource{queue: engine.QueueName{Namespace: space, Name: sub.Queue}, awsTopic: sub.Topic})
+	}
+	for _, r := range s.attachment.CachedResources() {
+		if r.Type == QueueResource {
+			for _, sub := range r.SourceSubscriptions {
+				add(r.Name, sub)
+			}
+			continue
+		}
+
+		for _, queue := range slices.Sorted(maps.Keys(r.DeadLetterQueues)) {
+			add(r.DeadLetterQueues[queue], SourceSubscription{Queue: queue})
+		}
+		for _, a := range r.AWSOnly {
+			if a.DeadLetterQueue != "" {
+				add(a.DeadLetterQueue, SourceSubscription{Topic: r.Name})
+			}
+		}
+	}
+	return all, nil
+}
+
+// SubscriptionDeadLetterQueues maps each subscribed queue to the dead-letter queues that its subscriptions have in the
+// queue's namespace, in no particular order. It does not call the upstream or check permissions.
+func (s *Service) SubscriptionDeadLetterQueues(ctx context.Context) (map[engine.QueueName][]engine.QueueName, error) {
+	subscriptions, err := s.subscriptionSources(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return all[q.Name], nil
+
+	all := map[engine.QueueName][]engine.QueueName{}
+	for dead, ofQueue := range subscriptions {
+		for _, sub := range ofQueue {
+			if sub.queue.Name != "" && sub.queue.Namespace == dead.Namespace && !slices.Contains(all[sub.queue], dead) {
+				all[sub.queue] = append(all[sub.queue], dead)
+			}
+		}
+	}
+	return all, nil
 }
 
 // describedSourcesOf returns the queues whose upstreams send their dead letters to q's upstream, judging by their last
@@ -203,9 +294,9 @@ func (s *Service) isDeadLetterQueue(ctx context.Context, q *engine.Queue) (bool,
 		return true, nil
 	}
 
-	subscribers, err := s.subscribersOf(ctx, q)
+	subscriptions, err := s.subscriptionSources(ctx)
 	if err != nil {
 		return false, err
 	}
-	return len(subscribers) > 0, nil
+	return len(subscriptions[q.Name]) > 0, nil
 }

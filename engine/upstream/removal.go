@@ -94,14 +94,20 @@ func (l *link) checkRemoval(ctx context.Context) error {
 type Senders struct {
 	// Policy has the resources, services and principals that the upstream's access policy lets send.
 	Policy []string `json:"policy,omitempty"`
-	// DeadLetters names the queues whose upstreams have this upstream as their dead-letter queue.
+	// DeadLetters names the queues whose upstreams have this upstream as their dead-letter queue. It also has a phrase for
+	// each such subscription, for example "a subscription of orders".
 	DeadLetters []string `json:"deadLetters,omitempty"`
 }
 
 // SendersIn returns the senders of a namespace's upstreams, from the descriptions that [Service.RefreshCounts] has cached.
 // It omits the upstreams that are missing or have never been read.
-func (s *Service) SendersIn(space engine.Namespace) map[engine.QueueID]*Senders {
-	described := map[engine.QueueID]*Description{}
+func (s *Service) SendersIn(ctx context.Context, space engine.Namespace) (map[engine.QueueID]*Senders, error) {
+	subscriptions, err := s.subscriptionSources(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	described := map[*link]*Description{}
 	sources := map[string][]string{}
 	for _, l := range s.allLinks() {
 		d, err := l.counts.last()
@@ -111,7 +117,7 @@ func (s *Service) SendersIn(space engine.Namespace) map[engine.QueueID]*Senders 
 
 		redrive := l.currentQueue().Redrive // the best guess for an upstream that has not been read
 		if d != nil {
-			described[l.id] = d
+			described[l] = d
 			redrive = d.Queue.Redrive
 		}
 		if redrive != nil {
@@ -120,10 +126,20 @@ func (s *Service) SendersIn(space engine.Namespace) map[engine.QueueID]*Senders 
 	}
 
 	all := map[engine.QueueID]*Senders{}
-	for id, d := range described {
-		all[id] = &Senders{Policy: allowedSenders(d.Policy), DeadLetters: slices.Sorted(slices.Values(sources[d.Queue.Name.Name]))}
+	for l, d := range described {
+		deadLetters := slices.Clone(sources[d.Queue.Name.Name])
+		for _, sub := range subscriptions[l.name] {
+			if sub.awsTopic != "" {
+				deadLetters = append(deadLetters, "a subscription to the topic "+sub.awsTopic)
+			} else if sub.queue.Name != "" {
+				deadLetters = append(deadLetters, "a subscription of "+sub.queue.Name)
+			}
+		}
+
+		slices.Sort(deadLetters)
+		all[l.id] = &Senders{Policy: allowedSenders(d.Policy), DeadLetters: slices.Compact(deadLetters)}
 	}
-	return all
+	return all, nil
 }
 
 // allowedSenders returns whom a JSON policy may allow to send. It ignores Deny statements, so it can name too many.

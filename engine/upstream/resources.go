@@ -56,6 +56,10 @@ type Resource struct {
 	// DeadLetterQueues maps the name of a queue, or the names of a topic's subscribed queues, to the dead-letter queue that
 	// the queue or the subscription has on AWS. It is set only if the last sync has not imported the resource.
 	DeadLetterQueues map[string]string `json:"deadLetterQueues,omitempty"`
+	// SourceQueues and SourceSubscriptions send their dead letters to this queue on AWS, although the imported configuration
+	// does not show that. A check or a switch finds them.
+	SourceQueues        []string             `json:"sourceQueues,omitempty"`
+	SourceSubscriptions []SourceSubscription `json:"sourceSubscriptions,omitempty"`
 	// Missing names what was removed on AWS and kept locally, such as "its policy".
 	Missing []string `json:"missing,omitempty"`
 	// CallError is why this server rejects message calls that AWS may accept, as of the last sync. It consists of sentences.
@@ -76,6 +80,14 @@ type Resource struct {
 	// Unsubscribed has the IDs of the subscriptions that forwarded calls have ended recently, which
 	// AWS may still list.
 	Unsubscribed []string `json:"unsubscribed,omitempty"`
+}
+
+// SourceSubscription is a subscription on AWS that has a dead-letter queue. Exactly one field is set.
+type SourceSubscription struct {
+	// Queue names the subscriber if it is a queue of the attached account.
+	Queue string `json:"queue,omitempty"`
+	// Topic is set for any other subscriber. It is the topic's name, or the ARN of another account's topic.
+	Topic string `json:"topic,omitempty"`
 }
 
 // AWSOnly is a subscription or a feature that keeps a topic in Proxy.

@@ -35,6 +35,8 @@ func operationsOf(queues *awssqs.Client, topics *awssns.Client) map[*protocol.Se
 			sqs.StartMessageMoveTask:  withOutput[sqs.StartMessageMoveTaskOutput](queues.StartMessageMoveTask),
 			sqs.TagQueue:              withoutOutput(queues.TagQueue),
 			sqs.UntagQueue:            withoutOutput(queues.UntagQueue),
+
+			sqs.ListDeadLetterSourceQueues: withOutput[sqs.ListDeadLetterSourceQueuesOutput](queues.ListDeadLetterSourceQueues),
 		},
 		sns.Service: {
 			sns.AddPermission:             withoutOutput(topics.AddPermission),

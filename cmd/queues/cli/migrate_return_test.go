@@ -88,6 +88,17 @@ func TestReturnMakesALastPassForNewDeadLetters(t *testing.T) {
 	returnWith(t, responses).wantExit(0, "jobs waits for consumers.", "dead: returned 2 messages.")
 }
 
+func TestReturnIncludesTheDeadLetterQueueOfASubscription(t *testing.T) {
+	responses := map[string][]string{
+		"/api/queues/jobs/upstream":               {`{"queue": "jobs", "stage": "proxy", "deadLetterQueue": "dead", "subscriptionDeadLetterQueues": ["undelivered"]}`},
+		"/api/queues/dead/upstream":               {`{"queue": "dead", "stage": "local"}`},
+		"/api/queues/undelivered/upstream":        {`{"queue": "undelivered", "stage": "proxy"}`},
+		"/api/queues/jobs/upstream/return":        {`{"done": true}`, `{"done": true}`},
+		"/api/queues/undelivered/upstream/return": {`{"moved": 2, "done": true}`, `{"done": true}`},
+	}
+	returnWith(t, responses, "jobs").wantExit(0, "undelivered: returned 2 messages.")
+}
+
 func TestReturnReportsARefusalWhileAnotherQueueWaits(t *testing.T) {
 	const refused = `{"done": true, "remaining": 1, "refused": [{"sequence": "7", "reason": "it is corrupt"}]}`
 	responses := map[string][]string{
@@ -99,12 +110,12 @@ func TestReturnReportsARefusalWhileAnotherQueueWaits(t *testing.T) {
 }
 
 // returnWith runs a return against an admin port that gives the responses of each path in order.
-func returnWith(t *testing.T, responses map[string][]string) *process {
+func returnWith(t *testing.T, responses map[string][]string, args ...string) *process {
 	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		io.WriteString(w, responses[r.URL.Path][0])
 		responses[r.URL.Path] = responses[r.URL.Path][1:]
 	}))
 	t.Cleanup(admin.Close)
-	return newFixture(t, server.Config{}).run(typed(""), "migrate return --yes", "--server", admin.URL)
+	return newFixture(t, server.Config{}).run(typed(""), "migrate return --yes", append(args, "--server", admin.URL)...)
 }

@@ -236,6 +236,23 @@ func TestPatternLeavesTheDeadLettersOfAnotherTeamOnAWS(t *testing.T) {
 	m.wantListed("thumbs-dlq proxy")
 }
 
+func TestRollbackIncludesTheDeadLetterQueueOfASubscription(t *testing.T) {
+	m := newMoveWithKeys(t)
+	m.aws.applyConfig(`{queues: {dead: , undelivered: , jobs: {redrive: {deadLetterQueue: dead, maxReceiveCount: 3}}},
+  topics: {news: {subscriptions: [{queue: jobs, deadLetterQueue: undelivered}]}}}`).wantExit(0)
+	m.run(typed(""), "migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr()).wantExit(0)
+	m.poll("jobs")
+	m.run(typed(""), "migrate switch --queue * --to local --yes").wantExit(0)
+	m.run(piped(""), "send undelivered poison").wantExit(0)
+	m.run(typed(""), "migrate status undelivered").wantExit(0, "Dead-letter queue of: a subscription of jobs")
+
+	m.run(typed(""), "migrate switch jobs --to proxy").wantExit(0, "Rolled back dead to proxy.", "Rolled back undelivered to proxy.")
+	m.wantListed("undelivered proxy")
+
+	m.run(typed(""), "migrate switch jobs --to local --yes").wantExit(0)
+	m.run(typed(""), "migrate status undelivered").wantExit(0, "Next: queues migrate switch undelivered --to pull")
+}
+
 func TestSingleDeadLetterQueueWaitsForASourceThatOnlyTheUpstreamNames(t *testing.T) {
 	m := newMove(t, "jobs", "thumbs", "dead")
 	m.aws.run(piped(""), "update thumbs --dead-letter-queue dead --max-receive-count 3").wantExit(0)

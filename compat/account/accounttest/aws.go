@@ -67,6 +67,13 @@ type anyURL struct{ topic.Pusher }
 
 func (anyURL) CheckSubscriber(string, bool) error { return nil }
 
+// OtherAccount returns another account in the same region, which can share topics and queues with a.
+func (a *AWS) OtherAccount(id string) *AWS {
+	other := &AWS{caller: a.caller, sqs: a.sqs, sns: a.sns}
+	other.caller.Account = id
+	return other
+}
+
 // Connect is an [account.Connect].
 func (a *AWS) Connect(upstream.AccountAddress) (account.Client, error) { return a, nil }
 

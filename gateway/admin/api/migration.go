@@ -58,13 +58,21 @@ func currentMigration(r *request, refresh string) (any, error) {
 	}
 	var senders map[engine.QueueID]*upstream.Senders
 	if r.operator {
-		senders = r.api.options.Upstreams.SendersIn(r.space)
+		senders, err = r.api.options.Upstreams.SendersIn(r.ctx, r.space)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	ofSubscriptions, err := r.api.options.Upstreams.SubscriptionDeadLetterQueues(r.ctx)
+	if err != nil {
+		return nil, err
 	}
 
 	out := apitypes.Migration{Queues: []apitypes.Upstream{}, Topics: []apitypes.MigratingTopic{}}
 	for _, u := range r.api.options.Upstreams.All() {
 		if seen[u.QueueID] {
-			row := upstreamOf(s, u)
+			row := upstreamOf(s, u, ofSubscriptions[u.Queue])
 			row.Senders = senders[u.QueueID]
 			row.Advice = apitypes.Advice(status.Queues[u.QueueID])
 			if q := s.view.Find(u.Queue); q != nil {
