@@ -90,19 +90,78 @@ func (s *Service) findSources(ctx context.Context, q *engine.Queue) (gaps []stri
 	}
 }
 
-// refreshSources asks AWS again about the queues that have recorded sources, so that the status forgets a removed source.
-func (c *connection) refreshSources(ctx context.Context) {
-	var names []string
-	for _, state := range c.attachment.CachedResources() {
-		if len(state.SourceQueues)+len(state.SourceSubscriptions) > 0 {
-			names = append(names, state.Name)
-		}
+// refreshSources records the sources of every queue after a full sync. To save calls, a periodic sync asks only about
+// the queues that have recorded sources, so that the status forgets a removed source.
+func (c *connection) refreshSources(ctx context.Context) error {
+	queues, _, err := c.localResources(ctx, c.account.Namespace())
+	if err != nil {
+		return err
 	}
 
-	if len(names) > 0 {
-		// A failure keeps the recorded sources. The next check or switch repeats the calls, and reports their errors.
-		_, _ = c.recordSources(ctx, names)
+	hasSources := map[upstream.ResourceName]bool{}
+	for _, state := range c.attachment.CachedResources() {
+		hasSources[state.ResourceName] = len(state.SourceQueues)+len(state.SourceSubscriptions) > 0
 	}
+
+	var names []string
+	for _, q := range queues {
+		if !c.isPaced || hasSources[queueResource(q.Name.Name)] {
+			names = append(names, q.Name.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+
+	// An operator syncs to make this server see a change on AWS, and the next switch must see later changes.
+	if !c.isPaced {
+		c.lastScan.Store(nil)
+		defer c.lastScan.Store(nil)
+	}
+
+	// The next check or switch reports the gaps.
+	_, err = c.recordSources(ctx, names)
+	return err
+}
+
+// rememberSubscriptions records a topic's subscriptions as sources of their dead-letter queues, because they stay on AWS
+// when a detach deletes the local topic.
+func (s *Service) rememberSubscriptions(ctx context.Context, name topic.Name) error {
+	t, err := s.findTopic(ctx, name)
+	if err != nil {
+		return err
+	}
+	if t.Topic == nil {
+		return nil
+	}
+
+	for _, sub := range t.Subscriptions() {
+		if sub.DeadLetterQueue.Namespace != name.Namespace {
+			continue
+		}
+
+		source := upstream.SourceSubscription{Topic: name.Name}
+		if sub.Queue.Namespace == name.Namespace {
+			source = upstream.SourceSubscription{Queue: sub.Queue.Name}
+		}
+
+		_, err := s.attachment.UpdateResource(ctx, queueResource(sub.DeadLetterQueue.Name), func(state *upstream.Resource) {
+			state.SourceSubscriptions = appendMissing(state.SourceSubscriptions, source)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func appendMissing(all []upstream.SourceSubscription, more ...upstream.SourceSubscription) []upstream.SourceSubscription {
+	for _, source := range more {
+		if !slices.Contains(all, source) {
+			all = append(all, source)
+		}
+	}
+	return all
 }
 
 // recordSources stores the direct sources of the named queues. gaps is as in [Service.findSources].
@@ -128,14 +187,19 @@ func (c *connection) recordSources(ctx context.Context, names []string) (gaps []
 			gapsOfQueues[i] = []string{gap}
 		}
 
-		// If AWS has refused a list, its last result stands.
+		// Only a complete list shows that a known source is gone.
 		_, err := c.attachment.UpdateResource(ctx, queueResource(names[i]), func(state *upstream.Resource) {
 			if listErr == nil {
 				state.SourceQueues = queues
 			}
-			if subscriptions != nil {
-				state.SourceSubscriptions = subscriptions.byDeadLetterQueue[names[i]]
+			if subscriptions == nil {
+				return
 			}
+
+			if len(subscriptions.gaps) == 0 {
+				state.SourceSubscriptions = nil
+			}
+			state.SourceSubscriptions = appendMissing(state.SourceSubscriptions, subscriptions.byDeadLetterQueue[names[i]]...)
 		})
 		return err
 	})
@@ -265,9 +329,7 @@ func (c *connection) missedSubscriptions(ctx context.Context) (*subscriptionScan
 		if err != nil {
 			return nil, err
 		}
-		if !slices.Contains(scan.byDeadLetterQueue[target], source) {
-			scan.byDeadLetterQueue[target] = append(scan.byDeadLetterQueue[target], source)
-		}
+		scan.byDeadLetterQueue[target] = appendMissing(scan.byDeadLetterQueue[target], source)
 	}
 
 	scan.ended = c.attachment.Now()

@@ -2,6 +2,7 @@ package account_test
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"testing"
 
@@ -257,13 +258,40 @@ func TestSwitchFindsASubscriptionToAnotherAccountsTopic(t *testing.T) {
 		w.attachWithConsumerOfJobs()
 
 		const reason = "It is the dead-letter queue of a subscription to the topic " + topicOfPartner
-		w.wantText(w.switchQueue("dead", upstream.Local), reason)
-
-		w.fail(&account.DeniedError{}, sns.ListSubscriptions)
-		w.awaitSync()
 		w.wantStaysInProxy("dead", reason)
+
+		for _, operation := range callsForSources {
+			w.fail(&account.DeniedError{}, operation)
+			w.awaitSync()
+			w.wantStaysInProxy("dead", reason)
+		}
 		w.forceSwitch("dead")
 	})
+}
+
+func TestDeadLetterQueueWaitsForItsSourcesAfterADetach(t *testing.T) {
+	ways := maps.Clone(waysToDeadLetter)
+	ways["SubscriptionToAnotherAccountsTopic"] = func(w *world, _ string) {
+		w.direct.createQueue("thumbs", admitsTopics)
+		w.subscribeToPartner("sqs", "$Q:thumbs")
+	}
+
+	for way, declare := range ways {
+		t.Run(way, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.attachWithConsumerOfJobs()
+				declare(w, "dead")
+
+				const force = true
+				_, err := w.Detach(w.Context(), operator, force)
+				w.must(err)
+				w.wantStaysInProxy("dead", "No consumer has polled its source queue thumbs")
+
+				w.app.wantMessages("thumbs")
+				w.wantLeavesProxy("dead")
+			})
+		})
+	}
 }
 
 var callsForSources = []protocol.Operation{sqs.ListDeadLetterSourceQueues, sns.ListSubscriptions, sns.GetSubscriptionAttributes}

@@ -55,12 +55,17 @@ func (s *Service) Detach(ctx context.Context, who engine.Principal, force bool) 
 		return Detached{}, errors.Join(err, resetErr)
 	}
 	for _, name := range done.RemovedTopics {
-		if err := s.deleteLocalTopic(ctx, topic.Name{Namespace: a.Namespace(), Name: name}); err != nil {
+		removed := topic.Name{Namespace: a.Namespace(), Name: name}
+		if err := s.rememberSubscriptions(ctx, removed); err != nil {
+			return Detached{}, err
+		}
+		if err := s.deleteLocalTopic(ctx, removed); err != nil {
 			return Detached{}, err
 		}
 	}
 
-	// The records of the resources stay until the next attach, because publishes in progress still read them.
+	// The records of the resources stay until the next attach, because publishes in progress still read them, and
+	// because they name the dead-letter sources that remain on AWS.
 	return done, s.removeAccount(ctx)
 }
 

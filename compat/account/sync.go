@@ -297,8 +297,10 @@ func (c *connection) listAndSync(ctx context.Context) (topicsError string, _ err
 
 	slices.SortFunc(names, func(a, b upstream.ResourceName) int { return strings.Compare(a.String(), b.String()) })
 	syncErr := c.syncEach(ctx, slices.Compact(names))
-	c.refreshSources(ctx)
-	return topicsError, errors.Join(syncErr, topicsErr)
+	if err := errors.Join(syncErr, topicsErr); err != nil {
+		return topicsError, err
+	}
+	return topicsError, c.refreshSources(ctx)
 }
 
 // parallelImports is how many resources are read at once while an operator waits.

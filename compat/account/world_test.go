@@ -123,6 +123,7 @@ func (w *world) start() *node {
 		Topics:                n.topics.DeliveringTo,
 		HasConsumer:           w.hasConsumer,
 		TopicDeadLetterQueues: n.topics.DeadLetterQueues,
+		Home:                  home,
 	})
 	w.Cleanup(n.upstreams.Close)
 

@@ -146,7 +146,7 @@ func (s *Service) sourcesOf(ctx context.Context, q *engine.Queue, subscriptions 
 
 	// The upstreams can have redrive policies that the local queues lack.
 	existsOnAWS := map[string]bool{}
-	if s.engine.IsAttached(q.Name.Namespace) {
+	if q.Name.Namespace == s.options.Home {
 		for _, r := range s.attachment.CachedResources() {
 			if r.Type != QueueResource {
 				continue
@@ -165,7 +165,8 @@ func (s *Service) sourcesOf(ctx context.Context, q *engine.Queue, subscriptions 
 				}
 			}
 		}
-	} else {
+	}
+	if !s.engine.IsAttached(q.Name.Namespace) {
 		names = append(names, s.describedSourcesOf(q)...)
 	}
 
@@ -208,11 +209,7 @@ func (s *Service) subscriptionSources(ctx context.Context) (map[engine.QueueName
 		}
 	}
 
-	space := s.attachment.Cached().Namespace()
-	if !s.engine.IsAttached(space) {
-		return all, nil
-	}
-
+	space := s.options.Home
 	add := func(deadLetterQueue string, sub SourceSubscription) {
 		dead := engine.QueueName{Namespace: space, Name: deadLetterQueue}
 		all[dead] = append(all[dead], subscriptionSource{queue: engine.QueueName{Namespace: space, Name: sub.Queue}, awsTopic: sub.Topic})

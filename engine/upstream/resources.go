@@ -57,7 +57,7 @@ type Resource struct {
 	// the queue or the subscription has on AWS. It is set only if the last sync has not imported the resource.
 	DeadLetterQueues map[string]string `json:"deadLetterQueues,omitempty"`
 	// SourceQueues and SourceSubscriptions send their dead letters to this queue on AWS, although the imported configuration
-	// does not show that. A check or a switch finds them.
+	// does not show that. An attach, a check, a switch or a detach finds them.
 	SourceQueues        []string             `json:"sourceQueues,omitempty"`
 	SourceSubscriptions []SourceSubscription `json:"sourceSubscriptions,omitempty"`
 	// Missing names what was removed on AWS and kept locally, such as "its policy".

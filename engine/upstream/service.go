@@ -38,6 +38,9 @@ type Options struct {
 	// TopicDeadLetterQueues maps the dead-letter queues of subscriptions to the subscribed queues, with a zero name for
 	// each subscriber that is not a queue. It may be nil.
 	TopicDeadLetterQueues func(context.Context) (map[engine.QueueName][]engine.QueueName, error)
+	// Home is the namespace in which an account can be attached. The account's recorded dead-letter sources still
+	// apply to that namespace after a detach.
+	Home engine.Namespace
 	// StartsPaused reports whether a new upstream is paused, as after a restore. It may be nil.
 	StartsPaused func(context.Context) (bool, error)
 	// PauseIfCopied calls [PauseRestored] if the store has been replaced by a copy, and otherwise records that it is

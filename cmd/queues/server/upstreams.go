@@ -24,6 +24,7 @@ func (s *Server) newUpstreams() *upstream.Service {
 		Topics:                s.topics.DeliveringTo,
 		HasConsumer:           s.hasConsumer,
 		TopicDeadLetterQueues: s.topics.DeadLetterQueues,
+		Home:                  s.Home(),
 		StartsPaused:          func(ctx context.Context) (bool, error) { return consumer.IsRestored(ctx, s.engine) },
 		Waits:                 upstreamWaits(),
 		Memory:                gatewayMemory{s},
