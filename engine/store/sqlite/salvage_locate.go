@@ -95,10 +95,15 @@ type rowLocation struct {
 	rowID int64
 }
 
+func (r rowLocation) compare(other rowLocation) int {
+	return cmp.Or(cmp.Compare(r.id, other.id), cmp.Compare(r.rowID, other.rowID))
+}
+
 // locateMessages returns the locations of a queue's messages, ordered by ID.
 //
 // The index is preferred, because it also lists the messages of a damaged page, and omits the deleted messages that
-// an outdated page of the table would hold. The table is scanned only if the index disagrees with the queue's count.
+// an outdated page of the table would hold. The table counts only if the queue's count or [isTableNewer] shows
+// that the index is wrong.
 func (s *salvage) locateMessages(ctx context.Context, q *salvagedQueue) ([]rowLocation, error) {
 	state := &q.old
 	var found []rowLocation
@@ -126,16 +131,47 @@ func (s *salvage) locateMessages(ctx context.Context, q *salvagedQueue) ([]rowLo
 		return nil, err
 	}
 
-	q.isIndexWrong = int64(len(found)) != state.Messages()
-	if q.isIndexWrong {
-		if err := s.scanMessageTable(ctx); err != nil {
-			return nil, err
-		}
-		found = append(found, plausibleRows(s.tableRows[state.Epoch], rules.ID(floor))...)
+	if err := s.scanMessageTable(ctx); err != nil {
+		return nil, err
+	}
+	inTable := plausibleRows(s.tableRows[state.Epoch], rules.ID(floor))
+	slices.SortFunc(inTable, rowLocation.compare)
+	slices.SortFunc(found, rowLocation.compare)
+
+	switch {
+	case int64(len(found)) != state.Messages():
+		q.isIndexWrong = true
+		found = append(found, inTable...)
+		slices.SortFunc(found, rowLocation.compare)
+	case isTableNewer(inTable, found, state.LastID):
+		q.isIndexWrong = true
+		found = inTable
+	}
+	return slices.Compact(found), nil
+}
+
+// isTableNewer reports whether the table has as many rows of a queue as the index, and differs from it in a way that an
+// outdated page of the table does not explain. Such a page has deleted messages in place of later ones. Both
+// lists must be sorted, and lastID is the last ID that the queue has assigned.
+func isTableNewer(table, index []rowLocation, lastID rules.ID) bool {
+	if len(table) != len(index) || slices.Equal(table, index) || table[len(table)-1].id > lastID {
+		return false
 	}
 
-	slices.SortFunc(found, func(a, b rowLocation) int { return cmp.Or(cmp.Compare(a.id, b.id), cmp.Compare(a.rowID, b.rowID)) })
-	return slices.Compact(found), nil
+	firstUnlisted := slices.IndexFunc(table, func(row rowLocation) bool { return !containsID(index, row.id) })
+	if firstUnlisted < 0 {
+		return true // only row IDs differ
+	}
+
+	lacksLaterMessage := slices.ContainsFunc(index, func(entry rowLocation) bool {
+		return entry.id > table[firstUnlisted].id && entry.id <= lastID && !containsID(table, entry.id)
+	})
+	return !lacksLaterMessage
+}
+
+func containsID(sorted []rowLocation, id rules.ID) bool {
+	_, found := slices.BinarySearchFunc(sorted, id, func(r rowLocation, id rules.ID) int { return cmp.Compare(r.id, id) })
+	return found
 }
 
 // plausibleRows returns the rows of one queue that can be trusted without the index. The messages below floor were

@@ -38,6 +38,41 @@ func TestSalvageIgnoresDeletedMessagesInAnOutdatedPage(t *testing.T) {
 	f.wantReceiveUpTo(q, 10, time.Minute, "kept")
 }
 
+func TestSalvageKeepsAMessageWhoseIndexEntryHasChanged(t *testing.T) {
+	t.Parallel()
+	f := openDamageable(t)
+	q := f.createFIFO("q.fifo")
+	f.sendGrouped(q, "a-1 a-2 a-3 a-4")
+	f.changeIndex("messages_all", pointThirdEntryAtSecondRow)
+	f.stop()
+
+	f.salvage()
+	f.wantReceiveUpTo(q, 10, time.Minute, "a-1 a-2 a-3 a-4")
+}
+
+func TestSalvageRecognizesAnOutdatedPageWithTheRightCount(t *testing.T) {
+	t.Parallel()
+	for outdated, want := range map[string]string{"messages_all": "a-1 a-4 a-5", "messages": "a-1"} {
+		t.Run(outdated, func(t *testing.T) {
+			t.Parallel()
+			f := openDamageable(t)
+			q := f.createFIFO("q.fifo")
+			f.sendGrouped(q, "a-1 a-2 a-3")
+			f.stop()
+			outdate := f.saveRootPage(outdated)
+
+			f.open()
+			f.ack(q, f.receiveFor(q, 3, 0)[1:]...)
+			f.sendGrouped(q, "a-4 a-5")
+			f.stop()
+			outdate()
+
+			f.salvage()
+			f.wantReceiveUpTo(q, 10, time.Minute, want)
+		})
+	}
+}
+
 func TestSalvageWithoutTheIndexTrustsNoImpossibleID(t *testing.T) {
 	t.Parallel()
 	for name, damage := range map[string]string{

@@ -38,7 +38,7 @@ type salvagedQueue struct {
 	state  rules.State
 	groups map[rules.Key]*rules.Group
 
-	// isIndexWrong is true if the index does not list as many messages as old counts.
+	// isIndexWrong is true if the index does not list the messages that old counts.
 	isIndexWrong bool
 
 	// lastID, lastRowID and lastArrived belong to the last copied message. Before the first, lastArrived is a lower bound.
