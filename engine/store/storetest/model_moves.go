@@ -285,7 +285,10 @@ func (m *Model) move(q, target *modelQueue, msg *modelMessage, now time.Time) {
 // moveAs removes msg from q and stores n in target as a new message. An empty dedup means its new ID.
 func (m *Model) moveAs(q, target *modelQueue, msg *modelMessage, n engine.NewMessage, dedup string, now time.Time) {
 	sourceReport := engine.Report{Queue: q.ID}
-	targetReport := m.settleAndReport(target, now)
+	targetReport := engine.Report{Queue: target.ID}
+	if target != q { // settling q again could end its earlier retention period in the middle of a transaction
+		targetReport = m.settleAndReport(target, now)
+	}
 	begin := target.turn(now)
 
 	q.remove(msg)
