@@ -167,7 +167,7 @@ func TestBadBackupsAreDetected(t *testing.T) {
 			clear(data[page(data):][:100])
 			// Make it look like live data, or "backup verify" would find the wrong checksum first.
 			return []byte(strings.NewReplacer("checksum", "checksun", "copied", "copiee").Replace(string(data)))
-		}, "without or with an altered ballast-1"},
+		}, "some messages are corrupt"},
 	} {
 		if got := b.backUpAndCheck(tc.spoil); !strings.Contains(got, tc.want) {
 			t.Errorf("checkBackup(%s) reported %q, want %q in it", name, got, tc.want)

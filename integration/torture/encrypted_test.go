@@ -126,7 +126,7 @@ func TestCorruptEncryptedDataIsDetected(t *testing.T) {
 
 	for damage, says := range map[string]string{
 		"DELETE FROM chunks WHERE number = 1":                                    "without its whole body",
-		"UPDATE chunks SET data = zeroblob(octet_length(data)) WHERE number = 1": "is without its body",
+		"UPDATE chunks SET data = zeroblob(octet_length(data)) WHERE number = 1": "some messages are corrupt",
 		"INSERT INTO chunks VALUES (zeroblob(16), 0, x'00')":                     "body without its message",
 	} {
 		if _, err := contentsAfter(t, damage); err == nil || !strings.Contains(err.Error(), says) {
