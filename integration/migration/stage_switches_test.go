@@ -107,6 +107,11 @@ func (t *switchTest) anyClient() client { return t.client(rand.IntN(protocols), 
 
 func (t *switchTest) consume(working context.Context) {
 	for working.Err() == nil {
+		// A waiting long poll gets each message in the commit that stores it, which would leave none for the function.
+		if t.function != "" {
+			jitter(t.pace)
+		}
+
 		until := time.Now().Add(visibility)
 		messages, err := t.anyClient().receive(t.t.Context(), 1+rand.IntN(10))
 		if err != nil {
