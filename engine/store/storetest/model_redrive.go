@@ -26,7 +26,7 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 	report := m.settleAndReport(target, now)
 	begin := target.turn(now)
 	var open uint64
-	anyLate := slices.ContainsFunc(dead, func(msg *modelMessage) bool { return msg.isLate() })
+	anyUnordered := slices.ContainsFunc(dead, func(msg *modelMessage) bool { return msg.isLate() || msg.batch != 0 })
 
 	for _, msg := range dead {
 		q.remove(msg)
@@ -50,8 +50,8 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 		}
 
 		otherFIFOGroup := q.Kind == engine.FIFO && msg.Group != dead[0].Group
-		lateStandard := q.Kind == engine.Standard && anyLate
-		if otherFIFOGroup || lateStandard {
+		unorderedStandard := q.Kind == engine.Standard && anyUnordered
+		if otherFIFOGroup || unorderedStandard {
 			if open == 0 {
 				open = letter.sequence
 			}

@@ -16,6 +16,10 @@ func (rt *randomTest) receive(q *queuePair, p engine.ReceiveParams) int {
 	}
 
 	rt.checkWaiters()
+	if rt.mayExpireLikeDeadLetter(q) {
+		return 0
+	}
+
 	rt.view.avoidBecomingNoisy(q, &p)
 	p.Unreadable = rt.unreadable(q)
 	rt.log.note("Receive %v, max %d, timeout %s, limit %d, attempt %q, without %v", q, p.Max, timeout, p.InFlightLimit, p.AttemptID, p.Unreadable)
@@ -86,6 +90,28 @@ func (rt *randomTest) follow(q *queuePair, got []engine.Delivery) {
 	offered, _ = rt.model.data.readable(mq, offered, rt.unreadable(q))
 	i := slices.IndexFunc(offered, func(msg *modelMessage) bool { return rt.model.data.deadLetterTarget(mq, msg) == nil })
 	rt.model.returnedLast = i >= 0 && offered[i].Body != got[0].Body
+}
+
+// mayExpireLikeDeadLetter reports whether a receive could dead-letter the last messages with an earlier retention period,
+// and thereby expire a message that is due for the dead-letter queue too. [randomTest.deadLettered] could not tell them apart.
+func (rt *randomTest) mayExpireLikeDeadLetter(q *queuePair) (may bool) {
+	mq := rt.view.queue(q)
+	if mq == nil || mq.period() == mq.Retention {
+		return false
+	}
+
+	now := rt.e.clock.Now()
+	for _, msg := range mq.messages {
+		isSpent := rt.model.data.deadLetterTarget(mq, msg) != nil
+		isEarlier := mq.isFromBeforeReduction(msg)
+		if isEarlier && !isSpent && !mq.expired(msg, now) {
+			return false
+		}
+		if !isEarlier && isSpent && !now.Before(msg.sent.Add(mq.Retention)) {
+			may = true
+		}
+	}
+	return may
 }
 
 // deadLettered asks the store which dead letters it has moved, since the contract
