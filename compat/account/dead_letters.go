@@ -124,6 +124,35 @@ func (c *connection) refreshSources(ctx context.Context) error {
 	return err
 }
 
+// rememberQueuesInProxy records the queues that a detach leaves in Proxy, so that they still protect their dead-letter
+// queues after an operator has removed them from this server.
+func (s *Service) rememberQueuesInProxy(ctx context.Context, space engine.Namespace) error {
+	for _, u := range s.options.Upstreams.All() {
+		if u.Queue.Namespace != space || u.Stage != upstream.Proxy || u.IsMissing {
+			continue
+		}
+
+		q, err := s.findQueue(ctx, u.Queue)
+		if err != nil {
+			return err
+		}
+		if q == nil {
+			continue
+		}
+
+		_, err = s.attachment.UpdateResource(ctx, queueResource(q.Name.Name), func(state *upstream.Resource) {
+			state.WasInProxyAtDetach = true
+			if q.Redrive != nil && state.DeadLetterQueues == nil {
+				state.DeadLetterQueues = map[string]string{q.Name.Name: q.Redrive.Target.Name}
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // rememberSubscriptions records a topic's subscriptions as sources of their dead-letter queues, because they stay on AWS
 // when a detach deletes the local topic.
 func (s *Service) rememberSubscriptions(ctx context.Context, name topic.Name) error {

@@ -3,6 +3,7 @@ package account_test
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -64,6 +65,19 @@ func (w *world) wantLeavesProxy(name string) {
 		w.Errorf("the status advises %q with the blockers %q, want %q", next, blockers, want)
 	}
 	w.must(w.switchQueue(name, upstream.Pull))
+}
+
+func (w *world) wantListedSources(name string, want ...string) {
+	w.Helper()
+	q, err := w.engine.LookupName(w.Context(), engine.QueueName{Namespace: home, Name: name})
+	w.must(err)
+
+	w.upstreams.RefreshCounts(w.Context(), 0, func(engine.QueueID) bool { return true })
+	senders, err := w.upstreams.SendersIn(w.Context(), home)
+	w.must(err)
+	if got := senders[q.ID].DeadLetters; !slices.Equal(got, want) {
+		w.Errorf("the status lists the sources %q for %s, want %q", got, name, want)
+	}
 }
 
 func (w *world) forceSwitch(name string) {
@@ -174,6 +188,20 @@ func TestQueuesThatDeadLetterToEachOtherNeedAConsumer(t *testing.T) {
 	})
 }
 
+func TestSharedDeadLetterQueueWaitsForALoopOfSources(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.direct.createQueue("retries", "")
+		w.direct.createQueue("thumbs", admitsTopics+","+redriveTo("retries"))
+		w.direct.must("sqs:SetQueueAttributes {'QueueUrl':'retries','Attributes':{" + redriveTo("thumbs") + "}}")
+		w.direct.subscribeWithDeadLetterQueue("sqs", "$Q:thumbs", "dead")
+		w.attachWithConsumerOfJobs()
+		w.wantStaysInProxy("dead", "No consumer has polled its source queue")
+
+		w.app.wantMessages("thumbs")
+		w.wantLeavesProxy("dead")
+	})
+}
+
 func TestCheckAdvisesAChangeOnAWSForADeletedDeadLetterQueue(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.direct.must("sqs:DeleteQueue {'QueueUrl':'dead'}")
@@ -232,6 +260,7 @@ func TestCheckFindsASourceQueueThatCannotBeRead(t *testing.T) {
 				w.wantText(found, reason)
 				w.awaitSync()
 				w.wantStaysInProxy("dead", reason)
+				w.wantListedSources("dead", "jobs", "secret")
 
 				w.direct.must("sqs:SetQueueAttributes {'QueueUrl':'secret','Attributes':{'RedrivePolicy':''}}")
 				w.awaitSync()
@@ -289,6 +318,24 @@ func TestDeadLetterQueueWaitsForItsSourcesAfterADetach(t *testing.T) {
 
 				w.app.wantMessages("thumbs")
 				w.wantLeavesProxy("dead")
+			})
+		})
+	}
+}
+
+func TestDeadLetterQueueWaitsForASourceThatIsRemovedAfterADetach(t *testing.T) {
+	for way, declare := range waysToDeadLetter {
+		t.Run(way, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				declare(w, "dead")
+				w.attachWithConsumerOfJobs()
+
+				const force = true
+				_, err := w.Detach(w.Context(), operator, force)
+				w.must(err)
+
+				w.app.must("sqs:DeleteQueue {'QueueUrl':'thumbs'}")
+				w.wantStaysInProxy("dead", "It is the dead-letter queue of the queue thumbs")
 			})
 		})
 	}

@@ -54,6 +54,10 @@ func (s *Service) Detach(ctx context.Context, who engine.Principal, force bool) 
 		resetErr := s.setDetaching(ctx, false)
 		return Detached{}, errors.Join(err, resetErr)
 	}
+
+	if err := s.rememberQueuesInProxy(ctx, a.Namespace()); err != nil {
+		return Detached{}, err
+	}
 	for _, name := range done.RemovedTopics {
 		removed := topic.Name{Namespace: a.Namespace(), Name: name}
 		if err := s.rememberSubscriptions(ctx, removed); err != nil {

@@ -151,6 +151,7 @@ func (s resourceSync) finish(ctx context.Context, missing []string, awsOnly []up
 		if !s.hasFailed {
 			state.Error = ""
 			state.DeadLetterQueues = nil
+			state.WasInProxyAtDetach = false // that detach was interrupted
 			s.notePolicy(state, s.keepsPolicy)
 		}
 		state.CallError = callError

@@ -64,7 +64,7 @@ func (s *Service) WithSourcesInProxy(ctx context.Context, q *engine.Queue) ([]st
 type owners struct {
 	// hasLocalOwner is true if the queue or a source has a consumer on this server, or is not in Proxy.
 	hasLocalOwner bool
-	// unpolled names the source queues in Proxy that have no consumer on this server, and no sources of their own.
+	// unpolled names the source queues that have no known owner, with the most distant source first.
 	unpolled []string
 	// awsOnly has a phrase for each source that this server does not have.
 	awsOnly []string
@@ -79,15 +79,18 @@ func (s *Service) ownersOf(ctx context.Context, q *engine.Queue) (o owners, _ er
 		return owners{}, err
 	}
 
-	seen := map[engine.QueueName]bool{q.Name: true}
-	for pending := []*engine.Queue{q}; len(pending) > 0; pending = pending[1:] {
-		queue := pending[0]
+	visited := []*engine.Queue{q}
+	deadLetterQueues := map[engine.QueueName][]engine.QueueName{q.Name: nil} // has a key for each visited queue
+	var owned []engine.QueueName
+	for i := 0; i < len(visited); i++ {
+		queue := visited[i]
 		var current state
 		if l := s.knownLink(queue.ID); l != nil {
 			current, _ = l.cached()
 		}
 		if current.Stage != Proxy {
 			o.hasLocalOwner = true
+			owned = append(owned, queue.Name)
 			continue
 		}
 		if queue.Name.Namespace == q.Name.Namespace {
@@ -102,18 +105,36 @@ func (s *Service) ownersOf(ctx context.Context, q *engine.Queue) (o owners, _ er
 		o.awsOnly = append(o.awsOnly, from.awsOnly...)
 		if current.HasReceived || s.options.HasConsumer(queue.Name) || from.hasEndpoint {
 			o.hasLocalOwner = true
-		} else if queue != q && len(from.queues)+len(from.awsOnly) == 0 {
-			o.unpolled = append(o.unpolled, queue.Name.Name)
+			owned = append(owned, queue.Name)
 		}
 
 		for _, source := range from.queues {
-			if !seen[source.Name] {
-				seen[source.Name] = true
-				pending = append(pending, source)
+			if _, isVisited := deadLetterQueues[source.Name]; !isVisited {
+				visited = append(visited, source)
 			}
+			deadLetterQueues[source.Name] = append(deadLetterQueues[source.Name], queue.Name)
+		}
+	}
+
+	isOwned := withDeadLetterQueues(owned, deadLetterQueues)
+	for _, source := range slices.Backward(visited[1:]) {
+		if !isOwned[source.Name] {
+			o.unpolled = append(o.unpolled, source.Name.Name)
 		}
 	}
 	return o, nil
+}
+
+// withDeadLetterQueues returns the given queues and their chains of dead-letter queues, which can form loops.
+func withDeadLetterQueues(queues []engine.QueueName, deadLetterQueues map[engine.QueueName][]engine.QueueName) map[engine.QueueName]bool {
+	all := map[engine.QueueName]bool{}
+	for pending := slices.Clone(queues); len(pending) > 0; pending = pending[1:] {
+		if name := pending[0]; !all[name] {
+			all[name] = true
+			pending = append(pending, deadLetterQueues[name]...)
+		}
+	}
+	return all
 }
 
 // sources is what sends its dead letters directly to a queue, on this server or on AWS.
@@ -132,7 +153,16 @@ func (s *Service) sourcesOf(ctx context.Context, q *engine.Queue, subscriptions 
 		return sources{}, err
 	}
 
+	// The upstreams can have redrive policies that the local queues lack.
+	recorded := s.recordedSources(q.Name.Namespace)
 	var names []engine.QueueName
+	for _, name := range recorded.byDeadLetterQueue[q.Name.Name] {
+		names = append(names, engine.QueueName{Namespace: q.Name.Namespace, Name: name})
+	}
+	if !s.engine.IsAttached(q.Name.Namespace) {
+		names = append(names, s.describedSourcesOf(q)...)
+	}
+
 	for _, sub := range subscriptions {
 		switch {
 		case sub.awsTopic != "":
@@ -144,32 +174,6 @@ func (s *Service) sourcesOf(ctx context.Context, q *engine.Queue, subscriptions 
 		}
 	}
 
-	// The upstreams can have redrive policies that the local queues lack.
-	existsOnAWS := map[string]bool{}
-	if q.Name.Namespace == s.options.Home {
-		for _, r := range s.attachment.CachedResources() {
-			if r.Type != QueueResource {
-				continue
-			}
-
-			if r.Error != "" {
-				existsOnAWS[r.Name] = true
-			}
-			if r.DeadLetterQueues[r.Name] == q.Name.Name {
-				names = append(names, engine.QueueName{Namespace: q.Name.Namespace, Name: r.Name})
-			}
-			if r.Name == q.Name.Name {
-				for _, source := range r.SourceQueues {
-					existsOnAWS[source] = true
-					names = append(names, engine.QueueName{Namespace: q.Name.Namespace, Name: source})
-				}
-			}
-		}
-	}
-	if !s.engine.IsAttached(q.Name.Namespace) {
-		names = append(names, s.describedSourcesOf(q)...)
-	}
-
 	for _, name := range names {
 		source, err := s.engine.LookupName(ctx, name)
 		switch {
@@ -177,11 +181,47 @@ func (s *Service) sourcesOf(ctx context.Context, q *engine.Queue, subscriptions 
 			from.queues = append(from.queues, source)
 		case !engine.HasCode(err, engine.QueueNotFound):
 			return sources{}, err
-		case existsOnAWS[name.Name]:
-			from.awsOnly = append(from.awsOnly, "the queue "+name.Name+", which has not been imported")
+		case recorded.existsOnAWS[name.Name]:
+			from.awsOnly = append(from.awsOnly, "the queue "+name.Name+", which this server does not have")
 		}
 	}
 	return from, nil
+}
+
+// recordedSources is what the records of the attached account say about its queues. The records outlast a detach.
+type recordedSources struct {
+	// byDeadLetterQueue names the source queues of each dead-letter queue.
+	byDeadLetterQueue map[string][]string
+	// existsOnAWS has the queues that must not count as deleted if this server does not have them.
+	existsOnAWS map[string]bool
+}
+
+func (s *Service) recordedSources(space engine.Namespace) recordedSources {
+	if space != s.options.Home {
+		return recordedSources{}
+	}
+
+	all := recordedSources{
+		byDeadLetterQueue: map[string][]string{},
+		existsOnAWS:       map[string]bool{},
+	}
+	for _, r := range s.attachment.CachedResources() {
+		if r.Type != QueueResource {
+			continue
+		}
+
+		if r.Error != "" || r.WasInProxyAtDetach {
+			all.existsOnAWS[r.Name] = true
+		}
+		if dead := r.DeadLetterQueues[r.Name]; dead != "" {
+			all.byDeadLetterQueue[dead] = append(all.byDeadLetterQueue[dead], r.Name)
+		}
+		for _, source := range r.SourceQueues {
+			all.existsOnAWS[source] = true
+			all.byDeadLetterQueue[r.Name] = append(all.byDeadLetterQueue[r.Name], source)
+		}
+	}
+	return all
 }
 
 // subscriptionSource is a subscription that has a dead-letter queue. It is the zero value if this server delivers to an

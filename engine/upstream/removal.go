@@ -90,11 +90,11 @@ func (l *link) checkRemoval(ctx context.Context) error {
 }
 
 // Senders lists what is configured to send to an upstream. It is incomplete, because IAM policies can admit other
-// senders, and because this server sees only the queues that are its upstreams.
+// senders, and because this server may not see every queue.
 type Senders struct {
 	// Policy has the resources, services and principals that the upstream's access policy lets send.
 	Policy []string `json:"policy,omitempty"`
-	// DeadLetters names the queues whose upstreams have this upstream as their dead-letter queue. It also has a phrase for
+	// DeadLetters names the known queues on AWS that have this upstream as their dead-letter queue. It also has a phrase for
 	// each such subscription, for example "a subscription of orders".
 	DeadLetters []string `json:"deadLetters,omitempty"`
 }
@@ -122,6 +122,18 @@ func (s *Service) SendersIn(ctx context.Context, space engine.Namespace) (map[en
 		}
 		if redrive != nil {
 			sources[redrive.Target.Name] = append(sources[redrive.Target.Name], l.name.Name)
+		}
+	}
+
+	for dead, recorded := range s.recordedSources(space).byDeadLetterQueue {
+		for _, name := range recorded {
+			_, err := s.engine.LookupName(ctx, engine.QueueName{Namespace: space, Name: name})
+			switch {
+			case engine.HasCode(err, engine.QueueNotFound):
+				sources[dead] = append(sources[dead], name)
+			case err != nil:
+				return nil, err
+			}
 		}
 	}
 

@@ -54,8 +54,11 @@ type Resource struct {
 	// frequent changes keep postponing the import.
 	IsOutdated bool `json:"outdated,omitempty"`
 	// DeadLetterQueues maps the name of a queue, or the names of a topic's subscribed queues, to the dead-letter queue that
-	// the queue or the subscription has on AWS. It is set only if the last sync has not imported the resource.
+	// the queue or the subscription has on AWS. It is set only if the last sync has not imported the resource,
+	// or if WasInProxyAtDetach is true.
 	DeadLetterQueues map[string]string `json:"deadLetterQueues,omitempty"`
+	// WasInProxyAtDetach marks a queue whose owner may stay on AWS, even if the local queue is removed later.
+	WasInProxyAtDetach bool `json:"inProxyAtDetach,omitempty"`
 	// SourceQueues and SourceSubscriptions send their dead letters to this queue on AWS, although the imported configuration
 	// does not show that. An attach, a check, a switch or a detach finds them.
 	SourceQueues        []string             `json:"sourceQueues,omitempty"`

@@ -129,7 +129,7 @@ func (s *session) upstreamFacts(u *apitypes.Upstream) []string {
 	allowed, sources := "unknown", "unknown"
 	if u.Senders != nil {
 		allowed = cmp.Or(strings.Join(u.Senders.Policy, ", "), "none")
-		sources = cmp.Or(strings.Join(u.Senders.DeadLetters, ", "), "no migrating queue")
+		sources = cmp.Or(strings.Join(u.Senders.DeadLetters, ", "), "no known source")
 	}
 
 	return []string{
