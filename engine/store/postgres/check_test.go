@@ -43,7 +43,6 @@ var damages = []struct {
 	{"a list that differs", `update deliveries set due = 1 where due is not null`},
 	{"message belongs to no queue", `update messages set epoch = epoch + 999`},
 	{"a delivery without its message", `delete from messages where id = 1`},
-	{"a message whose history cannot be read", `update messages set origin = '\xff'`},
 	{"message ID or timestamp is out of range", func(s *rules.State) { s.LastID-- }},
 	{"message arrival times are out of order", `update messages set arrived = arrived - id`},
 	{"message has an inconsistent send time", `update messages set sent = 1`},

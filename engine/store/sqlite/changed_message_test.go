@@ -178,6 +178,50 @@ func TestChangedMessageHoldsBackItsGroup(t *testing.T) {
 	}
 }
 
+func TestDeadLetterWithAChangedSourceNeverReachesAnotherQueue(t *testing.T) {
+	t.Parallel()
+	f := openDamageable(t)
+	letters := f.create("letters")
+	q := f.create("tenant0", redriveTo("letters", 1))
+	other := f.create("tenant1", redriveTo("letters", 1))
+	sent := f.sendAll(q, engine.Message{Body: "secret"})[0]
+	f.wantReceiveUpTo(q, 1, time.Minute, "secret")
+	f.clock.advance(time.Minute)
+	f.wantReceiveUpTo(q, 1, time.Minute, "")
+
+	f.stop()
+	execOn(t, f.o.Dir, "UPDATE messages SET origin = CAST(replace(origin, 'tenant0', 'tenant1') AS BLOB)")
+	wantCorruptMessages(t, "Check", Check(t.Context(), f.o.Dir), engine.CorruptMessage{Queue: letters.Name, Sequence: 1, ID: sent.ID})
+	f.open()
+
+	f.startMove(letters, "", 0)
+	f.move()
+	f.wantCounts(other, counts{})
+	f.wantReceiveUpTo(letters, 1, time.Minute, "")
+
+	f.stop()
+	f.salvage()
+	f.clock.advance(time.Minute)
+	f.wantReceiveUpTo(letters, 1, time.Minute, "secret")
+}
+
+func TestChangedArrivalTimeIsReportedInsteadOfExpiringTheMessage(t *testing.T) {
+	t.Parallel()
+	f := openDamageable(t)
+	q := f.createFIFO("q.fifo")
+	f.sendGrouped(q, "a-1 a-2 a-3")
+	f.stop()
+	execOn(t, f.o.Dir, "UPDATE messages SET arrived = arrived - (1 << 33) WHERE id = 2")
+	f.open()
+
+	_, err := f.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 10})
+	f.wantCorruptionFound("Receive", err)
+
+	f.stop()
+	f.salvage()
+	f.wantReceiveUpTo(q, 10, time.Minute, "a-1 a-2 a-3")
+}
+
 func TestChangedMessageStaysCorruptInBackups(t *testing.T) {
 	t.Parallel()
 	f := openDamageable(t)

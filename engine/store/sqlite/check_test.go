@@ -41,7 +41,6 @@ var damages = []struct {
 	{"a list that differs", `UPDATE deliveries SET due = 1 WHERE due IS NOT NULL`},
 	{"message belongs to no queue", `UPDATE messages SET epoch = epoch + 999`},
 	{"a delivery without its message", `DELETE FROM messages WHERE id = 1`},
-	{"a message whose history cannot be read", `UPDATE messages SET origin = x'ff'`},
 	{"message ID or timestamp is out of range", func(s *rules.State) { s.LastID-- }},
 	{"message ID or timestamp is out of range", `UPDATE deliveries SET last_received = 1 << 50`},
 	{"message arrival times are out of order", `UPDATE messages SET arrived = arrived - id`},

@@ -11,7 +11,7 @@ import (
 
 // limits keep transactions short, because every queue waits for the same writer. A MoveStep of 100 makes
 // move tasks 50% faster than 25, but other calls wait three times as long.
-var limits = rules.Limits{Step: 250, MoveStep: 25, VerifyCounts: true}
+var limits = rules.Limits{Step: 250, MoveStep: 25, VerifyRows: true}
 
 // driver implements [store.Driver] for a [Store], without adding those methods to the public API.
 type driver struct{ s *Store }

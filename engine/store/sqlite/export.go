@@ -121,13 +121,14 @@ func (exp export) queue(r sqlitedb.Row) error {
 // message yields a message, followed by the chunks of its large body if it has one. It decompresses the
 // body, because only this driver stores compressed bodies.
 func (exp export) message(m transfer.Message) error {
+	const advice = `message %s is corrupt, so start the server and delete it with "queues purge QUEUE --id ID": %w`
 	if m.OriginErr != nil {
-		return m.OriginErr
+		return fmt.Errorf(advice, codec.DecodeID(m.Meta), m.OriginErr)
 	}
 
 	body, err := codec.DecompressBody(m.Body, m.SavedBytes)
 	if err != nil && !codec.HasChecksum(m.Meta) {
-		return fmt.Errorf(`message %s is corrupt, so start the server and delete it with "queues purge QUEUE --id ID": %w`, codec.DecodeID(m.Meta), err)
+		return fmt.Errorf(advice, codec.DecodeID(m.Meta), err)
 	}
 	if err != nil {
 		// The message keeps its size and its checksum, so that it is corrupt in the other store too.

@@ -70,11 +70,11 @@ func (c *Checker) Message(m *MessageRow) {
 	}
 }
 
-// content checks a message's body and attributes. A large body is checked later, when its chunks have been read.
+// content checks a message's body, attributes and origin. A large body is checked later, when its chunks have been read.
 func (c *Checker) content(q *queue, m *MessageRow) {
 	identity := engine.CorruptMessage{Queue: q.Name, Sequence: uint64(m.ID), ID: codec.DecodeID(m.Meta)}
 	content, err := m.DecodeContent()
-	if err != nil {
+	if err != nil || m.OriginErr != nil {
 		c.corrupt = append(c.corrupt, identity)
 		return
 	}
@@ -96,15 +96,11 @@ func HasPlainChunks(m *engine.Message) bool {
 
 // violation describes the first rule that the message's row violates, or returns "" if the row is valid.
 func (m *MessageRow) violation(q *queue) string {
-	if m.OriginErr != nil {
-		return "a message whose history cannot be read"
-	}
-
 	otherGroup := m.FIFOGroup
 	if q.fifo() {
 		otherGroup = m.FairGroup
 	}
-	mayBeAged := m.Origin != nil && !q.fifo()
+	mayBeAged := (m.Origin != nil || m.OriginErr != nil) && !q.fifo()
 	wronglyAged := m.Aged && !mayBeAged
 	idFits := m.ID >= 1 && m.ID <= q.stored.LastID && rules.PartitionOf(uint64(m.ID)) == q.index
 

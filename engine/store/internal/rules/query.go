@@ -96,6 +96,9 @@ const (
 // ErrMissing means that a row which must exist was not found, so the stored data is damaged.
 var ErrMissing = errors.New("a stored message is missing")
 
+// ErrTooOld means that a message's stored send time is before its queue's [State].Oldest, so the stored data is damaged.
+var ErrTooOld = errors.New("a stored message is older than its queue's oldest message")
+
 func messageQuery(id ID, contentUpTo int64) Query {
 	return Query{Kind: OneMessage, From: SortKey{Key: int64(id)}, ContentUpTo: contentUpTo}
 }

@@ -55,6 +55,7 @@ type pending struct {
 func New(settings *engine.Queue, number Number, state State) *Queue {
 	q := &Queue{Queue: settings, Number: number, State: state, stored: state}
 	q.rows.state = &q.State
+	q.rows.stored = &q.stored
 	q.rows.fifo = q.fifo()
 	q.rows.clear()
 	return q

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
+	"hash/crc32"
 
 	"queues/engine"
 	"queues/engine/internal/codec"
@@ -296,11 +297,12 @@ func originOf(h *engine.UpstreamOrigin) *Origin {
 	return o
 }
 
-// ErrOrigin is returned for bytes that are not a valid origin.
+// ErrOrigin is returned for bytes that are not a valid origin, or that do not match their checksum.
 var ErrOrigin = errors.New("the stored origin of a dead letter cannot be read")
 
-// Encode returns the stored form, or nil if o is nil. New fields must be appended at the end, where older
-// versions ignore them.
+// Encode returns the stored form, or nil if o is nil. It has its own checksum, because the message's checksum stays the
+// same in every queue, and a changed source would send a redrive to another queue. New fields must be appended at the
+// end, where older versions ignore them.
 func (o *Origin) Encode() []byte {
 	if o == nil {
 		return nil
@@ -311,16 +313,15 @@ func (o *Origin) Encode() []byte {
 		b = appendText(b, text)
 	}
 
-	if o.Sent != 0 || o.LastError != "" {
-		b = appendNumbers(b, int64(o.Sent))
-	}
-	if o.LastError != "" {
-		b = appendText(b, o.LastError)
-	}
-	return b
+	b = appendNumbers(b, int64(o.Sent))
+	b = appendText(b, o.LastError)
+	return appendNumbers(b, originChecksum(b))
 }
 
-// DecodeOrigin reads what [Origin.Encode] wrote.
+func originChecksum(b []byte) int64 { return int64(crc32.ChecksumIEEE(b)) }
+
+// DecodeOrigin reads what [Origin.Encode] wrote. An origin from format 1 has no checksum, and ends before its last
+// fields if they are zero.
 func DecodeOrigin(b []byte) (*Origin, error) {
 	if b == nil {
 		return nil, nil
@@ -337,6 +338,9 @@ func DecodeOrigin(b []byte) (*Origin, error) {
 	}
 	if len(d.rest) > 0 {
 		o.LastError = d.text()
+	}
+	if covered := b[:len(b)-len(d.rest)]; len(d.rest) > 0 && d.number() != originChecksum(covered) {
+		return nil, ErrOrigin
 	}
 
 	if d.failed {

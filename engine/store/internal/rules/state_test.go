@@ -18,7 +18,9 @@ const (
 		"\x26\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" +
 		"\x27\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 	storedParked = "\x07\x03\xac\x02\x05\x08\x04\x01\x02"
-	storedOrigin = "\x03\xac\x02\x07account\x06region\x04name"
+	storedOrigin = originInFormat1 + "\x00\x00" + "\x98\x8e\xbb\xca\x09"
+
+	originInFormat1 = "\x03\xac\x02\x07account\x06region\x04name"
 )
 
 func TestStoredState(t *testing.T) {
@@ -83,15 +85,27 @@ func TestStoredOrigin(t *testing.T) {
 		Receives:      3,
 		FirstReceived: 300,
 	}
-	if got, err := DecodeOrigin([]byte(storedOrigin)); err != nil || *got != want {
-		t.Errorf("DecodeOrigin = %+v, %v; want %+v", got, err, want)
+	for _, stored := range []string{storedOrigin, originInFormat1} {
+		if got, err := DecodeOrigin([]byte(stored)); err != nil || *got != want {
+			t.Errorf("DecodeOrigin(%q) = %+v, %v; want %+v", stored, got, err, want)
+		}
 	}
 	if got := string(want.Encode()); got != storedOrigin {
 		t.Errorf("Encode = %q, want %q", got, storedOrigin)
 	}
-	for n := range len(storedOrigin) {
+	for n := range len(originInFormat1) {
 		if _, err := DecodeOrigin([]byte(storedOrigin[:n])); !errors.Is(err, ErrOrigin) {
 			t.Errorf("DecodeOrigin of the first %d bytes = %v, want ErrOrigin", n, err)
+		}
+	}
+}
+
+func TestChangedOriginIsRejected(t *testing.T) {
+	for i := range len(storedOrigin) {
+		changed := []byte(storedOrigin)
+		changed[i] ^= 1
+		if got, err := DecodeOrigin(changed); !errors.Is(err, ErrOrigin) {
+			t.Errorf("DecodeOrigin(%q) = %+v, %v; want ErrOrigin", changed, got, err)
 		}
 	}
 }

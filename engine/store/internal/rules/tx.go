@@ -60,9 +60,10 @@ type Limits struct {
 	// ExactExpiry schedules a sweep for the moment that each message expires. By default, expirations are
 	// batched for a second.
 	ExactExpiry bool
-	// VerifyCounts aborts a transaction with [ErrMissing] if a list has fewer rows than its queue or group has counted.
-	// In a database without page checksums, a damaged index can hide rows, and later messages would overtake them.
-	VerifyCounts bool
+	// VerifyRows aborts a transaction if the rows contradict their queue's state, for a database without page checksums.
+	// The error is [ErrMissing] if a list has fewer rows than its queue or group has counted, because later messages
+	// would overtake the rows that a damaged index hides. It is [ErrTooOld] if a changed time could expire a message.
+	VerifyRows bool
 }
 
 // rows caps the number of rows that one query requests.

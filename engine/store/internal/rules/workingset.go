@@ -4,7 +4,9 @@ package rules
 // takes precedence over the stored row, because it may have uncommitted changes.
 type workingSet struct {
 	state *State
-	fifo  bool
+	// stored is the state that the database has.
+	stored *State
+	fifo   bool
 
 	messages map[ID]*Message
 	groups   map[Key]*group
@@ -153,7 +155,7 @@ func (w *workingSet) storeResult(query *Query) {
 
 // markFullyRead records that the database has no more rows of a list.
 func (w *workingSet) markFullyRead(l *list) {
-	if w.tx.Limits.VerifyCounts && !l.complete() {
+	if w.tx.Limits.VerifyRows && !l.complete() {
 		Abort(ErrMissing)
 	}
 	l.unread = SortKey{Key: Never}
@@ -165,6 +167,10 @@ func (w *workingSet) storeMessage(row *Message) *Message {
 	m := w.messages[row.ID]
 	switch {
 	case m == nil:
+		if w.tx.Limits.VerifyRows && row.Sent < w.stored.Oldest {
+			Abort(ErrTooOld)
+		}
+
 		m = row
 		m.stored = m.Delivery
 		put(&w.messages, m.ID, m)
