@@ -86,7 +86,8 @@ func TestSendFromWithAttributesInHeaders(t *testing.T) {
 	w := newFixture(t, server.Config{}, "jobs")
 	const line = `{"body":"AP8=","contentType":"bytes","largeBody":{"untyped":true},"attributes":{"a":"%s"}}`
 	w.run(piped(fmt.Sprintf(line, `\u007f`)), "send jobs --from -").wantExit(0)
-	w.run(piped(fmt.Sprintf(line, strings.Repeat("x", 30_000))), "send jobs --from -").wantExit(1, "attributes of a binary or large body")
+	w.run(piped(fmt.Sprintf(line, strings.Repeat("x", 16_300))), "send jobs --from -").wantExit(0)
+	w.run(piped(fmt.Sprintf(line, strings.Repeat("x", 16_400))), "send jobs --from -").wantExit(1, "attributes of a binary or large body")
 }
 
 func TestByteOrderMarkIsNoPartOfALine(t *testing.T) {
