@@ -81,7 +81,7 @@ func (r *report) read(events io.Reader) error {
 		case e.Test != "" && e.Action == "skip" && !r.maySkip(e.Package+" "+e.Test):
 			p.skipped = append(p.skipped, e.Test)
 		case e.Test != "" && (e.Action == "pass" || e.Action == "skip"):
-			delete(p.output, e.Test)
+			p.forget(e.Test)
 		case e.Test == "" && (e.Action == "pass" || e.Action == "skip" || e.Action == "fail"):
 			text = p.summary(e.Action == "fail", e.Package)
 			if e.Action == "fail" {
@@ -109,6 +109,14 @@ func (p *packageRun) print(test, text string) {
 		p.order = append(p.order, test)
 	}
 	p.output[test].WriteString(text)
+}
+
+// forget discards the output of a test that did not fail, unless it contains a race report. go test
+// attributes such a report to the test that printed last, which can be any of several parallel tests.
+func (p *packageRun) forget(test string) {
+	if output := p.output[test]; output != nil && !strings.Contains(output.String(), "WARNING: DATA RACE") {
+		delete(p.output, test)
+	}
 }
 
 // summary returns the output for a finished package: everything that did not

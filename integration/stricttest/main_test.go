@@ -55,6 +55,24 @@ func TestSummarize(t *testing.T) {
 	}
 }
 
+func TestRaceReportInAPassingTestIsPrinted(t *testing.T) {
+	t.Parallel()
+	const events = `{"Action":"output","Package":"a","Test":"TestGood","Output":"WARNING: DATA RACE\n"}
+{"Action":"output","Package":"a","Test":"TestGood","Output":"Write at 0x1\n"}
+{"Action":"pass","Package":"a","Test":"TestGood"}
+{"Action":"fail","Package":"a"}
+`
+	var out strings.Builder
+	r := &report{out: &out}
+	if err := r.read(strings.NewReader(events)); err != nil {
+		t.Fatal(err)
+	}
+
+	if want := "WARNING: DATA RACE\nWrite at 0x1\n"; out.String() != want {
+		t.Errorf("read(events) printed %q, want %q", out.String(), want)
+	}
+}
+
 func TestSkipsNeedAReason(t *testing.T) {
 	t.Parallel()
 	if _, err := readSkips("a TestAllowed\n"); err == nil {
