@@ -7,13 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/alecthomas/kong"
 )
-
-// fullParser knows all commands. It is shared because it is slow to build, so callers only read its model.
-var fullParser = sync.OnceValues(func() (*kong.Kong, error) { return newParser(&commands{}) })
 
 // explainMistake turns the parser's error for an unknown or missing command, flag or argument into
 // a message with a suggestion. It returns other errors, such as an invalid value, unchanged.
@@ -23,7 +19,8 @@ func explainMistake(err error, args []string) error {
 		return err
 	}
 
-	all, buildErr := fullParser()
+	// The parser that failed may know only one command.
+	all, buildErr := newParser(&commands{})
 	if buildErr != nil {
 		return buildErr
 	}
