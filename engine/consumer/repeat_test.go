@@ -217,12 +217,16 @@ func TestRateLimitedEndpointCatchesUpAfterABurst(t *testing.T) {
 				c := incident{groups: groups, failure: endpoint.respond, outage: 2 * time.Hour}
 				perSecond := int(3 * time.Duration(limit.requests) * s / limit.period)
 
+				// After the burst, small batches still wait up to a minute for their repeats, in a random
+				// order. At one message per second, the backlog therefore wanders around a few dozen.
+				maxBacklog := max(10*perSecond, 60)
+
 				run(t, setup{kind: c.kind(), maxReceives: 3}, func(r *rig) {
 					p := &incidentRun{incident: c, rig: r}
 					p.send("healthy", 500)
 					r.consume(subscription.Default().ConsumerSettings(), after(incidentLatency, p.respond))
 
-					isBehind := func() bool { return p.sent-int(r.status().Totals.Acked) > 10*perSecond }
+					isBehind := func() bool { return p.sent-int(r.status().Totals.Acked) > maxBacklog }
 					for isBehind() && time.Since(r.start) < time.Hour {
 						p.send("healthy", perSecond)
 						advance(s)
@@ -230,7 +234,7 @@ func TestRateLimitedEndpointCatchesUpAfterABurst(t *testing.T) {
 					r.Stop(r.t.Context())
 
 					if isBehind() {
-						r.t.Errorf("%d messages are left after an hour, want at most %d", p.sent-p.processed, 10*perSecond)
+						r.t.Errorf("%d messages are left after an hour, want at most %d", p.sent-p.processed, maxBacklog)
 					}
 					r.wantMessages("dead")
 				})
