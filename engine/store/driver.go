@@ -2,7 +2,6 @@ package store
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"queues/engine"
@@ -49,8 +48,8 @@ var (
 	// ErrConflict means that a transaction conflicted with another node and had no effect. The store
 	// retries it.
 	ErrConflict error = &engine.Error{Code: engine.Unavailable, Text: "other nodes keep changing these queues; nothing was done, try again"}
-	// ErrCorrupt means that the database has detected corruption in its own data.
-	ErrCorrupt = errors.New("the data is corrupt")
+	// ErrCorrupt means that the database or the rules have detected corruption in the stored data.
+	ErrCorrupt = rules.ErrCorrupt
 )
 
 // Purpose says what a transaction or a view is for. Drivers use it to allocate connections.

@@ -19,6 +19,14 @@ const textDiskFull = "the disk is full; nothing was done, free some space and tr
 // errWrongRow means that an index is damaged. SQLite itself does not compare an index entry with its row.
 var errWrongRow = fmt.Errorf("an index leads to the wrong row: %w", rules.ErrMissing)
 
+// errShortRow means that a row's header is damaged, so that SQLite reads its last columns as NULL. Without its content,
+// the message would look deleted.
+var errShortRow = fmt.Errorf("%w: a message's row ends before its body", rules.ErrCorrupt)
+
+// errEmptyGroup means that a group's row is damaged, because a commit deletes the row of an empty group. A new message
+// would overtake the group's other messages.
+var errEmptyGroup = fmt.Errorf("%w: a stored group counts no messages", rules.ErrCorrupt)
+
 // storageError wraps the failure of a database operation. Callers outside the store see it only as the
 // cause of an [engine.Error].
 type storageError struct {
@@ -40,6 +48,9 @@ func (e *storageError) Is(target error) bool {
 	return target == engine.ErrDiskFull && sqlitedb.IsDiskFull(e.err)
 }
 
+// isCorruption reports whether SQLite has found a damaged page, or the driver or the rules have found a damaged row.
+func isCorruption(err error) bool { return datafile.IsCorrupt(err) || errors.Is(err, store.ErrCorrupt) }
+
 // isRejection reports whether err is a rejected or canceled request, as opposed to a storage failure.
 func isRejection(err error) bool {
 	if errors.As(err, new(*storageError)) {
@@ -49,8 +60,11 @@ func isRejection(err error) bool {
 }
 
 // severityOf classifies a failure. An error that did not come from the database, such as a recovered
-// panic, is attributed to the call.
+// panic, is attributed to the call, unless it shows corruption.
 func severityOf(err error) sqlitedb.Severity {
+	if isCorruption(err) {
+		return sqlitedb.Transient
+	}
 	if !errors.As(err, new(*storageError)) {
 		return sqlitedb.CallAtFault
 	}
@@ -65,11 +79,12 @@ func unavailable(err error) error {
 		switch e.Code {
 		case sqlite3.ErrFull:
 			text = textDiskFull
-		case sqlite3.ErrCorrupt:
-			text = "the server's data is corrupt; nothing was done, see the server's log"
 		case sqlite3.ErrBusy:
 			text = "another program has locked the data file; nothing was done, stop that program and try again"
 		}
+	}
+	if isCorruption(err) {
+		text = "the server's data is corrupt; nothing was done, see the server's log"
 	}
 	return &engine.Error{Code: engine.Unavailable, Text: text, Err: err}
 }

@@ -1,11 +1,9 @@
 package sqlite
 
 import (
-	"errors"
 	"log/slog"
 
 	"queues/engine"
-	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/datafile"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
@@ -61,7 +59,7 @@ func (s *Store) markIfUnwritable(failure error) {
 // markIfCorrupt marks the store unhealthy, and makes it reject new data until a restart, if err shows that a
 // page is damaged. Such a page can block a whole queue. It ignores other errors.
 func (s *Store) markIfCorrupt(err error) {
-	if datafile.IsCorrupt(err) || errors.Is(err, rules.ErrMissing) || errors.Is(err, rules.ErrTooOld) {
+	if isCorruption(err) {
 		s.hasDamagedPage.Store(true)
 		s.markCorrupt(err)
 	}

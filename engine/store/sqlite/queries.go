@@ -25,8 +25,8 @@ const (
 
 	// Statements that list messages take the maximum size for which content is returned (?1), the epoch
 	// (?2), the row limit (?3) and up to two more parameters. For a larger message they return only the
-	// first codec.HeadBytes of meta.
-	selectMessages = `SELECT ` + confirmedID + afterID + `iif(` + messageSize + ` <= ?1, m.meta, substr(m.meta, 1, 49)),
+	// first codec.HeadBytes of meta. The ID is NULL for a row that does not belong to the epoch.
+	selectMessages = `SELECT iif(m.epoch = ?2, ` + confirmedID + `, NULL)` + afterID + `iif(` + messageSize + ` <= ?1, m.meta, substr(m.meta, 1, 49)),
 		iif(` + messageSize + ` <= ?1, m.body, NULL)` + afterContent
 	fromAllMessages = ` FROM messages AS m INDEXED BY messages_all` + withDelivery + ` WHERE m.epoch = ?2`
 	wantedGroup     = `(SELECT number FROM groups WHERE epoch = ?2 AND group_key = ?5)`
@@ -42,8 +42,9 @@ var (
 	readNewest = newStatement("messages.newest", selectMessages+fromAllMessages+` AND m.id <= ?4 AND m.id >= ?5 ORDER BY m.id DESC LIMIT ?3`)
 	readAged   = newStatement("messages.aged", selectMessages+` FROM messages AS m INDEXED BY messages_aged`+withDelivery+`
 		WHERE m.epoch = ?2 AND m.sent IS NOT NULL AND (m.sent, m.id) >= (?4, ?5) ORDER BY m.sent, m.id LIMIT ?3`)
+	// readGroupMembers leaves the epoch to selectMessages, because a condition would skip a row whose epoch has changed.
 	readGroupMembers = newStatement("messages.group", selectMessages+` FROM messages AS m INDEXED BY messages_group`+withDelivery+`
-		WHERE m.group_number = `+wantedGroup+` AND m.epoch = ?2 AND m.id >= ?4 ORDER BY m.id LIMIT ?3`)
+		WHERE m.group_number = `+wantedGroup+` AND m.id >= ?4 ORDER BY m.id LIMIT ?3`)
 	readDue = newStatement("messages.due", selectMessages+` FROM deliveries AS d INDEXED BY deliveries_due`+withMessage+`
 		WHERE d.epoch = ?2 AND d.due IS NOT NULL AND (d.due, d.id) >= (?4, ?5) ORDER BY d.due, d.id LIMIT ?3`)
 	readListed = newStatement("messages.listed", selectMessages+` FROM deliveries AS d INDEXED BY deliveries_list`+withMessage+`
@@ -112,10 +113,7 @@ func (r reader) runQuery(query *rules.Query) error {
 	messages := func(sql *statement, args ...any) error {
 		return r.query(sql, func(row sqlitedb.Row) error { return addMessage(query, row) }, args...)
 	}
-	groups := func(row sqlitedb.Row) error {
-		query.Groups = append(query.Groups, scanGroup(row))
-		return nil
-	}
+	groups := func(row sqlitedb.Row) error { return addGroup(query, row) }
 	ids := func(row sqlitedb.Row) error {
 		query.IDs = append(query.IDs, rules.ID(row.Int(0)))
 		return nil
@@ -169,7 +167,20 @@ func addMessage(query *rules.Query, row sqlitedb.Row) error {
 	if row[0] == nil {
 		return errWrongRow
 	}
+	if row[3] == nil {
+		return errShortRow
+	}
 	query.Messages = append(query.Messages, scanMessage(row))
+	return nil
+}
+
+// addGroup adds a result row of selectGroups to the groups of a query.
+func addGroup(query *rules.Query, row sqlitedb.Row) error {
+	group := scanGroup(row)
+	if group.Empty() {
+		return errEmptyGroup
+	}
+	query.Groups = append(query.Groups, group)
 	return nil
 }
 

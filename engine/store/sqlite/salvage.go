@@ -307,4 +307,4 @@ func (s *salvage) deduplicatesLostMessage(row sqlitedb.Row) bool {
 }
 
 // isDamage reports whether a read has failed because of a damaged page. A damaged row can claim any size.
-func isDamage(err error) bool { return datafile.IsCorrupt(err) || errors.Is(err, sqlite3.ErrTooBig) }
+func isDamage(err error) bool { return isCorruption(err) || errors.Is(err, sqlite3.ErrTooBig) }

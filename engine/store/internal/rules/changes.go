@@ -100,6 +100,7 @@ func (q *Queue) Changes(replicated bool) Changes {
 	}
 
 	for _, g := range rows.changedGroups {
+		rows.verifyGroup(g)
 		g.members.saveFloor()
 		changes.Groups = append(changes.Groups, GroupChange{Group: g.Group, Moved: g.moved})
 	}

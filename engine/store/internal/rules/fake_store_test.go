@@ -50,6 +50,8 @@ type fakeStore struct {
 	// readError fails every read, and namedError every lookup of a queue.
 	readError  error
 	namedError error
+	// changeResult, if not nil, changes the result of every query, as a damaged database would.
+	changeResult func(*rules.Query)
 	// damaged turns the consistency check off.
 	damaged bool
 
@@ -104,6 +106,9 @@ func (store *fakeStore) Read(queries []*rules.Query) error {
 			return fmt.Errorf("a query has the limit %d", query.Limit)
 		case i >= 0:
 			store.queues[i].runQuery(query)
+		}
+		if store.changeResult != nil {
+			store.changeResult(query)
 		}
 		store.rows += len(query.Messages) + len(query.Groups)
 	}

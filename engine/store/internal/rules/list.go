@@ -54,6 +54,8 @@ type list struct {
 	// there may be gaps after it.
 	entries deque
 	unread  SortKey
+	// unconfirmed is true while the Extent is not trusted, so that only a read can show where the list ends.
+	unconfirmed bool
 }
 
 func newList(kind QueryKind, key Key, extent *Extent) list {
@@ -61,7 +63,10 @@ func newList(kind QueryKind, key Key, extent *Extent) list {
 }
 
 // complete reports whether all rows of the list are in memory.
-func (l *list) complete() bool { return int64(l.entries.len()) >= l.Size || l.unread.Key == Never }
+func (l *list) complete() bool {
+	hasAllCounted := int64(l.entries.len()) >= l.Size && !l.unconfirmed
+	return hasAllCounted || l.unread.Key == Never
+}
 
 // index returns the index of the first loaded entry that does not sort before s.
 func (l *list) index(s SortKey) int {
@@ -104,7 +109,8 @@ func (l *list) floor() int64 {
 
 // saveFloor copies the current lower bound of the keys into the list's Extent, which the commit stores.
 func (l *list) saveFloor() {
-	if l.Size > 0 {
+	isUnread := l.unconfirmed && l.unread == SortKey{}
+	if l.Size > 0 && !isUnread {
 		l.Floor = l.floor()
 	}
 }

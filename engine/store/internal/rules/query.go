@@ -1,7 +1,5 @@
 package rules
 
-import "errors"
-
 // Reader runs queries against committed data.
 type Reader interface {
 	// Read fills in the results of all queries, in one round trip.
@@ -93,12 +91,6 @@ const (
 	smallBytes = 8 << 10
 )
 
-// ErrMissing means that a row which must exist was not found, so the stored data is damaged.
-var ErrMissing = errors.New("a stored message is missing")
-
-// ErrTooOld means that a message's stored send time is before its queue's [State].Oldest, so the stored data is damaged.
-var ErrTooOld = errors.New("a stored message is older than its queue's oldest message")
-
 func messageQuery(id ID, contentUpTo int64) Query {
 	return Query{Kind: OneMessage, From: SortKey{Key: int64(id)}, ContentUpTo: contentUpTo}
 }
@@ -117,7 +109,10 @@ func (qs *queries) add(w *workingSet, q Query) *Query {
 // next adds a query for the next n unread rows of a list.
 func (qs *queries) next(w *workingSet, l *list, n int, contentUpTo int64) *Query {
 	limit := w.tx.Limits.rows(n)
-	if l.kind != FreshList {
+	switch {
+	case l.unconfirmed:
+		limit = w.tx.Limits.rows(n + 1) // a short result confirms the end of the list without another query
+	case l.kind != FreshList:
 		// Requesting more rows than exist would make the database scan all the deleted rows that follow.
 		limit = min(limit, l.Size+int64(len(w.changedMessages)+len(w.changedGroups)))
 	}

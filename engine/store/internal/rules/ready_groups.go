@@ -44,6 +44,10 @@ func (r readyGroups) update() {
 
 	for _, g := range q.misplaced {
 		g.misplaced = false
+		if g.members.unconfirmed {
+			q.rows.at(&g.members, 0) // advances the floor, and finds the uncounted messages of a group that seems empty
+		}
+
 		switch {
 		case !q.fifo():
 			head, _ := q.rows.at(&g.members, 0)

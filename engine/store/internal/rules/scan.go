@@ -192,6 +192,9 @@ func (s scanner) walkBehindExpired(visit visitor) {
 		}
 		scanned += len(page)
 		q.tx.searched += len(page)
+		if q.fifo() {
+			q.rows.loadGroups(page) // finds a changed group key, which would keep a hidden message from blocking its group
+		}
 
 		for _, m := range page {
 			// A FIFO queue's hidden message still matters: it blocks its group.

@@ -78,6 +78,33 @@ func TestSendMayFillAQueueAndItsAccountToTheLastByte(t *testing.T) {
 	}
 }
 
+func TestPulledDeadLetterIsNotDelayed(t *testing.T) {
+	for kind, name := range kindNames {
+		q := newFakeStore(t).create(kind)
+		q.settings.Delay = time.Second
+		m := message("a", "id")
+		m.UpstreamOrigin = &engine.UpstreamOrigin{Source: engine.QueueName{Name: "source"}}
+
+		q.sendAll(m)
+		wantEqual(t, "Due on a "+name+" queue", q.message(1).Due, 0)
+	}
+}
+
+// The drivers leave out expired entries too, which would hide a wrong comparison in the rules.
+func TestDedupEntryThatEndsNowDropsNoMessage(t *testing.T) {
+	store := newFakeStore(t)
+	q := store.fifo()
+	q.sendAll(message("a", "id"))
+	entry := q.dedupEntry(rules.DedupKey("", "id"), store.now)
+	store.changeResult = func(query *rules.Query) { query.DedupEntry = entry }
+
+	store.advance(engine.DedupWindow - ms)
+	wantEqual(t, "Duplicate in the last millisecond", q.sendAll(message("a", "id"))[0].Duplicate, true)
+
+	store.advance(ms)
+	wantEqual(t, "Duplicate at the end of the window", q.sendAll(message("a", "id"))[0].Duplicate, false)
+}
+
 func TestDeduplicationIDLastsToTheLastMillisecondOfItsWindow(t *testing.T) {
 	for tag, window := range map[string]time.Duration{"": engine.DedupWindow, "1": time.Second, "10m": 10 * time.Minute, "1h": time.Hour} {
 		for _, offset := range []time.Duration{0, ms, 2 * ms, rules.GenerationSpan - ms} {

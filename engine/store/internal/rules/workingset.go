@@ -124,6 +124,8 @@ func (w *workingSet) group(key Key) *group {
 
 // storeResult merges the result of a query into the working set, and records which rows were found to be absent.
 func (w *workingSet) storeResult(query *Query) {
+	w.verifyResult(query)
+
 	var last SortKey
 	for i, row := range query.Messages {
 		last = query.Kind.sortKey(row)
@@ -155,6 +157,7 @@ func (w *workingSet) storeResult(query *Query) {
 
 // markFullyRead records that the database has no more rows of a list.
 func (w *workingSet) markFullyRead(l *list) {
+	l.unconfirmed = false
 	if w.tx.Limits.VerifyRows && !l.complete() {
 		Abort(ErrMissing)
 	}
@@ -196,6 +199,13 @@ func (w *workingSet) storeGroup(row Group) {
 	g.Group = row
 	g.loaded = true
 	g.members.unread = SortKey{Key: row.Members.Floor}
+	if w.fifo && w.tx.Limits.VerifyRows && !row.Empty() {
+		// A changed floor or size would hide the group's first or last messages, and later messages would overtake them.
+		g.members.unread = SortKey{}
+		g.members.unconfirmed = true
+	}
+	w.verifyGroup(g)
+
 	if g.Position != 0 {
 		w.lists[ReadyGroupList].load(g.entry())
 	}

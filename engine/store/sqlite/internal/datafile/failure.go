@@ -34,10 +34,16 @@ func Incomplete(path string, err error) error {
 	return corrupt("the data in "+path+" is incomplete", err)
 }
 
+// errWrongType is SQLITE_CONSTRAINT_DATATYPE. Our statements bind only the types of their columns, so it means that an
+// update has found another type in a row whose header is damaged.
+//
+// https://www.sqlite.org/rescode.html#constraint_datatype
+var errWrongType = sqlite3.ErrConstraint.Extend(12)
+
 // IsCorrupt reports whether a failure means that the data is corrupt.
 func IsCorrupt(err error) bool {
 	e, ok := errors.AsType[sqlite3.Error](err)
-	return ok && (e.Code == sqlite3.ErrCorrupt || e.Code == sqlite3.ErrNotADB)
+	return ok && (e.Code == sqlite3.ErrCorrupt || e.Code == sqlite3.ErrNotADB || e.ExtendedCode == errWrongType)
 }
 
 // openError converts a failure to open the data file at path to an [engine.Error] that says what to do.
