@@ -122,7 +122,7 @@ func TestBadBackupsAreDetected(t *testing.T) {
 	t.Parallel()
 	out := &torture{
 		settings: settings{Short: true},
-		server:   binary(t),
+		server:   serverBinary(t),
 		dir:      t.TempDir(),
 		out:      io.Discard,
 		report:   io.Discard,

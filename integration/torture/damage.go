@@ -33,6 +33,9 @@ type damageTrial struct {
 	at       time.Duration
 }
 
+// flipsPerTrial is the number of flipped bits for each damaged page.
+const flipsPerTrial = 5
+
 // damage runs the "damage" part.
 func damage(ctx context.Context, t *torture) error {
 	// This load has attributes and large bodies. Without a key file, the server stores them unencrypted.
@@ -53,6 +56,11 @@ func damage(ctx context.Context, t *torture) error {
 	}
 	if err := d.changeBytes(ctx, trials); err != nil {
 		return err
+	}
+	if t.keys == "" { // encryption changes no key column
+		if err := d.flipBits(ctx, flipsPerTrial*trials); err != nil {
+			return err
+		}
 	}
 
 	if t.hasViolations() {

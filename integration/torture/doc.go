@@ -17,7 +17,8 @@
 //     acknowledged backup must be complete, and restore must reject every partial backup.
 //   - damage: damages a page in each of many copies of a stopped server's data, and salvages it. The report must
 //     count every missing message. It also changes one byte of a message, which must not be delivered, and may
-//     hold back only its own FIFO group.
+//     hold back only its own FIFO group. Finally it flips bits in rows' headers and key columns, mostly in files that are
+//     too large for the check at startup. No group may be reordered, and every missing message must be reported.
 //   - encrypted-crash, encrypted-power, encrypted-faults, encrypted-backup, encrypted-damage: versions of those
 //     parts with rotating encryption keys and bodies of several MiB, including interrupted uploads. Bodies
 //     must be complete, orphaned chunks must be swept, and no file or log may contain plaintext.

@@ -25,7 +25,7 @@ import (
 func leaveMessage(t *testing.T, encrypts string, markers int) (*torture, string) {
 	t.Helper()
 	part := &torture{
-		server: binary(t),
+		server: serverBinary(t),
 		dir:    t.TempDir(),
 		out:    io.Discard,
 		report: io.Discard,

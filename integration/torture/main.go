@@ -38,7 +38,7 @@ type settings struct {
 	Failovers int           `placeholder:"N" help:"Failovers in the part postgres (15; short: 2)."`
 	Cuts      int           `placeholder:"N" help:"Power losses in the part power (400; short: 80); in the part backup half, short a quarter."`
 	Copies    int           `placeholder:"N" help:"Backups in the part backup (60; short: 12)."`
-	Damages   int           `placeholder:"N" help:"Damaged pages, and as many changed bytes, in the part damage (120; short: 8)."`
+	Damages   int           `placeholder:"N" help:"Damaged pages, as many changed bytes, and five times as many flipped bits, in the part damage (120; short: 8)."`
 	Rounds    int           `placeholder:"N" help:"Rounds in the part surroundings (100; short: 8)."`
 	Duration  time.Duration `placeholder:"DURATION" help:"Length of the part soak (3h; short: 1m)."`
 	Fault     string        `placeholder:"TEXT" help:"In the parts faults, surroundings and postgres only what has this in its name, such as \"wal sync\"."`

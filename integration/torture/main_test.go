@@ -26,8 +26,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// binary returns the path of the real server.
-func binary(t *testing.T) string {
+// serverBinary returns the path of the real server.
+func serverBinary(t *testing.T) string {
 	t.Helper()
 	path, err := builtBinary()
 	if err != nil {

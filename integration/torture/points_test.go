@@ -99,7 +99,7 @@ func TestLossAtKillPointIsDetected(t *testing.T) {
 
 	tor := &torture{
 		settings: settings{Short: true},
-		server:   binary(t),
+		server:   serverBinary(t),
 		dir:      dir,
 		out:      io.Discard,
 		report:   io.Discard,

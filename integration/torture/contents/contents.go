@@ -111,32 +111,41 @@ type reader struct {
 func (r *reader) read(ctx context.Context) error {
 	s := r.store
 	r.Messages = make(map[string][]history.Stored)
-	list, err := s.ListQueues(ctx, engine.ListQueuesParams{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Limit: 1000})
+	list, err := listQueues(ctx, s)
 	if err != nil {
 		return err
 	}
 
-	for _, q := range list.Queues {
-		// This receive must not turn messages into dead letters.
-		_, err := s.UpdateQueue(ctx, engine.UpdateQueueParams{
-			Queue: q.ID,
-			Change: func(q *engine.Queue) error {
-				q.Redrive = nil
-				return nil
-			},
-		})
-		if err != nil {
+	for _, q := range list {
+		if err := removeRedrivePolicy(ctx, s, q); err != nil {
 			return err
 		}
 	}
 
-	for _, q := range list.Queues {
+	for _, q := range list {
 		r.Messages[q.Name.Name] = nil
 		if err := r.readQueue(ctx, q); err != nil {
 			return fmt.Errorf("%s: %w", q.Name.Name, err)
 		}
 	}
 	return nil
+}
+
+func listQueues(ctx context.Context, s engine.Store) ([]*engine.Queue, error) {
+	list, err := s.ListQueues(ctx, engine.ListQueuesParams{Namespace: engine.Namespace{Account: "000000000000", Region: "us-east-1"}, Limit: 1000})
+	return list.Queues, err
+}
+
+// removeRedrivePolicy keeps the receives of a reader from turning messages into dead letters.
+func removeRedrivePolicy(ctx context.Context, s engine.Store, q *engine.Queue) error {
+	_, err := s.UpdateQueue(ctx, engine.UpdateQueueParams{
+		Queue: q.ID,
+		Change: func(q *engine.Queue) error {
+			q.Redrive = nil
+			return nil
+		},
+	})
+	return err
 }
 
 func (r *reader) readQueue(ctx context.Context, q *engine.Queue) error {
