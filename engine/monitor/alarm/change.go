@@ -30,6 +30,14 @@ type transition struct {
 	// fired and ended are the new and the resolved causes to include in the notification.
 	fired []Cause
 	ended []Cause
+	// overflow has the current causes that do not fit in the record of after.
+	overflow []Cause
+}
+
+// withOverflow returns a copy of the alarm that also has the causes which do not fit in its record.
+func (a Alarm) withOverflow(overflow []Cause) Alarm {
+	a.Causes = slices.Concat(a.Causes, overflow)
+	return a
 }
 
 func (a Alarm) causesByKey() map[causeKey]*Cause {
@@ -62,13 +70,13 @@ func queuesOnlyIn(causes, others []Cause) (names []string) {
 	return names
 }
 
-// transitionTo compares the alarm's stored causes with the given current causes, and returns the updated
-// alarm and the changes to notify. It stores nothing.
-func (a Alarm) transitionTo(causes []Cause, now time.Time) transition {
+// transitionTo compares the given current causes with the alarm's stored causes and the overflow of the previous
+// transition. It returns the updated alarm and the changes to notify, and stores nothing.
+func (a Alarm) transitionTo(causes, overflow []Cause, now time.Time) transition {
 	t := transition{before: a, after: a, at: now}
-	causes, t.after.More = a.limitCauses(causes)
+	known := a.withOverflow(overflow)
 
-	gone := a.causesByKey()
+	gone := known.causesByKey()
 	silenced := a.SilencedAt(now)
 	for i := range causes {
 		c := &causes[i]
@@ -92,7 +100,7 @@ func (a Alarm) transitionTo(causes []Cause, now time.Time) transition {
 		}
 	}
 
-	for _, c := range a.Causes {
+	for _, c := range known.Causes {
 		if gone[c.key()] == nil {
 			continue
 		}
@@ -102,16 +110,17 @@ func (a Alarm) transitionTo(causes []Cause, now time.Time) transition {
 		}
 	}
 
+	causes, t.overflow = a.limitCauses(causes)
+	t.after.More = len(t.overflow)
 	t.changed = t.changed || t.after.More != a.More
 	t.finish(causes)
 	return t
 }
 
-// limitCauses limits causes to maxCauses and counts the rest. Causes for which the alarm is already firing
-// take priority.
-func (a Alarm) limitCauses(causes []Cause) (kept []Cause, more int) {
+// limitCauses limits causes to maxCauses and returns the rest. Causes that are already in the record take priority.
+func (a Alarm) limitCauses(causes []Cause) (kept, overflow []Cause) {
 	if len(causes) <= maxCauses {
-		return causes, 0
+		return causes, nil
 	}
 
 	fires := a.causesByKey()
@@ -123,7 +132,9 @@ func (a Alarm) limitCauses(causes []Cause) (kept []Cause, more int) {
 			added = append(added, c)
 		}
 	}
-	return append(kept, added[:maxCauses-len(kept)]...), len(causes) - maxCauses
+
+	room := maxCauses - len(kept)
+	return append(kept, added[:room]...), added[room:]
 }
 
 // finish sets the causes of the updated alarm t.after, and logs the queues for which it began or

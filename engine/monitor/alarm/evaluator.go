@@ -34,11 +34,14 @@ type evaluator struct {
 	watches map[Name]*evaluationState
 }
 
-// evaluationState is the evaluator's in-memory state for one alarm. Losing it can only delay a pending alarm.
+// evaluationState is the evaluator's in-memory state for one alarm. Losing it can only delay a pending alarm,
+// or repeat the notification of its overflow.
 type evaluationState struct {
 	// modified is the modification time of the rule to which breachedSince applies.
 	modified      time.Time
 	breachedSince map[causeKey]time.Time
+	// overflow has the causes that the alarm's record only counts.
+	overflow []Cause
 	// The last evaluation remains valid until the alarm's version or the store's revision changes, or
 	// until due.
 	version  int64
@@ -131,8 +134,14 @@ func (e *evaluator) round(ctx context.Context) (next wakeUp, err error) {
 	watches := make(map[Name]*evaluationState, len(alarms))
 	for i, a := range alarms {
 		w := e.watches[a.Name]
-		if w == nil || !w.modified.Equal(a.Modified) {
+		if w == nil {
 			w = &evaluationState{modified: a.Modified}
+		}
+		if !w.modified.Equal(a.Modified) {
+			w = &evaluationState{modified: a.Modified, overflow: w.overflow}
+		}
+		if len(w.overflow) != a.More {
+			w.overflow = nil // the alarm was created again, or another node has evaluated it
 		}
 
 		watches[a.Name] = w
@@ -183,9 +192,10 @@ func (s *evaluationState) isOutdated(a Alarm, view *monitor.View) bool {
 // evaluate checks an alarm against the view, commits any change of state, and returns the updated alarm.
 func (e *evaluator) evaluate(ctx context.Context, a Alarm, w *evaluationState, view *monitor.View) (Alarm, error) {
 	now := view.Now
-	breaches, due := e.breaches(a, view, w.breachedSince == nil)
+	known := a.withOverflow(w.overflow)
+	breaches, due := e.breaches(known, view, w.breachedSince == nil)
 
-	fires := a.causesByKey()
+	fires := known.causesByKey()
 	pendingTime := a.Rule.pendingTime()
 	since := make(map[causeKey]time.Time, len(breaches))
 	var causes []Cause
@@ -209,12 +219,13 @@ func (e *evaluator) evaluate(ctx context.Context, a Alarm, w *evaluationState, v
 	*w = evaluationState{
 		modified:      a.Modified,
 		breachedSince: since,
+		overflow:      w.overflow,
 		version:       a.version,
 		revision:      view.Revision,
 		due:           due,
 	}
 
-	t := a.transitionTo(causes, now)
+	t := a.transitionTo(causes, w.overflow, now)
 	if !t.changed {
 		return a, nil
 	}
@@ -228,5 +239,7 @@ func (e *evaluator) evaluate(ctx context.Context, a Alarm, w *evaluationState, v
 		}
 		return a, err
 	}
+
+	w.overflow = t.overflow
 	return t.after, nil
 }

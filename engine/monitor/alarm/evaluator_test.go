@@ -153,13 +153,71 @@ func TestManyQueuesMakeOneNotification(t *testing.T) {
 
 		f.purge("q001")
 		f.advance(step)
-		f.wantNotifications("team", "firing +q500 -q001") // the record has room for 500
+		f.wantNotifications("team", "firing -q001")
 
 		for i := range queues {
 			f.purge(fmt.Sprintf("q%03d", i))
 		}
 		f.advance(step)
 		f.wantNotifications("team", "ok -q000 -q002 -q003")
+	})
+}
+
+// fireForManyQueues makes the alarm "backlog" fire for the queues q000 to q501, of which the last two do not fit in its record.
+func (f *fixture) fireForManyQueues() {
+	f.t.Helper()
+	for i := range 502 {
+		f.create(fmt.Sprintf("q%03d", i))
+		f.send(fmt.Sprintf("q%03d", i), 1)
+	}
+	f.alarm("backlog", backlog)
+	f.advance(step)
+	f.wantNotifications("team", "firing +q000 +q001 +q002")
+}
+
+func TestAlarmWithFullRecordReportsEachChangeOnce(t *testing.T) {
+	withFixture(t, nil, func(f *fixture) {
+		f.fireForManyQueues()
+
+		// The number of causes stays the same.
+		f.create("new")
+		f.send("new", 1)
+		f.purge("q501")
+		f.advance(step)
+		n := f.wantNotifications("team", "firing +new -q501")[0]
+		if strings.Contains(n.Text, "more") {
+			t.Errorf("the notification's text is %q, want only the two changes", n.Text)
+		}
+
+		// Neither more messages nor an edit of the rule is a new cause.
+		f.send("new", 1)
+		edited := backlog
+		edited.Notify = []string{"team", "other"}
+		f.channel("other")
+		f.alarm("backlog", edited)
+		f.advance(time.Hour)
+		f.wantNoNotification("team")
+
+		f.node.kill()
+		f.start()
+		f.advance(time.Hour)
+		f.wantNotifications("team", "firing +new +q500")
+	})
+}
+
+func TestAlarmWithFullRecordReportsNewCauseAfterSilence(t *testing.T) {
+	withFixture(t, nil, func(f *fixture) {
+		f.fireForManyQueues()
+		_, err := f.alarms.Silence(f.t.Context(), named("backlog"), "jordan", time.Hour)
+		f.check(err)
+
+		f.create("new")
+		f.send("new", 1)
+		f.advance(time.Minute)
+		f.wantNoNotification("team")
+
+		f.advance(2 * time.Hour)
+		f.wantNotifications("team", "firing +new")
 	})
 }
 

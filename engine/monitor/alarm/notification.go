@@ -114,8 +114,7 @@ func (t transition) text() string {
 	for _, c := range t.fired[:min(len(t.fired), maxDescribed)] {
 		lines = append(lines, fmt.Sprintf("%s, since %s: %s", c.Subject, timestamp(c.Since), c.Text))
 	}
-	more := max(0, len(t.fired)-maxDescribed) + a.More
-	if len(t.fired) > 0 && more > 0 {
+	if more := len(t.fired) - maxDescribed; more > 0 {
 		lines = append(lines, fmt.Sprintf("And %d more.", more))
 	}
 
