@@ -176,7 +176,7 @@ func TestFailingQueueOffersTriageOnce(t *testing.T) {
 	p := open(t, c.console, "/")
 	for name, path := range map[string]string{"Overview": "/", "Queue": "/q/jobs"} {
 		p.visit(path)
-		p.see("Messages are failing.*Triage dead letters.*30 dead letters, the latest")
+		p.see("Messages are failing.*Triage dead letters.*30 dead letters from this queue, the latest")
 		p.seeNo("Triage dead letters.*Triage dead letters")
 		p.auditAs(name)
 	}

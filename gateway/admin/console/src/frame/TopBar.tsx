@@ -41,9 +41,7 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
               <Icon name="warning" tone="dead" label="in alarm" />
             )}
             {path === '/dead' && !!summary?.deadLetters && (
-              <span class="dead not-phone" title="In all dead-letter queues">
-                {formatCompact(summary.deadLetters)} total
-              </span>
+              <span class="dead not-phone">{formatCompact(summary.deadLetters)} in all queues</span>
             )}
           </a>
         ))}

@@ -39,7 +39,7 @@ export function Flow({ queue }: { queue: Queue }) {
       <Stage queue={queue} name="dead">
         {target ? (
           <>
-            {!target.missing && 'in '}
+            {!target.missing && 'total in '}
             <QueueLink name={target.queue} />
             {target.missing && ' is missing'}
           </>
