@@ -32,6 +32,7 @@ type envCommand struct {
 
 func (*envCommand) Help() string {
 	return "The variables set the endpoint and the region, and dummy credentials if the server has no access keys. Secrets are never printed.\n\n" +
+		"Version 1 of the AWS CLI ignores the endpoint variables for SQS and calls AWS, so pass --endpoint-url to it.\n\n" +
 		"Do not deploy from that shell, because Terraform or Pulumi would replace your real queues in its state." +
 		examples(`eval "$(queues env)"`, "queues env --shell fish | source", "queues env --shell powershell | Invoke-Expression")
 }

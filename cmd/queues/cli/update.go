@@ -96,7 +96,7 @@ func (s *session) checkRetention(ctx context.Context, queue string, retention *i
 
 	for _, effect := range preview.Effects {
 		if effect.Warning {
-			return usage("%s\nnothing was changed; pass --force to accept the loss of these messages", terminal.Escape(effect.Text))
+			return usage("%s\nnothing was changed; pass --force to accept that these messages can be lost", terminal.Escape(effect.Text))
 		}
 	}
 	return nil

@@ -39,7 +39,7 @@ func settingEffects(was, is *engine.Queue, counts engine.Counts, now time.Time) 
 
 	if shortened && was.MayHaveDelayBeyond(counts, is.Retention) {
 		effects[0].Warning = true
-		effects[0].Text += " Messages with a longer delay will expire before they become visible."
+		effects[0].Text += " The queue has delayed messages, which could expire before they become visible."
 	}
 
 	span("visibilityTimeoutSeconds", "A received message stays in flight for", was.VisibilityTimeout, is.VisibilityTimeout)

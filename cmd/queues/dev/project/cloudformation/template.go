@@ -190,7 +190,7 @@ func (t *template) declareResources() {
 
 // attach applies a policy resource to its queues or topics, which must already have been imported. It
 // counts a resource of another AWS service as skipped. It returns an error for an unknown SQS or SNS type,
-// and for a message source that is not emulated, such as an S3 notification.
+// and for a message source that is not emulated, such as an EventBridge rule.
 func (t *template) attach(id, resource *yaml.Node) error {
 	kind := configfile.Text(resource, "Type")
 	properties := propertyOf(resource)
@@ -204,7 +204,11 @@ func (t *template) attach(id, resource *yaml.Node) error {
 		return nil // read in an earlier phase, or through references
 	case "AWS::Lambda::Permission", "AWS::CDK::Metadata":
 		return nil // no local equivalent is needed
-	case bucketType, "Custom::S3BucketNotifications", ruleType, "AWS::Scheduler::Schedule", "AWS::Pipes::Pipe":
+	case bucketType, "Custom::S3BucketNotifications":
+		if t.refersToQueueOrTopic(properties) {
+			t.Note(t.at(id), "skipped the notifications of %s: a bucket's events are not emulated, so they reach no queue or topic", id.Value)
+		}
+	case ruleType, "AWS::Scheduler::Schedule", "AWS::Pipes::Pipe":
 		if t.refersToQueueOrTopic(properties) {
 			return fmt.Errorf("%s is not emulated, so it sends no messages to its queue or topic", kind)
 		}
