@@ -12,6 +12,7 @@ import (
 	"github.com/mattn/go-sqlite3"
 
 	"queues/engine"
+	"queues/engine/base/shell"
 	"queues/engine/store/sqlite"
 )
 
@@ -39,7 +40,7 @@ func explainCheckError(path string, isDirectory bool, err error) error {
 	var head string
 	switch {
 	case isDirectory && isCorruption(err):
-		head = `is corrupt; copy its intact messages with "queues backup restore --salvage ` + quote(path) + ` --data NEW_DIR", and restore a backup only if that refuses`
+		head = `is corrupt; copy its intact messages with "queues backup restore --salvage ` + shell.Quote(path) + ` --data NEW_DIR", and restore a backup only if that refuses`
 	case isDirectory:
 		head = "is incomplete, and a server cannot start with it"
 	case isCorruption(err):

@@ -12,6 +12,7 @@ import (
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/cmd/queues/server"
 	"queues/engine"
+	"queues/engine/base/shell"
 	"queues/engine/store/sqlite"
 )
 
@@ -63,7 +64,7 @@ func (c backupRestoreCommand) Run(ctx context.Context, env Env) error {
 		}
 		return c.report(env.Out, map[string]any{"file": c.File, "data": c.Data, "paused": paused, "salvage": salvaged},
 			"salvaged %s into %s; keep the old directory, and start the server with --data %s\n%s%s",
-			c.File, c.Data, quote(c.Data), salvaged.lines(), pausedLine(paused, c.Resume))
+			c.File, c.Data, shell.Quote(c.Data), salvaged.lines(), pausedLine(paused, c.Resume))
 	}
 
 	corrupt := corruptMessages{}
@@ -73,7 +74,7 @@ func (c backupRestoreCommand) Run(ctx context.Context, env Env) error {
 	}
 
 	return c.report(env.Out, map[string]any{"file": c.File, "data": c.Data, "paused": paused, "corruptMessages": corrupt},
-		"restored %s into %s; start the server with --data %s\n%s%s", c.File, c.Data, quote(c.Data), corrupt.lines(), pausedLine(paused, c.Resume))
+		"restored %s into %s; start the server with --data %s\n%s%s", c.File, c.Data, shell.Quote(c.Data), corrupt.lines(), pausedLine(paused, c.Resume))
 }
 
 // pausedLine returns the text that says what a restore paused and how to resume it, or "" with --resume.

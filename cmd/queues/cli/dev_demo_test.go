@@ -9,6 +9,7 @@ import (
 
 	"queues/cmd/queues/internal/servertest"
 	"queues/engine/base/polltest"
+	"queues/engine/base/shell"
 	"queues/gateway/gatewaytest"
 )
 
@@ -33,7 +34,7 @@ func TestDemoRejectsPersistentData(t *testing.T) {
 func TestOpenStartsTheBrowserAtTheConsole(t *testing.T) {
 	opened := filepath.Join(t.TempDir(), "opened")
 	browser := filepath.Join(t.TempDir(), "browser")
-	noErrors(t, os.WriteFile(browser, []byte("#!/bin/sh\necho \"$1\" >"+quote(opened)+"\n"), 0o700))
+	noErrors(t, os.WriteFile(browser, []byte("#!/bin/sh\necho \"$1\" >"+shell.Quote(opened)+"\n"), 0o700))
 	t.Setenv("BROWSER", browser)
 
 	ctx, stop := context.WithCancel(t.Context())

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"net"
@@ -10,15 +11,25 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"queues/cmd/queues/cli/internal/terminal"
 )
 
 // printError prints an error in the same shape as the server's messages: as sentences, with each cause on
 // its own line. The words after the command in args keep their case, because they may name a queue or a file.
+//
+// An indented line is printed unchanged and without the program's name, so that the user can copy a command or a
+// statement from it.
 func printError(w io.Writer, err error, args []string) {
 	arguments := strings.Join(args[min(1, len(args)):], " ")
 	names := strings.FieldsFunc(arguments, func(r rune) bool { return strings.ContainsRune(" :/=,", r) })
 	for line := range strings.Lines(strings.Join(splitCauses(err), "\n")) {
-		printLines(w, sentence(strings.TrimSuffix(line, "\n"), names))
+		line = strings.ReplaceAll(strings.TrimSuffix(line, "\n"), "\t", "  ")
+		if strings.HasPrefix(line, " ") {
+			_, _ = fmt.Fprintln(w, terminal.Escape(line)) // nowhere to report an error
+		} else {
+			printLines(w, sentence(line, names))
+		}
 	}
 }
 
@@ -65,12 +76,14 @@ var (
 	ordinaryWord = regexp.MustCompile(`^([a-z]+)(?:[ ;]|,?$|, )`)
 	// nameAsSubject matches a line such as "jobs is paused", whose first word may be a name from the server.
 	nameAsSubject = regexp.MustCompile(`^\w+ (is|has|was|does|cannot|already|still|needs) `)
-	// finishedLine matches a line that needs no period, because it is indented, or ends in punctuation, the
-	// server's error code or a command to copy.
-	finishedLine = regexp.MustCompile(`^\s|^$|[.?!:]$|[.?] \([\w ]+\)$|\b(usage|run):? (queues|npm) [^"]*$`)
+	// finishedLine matches a line that needs no period, because it ends in punctuation or the server's error code.
+	finishedLine = regexp.MustCompile(`^$|[.?!:]$|[.?] \([\w ]+\)$`)
+	// endsInCommand matches a line that ends in a command, or in a flag or variable with its value. A period would become part of the
+	// copied text.
+	endsInCommand = regexp.MustCompile(`\b(usage|run):? (queues|npm) [^"]*$| --[\w-]+ ('[^']*'|[^\s"]*[0-9A-Z/.=:][^\s")]*)$| [A-Z_]+=[^\s"]+$`)
 )
 
-// sentence ends a line with a period, and capitalizes it unless it begins with a name.
+// sentence ends a line with a period unless it ends in text to copy, and capitalizes it unless it begins with a name.
 func sentence(line string, names []string) string {
 	if word := ordinaryWord.FindStringSubmatch(line); word != nil {
 		isPronoun := slices.Contains([]string{"it", "this", "that", "there", "nothing", "none"}, word[1])
@@ -80,7 +93,7 @@ func sentence(line string, names []string) string {
 		}
 	}
 
-	if finishedLine.MatchString(line) {
+	if finishedLine.MatchString(line) || endsInCommand.MatchString(line) {
 		return line
 	}
 	return line + "."

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"regexp"
-	"strings"
 	"time"
 
 	"queues/cmd/queues/cli/internal/terminal"
@@ -89,14 +88,4 @@ func valueOf[T any](field *T) (value T) {
 		value = *field
 	}
 	return value
-}
-
-var plainWord = regexp.MustCompile(`^[\w=:.,/@+-]+$`)
-
-// quote makes text safe to paste into a shell.
-func quote(text string) string {
-	if plainWord.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"queues/engine/auth/keyring"
+	"queues/engine/base/shell"
 )
 
 // keyCommand is "queues key".
@@ -98,7 +99,7 @@ func (c keyCreateCommand) Run(env Env) error {
 		return fmt.Errorf(`cannot print the secret, so the key is unusable; delete it with "queues key delete %s" and create another: %w`, issued.ID, err)
 	}
 
-	printLines(env.Err, fmt.Sprintf("added %s to %s; the server must run with --keys %s to accept it", issued.ID, c.File, quote(c.File)))
+	printLines(env.Err, fmt.Sprintf("added %s to %s; the server must run with --keys %s to accept it", issued.ID, c.File, shell.Quote(c.File)))
 	printLines(env.Err, issued.Warnings...)
 	if c.EndpointToken {
 		printLines(env.Err, "Set AWS_ENDPOINT_URL_SQS and AWS_ENDPOINT_URL_SNS to https://HOST/t/TOKEN. Policies see the caller as "+issued.Owner.RoleARN()+".")

@@ -18,6 +18,7 @@ import (
 	"queues/cmd/queues/cli/internal/saved"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine"
+	"queues/engine/base/shell"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -136,7 +137,7 @@ func (s *session) checkBodyArgument(body string) error {
 
 	if info, err := os.Stat(match[1]); err == nil && !info.IsDir() {
 		return usage("the body argument is text, not a file; to send the file's content, replace the argument with \"< %s\"\n"+
-			"to send the text itself, pass it on standard input", quote(match[1]))
+			"to send the text itself, pass it on standard input", shell.Quote(match[1]))
 	}
 	if !strings.Contains(body, " ") {
 		s.errOut.Say(terminal.Warn, `The body is the text %q. To send a file's content, replace the argument with "< FILE".`, body)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/base/shell"
 	"queues/engine/monitor/diagnose"
 	"queues/gateway/admin/apitypes"
 )
@@ -35,7 +36,7 @@ func (s *session) sharedByDeadLetters(ctx context.Context, q *apitypes.QueueDeta
 func clues(all apitypes.Shared) (texts []string) {
 	const minRecent = 2
 	if top := sharedError(&all); top != nil && top.Recent >= minRecent {
-		texts = append(texts, fmt.Sprintf("%s recent dead letters have the last error %s.", number(top.Recent), quote(top.Value)))
+		texts = append(texts, fmt.Sprintf("%s recent dead letters have the last error %s.", number(top.Recent), shell.Quote(top.Value)))
 	}
 	if field := standoutField(&all); field != nil && field.Values[0].Recent >= minRecent {
 		texts = append(texts, describeComparison(&all))
@@ -73,9 +74,9 @@ func (s *session) printCommonValues(all *apitypes.Shared) {
 			values = values[:min(len(values), 2)]
 		}
 		for _, v := range values {
-			flag := "--where " + quote(f.Path+"="+v.Value)
+			flag := "--where " + shell.Quote(f.Path+"="+v.Value)
 			if f.Kind == "source" {
-				flag = "--source " + quote(v.Value)
+				flag = "--source " + shell.Quote(v.Value)
 			}
 
 			if all.Processed == 0 {
@@ -97,7 +98,7 @@ func (s *session) printCommonValues(all *apitypes.Shared) {
 	s.out.Table(append(columns, terminal.Column{Title: "Common values"}), rows)
 
 	if top := sharedError(all); top != nil {
-		s.out.Say(terminal.Plain, "%s of %s share the last error %s.", number(top.Count), number(all.Sampled), quote(top.Value))
+		s.out.Say(terminal.Plain, "%s of %s share the last error %s.", number(top.Count), number(all.Sampled), shell.Quote(top.Value))
 	}
 	s.out.Say(terminal.Plain, "%s", describeComparison(all))
 }
@@ -116,7 +117,7 @@ func describeComparison(all *apitypes.Shared) string {
 
 		v := f.Values[0]
 		return fmt.Sprintf("%s stands out: %s of %s have it, and %s of %d recently processed messages.",
-			quote(f.Path+"="+v.Value), percentOf(v.Count, all.Sampled), sample, percentOf(v.Processed, f.Compared), f.Compared)
+			shell.Quote(f.Path+"="+v.Value), percentOf(v.Count, all.Sampled), sample, percentOf(v.Processed, f.Compared), f.Compared)
 	}
 	return fmt.Sprintf("Compared with a sample of %d recently processed messages. Values that are about as common there are omitted.", all.Processed)
 }

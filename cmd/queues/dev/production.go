@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"queues/cmd/queues/dev/project"
+	"queues/engine/base/shell"
 	"queues/gateway/awsapi"
 )
 
@@ -56,7 +57,7 @@ func (c *Config) checkOwnFormat() error {
 	case !isOwn:
 		return fmt.Errorf("%s is in another tool's format: %s", found.Chosen.Path, c.conversionAdvice(c.ConfigFile))
 	case found.Chosen.Path != c.ConfigFile:
-		return fmt.Errorf("%s is a directory: pass --config %s", c.ConfigFile, found.Chosen.Path)
+		return fmt.Errorf("%s is a directory: pass --config %s", c.ConfigFile, shell.Quote(found.Chosen.Path))
 	}
 	return nil
 }
@@ -77,5 +78,5 @@ func (c *Config) conversionAdvice(path string) string {
   queues config convert %s --account %s --region %s > %s
 with a --parameter flag for each parameter of the project. Review the result, and pass it to --config.
 If it names another account or region, also pass those to the server with --account and --region.`
-	return fmt.Sprintf(advice, path, defaults.Account, defaults.Region, output)
+	return fmt.Sprintf(advice, shell.Quote(path), defaults.Account, defaults.Region, output)
 }

@@ -52,10 +52,14 @@ func listen(flag, address string, given net.Listener) (net.Listener, error) {
 		if flag == "--listen" {
 			anyPort = "--port 0"
 		}
+
+		// %.0w wraps a cause without printing it, because the text explains that cause.
 		return nil, fmt.Errorf("%s: the address %s is in use, perhaps by a server that is running already: "+
-			"stop that server, or choose another port, such as %s for any free port: %w", flag, address, anyPort, err)
+			"stop that server, or choose another port, such as %s for any free port%.0w", flag, address, anyPort, err)
 	case errors.Is(err, syscall.EACCES):
-		return nil, fmt.Errorf("%s: %s is not allowed for this user: choose a port of 1024 or higher: %w", flag, address, err)
+		return nil, fmt.Errorf("%s: %s is not allowed for this user: choose a port of 1024 or higher%.0w", flag, address, err)
+	case errors.Is(err, syscall.EADDRNOTAVAIL):
+		return nil, fmt.Errorf("%s: cannot listen on %s: choose an address of this machine%.0w", flag, address, err)
 	case err != nil:
 		return nil, fmt.Errorf("%s: cannot listen on %s: choose an address of this machine: %w", flag, address, err)
 	}

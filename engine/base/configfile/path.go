@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"queues/engine/base/shell"
 	"queues/engine/base/system"
 )
 
@@ -106,7 +107,7 @@ func checkDirectory(dir, entry string, info fs.FileInfo) error {
 
 // restrictAdvice says how to keep other users from writing a file or directory.
 func restrictAdvice(path string, info fs.FileInfo) string {
-	advice := `remove that permission with "chmod go-w ` + path + `"`
+	advice := `remove that permission with "chmod go-w ` + shell.Quote(path) + `"`
 
 	// A file system without Unix permissions reports this mode for everything, and ignores chmod.
 	if info.Mode().Perm() == fs.ModePerm {
@@ -165,7 +166,7 @@ func (resolved resolvedPath) read(path string) (data []byte, warnings []string, 
 	}
 
 	if system.Mode(info)&0o004 != 0 {
-		warnings = append(warnings, fmt.Sprintf("everybody on this machine can read %s: unless it is mounted like that, use \"chmod o-r %s\"", path, path))
+		warnings = append(warnings, fmt.Sprintf("everybody on this machine can read %s: unless it is mounted like that, use \"chmod o-r %s\"", path, shell.Quote(path)))
 	}
 	// Only warn: a container's files may belong to users of the host.
 	if isForeign(info) {

@@ -21,19 +21,19 @@ const blockersSQL = `select kind, who, remedy, xid::text, hidden,
 		concat_ws(', ', 'process ' || pid, 'role ' || usename, 'database ' || datname,
 			'application ' || nullif(application_name, ''), 'address ' || host(client_addr)),
 		case when datid is null then 'End the long query on that standby, or turn its hot_standby_feedback off'
-			else format('Let it end, or end it with select pg_terminate_backend(%s)', pid) end,
+			else format('Let it end, or end it with "select pg_terminate_backend(%s);"', pid) end,
 		x.xid, x.rank, xact_start, backend_type is null and datid is not null
 	from pg_stat_activity cross join lateral (values (backend_xid, 0), (backend_xmin, 1)) x(xid, rank)
 	where (x.rank = 0 or datid is null or datname = current_database()) and usesysid is not null
 		and pid <> pg_backend_pid() and pid not in (select pid from pg_stat_progress_vacuum)
 	union all
 	select 'prepared transaction', format('%L, role %s, database %s', gid, owner, database),
-		format('End it with commit prepared %1$L or rollback prepared %1$L', gid), transaction, 0, prepared, false
+		format('End it with "commit prepared %1$L;" or "rollback prepared %1$L;"', gid), transaction, 0, prepared, false
 	from pg_prepared_xacts
 	union all
 	select 'replication slot', slot_name::text,
 		case when active then 'End the long query on its standby, or turn hot_standby_feedback off there'
-			else format('Start its standby, or drop it with select pg_drop_replication_slot(%L)', slot_name) end, xmin, 2, null, false
+			else format('Start its standby, or drop it with "select pg_drop_replication_slot(%L);"', slot_name) end, xmin, 2, null, false
 	from pg_replication_slots
 	) h(kind, who, remedy, xid, rank, began, hidden)
 	where xid is not null order by age(xid) desc, rank, began limit 20`

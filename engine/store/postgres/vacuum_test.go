@@ -45,6 +45,13 @@ func TestVacuumBlockerIsNamed(t *testing.T) {
 		polltest.Until(p.t, "the warning ends", func() bool { return strings.Contains(look(0), "again") && p.Status().VacuumBlocker == nil })
 	}
 
+	// runRemedy runs the last statement that the blocker's remedy quotes.
+	runRemedy := func() {
+		t.Helper()
+		parts := strings.Split(p.Status().VacuumBlocker.Remedy, `"`)
+		pgtest.Exec(t, url, parts[max(0, len(parts)-2)])
+	}
+
 	const snapshot = "begin isolation level repeatable read; select 1"
 	elsewhere := url + "&dbname=template1"
 
@@ -59,7 +66,7 @@ func TestVacuumBlockerIsNamed(t *testing.T) {
 	want("transaction", who, "grant pg_read_all_stats", func() { c.Close(t.Context()) })
 
 	pgtest.Exec(t, url, "begin; select pg_current_xact_id(); prepare transaction 'lost'")
-	want("prepared transaction", "'lost'", "rollback prepared", func() { pgtest.Exec(t, url, "rollback prepared 'lost'") })
+	want("prepared transaction", "'lost'", "rollback prepared", runRemedy)
 
 	standby, err := server.NewStandby(t.Context(), pgtest.StandbyOptions{Async: true})
 	p.wantOK(err)
@@ -74,9 +81,9 @@ func TestVacuumBlockerIsNamed(t *testing.T) {
 	p.wantOK(server.Await(t.Context(), "select xmin is not null from pg_replication_slots"))
 	standby.Kill()
 	p.wantOK(server.Await(t.Context(), "select not active from pg_replication_slots"))
-	want("replication slot", "left", "pg_drop_replication_slot", func() { pgtest.Exec(t, url, "select pg_drop_replication_slot('left')") })
+	want("replication slot", "left", "pg_drop_replication_slot", runRemedy)
 
 	pgtest.Exec(t, url, "grant pg_read_all_stats to plain")
-	c = p.session(elsewhere, "begin; select pg_current_xact_id()")
-	want("transaction", "database template1, address 127.0.0.1", "pg_terminate_backend", func() { c.Close(t.Context()) })
+	p.session(elsewhere, "begin; select pg_current_xact_id()")
+	want("transaction", "database template1, address 127.0.0.1", "pg_terminate_backend", runRemedy)
 }

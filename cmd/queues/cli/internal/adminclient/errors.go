@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"strings"
 
+	"queues/engine/base/system"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -97,11 +98,17 @@ func (c *Client) connectionError(err error) error {
 		return fmt.Errorf("the server at %s does not use TLS; remove https:// from the address", c.address)
 	}
 	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
-		return noResponseError{fmt.Errorf("timed out waiting for the server at %s; check its load and the network, and try again: %w", c.address, err)}
+		// %.0w wraps a cause without printing it, because the text explains that cause.
+		return noResponseError{fmt.Errorf("timed out waiting for the server at %s; check its load and the network, and try again%.0w", c.address, err)}
 	}
 
-	const text = `cannot reach the server at %s; start it with "queues dev" or "queues serve", or select another server with --server: %w`
-	return noResponseError{fmt.Errorf(text, c.address, err)}
+	text := fmt.Sprintf(`cannot reach the server at %s; start it with "queues dev" or "queues serve", or select another server with --server`, c.address)
+
+	// Docker accepts and closes the connections to a container's port while nothing listens there.
+	if errors.Is(err, system.ErrConnectionRefused) || errors.Is(err, system.ErrConnectionReset) || errors.Is(err, io.EOF) {
+		return noResponseError{fmt.Errorf("%s%.0w", text, err)}
+	}
+	return noResponseError{fmt.Errorf("%s: %w", text, err)}
 }
 
 // incompleteResponse explains an error while reading a response's body.

@@ -42,7 +42,7 @@ func CheckPermissions(ctx context.Context, c *pgx.Conn, name string) error {
 }
 
 func errMissingPermissions(c *pgx.Conn, name string, cause error) error {
-	return unusable(cause, "the role %[1]s lacks permissions in the schema %[2]s; to serve with this role, run `queues admin postgres migrate --serve-role %[1]s` as the schema's owner", c.Config().User, name)
+	return unusable(cause, "the role %[1]s lacks permissions in the schema %[2]s; to serve with this role, run \"queues admin postgres migrate --serve-role %[1]s\" as the schema's owner", c.Config().User, name)
 }
 
 // grant lets serveRole read and write rows, also in the tables of later migrations. An empty role is skipped.

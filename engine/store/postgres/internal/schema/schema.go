@@ -172,7 +172,7 @@ func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migra
 		return nil, errNewer
 	case !s.mayCreate:
 		return nil, unusable(nil, "the schema %s needs a migration from format %d to %d, which the role %s may not make; "+
-			"run `queues admin postgres migrate` with a role that owns the schema or may create it", name, s.version, len(all), tx.Conn().Config().User)
+			"run \"queues admin postgres migrate\" with a role that owns the schema or may create it", name, s.version, len(all), tx.Conn().Config().User)
 	case !s.exists:
 		all[0].sql = "create schema " + quote(name) + ";" + all[0].sql
 	case s.version > 0:
@@ -222,7 +222,7 @@ func CheckVersion(version int) error {
 	case version > Version:
 		return errNewer
 	case version < Version:
-		return unusable(nil, "the schema needs a migration from format %d to %d; stop all nodes, then run `queues admin postgres migrate`", version, Version)
+		return unusable(nil, "the schema needs a migration from format %d to %d; stop all nodes, then run \"queues admin postgres migrate\"", version, Version)
 	}
 	return nil
 }
