@@ -29,6 +29,12 @@ func (w *workingSet) verifyResult(query *Query) {
 			Abort(fmt.Errorf("%w: message %d contradicts the query that found it", ErrCorrupt, row.ID))
 		}
 	}
+
+	for _, row := range query.Groups {
+		if query.Kind == OneGroup && row.Key != query.Key {
+			Abort(fmt.Errorf("%w: the row of group %x has another key", ErrCorrupt, query.Key))
+		}
+	}
 }
 
 // hasValidPlace reports whether the delivery state is one that a list of the queue can hold.

@@ -69,3 +69,15 @@ func TestDuringAMassExpiryAChangedGroupKeyDoesNotUnblockTheGroup(t *testing.T) {
 
 	wantCorrupt(t, "Receive", store.try(func() { q.receive(1) }))
 }
+
+func TestGroupRowWithAnotherKeyEndsASend(t *testing.T) {
+	store := newFakeStore(t)
+	q := store.fifo(row{group: "a"})
+	store.changeResult = func(query *rules.Query) {
+		for i := range query.Groups {
+			query.Groups[i].Key[0] ^= 1
+		}
+	}
+
+	wantCorrupt(t, "Send", store.try(func() { q.send("a") }))
+}
