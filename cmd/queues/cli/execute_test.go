@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"runtime"
 	"slices"
@@ -52,6 +54,25 @@ func TestExecute(t *testing.T) {
 	}
 	if !strings.Contains(stderr.String(), "queues: --listen: the address "+taken.Addr().String()+" is in use") {
 		t.Errorf("queues dev on a busy port printed %q, want that the address is in use", &stderr)
+	}
+}
+
+func TestErrorOmitsACauseThatItsAdviceExplains(t *testing.T) {
+	t.Parallel()
+	hangsUp := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer hangsUp.Close()
+	taken := hangsUp.Listener.Addr().String()
+
+	for line, wantEnd := range map[string]string{
+		"list --server=127.0.0.1:1":         "select another server with --server.\n",
+		"list --server=" + taken:            "select another server with --server.\n",
+		"dev --admin=off --listen=" + taken: "for any free port.\n",
+	} {
+		var stdout, stderr gatewaytest.Log
+		Execute(t.Context(), strings.Fields(line), &stdout, &stderr)
+		if !strings.HasSuffix(stderr.String(), wantEnd) {
+			t.Errorf("queues %s printed %q, want it to end with %q", line, &stderr, wantEnd)
+		}
 	}
 }
 

@@ -68,6 +68,10 @@ func TestServeRejectsWhatOnlyDevLoads(t *testing.T) {
 		wantExit(t, exitFailed, "queues config convert", "serve", "--dry-run", "--config", path)
 	}
 
+	// The advised command can be pasted as a whole line.
+	t.Chdir(mounted(t, "my template.yaml", "Resources: {Jobs: {Type: AWS::SQS::Queue}}"))
+	wantExit(t, exitFailed, "\n  queues config convert 'my template.yaml' --account", "serve", "--dry-run", "--config", "my template.yaml")
+
 	// The advised command must not overwrite a file, or build ARNs for another account.
 	t.Chdir(mounted(t, "queues.yaml", "queues: {jobs: }"))
 	wantExit(t, exitFailed, "pass --config queues.yaml", "serve", "--dry-run", "--config", ".")
