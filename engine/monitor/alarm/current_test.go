@@ -1,6 +1,7 @@
 package alarm_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -110,6 +111,44 @@ func TestIncidentIsNotifiedAgainOnlyForANewNotice(t *testing.T) {
 		f.advance(time.Hour)
 		if got := f.wantNotifications("team", "firing +q")[0].Fired[0].Notice; got != "expiring" {
 			t.Errorf("got the notice %s, want expiring", got)
+		}
+	})
+}
+
+func TestRestartResolvesNoDeadLettersOfQueuesThatAwaitTheirProbe(t *testing.T) {
+	withFixture(t, nil, func(f *fixture) {
+		const queues = 140 // more than the monitor probes at once
+		f.create("dlq")
+		for i := range queues {
+			name := fmt.Sprintf("q%03d", i)
+			f.create(name)
+			f.check(f.open(name, engine.ActionConfigure).Update(t.Context(), false, func(q *engine.Queue) error {
+				q.Redrive = &engine.Redrive{Target: engine.QueueName(named("dlq")), MaxReceives: 1}
+				return nil
+			}))
+			f.send(name, 1)
+			f.receive(name)
+		}
+
+		f.advance(time.Minute)
+		for i := range queues {
+			f.receive(fmt.Sprintf("q%03d", i))
+		}
+
+		// The notifications of the first causes are not of interest, so the alarm gets its channel later.
+		f.channel("early")
+		f.alarm("problems", alarm.Rule{Notices: alarm.AllNotices, Notify: []string{"early"}})
+		f.advance(time.Hour)
+		f.alarm("problems", alarm.Rule{Notices: alarm.AllNotices})
+
+		f.kill()
+		f.start()
+		f.advance(time.Hour)
+		f.wantNoNotification("team")
+
+		alarms, _ := f.alarms.Known()
+		if got := len(alarms[0].Causes); got != queues {
+			t.Errorf("the alarm has %d causes, want %d", got, queues)
 		}
 	})
 }

@@ -19,7 +19,7 @@ const (
 )
 
 // notices returns a cause for each notice and failing call that the alarm watches. It includes the ended notices
-// of queues that have not yet recovered from them.
+// of queues that have not yet recovered from them, or whose messages this node has yet to examine.
 func (s *Service) notices(a Alarm, view *monitor.View) (found []Cause) {
 	for _, q := range view.In(a.Name.Namespace) {
 		if len(q.Notices) > 0 && a.Rule.Covers(q.Queue.Name.Name) {
@@ -28,15 +28,25 @@ func (s *Service) notices(a Alarm, view *monitor.View) (found []Cause) {
 	}
 
 	for _, old := range a.Causes {
-		if old.isIntermittent() && a.Rule.Covers(old.Name) {
-			if q := view.Find(engine.QueueName(a.Name.sibling(old.Name))); q != nil && !hasRecovered(q, view.Now) {
-				found = append(found, Cause{
-					Subject:  old.Subject,
-					Notice:   old.Notice,
-					Consumer: old.Consumer,
-					Text:     notRecovered,
-				})
-			}
+		if old.Kind != KindQueue || !a.Rule.Covers(old.Name) {
+			continue
+		}
+
+		q := view.Find(engine.QueueName(a.Name.sibling(old.Name)))
+		if q == nil {
+			continue
+		}
+
+		switch {
+		case old.isIntermittent() && !hasRecovered(q, view.Now):
+			found = append(found, Cause{
+				Subject:  old.Subject,
+				Notice:   old.Notice,
+				Consumer: old.Consumer,
+				Text:     notRecovered,
+			})
+		case q.AwaitsFirstProbe(view.Now):
+			found = append(found, old)
 		}
 	}
 
