@@ -94,6 +94,20 @@ func TestChangedRowIsReportedBeforeItsGroupIsReordered(t *testing.T) {
 	}
 }
 
+func TestDeliveryRowWithoutItsPlaceIsReported(t *testing.T) {
+	t.Parallel()
+	f := openDamageable(t)
+	q := f.createFIFO("q.fifo")
+	f.sendGrouped(q, "a-1")
+	f.wantReceiveUpTo(q, 1, 0, "a-1")
+
+	// The row looks absent, so the receive inserts another. This table has no row IDs, and its third column is the place.
+	f.changeIndex("deliveries", changeFirstRow(2, 0))
+
+	_, err := f.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1})
+	f.wantCorruptionFound("Receive", err)
+}
+
 func TestChangedFloorOfAGroupHidesNoMessage(t *testing.T) {
 	t.Parallel()
 	f := openDamageable(t)

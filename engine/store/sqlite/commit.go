@@ -1,11 +1,13 @@
 package sqlite
 
 import (
+	"fmt"
 	"time"
 
 	"queues/engine"
 	"queues/engine/store"
 	"queues/engine/store/internal/rules"
+	"queues/engine/store/sqlite/internal/sqlitedb"
 )
 
 var (
@@ -84,7 +86,13 @@ func (t *tx) writeChanges(changes *store.Changes) error {
 			return err
 		}
 	}
-	return t.session.flush()
+
+	// The rules insert only rows that they have found to be absent, so a taken key belongs to a row that they could not read.
+	err := t.session.flush()
+	if sqlitedb.IsDuplicateKey(err) {
+		return fmt.Errorf("%w: %w", rules.ErrCorrupt, err)
+	}
+	return err
 }
 
 func (t *tx) writeQueue(changes *rules.Changes) error {

@@ -37,12 +37,15 @@ func (w *workingSet) verifyResult(query *Query) {
 	}
 }
 
-// hasValidPlace reports whether the delivery state is one that a list of the queue can hold.
-func (d *Delivery) hasValidPlace() bool {
-	if d.Place == Fresh {
-		return *d == Delivery{}
+// hasValidPlace reports whether the message's delivery state is one that a list of the queue can hold.
+func (m *Message) hasValidPlace() bool {
+	switch {
+	case m.Place == Fresh:
+		return m.Delivery == Delivery{}
+	case m.Parked && (m.DataKey == 0 || m.Place.Hidden()):
+		return false
 	}
-	return d.Place.Valid() && d.Place.Hidden() == (d.Due != 0)
+	return m.Place.Valid() && m.Place.Hidden() == (m.Due != 0)
 }
 
 // selects reports whether a message meets the query's condition.

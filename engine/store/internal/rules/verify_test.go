@@ -45,6 +45,7 @@ func TestRowThatContradictsItsQueryEndsAReceive(t *testing.T) {
 		"IDBeforeTheStart":      {isFIFO: true, rows: fifoRows, change: func(m *rules.Message) { m.ID = 0 }},
 		"UnknownPlace":          {isFIFO: true, rows: fifoRows, change: func(m *rules.Message) { m.Place = 7 }},
 		"HiddenWithoutADueTime": {isFIFO: true, rows: fifoRows, change: func(m *rules.Message) { m.Place = rules.InFlight }},
+		"ParkedWithoutAKey":     {isFIFO: true, rows: fifoRows, change: func(m *rules.Message) { m.Delivery = rules.Delivery{Place: rules.Ready, Parked: true} }},
 		"FreshButReceived":      {isFIFO: true, rows: fifoRows, change: func(m *rules.Message) { m.Receives = 1 }},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -48,6 +48,12 @@ func SeverityOf(err error) Severity {
 	return Transient
 }
 
+// IsDuplicateKey reports whether err means that a primary key or a unique index already has a row's key.
+func IsDuplicateKey(err error) bool {
+	e, ok := errors.AsType[sqlite3.Error](err)
+	return ok && (e.ExtendedCode == sqlite3.ErrConstraintPrimaryKey || e.ExtendedCode == sqlite3.ErrConstraintUnique)
+}
+
 // IsDiskFull reports whether err means that the disk or the quota is full.
 func IsDiskFull(err error) bool {
 	e, ok := errors.AsType[sqlite3.Error](err)
