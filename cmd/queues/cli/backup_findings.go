@@ -44,7 +44,7 @@ func explainCheckError(path string, isDirectory bool, err error) error {
 	case isDirectory:
 		head = "is incomplete, and a server cannot start with it"
 	case isCorruption(err):
-		head = "is corrupt and cannot be restored; create a new backup"
+		head = `is corrupt and cannot be restored; create a new backup, and if that is corrupt too, see "queues help backups" to salvage the server's data`
 	default:
 		head = "is not a complete backup and cannot be restored; create a new backup"
 	}

@@ -13,6 +13,7 @@ import (
 	"queues/engine/auth/lastuse"
 	"queues/engine/auth/signout"
 	"queues/engine/base/audit"
+	"queues/engine/base/shell"
 	"queues/engine/store/encryption"
 	"queues/gateway"
 	"queues/gateway/certificate"
@@ -89,7 +90,8 @@ func (c *credentials) openEncryptionKeys() (err error) {
 	}
 	c.encryptionKeys, err = encryption.OpenKeys(c.config.EncryptionKeys, c.log, c.audit)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf(`--encryption-keys: restore the file, or create a new key file with "queues admin encryption create": %w`, err)
+		const text = `--encryption-keys: %s does not exist; restore the file, or create a new key file with "queues admin encryption create --encryption-keys %s"`
+		return fmt.Errorf(text, c.config.EncryptionKeys, shell.Quote(c.config.EncryptionKeys))
 	}
 	return err
 }

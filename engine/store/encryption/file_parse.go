@@ -13,6 +13,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/base/configfile"
+	"queues/engine/base/shell"
 )
 
 var (
@@ -39,7 +40,7 @@ func parse(path string, data []byte) (*File, error) {
 func parseDocument(path string, data []byte) (*File, *yaml.Node, error) {
 	p := &parser{configfile.Reader{
 		File:        path,
-		EmptyAdvice: `restore it from your copy, or remove it and make a first one with "queues admin encryption create"`,
+		EmptyAdvice: `restore it from your copy, or remove it and make a first one with "queues admin encryption create --encryption-keys ` + shell.Quote(path) + `"`,
 	}}
 	document := p.Load(data)
 	if document == nil {

@@ -73,7 +73,7 @@ func (d *driver) loadState(ctx context.Context, c *conn) error {
 	if err != nil {
 		return err
 	}
-	if err := schema.CheckVersion(m.version); err != nil {
+	if err := schema.CheckVersion(d.options.Schema, m.version); err != nil {
 		return err
 	}
 
@@ -113,7 +113,7 @@ func (d *driver) verifyDatabase(ctx context.Context, c *conn) error {
 	if string(m.secret) != string(d.secret[:]) {
 		return d.fail(unusable("the schema was replaced by another store since this node started; restart the node", nil))
 	}
-	if err := schema.CheckVersion(m.version); err != nil {
+	if err := schema.CheckVersion(d.options.Schema, m.version); err != nil {
 		return d.fail(err)
 	}
 

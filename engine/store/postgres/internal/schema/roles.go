@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
+
+	"queues/engine/base/shell"
 )
 
 const (
@@ -42,7 +44,9 @@ func CheckPermissions(ctx context.Context, c *pgx.Conn, name string) error {
 }
 
 func errMissingPermissions(c *pgx.Conn, name string, cause error) error {
-	return unusable(cause, "the role %[1]s lacks permissions in the schema %[2]s; to serve with this role, run \"queues admin postgres migrate --serve-role %[1]s\" as the schema's owner", c.Config().User, name)
+	role := c.Config().User
+	return unusable(cause, `the role %s lacks permissions in the schema %s; to serve with this role, run "%s --serve-role %s" with the --store URL of the schema's owner`,
+		role, name, migrateCommand(name), shell.Quote(role))
 }
 
 // grant lets serveRole read and write rows, also in the tables of later migrations. An empty role is skipped.

@@ -17,6 +17,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"queues/engine"
+	"queues/engine/base/shell"
 )
 
 // Version is the format number: the number of the last migration. Raise it when you add a migration.
@@ -172,7 +173,8 @@ func plan(ctx context.Context, tx pgx.Tx, name string, all []migration) ([]migra
 		return nil, errNewer
 	case !s.mayCreate:
 		return nil, unusable(nil, "the schema %s needs a migration from format %d to %d, which the role %s may not make; "+
-			"run \"queues admin postgres migrate\" with a role that owns the schema or may create it", name, s.version, len(all), tx.Conn().Config().User)
+			`run "%s" with the --store URL of a role that owns the schema or may create it`,
+			name, s.version, len(all), tx.Conn().Config().User, migrateCommand(name))
 	case !s.exists:
 		all[0].sql = "create schema " + quote(name) + ";" + all[0].sql
 	case s.version > 0:
@@ -213,18 +215,23 @@ func Verify(ctx context.Context, c *pgx.Conn, name string) error {
 	if s.version == 0 {
 		return unusable(nil, "there is no data in the schema %s", name)
 	}
-	return CheckVersion(s.version)
+	return CheckVersion(name, s.version)
 }
 
-// CheckVersion returns DataNewer or DataUnusable unless a schema's format number is [Version].
-func CheckVersion(version int) error {
+// CheckVersion returns DataNewer or DataUnusable unless the named schema's format number is [Version].
+func CheckVersion(name string, version int) error {
 	switch {
 	case version > Version:
 		return errNewer
 	case version < Version:
-		return unusable(nil, "the schema needs a migration from format %d to %d; stop all nodes, then run \"queues admin postgres migrate\"", version, Version)
+		return unusable(nil, "the schema needs a migration from format %d to %d; stop all nodes, then run \"%s\"", version, Version, migrateCommand(name))
 	}
 	return nil
+}
+
+// migrateCommand returns the command that migrates the named schema.
+func migrateCommand(name string) string {
+	return "queues admin postgres migrate --store-schema " + shell.Quote(name)
 }
 
 func unusable(cause error, format string, args ...any) error {
