@@ -26,6 +26,7 @@ import (
 	"queues/gateway/admin/apitypes"
 	"queues/integration/internal/fakeaws"
 	"queues/integration/internal/harness"
+	"queues/integration/internal/tempname"
 )
 
 // waitTimeout bounds each command of an operator. TestAWS raises it for the waits of production.
@@ -156,13 +157,14 @@ func newOperator(t testing.TB, a *account, overPostgres bool) *operator {
 	return o
 }
 
-// argumentsOf checks that the runbook has a command line, and adapts the line to this test.
+// argumentsOf checks that the runbook has a command line, and adapts the line to this test. The pattern '*' then
+// matches only this test's queues, because someone may create another queue in a real account meanwhile.
 func (o *operator) argumentsOf(line string) []string {
 	o.t.Helper()
 	if !strings.Contains(readGuide(o.t, "migrate/from-aws.md"), line+"\n") {
 		o.t.Fatalf("the runbook does not have the command %q", line)
 	}
-	line = strings.NewReplacer("123456789012", o.account.id, "10.0.0.0/16", "127.0.0.0/8", "'", "").Replace(line)
+	line = strings.NewReplacer("123456789012", o.account.id, "10.0.0.0/16", "127.0.0.0/8", "'*'", o.prefix+"*").Replace(line)
 	line = regexp.MustCompile(`billing|shipping|orders|ledger|payments`).ReplaceAllString(line, o.prefix+"$0")
 	return strings.Fields(strings.Replace(line, "shop.json", o.keys+".shop.json", 1))[1:]
 }
@@ -179,8 +181,13 @@ func (o *operator) tryUntil(ctx context.Context, line string, extraArgs ...strin
 	defer cancel()
 	cmd := exec.CommandContext(ctx, binary, append(o.argumentsOf(line), extraArgs...)...)
 	cmd.Env = append(harness.Environ(), "AWS_REGION="+o.account.direct.Region, "QUEUES_TOKEN="+o.token, "QUEUES_SERVER="+o.anyNode().AdminURL())
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", line, err, out)
+	began := time.Now()
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("%s: %w\n%s", cmd, err, out)
+	}
+	if o.account.endpoint == "" { // a run on AWS is hard to repeat, and a failure may come from an earlier command
+		o.t.Logf("%s, at %s for %v\n%s", cmd, began.Format(time.TimeOnly), time.Since(began).Round(time.Second), out)
 	}
 	return nil
 }
@@ -255,25 +262,26 @@ func isNotFound(err error) bool {
 }
 
 // deleteAfterTest deletes queues and topics from the account. Call it before creating them, because a
-// call that fails may still have taken effect.
+// call that fails may still have taken effect. AWS can answer a denied call as if the queue did not exist, so
+// integration/awsrun checks the result against AWS's list.
 func (o *operator) deleteAfterTest(queues, topics []string) {
 	ctx := context.WithoutCancel(o.t.Context())
-	report := func(name string, err error) {
+	report := func(service, name string, err error) {
 		if err != nil && !isNotFound(err) {
-			o.t.Errorf("%s remains in the account: %v", o.prefix+name, err)
+			o.t.Error(tempname.LeftBehind(o.arn(service, name), err))
 		}
 	}
 	o.t.Cleanup(func() {
 		for _, name := range topics {
 			_, err := sns.NewFromConfig(o.account.direct).DeleteTopic(ctx, &sns.DeleteTopicInput{TopicArn: new(o.arn("sns", name))})
-			report(name, err)
+			report("sns", name, err)
 		}
 		for _, name := range queues {
 			found, err := o.account.sdk.GetQueueUrl(ctx, &sqs.GetQueueUrlInput{QueueName: new(o.prefix + name)})
 			if err == nil {
 				_, err = o.account.sdk.DeleteQueue(ctx, &sqs.DeleteQueueInput{QueueUrl: found.QueueUrl})
 			}
-			report(name, err)
+			report("sqs", name, err)
 		}
 	})
 }

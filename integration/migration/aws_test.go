@@ -5,8 +5,6 @@ package migration
 import (
 	"flag"
 	"fmt"
-	"path"
-	"strings"
 	"testing"
 	"time"
 
@@ -17,6 +15,7 @@ import (
 	"queues/engine/base/envtest"
 	"queues/engine/base/polltest"
 	"queues/engine/upstream"
+	"queues/integration/internal/tempname"
 )
 
 var useAWS = flag.Bool("aws", false, "let TestAWS create queues and topics in your AWS account")
@@ -100,7 +99,8 @@ func measureAssumptions(t *testing.T, o *origin, sdk *sqs.Client, samples int, c
 }
 
 // connectToAWS uses the default credentials and region, as the server will. It rejects a region that has
-// other queues, because attaching and checking an account makes calls on all of them.
+// other people's queues, because attaching and checking an account makes calls on all of them. It accepts the
+// queues of other tests, which AWS still lists for some minutes after their deletion.
 func connectToAWS(t testing.TB) *account {
 	settings, err := config.LoadDefaultConfig(t.Context())
 	check(t, err)
@@ -112,11 +112,13 @@ func connectToAWS(t testing.TB) *account {
 	identity, err := sts.NewFromConfig(settings).GetCallerIdentity(t.Context(), nil)
 	check(t, err)
 
-	existing, err := sdk.ListQueues(t.Context(), nil)
-	check(t, err)
-	for _, url := range existing.QueueUrls {
-		if !strings.HasPrefix(path.Base(url), temporaryPrefix) {
-			t.Fatalf("set AWS_REGION to a region without queues: %s has %s", settings.Region, url)
+	for pages := sqs.NewListQueuesPaginator(sdk, &sqs.ListQueuesInput{MaxResults: new(int32(1000))}); pages.HasMorePages(); {
+		page, err := pages.NextPage(t.Context())
+		check(t, err)
+		for _, url := range page.QueueUrls {
+			if tempname.RunOf(url) == "" {
+				t.Fatalf("set AWS_REGION to a region without queues: %s has %s", settings.Region, url)
+			}
 		}
 	}
 

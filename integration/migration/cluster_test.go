@@ -47,6 +47,8 @@ type cluster struct {
 
 	mu    sync.Mutex
 	kills []time.Time
+	// started has every process of the nodes, including those that a restart has replaced.
+	started []*harness.Process
 }
 
 // withoutSync keeps a slow disk from outlasting the shortened waits. A kill loses nothing without syncs.
@@ -124,25 +126,36 @@ func (c *cluster) start() {
 	if c.queueFile.Len() > 0 {
 		c.args = append(c.args, "--config", save(c.t, "queues.yaml", []byte("queues:\n"+c.queueFile.String())))
 	}
+	c.t.Cleanup(c.showLogsAfterFailure)
 	for i := range c.nodes {
 		check(c.t, c.startNode(i))
-		c.t.Cleanup(func() {
-			p := c.nodes[i].Load()
-			check(c.t, p.Stop())
-			if c.t.Failed() {
-				c.t.Log(p.WithLog(fmt.Errorf("node %d", i)))
-			}
-		})
+		c.t.Cleanup(func() { check(c.t, c.nodes[i].Load().Stop()) })
+	}
+}
+
+func (c *cluster) showLogsAfterFailure() {
+	if !c.t.Failed() {
+		return
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, p := range c.started {
+		c.t.Logf("the log of the server on %s, started at %s:\n%s", p.Addresses().API, p.Started().Format(time.TimeOnly), p.Log())
 	}
 }
 
 func (c *cluster) startNode(i int) error {
 	p := &harness.Process{Args: c.args, Env: c.origin.env}
-	err := p.Serve()
-	if err == nil {
-		c.nodes[i].Store(p)
+	if err := p.Serve(); err != nil {
+		return err
 	}
-	return err
+	c.nodes[i].Store(p)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.started = append(c.started, p)
+	return nil
 }
 
 func (c *cluster) anyNode() *harness.Process { return c.nodes[rand.IntN(len(c.nodes))].Load() }

@@ -4,7 +4,6 @@ package migration
 
 import (
 	"context"
-	"crypto/rand"
 	"fmt"
 	"maps"
 	"net"
@@ -14,14 +13,18 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
+	"queues/engine/base/envtest"
 	"queues/integration/internal/fakeaws"
 	"queues/integration/internal/harness"
+	"queues/integration/internal/tempname"
 )
 
 const (
@@ -30,6 +33,11 @@ const (
 	// shortWaits make a FIFO queue's switch take seconds.
 	shortWaits = "QUEUES_TEST_UPSTREAM_POLL=1"
 )
+
+func TestMain(m *testing.M) {
+	envtest.ResetUmask() // not Isolate, because TestAWS needs the developer's credentials
+	os.Exit(m.Run())
+}
 
 func check(t testing.TB, err error) {
 	t.Helper()
@@ -43,8 +51,12 @@ func run(t testing.TB, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), binary, args...)
 	cmd.Env = harness.Environ()
+	var stderr strings.Builder
+	cmd.Stderr = &stderr // stdout can have a new key
 	out, err := cmd.Output()
-	check(t, err)
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, &stderr)
+	}
 	return string(out)
 }
 
@@ -83,9 +95,9 @@ type origin struct {
 	distant *sqs.Client
 }
 
-const temporaryPrefix = "queues-test-"
+var lastName atomic.Int64
 
-func temporaryName() string { return temporaryPrefix + strings.ToLower(rand.Text()[:12]) }
+func temporaryName() string { return tempname.Migration + strconv.FormatInt(lastName.Add(1), 10) }
 
 // create makes a queue that is deleted when the test ends.
 func (o *origin) create(t testing.TB, isFIFO bool, extraAttributes map[string]string) (name, url string) {
@@ -100,7 +112,9 @@ func (o *origin) create(t testing.TB, isFIFO bool, extraAttributes map[string]st
 	check(t, err)
 	t.Cleanup(func() {
 		_, err := o.sdk.DeleteQueue(context.WithoutCancel(t.Context()), &sqs.DeleteQueueInput{QueueUrl: made.QueueUrl})
-		check(t, err)
+		if err != nil {
+			t.Error(tempname.LeftBehind(*made.QueueUrl, err))
+		}
 	})
 	return name, *made.QueueUrl
 }

@@ -3,6 +3,7 @@
 package migration
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -32,7 +33,7 @@ func followRunbook(t *testing.T, acct *account) {
 	a.attach()
 	a.deploy(firstRelease, a.throughQueues())
 	a.awaitTraffic()
-	a.run("queues migrate check")
+	a.checkOwnResources()
 	a.switchQueues()
 	a.switchTopics()
 
@@ -77,6 +78,35 @@ func followRunbook(t *testing.T, acct *account) {
 	a.deploy(secondRelease, a.throughQueues())
 	a.awaitTraffic()
 	a.verify()
+}
+
+// checkOwnResources runs the check, and ignores its stops about the other topics and queues of a real account.
+func (a *application) checkOwnResources() {
+	err := a.try("queues migrate check", "--json")
+	if err == nil {
+		return
+	}
+
+	var ownStops, otherStops int
+	for line := range strings.Lines(err.Error()) {
+		var finding struct {
+			Queue string
+			Topic string
+			Level upstream.Level
+		}
+		if json.Unmarshal([]byte(line), &finding) != nil || finding.Level != upstream.Stop {
+			continue
+		}
+		if name := finding.Queue + finding.Topic; name == "" || strings.HasPrefix(name, a.prefix) {
+			ownStops++
+		} else {
+			otherStops++
+		}
+	}
+
+	if ownStops > 0 || otherStops == 0 {
+		a.t.Error(err) // the later steps are still worth their results
+	}
 }
 
 func (a *application) switchQueues() {

@@ -24,7 +24,8 @@
 //
 // With the flag -remote, only the portable cases run. They use the endpoint, credentials and region that the
 // SDK finds in the environment, which means AWS unless AWS_ENDPOINT_URL is set. The harness checks each request
-// before sending it (see guard.go), and deletes the resources that each case created.
+// before sending it (see guard.go), and deletes the resources that each case created. A failed case shows its
+// evidence, requests and responses.
 //
 // AWS is eventually consistent and Queues is not, so the helpers wait for the expected state in a remote run,
 // and require it at once in a local run.

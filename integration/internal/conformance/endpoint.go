@@ -24,6 +24,7 @@ import (
 
 	"queues/cmd/queues/server"
 	"queues/engine/store/sqlite/sqlitetest"
+	"queues/integration/internal/tempname"
 	"queues/integration/internal/testserver"
 )
 
@@ -128,7 +129,7 @@ var findRemoteEndpoint = sync.OnceValues(func() (*endpoint, error) {
 	if err != nil {
 		return nil, err
 	}
-	fmt.Printf("Testing %s in account %s. The names of this run's queues and topics start with %s.\n", sqsURL, probe.AccountID, runPrefix)
+	fmt.Printf("Testing %s in account %s. The names of this run's queues and topics start with %s.\n", sqsURL, probe.AccountID, tempname.Conformance)
 
 	return &endpoint{
 		sqsURL:      sqsURL,
@@ -166,13 +167,14 @@ func resolveURLs(ctx context.Context, settings aws.Config) (sqsURL, snsURL strin
 
 // probeQueueARN learns the account from a temporary queue, because not every endpoint has STS.
 func probeQueueARN(ctx context.Context, client *sqs.Client) (_ arn.ARN, err error) {
-	created, err := client.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: new(runPrefix + "probe")})
+	created, err := client.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: new(tempname.Conformance + "0-probe")})
 	if err != nil {
 		return arn.ARN{}, err
 	}
 	defer func() {
-		_, deleteErr := client.DeleteQueue(ctx, &sqs.DeleteQueueInput{QueueUrl: created.QueueUrl})
-		err = errors.Join(err, deleteErr)
+		if _, deleteErr := client.DeleteQueue(ctx, &sqs.DeleteQueueInput{QueueUrl: created.QueueUrl}); deleteErr != nil {
+			err = errors.Join(err, tempname.LeftBehind(aws.ToString(created.QueueUrl), deleteErr))
+		}
 	}()
 
 	out, err := client.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{QueueUrl: created.QueueUrl, AttributeNames: []types.QueueAttributeName{"QueueArn"}})

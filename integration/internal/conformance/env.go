@@ -1,9 +1,9 @@
 package conformance
 
 import (
-	"crypto/rand"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -22,6 +22,7 @@ import (
 	"github.com/aws/smithy-go/transport/http/protocol/awsquery"
 
 	"queues/cmd/queues/server"
+	"queues/integration/internal/tempname"
 )
 
 // Env is a case's view of the server under test.
@@ -47,26 +48,28 @@ type Env struct {
 	client      *httpClient
 	// guard is nil in a local case.
 	guard *guard
+	// transcript is nil in a local run.
+	transcript *transcript
 }
 
-var (
-	runPrefix = "conformance-" + strings.ToLower(rand.Text()[:10]) + "-"
-	// lastID makes accounts and names unique within a run.
-	lastID atomic.Int64
-)
+// lastID makes accounts and names unique within a run.
+var lastID atomic.Int64
 
 func newEnv(t *testing.T, at *endpoint, service string, protocol Protocol, c testCase) *Env {
 	e := Env{
 		Protocol:    protocol,
 		Account:     at.account,
 		Region:      at.region,
-		Prefix:      fmt.Sprintf("%s%d-", runPrefix, lastID.Add(1)),
+		Prefix:      fmt.Sprintf("%s%d-", tempname.Conformance, lastID.Add(1)),
 		endpoint:    at,
 		service:     service,
 		evidence:    c.evidence,
 		credentials: at.credentials,
 	}
-	if !e.Remote() {
+	if e.Remote() {
+		t.Log("evidence:", c.evidence.kind, slices.Concat(c.evidence.sources, c.evidence.awsTests))
+		e.transcript = newTranscript(e.Prefix)
+	} else {
 		e.useAccount(newAccount())
 	}
 	if c.portable {
@@ -95,7 +98,7 @@ func (e Env) connect(t *testing.T) *Env {
 		e.URL = e.endpoint.snsURL
 	}
 
-	e.client = &httpClient{t: t, transport: e.endpoint.transport.Clone(), guard: e.guard}
+	e.client = &httpClient{t: t, transport: e.endpoint.transport.Clone(), guard: e.guard, transcript: e.transcript}
 	t.Cleanup(e.client.transport.CloseIdleConnections)
 
 	apiOptions := []func(*middleware.Stack) error{removeValidation}

@@ -18,6 +18,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"queues/integration/internal/tempname"
 )
 
 // guard makes a portable case safe to run in an account that has other resources. It lets a case read any
@@ -176,13 +178,9 @@ type call struct {
 
 // parseCall reads a request, and leaves its body readable.
 func parseCall(req *http.Request) (call, error) {
-	var body []byte
-	if req.Body != nil && req.Body != http.NoBody {
-		var err error
-		if body, err = io.ReadAll(req.Body); err != nil {
-			return call{}, err
-		}
-		req.Body = io.NopCloser(bytes.NewReader(body))
+	body, err := peekBody(req)
+	if err != nil {
+		return call{}, err
 	}
 
 	target := req.Header.Get("X-Amz-Target")
@@ -193,6 +191,20 @@ func parseCall(req *http.Request) (call, error) {
 		return call{}, errors.New("the request mixes both protocols")
 	}
 	return parseJSONCall(strings.TrimPrefix(target, "AmazonSQS."), body)
+}
+
+// peekBody returns a request's body, and leaves it readable.
+func peekBody(req *http.Request) ([]byte, error) {
+	if req.Body == nil || req.Body == http.NoBody {
+		return nil, nil
+	}
+
+	body, err := io.ReadAll(req.Body)
+	if err != nil {
+		return nil, err
+	}
+	req.Body = io.NopCloser(bytes.NewReader(body))
+	return body, nil
 }
 
 func parseJSONCall(action string, body []byte) (call, error) {
@@ -277,7 +289,7 @@ func (e *Env) deleteCreated(t *testing.T) {
 	ctx := context.WithoutCancel(t.Context())
 	report := func(resource string, err error) {
 		if code := ErrorCode(err); err != nil && code != NonExistentQueue && code != NotFound {
-			t.Errorf("%s was left behind: %v", resource, err)
+			t.Error(tempname.LeftBehind(resource, err))
 		}
 	}
 

@@ -148,9 +148,10 @@ func ReadResponse(t *testing.T, res *http.Response) *Response {
 // httpClient carries all of an Env's requests. It applies the guard, keeps the responses for later checks, and
 // follows no redirect.
 type httpClient struct {
-	t         *testing.T
-	transport *http.Transport
-	guard     *guard
+	t          *testing.T
+	transport  *http.Transport
+	guard      *guard
+	transcript *transcript
 
 	last atomic.Pointer[Response]
 }
@@ -158,15 +159,24 @@ type httpClient struct {
 // failures maps the *http.Response in an SDK error to its *Response, because the SDK consumes the body.
 var failures sync.Map
 
-func (c *httpClient) Do(req *http.Request) (*http.Response, error) {
+func (c *httpClient) Do(req *http.Request) (_ *http.Response, err error) {
 	var action string
 	if c.guard != nil {
-		var err error
 		if action, err = c.guard.check(req); err != nil {
 			// A case that expects an error must fail too.
 			c.t.Errorf("the guard refused a request of this portable case: %v", err)
 			return nil, err
 		}
+	}
+
+	var response *Response
+	if c.transcript != nil {
+		body, peekErr := peekBody(req)
+		if peekErr != nil {
+			return nil, peekErr
+		}
+		began := time.Now()
+		defer func() { c.t.Log(c.transcript.describe(req, body, began, response, err)) }()
 	}
 
 	res, err := c.transport.RoundTrip(req)
@@ -180,7 +190,7 @@ func (c *httpClient) Do(req *http.Request) (*http.Response, error) {
 	}
 	res.Body = io.NopCloser(bytes.NewReader(body))
 
-	response := &Response{Status: res.StatusCode, Header: res.Header, Body: string(body)}
+	response = &Response{Status: res.StatusCode, Header: res.Header, Body: string(body)}
 	c.last.Store(response)
 	if res.StatusCode != http.StatusOK {
 		failures.Store(res, response)
