@@ -40,8 +40,9 @@ archives:
     builds_info: &root { owner: root, group: root }
     files:
       - &share { src: dist/stage/share, dst: share, info: *root }
-      - { src: cmd/queues/deploy/systemd/queues.*, dst: lib/systemd/system, strip_parent: true, info: *root }
-      - { src: cmd/queues/deploy/systemd/sysusers.conf, dst: lib/sysusers.d/queues.conf, info: *root }
+      # The modes of the checkout's files depend on its umask.
+      - { src: cmd/queues/deploy/systemd/queues.*, dst: lib/systemd/system, strip_parent: true, info: &readable { <<: *root, mode: 0644 } }
+      - { src: cmd/queues/deploy/systemd/sysusers.conf, dst: lib/sysusers.d/queues.conf, info: *readable }
   - <<: *archive
     id: macos
     ids: [macos]
@@ -65,8 +66,8 @@ nfpms:
     bindir: /usr # the program's name is bin/queues
     contents:
       - { src: dist/stage/queues.service, dst: /usr/lib/systemd/system/queues.service }
-      - { src: cmd/queues/deploy/systemd/queues.socket, dst: /usr/lib/systemd/system/queues.socket }
-      - { src: cmd/queues/deploy/systemd/sysusers.conf, dst: /usr/lib/sysusers.d/queues.conf }
+      - { src: cmd/queues/deploy/systemd/queues.socket, dst: /usr/lib/systemd/system/queues.socket, file_info: *readable }
+      - { src: cmd/queues/deploy/systemd/sysusers.conf, dst: /usr/lib/sysusers.d/queues.conf, file_info: *readable }
       - { src: dist/stage/queues.1.gz, dst: /usr/share/man/man1/queues.1.gz }
       - { src: dist/stage/share/bash-completion/completions/queues, dst: /usr/share/bash-completion/completions/queues }
       - { src: dist/stage/share/fish/vendor_completions.d/queues.fish, dst: /usr/share/fish/vendor_completions.d/queues.fish }

@@ -16,7 +16,9 @@ jobs:
     timeout-minutes: 180
     container:
       image: golang:1.26-bookworm
-      options: --init --privileged # the tests mount file systems and make namespaces
+      # The tests mount file systems, make namespaces and limit memory. With cgroup v2, they cannot limit
+      # memory below the container's own cgroup, because that cgroup has processes.
+      options: --init --privileged --cgroupns=host
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:

@@ -4,6 +4,7 @@ name: Release
 on:
   push:
     tags: ["v*"]
+  workflow_dispatch: # a rehearsal, which needs no tag and skips the publishing jobs
 permissions:
   contents: read
 concurrency: release-${{ github.ref }}
@@ -26,6 +27,8 @@ jobs:
           fetch-depth: 0 # with the tags
       - uses: ./.github/actions/setup
       - run: make release
+        env:
+          REHEARSAL: ${{ github.event_name != 'push' }}
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: dist
@@ -61,6 +64,7 @@ jobs:
   dev-image:
     needs: build
     strategy:
+      fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
@@ -91,6 +95,7 @@ jobs:
   # This job fails if the version was already released with different files. The other destinations
   # wait for it, so they never get files from two builds.
   publish-github:
+    if: github.event_name == 'push'
     needs: [test, native, dev-image]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -120,6 +125,7 @@ jobs:
           GH_TOKEN: ${{ github.token }}
 
   publish-image:
+    if: github.event_name == 'push'
     needs: publish-github
     strategy:
       fail-fast: false
@@ -160,6 +166,7 @@ jobs:
           subject-digest: ${{ steps.push.outputs.digest }}
 
   publish-npm:
+    if: github.event_name == 'push'
     needs: publish-github
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -181,6 +188,7 @@ jobs:
       - run: make publish ARGS=npm
 
   publish-pypi:
+    if: github.event_name == 'push'
     needs: publish-github
     runs-on: ubuntu-24.04
     timeout-minutes: 30
@@ -202,6 +210,7 @@ jobs:
       - run: make publish ARGS=pypi
 
   publish-homebrew:
+    if: github.event_name == 'push'
     needs: publish-github
     runs-on: ubuntu-24.04
     timeout-minutes: 30

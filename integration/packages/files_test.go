@@ -14,6 +14,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"go.yaml.in/yaml/v4"
 )
 
 // platforms gives each platform's name in our files, in npm's and in Python's.
@@ -56,6 +59,9 @@ func unpack(t *testing.T, file string) string {
 		t.Errorf("NOTICES in %s differs from dist/NOTICES, want identical files", file)
 	}
 	wantContains(t, read(t, find("-name", "LICENSE")), "Apache License")
+	if odd := find("!", "-perm", "644", "!", "-perm", "755", "!", "-path", "*/var/lib/rpm/*", "!", "-path", "*/.rpmdb/*"); odd != "" {
+		t.Errorf("%s has files whose mode is neither 644 nor 755:\n%s", file, odd)
+	}
 
 	return find("-name", "queues*", "-perm", "755", "-size", "+1M")
 }
@@ -201,6 +207,47 @@ func TestWorkflows(t *testing.T) {
 			if runs && !onlyMake {
 				t.Errorf("%s runs more than make: %s", file, command)
 			}
+		}
+	}
+}
+
+// A rehearsal is any run of the release workflow that no pushed tag has started.
+func TestRehearsalCannotPublish(t *testing.T) {
+	var workflow struct {
+		On          map[string]map[string][]string
+		Permissions map[string]string
+		Jobs        map[string]yaml.Node
+	}
+	text := read(t, "../../.github/workflows/release.yml")
+	check(t, yaml.Unmarshal([]byte(text), &workflow))
+
+	wantEvents := map[string]map[string][]string{"push": {"tags": {"v*"}}, "workflow_dispatch": nil}
+	if diff := cmp.Diff(wantEvents, workflow.On); diff != "" {
+		t.Errorf("the workflow's events (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(map[string]string{"contents": "read"}, workflow.Permissions); diff != "" {
+		t.Errorf("the jobs' default permissions (-want +got):\n%s", diff)
+	}
+
+	// Only a rehearsal may do without the tag. TestRelease covers the variable.
+	wantContains(t, text, "REHEARSAL: ${{ github.event_name != 'push' }}\n")
+	if got := strings.Count(text, "REHEARSAL"); got != 1 {
+		t.Errorf("the workflow names REHEARSAL %d times, want once", got)
+	}
+
+	mayPublish := regexp.MustCompile(`make publish|permissions:|environment:|secrets`)
+	for name, node := range workflow.Jobs {
+		definition, err := yaml.Marshal(&node)
+		check(t, err)
+		var job struct{ If string }
+		check(t, node.Decode(&job))
+
+		want := "" // the rehearsal must run every other job
+		if mayPublish.Match(definition) {
+			want = "github.event_name == 'push'"
+		}
+		if job.If != want {
+			t.Errorf("the condition of the job %s = %q, want %q", name, job.If, want)
 		}
 	}
 }

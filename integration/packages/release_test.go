@@ -102,10 +102,17 @@ func TestRelease(t *testing.T) {
 	refuses("Commit your changes")
 	c.commit("README.md", "")
 	c.git("tag", "v2.0.1")
-	refuses("no such tag")
+	for _, rehearsal := range []string{"", "false"} {
+		t.Setenv("REHEARSAL", rehearsal)
+		refuses("no such tag")
+	}
 	c.git("tag", "v2.0.0", "HEAD~")
 	refuses("another commit")
-	c.git("tag", "--force", "v2.0.0")
+
+	// A rehearsal needs no tag, but must pass every other check.
+	t.Setenv("REHEARSAL", "true")
+	refuses("another commit")
+	c.git("tag", "--delete", "v2.0.0")
 
 	ours := runtime.Version()
 	series := ours[:strings.LastIndex(ours, ".")]
@@ -123,6 +130,11 @@ func TestRelease(t *testing.T) {
 	refuses("or could not run")
 	c.fake("govulncheck", `command -v ${CC%% *} || [ -z "$CC" ]`) // the real one needs each C compiler
 
+	succeed(t, c.script("release"))
+	check(t, os.RemoveAll(c.root+"/dist"))
+
+	t.Setenv("REHEARSAL", "false")
+	c.git("tag", "v2.0.0")
 	t.Setenv("CGO_CFLAGS", "-O0")
 	succeed(t, c.script("release"))
 	if got, want := read(t, c.root+"/dist/NOTES.md"), "### Added\n\nnew\n\n### Checksums\n\n```\nyes []\n```\n"; got != want {
