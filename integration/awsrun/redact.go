@@ -31,6 +31,8 @@ var commonRules = []rule{
 	{regexp.MustCompile(`(AKIA|ASIA|AIDA|AROA)[A-Z0-9]{8,}((:|%3A)[\w%+=,.@-]+)?`), "${1}REDACTED"},
 	{regexp.MustCompile(`((?::|%3A)(?:user|assumed-role|federated-user))(?:/|%2F)[\w%+=,.@/-]+`), "${1}/REDACTED"},
 	{regexp.MustCompile(`[\w.+-]+(?:@|%40)([\w-]+\.)+[A-Za-z]{2,}\b`), "REDACTED@REDACTED"},
+	// The migration's status names the subscribers of other topics, which can be phone numbers.
+	{regexp.MustCompile(`(deliver to the \S+ subscriber )[^\s"]+`), "${1}REDACTED"},
 	// The endpoint token of the server under test.
 	{regexp.MustCompile(`(/t/|%2Ft%2F)[\w-]{16,}`), "${1}REDACTED"},
 }

@@ -31,6 +31,7 @@ func TestRedact(t *testing.T) {
 		"SecretKey":          {text: "wJalr/Secret+Key or wJalr%2FSecret%2BKey", want: "REDACTED or REDACTED"},
 		"EndpointToken":      {text: "127.0.0.1:80/t/0123456789abcdef_-AB/", want: "127.0.0.1:80/t/REDACTED/"},
 		"EmailAddress":       {text: "<Endpoint>bo.b@corp.example<", want: "<Endpoint>REDACTED@REDACTED<"},
+		"PhoneNumber":        {text: `"Only AWS can deliver to the sms subscriber +15550100."`, want: `"Only AWS can deliver to the sms subscriber REDACTED"`},
 		"HomeDirectory":      {text: "/home/al/.aws, %2Fal%2F, Al-laptop", want: "/home/REDACTED/.aws, %2FREDACTED%2F, REDACTED-laptop"},
 	} {
 		t.Run(name, func(t *testing.T) {

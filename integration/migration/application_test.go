@@ -225,16 +225,15 @@ func (a *application) startProducer(l *load, group string, longestPause time.Dur
 func (a *application) publish(sdk *sns.Client, topic string, subscribers []*load, m upstreamtest.Message) {
 	in := &sns.PublishInput{TopicArn: new(a.arn("sns", topic)), Message: new(m.Body())}
 	in.MessageGroupId, in.MessageDeduplicationId = subscribers[0].fifoIDs(m)
-	for a.t.Context().Err() == nil {
+	subscribers[0].repeat(func() error {
 		if _, err := sdk.Publish(a.t.Context(), in); err != nil {
-			subscribers[0].fail(err)
-			continue
+			return err
 		}
 		for _, l := range subscribers {
 			l.ledger.Sent(m, upstreamtest.AnyID)
 		}
-		return
-	}
+		return nil
+	})
 }
 
 // whileFIFOPaused stops the senders of the FIFO topic and its FIFO queue, and calls act once AWS has none of their messages left.

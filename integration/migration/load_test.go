@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -34,6 +35,8 @@ type load struct {
 	// waitSeconds and timeoutSeconds are the wait time and the visibility timeout of each receive.
 	waitSeconds    int32
 	timeoutSeconds int32
+	// hasGivenUp is set once a producer's call has failed for too long.
+	hasGivenUp atomic.Bool
 
 	mu sync.Mutex
 	// pending has the time of each send whose message has not been received, by body.
@@ -88,16 +91,37 @@ func (l *load) send(m upstreamtest.Message) {
 	l.mu.Lock()
 	l.pending[m.Body()] = time.Now()
 	l.mu.Unlock()
-	for l.t.Context().Err() == nil {
+	l.repeat(func() error {
 		id, err := l.queue.send(l.t.Context(), m.Body(), group, dedup)
+		if err != nil {
+			return err
+		}
 		if l.idsChange {
 			id = upstreamtest.AnyID
 		}
+		l.ledger.Sent(m, id)
+		return nil
+	})
+}
+
+// repeat makes a producer's call until it succeeds. If the call keeps failing, repeat fails the test and repeats no
+// later call. Otherwise the producer could not stop, and the test would time out without showing the server's log.
+func (l *load) repeat(call func() error) {
+	for began := time.Now(); l.t.Context().Err() == nil; {
+		err := call()
 		if err == nil {
-			l.ledger.Sent(m, id)
 			return
 		}
 		l.fail(err)
+
+		if l.hasGivenUp.Load() {
+			return
+		}
+		if time.Since(began) > waitTimeout {
+			l.hasGivenUp.Store(true)
+			l.t.Errorf("a producer's call has kept failing for %v: %v", waitTimeout, err)
+			return
+		}
 	}
 }
 
