@@ -93,7 +93,7 @@ func (r *redactor) redact(text string) string {
 		switch {
 		case len(number) == 12:
 			return "OTHERACCOUNT"
-		case strings.Contains(r.accountID, number): // a diff or a shortened value can split the ID
+		case strings.Contains(r.accountID, number): // a shortened value can end within the ID
 			return "PARTOFACCOUNT"
 		}
 		return number

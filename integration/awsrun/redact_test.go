@@ -20,7 +20,7 @@ func TestRedact(t *testing.T) {
 	}{
 		"QueueURL":           {text: "https://sqs.example/482910573641/jobs", want: "https://sqs.example/ACCOUNT/jobs"},
 		"EscapedQueueURL":    {text: "example%2F482910573641%2Fjobs", want: "example%2FACCOUNT%2Fjobs"},
-		"AccountSplitByDiff": {text: `"aws:4829105",` + "\n" + `"73641:jobs"`, want: `"aws:PARTOFACCOUNT",` + "\n" + `"PARTOFACCOUNT:jobs"`},
+		"ShortenedAccount":   {text: "aws:4829105(9 bytes omitted)73641:jobs", want: "aws:PARTOFACCOUNT(9 bytes omitted)PARTOFACCOUNT:jobs"},
 		"OtherAccount":       {text: "iam::111122223333:root, a%20111122223333", want: "iam::OTHERACCOUNT:root, a%20OTHERACCOUNT"},
 		"Caller":             {text: "sts::482910573641:assumed-role/Admin/bo is not", want: "sts::ACCOUNT:assumed-role/REDACTED is not"},
 		"EscapedUser":        {text: "%3Auser%2Fteam%2Fbo&a=b", want: "%3Auser/REDACTED&a=b"},

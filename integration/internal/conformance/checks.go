@@ -1,8 +1,12 @@
 package conformance
 
 import (
+	"encoding/json"
 	"fmt"
+	"reflect"
 	"regexp"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,10 +24,53 @@ const UUIDPattern = `[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`
 // Diff returns an error that shows the difference between got and want, or nil. It can compare the SDK's types,
 // and treats empty and nil collections as equal. what names the value in the error.
 func Diff[T any](what string, got, want T) error {
-	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.IgnoreTypes(document.NoSerde{})); diff != "" {
-		return fmt.Errorf("%s (-want +got):\n%.4000s", what, diff)
+	options := cmp.Options{cmpopts.EquateEmpty(), cmpopts.IgnoreTypes(document.NoSerde{})}
+	diff := cmp.Diff(want, got, options)
+	if diff == "" {
+		return nil
 	}
-	return nil
+
+	if *remoteFlag {
+		var whole wholeValues
+		cmp.Equal(want, got, options, cmp.Reporter(&whole))
+		return fmt.Errorf("%s (-want +got):\n%.32000s", what, &whole.text)
+	}
+	return fmt.Errorf("%s (-want +got):\n%.4000s", what, diff)
+}
+
+// wholeValues is a [cmp.Reporter] that shows each different value in one piece. [cmp.Diff] omits parts of long
+// strings, and splits them anywhere, so the log of a remote run could keep pieces of a user's name.
+type wholeValues struct {
+	path cmp.Path
+	text strings.Builder
+}
+
+func (w *wholeValues) PushStep(step cmp.PathStep) { w.path = append(w.path, step) }
+
+func (w *wholeValues) PopStep() { w.path = w.path[:len(w.path)-1] }
+
+func (w *wholeValues) Report(result cmp.Result) {
+	if result.Equal() {
+		return
+	}
+	want, got := w.path.Last().Values()
+	fmt.Fprintf(&w.text, "%#v:\n- %s\n+ %s\n", w.path, formatValue(want), formatValue(got))
+}
+
+// formatValue uses JSON, because fmt would print the addresses of the SDK's strings.
+func formatValue(value reflect.Value) string {
+	if !value.IsValid() {
+		return Absent
+	}
+	if value.Kind() == reflect.String {
+		return strconv.Quote(value.String())
+	}
+
+	text, err := json.Marshal(value.Interface())
+	if err != nil {
+		return fmt.Sprint(value)
+	}
+	return string(text)
 }
 
 // WantEqual fails the case if [Diff] finds a difference.
