@@ -119,7 +119,7 @@ func (l *load) repeat(call func() error) {
 		}
 		if time.Since(began) > waitTimeout {
 			l.hasGivenUp.Store(true)
-			l.t.Errorf("a producer's call has kept failing for %v: %v", waitTimeout, err)
+			l.t.Errorf("a producer has given up after %v, so its unsent messages may be reported as overtaken: %v", waitTimeout, err)
 			return
 		}
 	}
