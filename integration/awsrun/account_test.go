@@ -151,7 +151,7 @@ func TestAnnouncePrintsCommandsOnlyForEarlierTests(t *testing.T) {
 	}
 
 	wantCommands(t, out.String(), deleteQueue+ownQueue, deleteQueue+earlierQueue, deleteTopic+ownTopic)
-	for _, want := range []string{testAccount, "eu-west-1", "100 minutes", "has the queue queues-test-orders"} {
+	for _, want := range []string{testAccount, "eu-west-1", "120 minutes", "has the queue queues-test-orders"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("announce() printed %q, want %q in it", &out, want)
 		}

@@ -32,7 +32,7 @@ const migration = "aws/migration"
 // durations are estimates, which .ci/RELEASING.md repeats.
 var durations = map[string]time.Duration{
 	"aws/conformance": 20 * time.Minute,
-	migration:         100 * time.Minute,
+	migration:         2 * time.Hour,
 }
 
 // timeToObject is the pause between the announcement and the start.
