@@ -151,6 +151,8 @@ type selection struct {
 // selectNames parses the attribute names in a ReceiveMessage request. "All", ".*" and "*" select every
 // attribute, "prefix.*" selects by prefix, and anything else is an exact name. A name that matches nothing
 // is not an error.
+//
+// "ALL" also selects every attribute, because Kombu sends that spelling. AWS does not document it.
 func selectNames(names []string) selection {
 	if len(names) == 0 {
 		return selection{}
@@ -160,7 +162,7 @@ func selectNames(names []string) selection {
 	for _, name := range names {
 		prefix, pattern := strings.CutSuffix(name, ".*")
 		switch {
-		case name == attrAll || name == "*" || name == ".*":
+		case name == attrAll || name == "ALL" || name == "*" || name == ".*":
 			s.all = true
 		case pattern:
 			s.prefixes[prefix] = true

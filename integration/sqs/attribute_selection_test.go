@@ -60,6 +60,7 @@ func TestMessageAttributeSelection(t *testing.T) {
 		{name: "SelectsNothingByDefault", evidence: selectivity},
 		{name: "EmptyListSelectsNothing", evidence: selectionRecording, requested: []string{}},
 		{name: "AllSelectsEverything", evidence: wildcards.And(selectivity), requested: []string{"All"}, want: all},
+		{name: "AllInCapitalsSelectsEverything", evidence: Inferred, requested: []string{"ALL"}, want: all},
 		{name: "DotStarSelectsEverything", evidence: wildcards.And(prefixes), requested: []string{".*"}, want: all},
 		{name: "StarSelectsEverything", evidence: wildcards, requested: []string{"*"}, want: all},
 		{name: "SelectsByExactName", evidence: wildcards.And(selectivity), requested: []string{"hello"}, want: []string{"hello"}},
@@ -186,6 +187,13 @@ func TestSystemAttributeSelection(t *testing.T) {
 			name:     "AllSelectsFourOnStandardQueue",
 			evidence: currentList,
 			input:    sqs.ReceiveMessageInput{MessageSystemAttributeNames: systemAttributeNames{"All"}},
+			want:     standardSystemAttributes,
+		},
+		{
+			// Kombu sends this spelling. A report from 2013 (aws-sdk-js issue 93) suggests that AWS accepts it.
+			name:     "AllInCapitalsSelectsFourOnStandardQueue",
+			evidence: Inferred,
+			input:    sqs.ReceiveMessageInput{MessageSystemAttributeNames: systemAttributeNames{"ALL"}},
 			want:     standardSystemAttributes,
 		},
 		{
