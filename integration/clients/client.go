@@ -64,6 +64,8 @@ type client struct {
 	env []string
 	// example, if set, is the client's example in the frameworks guide, which runs after the script.
 	example *example
+	// producer, if set, is the recipe for this SDK in the guide "Make producers retry".
+	producer *example
 	// deadline bounds the script; 0 stands for runDeadline.
 	deadline time.Duration
 }
@@ -143,7 +145,7 @@ func (run *runner) testClient(ctx context.Context, c client) result {
 	begun = time.Now()
 	run.roundTrip(ctx, c, home, &r)
 	if c.example != nil {
-		run.testExample(ctx, c, home, &r)
+		run.testExample(ctx, c, &r)
 	}
 	r.Run = time.Since(begun).Seconds()
 	return r

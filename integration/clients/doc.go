@@ -4,7 +4,7 @@
 // Each client is a row in table.go, with a script in the directory of its language. Clients are installed
 // into a cache with the machine's apt-get, npm, pip, go, Maven and cargo. A client that cannot be installed
 // is skipped, which fails the run if -only names the client or the variable CI is set.
-// -short leaves out the slow clients.
+// -short leaves out the slow clients and the outage.
 //
 // Each client gets a new server that verifies signatures. A client fails if a step fails, if it omits a
 // step that steps.go requires, if its policy allows an action that it did not use, or if its server logs
@@ -12,6 +12,10 @@
 //
 // A framework also runs its example from the frameworks guide, which must finish one message and
 // dead-letter another. See example.go.
+//
+// Finally, each example runs against a server that the production guide has set up, with its keys and its
+// private CA. That server stops for a minute while the worker is busy. The recipes of "Make producers retry"
+// get the same outage. See outage.go.
 //
 // # Add a real client to the tests
 //

@@ -13,56 +13,92 @@ import (
 	"time"
 )
 
-// frameworksGuide is the page with the examples, relative to the scripts.
-const frameworksGuide = "../../cmd/queues/docs/develop/frameworks.md"
+// frameworksGuide is the page with the workers' examples.
+const frameworksGuide = "develop/frameworks.md"
 
-// example says how to run a section of the frameworks guide. The section's shell commands run as they are written.
+// example says how to run a section of a guide. The section's shell commands run as they are written.
 type example struct {
 	// section is the heading.
 	section string
+	// production, if set, is the heading of a section whose commands replace the section's commands in production.
+	production string
 	// file is where the section's code is saved. wrapper, if set, surrounds the code, which replaces %s.
 	file    string
 	wrapper string
 	// before and after are the shell commands around the section's commands, for what the guide leaves to the
-	// reader. They can use $home and $scripts.
+	// reader. They can use $home and $scripts, and two functions: "sender COMMAND" uses a producer's key, and
+	// "supervised COMMAND" restarts a failed worker if the guide asks for a supervisor.
 	before string
 	after  string
+	// send is the shell command that sends the orders in its input, one for each line.
+	send string
+	// pause is a statement that waits while pauseFile exists. The outage adds it to the worker's handler.
+	pause string
+	// retriesBySending is true if the framework retries a failed message by sending a copy.
+	retriesBySending bool
 }
 
 const (
 	linkNodeModules = `ln -s "$home/node_modules" .`
-	runJavaExample  = `javac -parameters -proc:none -cp "$home/lib/*" App.java; java -XX:TieredStopAtLevel=1 -cp ".:$home/lib/*" App`
+	compileJava     = `javac -parameters -proc:none -cp "$home/lib/*" App.java; `
+	runJava         = `java -XX:TieredStopAtLevel=1 -cp ".:$home/lib/*" App`
+	sendLines       = `queues send jobs --lines`
 )
 
 var (
 	celeryExample = &example{
 		section: "Celery",
 		file:    "tasks.py",
-		before:  `python() { ` + debianPython + ` "$@"; }; celery() { python -m celery "$@"; }`,
+		before:  `python() { sender "${PYTHON:-python3}" "$@"; }; celery() { "${PYTHON:-python3}" -m celery "$@" --concurrency=2; }`,
+		send:    `python -c 'import sys, tasks; [tasks.charge.delay(int(line)) for line in sys.stdin]'`,
+		pause:   pausePython,
 	}
 	dramatiqExample = &example{
-		section: "Dramatiq",
-		file:    "actors.py",
-		before:  `python() { python3 "$@"; }; dramatiq() { python -m dramatiq "$@"; }`,
+		section:          "Dramatiq",
+		file:             "actors.py",
+		before:           `python() { sender python3 "$@"; }; dramatiq() { python3 -m dramatiq "$@"; }`,
+		send:             `python -c 'import sys, actors; [actors.charge.send(int(line)) for line in sys.stdin]'`,
+		retriesBySending: true,
+		pause:            pausePython,
 	}
-	sqsConsumerExample = &example{section: "sqs-consumer", file: "worker.mjs", before: linkNodeModules}
-	nestExample        = &example{
+	sqsConsumerExample = &example{
+		section: "sqs-consumer",
+		file:    "worker.mjs",
+		before:  linkNodeModules,
+		send:    sendLines,
+		pause:   pauseJS,
+	}
+	nestExample = &example{
 		section: "NestJS",
 		file:    "app.ts",
 		before:  linkNodeModules,
 		wrapper: "%s\nrequire('@nestjs/core').NestFactory.createApplicationContext(JobsModule);",
 		after:   "node_modules/.bin/tsc --noCheck --experimentalDecorators --target es2022 --module commonjs app.ts; node app.js",
+		send:    sendLines,
+		pause:   pauseJS,
 	}
 	symfonyExample = &example{
-		section: "Symfony Messenger",
-		before:  "set -a",
-		after:   `php -d "include_path=$home/root/usr/share/php" "$scripts/php/symfony_worker.php"`,
+		section:          "Symfony Messenger",
+		production:       "Symfony in production",
+		before:           `set -a; messenger() { php -d "include_path=$home/root/usr/share/php" -d "openssl.cafile=$AWS_CA_BUNDLE" "$scripts/php/symfony_worker.php" "$@"; }`,
+		after:            `printf '7\n0\n' | sender messenger send; supervised messenger`,
+		send:             `sender messenger send`,
+		retriesBySending: true,
 	}
-	goCDKExample  = &example{section: "Go CDK", file: "main.go", after: `go run -C "$scripts/gocloud" "$PWD/main.go"`}
+	goCDKExample = &example{
+		section: "Go CDK",
+		file:    "main.go",
+		before:  `echo 'package main; import ("os"; "time"); func pause() { ` + pauseGo + ` }' >pause.go`,
+		after:   `go build -C "$scripts/gocloud" -o "$PWD/worker" "$PWD"/*.go; ./worker`,
+		send:    sendLines,
+		pause:   `pause()`,
+	}
 	springExample = &example{
 		section: "Spring Cloud AWS",
 		file:    "App.java",
-		after:   runJavaExample,
+		after:   compileJava + runJava,
+		send:    `sed 's/.*/{"id": &}/' | ` + sendLines,
+		pause:   pauseJava,
 		wrapper: `%s
 		@org.springframework.boot.autoconfigure.EnableAutoConfiguration
 		@org.springframework.context.annotation.Import(Billing.class)
@@ -73,7 +109,9 @@ var (
 	jmsExample = &example{
 		section: "JMS",
 		file:    "App.java",
-		after:   runJavaExample,
+		after:   compileJava + runJava,
+		send:    sendLines,
+		pause:   pauseJava,
 		wrapper: `
 		import com.amazon.sqs.javamessaging.*;
 		import jakarta.jms.*;
@@ -84,113 +122,204 @@ var (
 	}
 )
 
+// guide returns a page of the documentation.
+func (run *runner) guide(page string) (string, error) {
+	text, err := os.ReadFile(filepath.Join(run.scripts, "../../cmd/queues/docs", page))
+	return string(text), err
+}
+
+// section returns the shell commands and the other code between a page's heading and its next heading.
+func (run *runner) section(page, heading string) (commands, code string, err error) {
+	guide, err := run.guide(page)
+	if err != nil {
+		return "", "", err
+	}
+
+	_, text, ok := strings.Cut(guide, "# "+heading+"\n")
+	if !ok {
+		return "", "", fmt.Errorf("%s has no section %s", page, heading)
+	}
+	text, _, _ = strings.Cut(text, "\n##")
+
+	commands, code = blocks(text)
+	if strings.Contains(text, "needs a supervisor") {
+		commands += `supervised() { until "$@"; do sleep 5; done; }` + "\n"
+	}
+	return commands, code, nil
+}
+
 // codeBlock matches a fenced block. Its groups are the language and the content.
 var codeBlock = regexp.MustCompile("(?ms)^```(\\w+)\n(.*?)^```")
 
-// save writes the example's code and the shell script example.sh into dir. The script begins with the commands of
-// the guide's introduction.
-func (e *example) save(guide, dir string) error {
-	introduction, _, _ := strings.Cut(guide, "\n## ")
-	_, section, ok := strings.Cut(guide, "\n## "+e.section+"\n")
-	if !ok {
-		return fmt.Errorf("the guide has no section %s", e.section)
-	}
-	section, _, _ = strings.Cut(section, "\n##")
-
-	script := `queues() { "$QUEUES_PROGRAM" "$@"; }` + "\n" + e.before + "\n"
-	for _, block := range codeBlock.FindAllStringSubmatch(introduction+"\n"+section, -1) {
-		language, content := block[1], block[2]
-		if language == "sh" {
-			script += content
-			continue
-		}
-
-		if e.wrapper != "" {
-			content = fmt.Sprintf(e.wrapper, content)
-		}
-		if err := os.WriteFile(filepath.Join(dir, e.file), []byte(content), 0o600); err != nil {
-			return err
+// blocks returns the shell commands in a text, and its other code.
+func blocks(text string) (commands, code string) {
+	for _, block := range codeBlock.FindAllStringSubmatch(text, -1) {
+		if block[1] == "sh" {
+			commands += block[2]
+		} else {
+			code += block[2]
 		}
 	}
-
-	return os.WriteFile(filepath.Join(dir, "example.sh"), []byte(script+e.after), 0o600)
+	return commands, code
 }
 
 // testExample runs a client's example against a new server, and records the outcome in r.
-func (run *runner) testExample(ctx context.Context, c client, home string, r *result) {
-	outcome := step{Name: "guide", Outcome: passed}
-	if printed, err := run.runExample(ctx, c, home); err != nil {
+func (run *runner) testExample(ctx context.Context, c client, r *result) {
+	work, err := os.MkdirTemp(run.work, c.name+"-")
+	if err != nil {
+		r.record("guide", "", err)
+		return
+	}
+
+	c.operator = true
+	n, err := run.startNodes(work, "", c)
+	if err != nil {
+		r.record("guide", "", err)
+		return
+	}
+
+	d := &deployment{
+		run:      run,
+		client:   c,
+		work:     work,
+		nodes:    n,
+		operator: []string{"QUEUES_SERVER=" + n.servers[0].Addresses().Admin, "QUEUES_REGION=us-east-1"},
+	}
+	err = errors.Join(d.runExample(ctx), n.stop())
+	r.record("guide", d.output(), err)
+}
+
+// record adds a step to the result. If err is not nil, the step fails, and the end of printed explains why.
+func (r *result) record(name, printed string, err error) {
+	outcome := step{Name: name, Outcome: passed}
+	if err != nil {
 		outcome.Outcome, outcome.Reason = failed, err.Error()
-		r.fail(append([]string{"guide: " + err.Error()}, lastLines(printed, 30)...)...)
+		r.fail(append([]string{name + ": " + err.Error()}, lastLines(printed, 30)...)...)
 	}
 	r.Steps = append(r.Steps, outcome)
 }
 
-// runExample waits until the example has charged order 7 and dead-lettered the other order. It returns the
-// example's output.
-func (run *runner) runExample(ctx context.Context, c client, home string) (printed string, err error) {
-	guide, err := os.ReadFile(filepath.Join(run.scripts, frameworksGuide))
+// deployment is a server with one example.
+type deployment struct {
+	run    *runner
+	client client
+	// work is the example's directory.
+	work  string
+	nodes *nodes
+	// operator has the variables with which the queues command reaches the server.
+	operator []string
+
+	// exited is closed when the example has ended, with the error exit.
+	exited chan struct{}
+	exit   error
+}
+
+// runExample runs the commands of the guide's introduction and of the example's section. It waits until the example has
+// charged order 7 and dead-lettered the other order.
+func (d *deployment) runExample(ctx context.Context) error {
+	setUp, _, err := d.run.section(frameworksGuide, "Connect a framework")
 	if err != nil {
-		return "", err
+		return err
 	}
-	work, err := os.MkdirTemp(run.work, c.name+"-")
+	commands, code, err := d.run.section(frameworksGuide, d.client.example.section)
 	if err != nil {
-		return "", err
+		return err
 	}
 
-	c.operator = true
+	stop, err := d.start(ctx, d.client.example, code, setUp+commands)
+	if err != nil {
+		return err
+	}
+	defer stop()
+
+	return d.await(ctx, "charged one order and dead-lettered the other", runDeadline, func() bool {
+		return strings.Contains(d.output(), "charged 7") && d.holds(ctx, "jobs_dlq", 1) && d.holds(ctx, "jobs", 0)
+	})
+}
+
+// start saves an example's code, and starts its commands, both with this server's address. stop kills the commands.
+func (d *deployment) start(ctx context.Context, e *example, code, commands string) (stop func(), err error) {
+	_, address, _ := strings.Cut(d.nodes.url, "://")
+	here := strings.NewReplacer("http://127.0.0.1:9324", d.nodes.url, "127.0.0.1:9324", address, productionHost+":9324", address)
+
+	if e.wrapper != "" {
+		code = fmt.Sprintf(e.wrapper, code)
+	}
+	if e.file != "" {
+		if err := os.WriteFile(filepath.Join(d.work, e.file), []byte(here.Replace(code)), 0o600); err != nil {
+			return nil, err
+		}
+	}
+
+	// Only the queues command gets the operator's variables, because SSL_CERT_FILE would help some workers.
+	functions := fmt.Sprintf(`queues() { env '%s' '%s' "$@"; }; sender() { "$@"; }; supervised() { "$@"; }`, strings.Join(d.operator, "' '"), d.run.server)
+	script := strings.Join([]string{functions, e.before, here.Replace(commands), e.after}, "\n")
+	if err := os.WriteFile(filepath.Join(d.work, "example.sh"), []byte(script), 0o600); err != nil {
+		return nil, err
+	}
+
+	c := d.client
 	c.run = []string{"bash", "-ec", "exec >output 2>&1; . ./example.sh"}
 	c.env = append(slices.Clip(c.env), "home=$home", "scripts=$scripts")
-	n, err := run.startNodes(work, "", c)
-	if err != nil {
-		return "", err
-	}
-	defer func() { err = errors.Join(err, n.stop()) }()
 
-	if err := c.example.save(strings.ReplaceAll(string(guide), "127.0.0.1:9324", strings.TrimPrefix(n.url, "http://")), work); err != nil {
-		return "", err
-	}
-
-	ctx, stop := context.WithTimeout(ctx, runDeadline)
-	exited := make(chan struct{})
-	defer func() { stop(); <-exited }()
-	var exit error
+	ctx, cancel := context.WithCancel(ctx)
+	cmd := d.run.command(ctx, c, filepath.Join(d.run.cache, c.name), d.work, d.nodes)
+	d.exited = make(chan struct{})
 	go func() {
-		defer close(exited)
-		exit = run.command(ctx, c, home, work, n).Run()
+		defer close(d.exited)
+		d.exit = cmd.Run()
 	}()
+	return func() { cancel(); <-d.exited }, nil
+}
 
-	for {
+// await checks each second whether the example has reached a goal, which the error names.
+func (d *deployment) await(ctx context.Context, goal string, limit time.Duration, reached func() bool) error {
+	deadline := time.After(limit)
+	for !reached() {
 		select {
-		case <-exited:
-			text, _ := os.ReadFile(filepath.Join(work, "output")) // it only explains the failure
-			return string(text), errors.Join(errors.New("the example ended or timed out before it charged one order and dead-lettered the other"), exit)
 		case <-time.After(time.Second):
-		}
-
-		text, _ := os.ReadFile(filepath.Join(work, "output")) // the shell may not have created it yet
-		if strings.Contains(string(text), "charged 7") && run.holds(ctx, n, "jobs_dlq", 1) && run.holds(ctx, n, "jobs", 0) {
-			return string(text), nil
+		case <-d.exited:
+			return errors.Join(fmt.Errorf("the example ended before it %s", goal), d.exit)
+		case <-deadline:
+			jobs, _ := d.depth(ctx, "jobs") // the counts only explain the failure
+			dead, _ := d.depth(ctx, "jobs_dlq")
+			return fmt.Errorf("the example is still running, but has not %s within %v; jobs has %+v, and jobs_dlq has %+v", goal, limit, jobs, dead)
 		}
 	}
+	return nil
+}
+
+// output returns what the example has printed so far.
+func (d *deployment) output() string {
+	text, _ := os.ReadFile(filepath.Join(d.work, "output")) // the shell may not have created it yet
+	return string(text)
+}
+
+// depth counts a queue's messages.
+type depth struct {
+	Visible  int
+	InFlight int
+	Delayed  int
+}
+
+// depth returns a queue's counts, or false if the queue cannot be read.
+func (d *deployment) depth(ctx context.Context, queue string) (depth, bool) {
+	show := newCommand(ctx, d.run.server, "show", queue, "-n0", "--json")
+	show.Env = append(clientEnv(), d.operator...)
+	out, err := show.Output()
+	if err != nil {
+		return depth{}, false
+	}
+
+	var shown struct{ Queue depth }
+	if err := json.Unmarshal(out, &shown); err != nil {
+		return depth{}, false
+	}
+	return shown.Queue, true
 }
 
 // holds reports whether a queue exists and has exactly want messages.
-func (run *runner) holds(ctx context.Context, n *nodes, queue string, want int) bool {
-	out, err := newCommand(ctx, run.server, "show", queue, "-n0", "--json", "--region=us-east-1", "--server", n.servers[0].Addresses().Admin).Output()
-	if err != nil {
-		return false
-	}
-
-	var shown struct {
-		Queue struct {
-			Visible  int
-			InFlight int
-			Delayed  int
-		}
-	}
-	if err := json.Unmarshal(out, &shown); err != nil {
-		return false
-	}
-	return shown.Queue.Visible+shown.Queue.InFlight+shown.Queue.Delayed == want
+func (d *deployment) holds(ctx context.Context, queue string, want int) bool {
+	counts, ok := d.depth(ctx, queue)
+	return ok && counts.Visible+counts.InFlight+counts.Delayed == want
 }

@@ -60,7 +60,7 @@ func execute(ctx context.Context, args []string, w io.Writer) (int, error) {
 	flags.StringVar(&only, "only", "", "run only these clients (comma-separated names)")
 	flags.StringVar(&out, "out", "", "a file for the results, as JSON")
 	flags.BoolVar(&list, "list", false, "show the clients and stop")
-	flags.BoolVar(&short, "short", false, "leave out the clients that are slow to install or run")
+	flags.BoolVar(&short, "short", false, "leave out the outage, and the clients that are slow to install or run")
 	flags.IntVar(&jobs, "jobs", runtime.NumCPU(), "how many clients run at once")
 	if err := flags.Parse(args); err != nil {
 		return 2, err
@@ -93,6 +93,9 @@ func execute(ctx context.Context, args []string, w io.Writer) (int, error) {
 	}()
 
 	results := p.testAll(ctx, chosen, max(jobs, 1), w)
+	if !short && p.store == "" { // the production guide sets up a single server
+		p.testOutages(ctx, chosen, results, max(jobs, 1), w)
+	}
 	if ctx.Err() != nil {
 		return 2, ctx.Err()
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"os"
@@ -103,15 +104,31 @@ func startServer(binary string, shared []string, own ...string) (*harness.Proces
 
 // restart stops all servers gracefully, and starts them again at the same addresses.
 func (n *nodes) restart() error {
+	if err := n.stopServers(); err != nil {
+		return err
+	}
+	return n.startAgain()
+}
+
+// stopServers sends SIGTERM to each server, and waits for its exit.
+func (n *nodes) stopServers() error {
 	for _, s := range n.servers {
 		if err := errors.Join(s.Stop(), s.LoggedError()); err != nil {
 			return err
 		}
 	}
+	return nil
+}
 
+// startAgain starts the stopped servers at the same addresses.
+func (n *nodes) startAgain() error {
 	for i, old := range n.servers {
-		args := slices.DeleteFunc(slices.Clone(old.Args), func(arg string) bool { return strings.HasPrefix(arg, "--listen=") })
-		s := &harness.Process{Args: append(args, "--listen="+old.Addresses().API)}
+		args := slices.DeleteFunc(slices.Clone(old.Args), func(arg string) bool {
+			return strings.HasPrefix(arg, "--listen=") || strings.HasPrefix(arg, "--admin=")
+		})
+		args = append(args, "--listen="+old.Addresses().API, "--admin="+cmp.Or(old.Addresses().Admin, "off"))
+
+		s := &harness.Process{Args: args, Env: old.Env}
 		if err := s.Serve(); err != nil {
 			return err
 		}

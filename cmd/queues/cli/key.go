@@ -48,9 +48,11 @@ type keyCreateCommand struct {
 }
 
 func (keyCreateCommand) Help() string {
-	return "The secret is printed to standard output, and cannot be shown again." +
+	return "The secret is printed to standard output, and cannot be shown again.\n\n" +
+		"Give a worker the role producer too, on its queue and its dead-letter queue. Some frameworks retry a message " +
+		"by sending it, and can delete the message if that send is denied." +
 		examples(
-			"queues key create worker --role consumer --queue 'orders*'",
+			"queues key create worker --role producer,consumer --queue 'orders*'",
 			"queues key create oncall --role oncall --token",
 			`eval "$(queues key create root | grep -e ^export -e ^unset)"`,
 		)

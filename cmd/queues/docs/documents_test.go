@@ -172,13 +172,14 @@ func TestGuideQuotesTheExampleCluster(t *testing.T) {
 
 func TestGuideQuotesTheTestedFailoverSettings(t *testing.T) {
 	tested := read(t, "cmd/queues/deploy/cluster/patroni.yml") + read(t, "integration/cluster/zones_ledger_test.go")
-	settings := regexp.MustCompile(`(?m)^\s*(\w+: \w+|o\.(?:Max|Rate).*)$`).FindAllStringSubmatch(read(t, "cmd/queues/docs/operate/postgres.md"), -1)
+	guides := read(t, "cmd/queues/docs/operate/postgres.md") + read(t, "cmd/queues/docs/operate/retries.md")
+	settings := regexp.MustCompile(`(?m)^\s*(\w+: \w+|o\.(?:Max|Rate).*)$`).FindAllStringSubmatch(guides, -1)
 	if len(settings) == 0 {
-		t.Fatal("postgres.md has no settings")
+		t.Fatal("the guides have no settings")
 	}
 	for _, setting := range settings {
 		if !strings.Contains(tested, setting[1]+"\n") {
-			t.Errorf("the tests of zones lack this setting of postgres.md: %s", setting[1])
+			t.Errorf("the tests of zones lack this setting of postgres.md or retries.md: %s", setting[1])
 		}
 	}
 }

@@ -1,16 +1,10 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The libraries of the Java clients, one profile for each client. -->
+<!-- The libraries of the Java clients, one profile for each client. A framework brings its own version of the SDK. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>queues</groupId>
   <artifactId>clients</artifactId>
   <version>0</version>
-
-  <dependencyManagement>
-    <dependencies>
-      <dependency><groupId>software.amazon.awssdk</groupId><artifactId>bom</artifactId><version>2.59.7</version><type>pom</type><scope>import</scope></dependency>
-    </dependencies>
-  </dependencyManagement>
 
   <build>
     <plugins>
@@ -22,8 +16,8 @@
     <profile>
       <id>sdk2</id>
       <dependencies>
-        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sqs</artifactId></dependency>
-        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sns</artifactId></dependency>
+        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sqs</artifactId><version>2.59.7</version></dependency>
+        <dependency><groupId>software.amazon.awssdk</groupId><artifactId>sns</artifactId><version>2.59.7</version></dependency>
       </dependencies>
     </profile>
     <profile>
@@ -53,8 +47,8 @@
       </dependencyManagement>
       <dependencies>
         <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-json</artifactId></dependency>
-        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sqs</artifactId><version>3.4.0</version></dependency>
-        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sns</artifactId><version>3.4.0</version></dependency>
+        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sqs</artifactId><version>3.4.2</version></dependency>
+        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sns</artifactId><version>3.4.2</version></dependency>
       </dependencies>
     </profile>
     <profile>
@@ -66,8 +60,8 @@
       </dependencyManagement>
       <dependencies>
         <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-json</artifactId></dependency>
-        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sqs</artifactId><version>4.0.0</version></dependency>
-        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sns</artifactId><version>4.0.0</version></dependency>
+        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sqs</artifactId><version>4.1.0</version></dependency>
+        <dependency><groupId>io.awspring.cloud</groupId><artifactId>spring-cloud-aws-starter-sns</artifactId><version>4.1.0</version></dependency>
       </dependencies>
     </profile>
   </profiles>

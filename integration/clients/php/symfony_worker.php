@@ -1,6 +1,7 @@
 <?php
 // A Messenger worker for the DSNs of the frameworks guide, with the listeners that Symfony's
-// framework bundle adds for retries and for a failure transport.
+// framework bundle adds for retries and for a failure transport. With the argument "send", it
+// instead sends the orders in its input.
 
 error_reporting(E_ALL & ~E_DEPRECATED & ~E_USER_DEPRECATED);
 require 'Symfony/Component/Messenger/Bridge/AmazonSqs/autoload.php';
@@ -43,6 +44,9 @@ function transport(string $variable): Messenger\Transport\TransportInterface
 
 function charge(Order $order): void
 {
+    while (file_exists('paused')) { // see outage.go
+        usleep(100_000);
+    }
     if (0 === $order->id) {
         throw new Exception('no such order');
     }
@@ -50,8 +54,12 @@ function charge(Order $order): void
 }
 
 $jobs = transport('MESSENGER_TRANSPORT_DSN');
-$jobs->send(new Messenger\Envelope(new Order(7)));
-$jobs->send(new Messenger\Envelope(new Order(0)));
+if ('send' === ($argv[1] ?? '')) {
+    foreach (file('php://stdin') as $id) {
+        $jobs->send(new Messenger\Envelope(new Order((int) $id)));
+    }
+    exit;
+}
 
 $events = new EventDispatcher();
 $events->addSubscriber(new Messenger\EventListener\SendFailedMessageForRetryListener(new Only($jobs), new Only(new Messenger\Retry\MultiplierRetryStrategy())));
