@@ -53,11 +53,12 @@ var (
 		send:    `python -c 'import sys, tasks; [tasks.charge.delay(int(line)) for line in sys.stdin]'`,
 		pause:   pausePython,
 	}
+	// The backlog's time limit expires during the outage, while the worker is sending a retry.
 	dramatiqExample = &example{
 		section:          "Dramatiq",
 		file:             "actors.py",
 		before:           `python() { sender python3 "$@"; }; dramatiq() { python3 -m dramatiq "$@"; }`,
-		send:             `python -c 'import sys, actors; [actors.charge.send(int(line)) for line in sys.stdin]'`,
+		send:             `python -c 'import sys, actors; [actors.charge.send_with_options(args=[int(line)], time_limit=45_000) for line in sys.stdin]'`,
 		retriesBySending: true,
 		pause:            pausePython,
 	}
@@ -128,7 +129,8 @@ func (run *runner) guide(page string) (string, error) {
 	return string(text), err
 }
 
-// section returns the shell commands and the other code between a page's heading and its next heading.
+// section returns the shell commands and the other code between a page's heading and its next heading. If the
+// text asks for a supervisor, the commands also make the function "supervised" restart its worker.
 func (run *runner) section(page, heading string) (commands, code string, err error) {
 	guide, err := run.guide(page)
 	if err != nil {
