@@ -57,6 +57,10 @@ list(ThreadPoolExecutor(10).map(lambda n: sqs.send_message(QueueUrl="jobs", Mess
 		after:   "sender node producer.mjs",
 		wrapper: `%s
 		import { SendMessageCommand } from "@aws-sdk/client-sqs";
+		// The SDK rejects the response to this send, because the body is not a string. A retry would store it again.
+		setTimeout(() => { if (!failed) throw new Error("the recipe repeats a send that cannot succeed"); }, 10_000).unref();
+		let failed = false;
+		await sqs.send(new SendMessageCommand({ QueueUrl: "http://127.0.0.1:9324/000000000000/jobs_dlq", MessageBody: 7 })).catch(() => { failed = true; });
 		console.log("ready");
 		` + pauseJS + `
 		await Promise.all([..."0123456789"].map((n) => sqs.send(new SendMessageCommand({ QueueUrl: "http://127.0.0.1:9324/000000000000/jobs", MessageBody: n }))));`,
