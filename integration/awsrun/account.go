@@ -139,7 +139,7 @@ func (a *account) checkExpiration(out io.Writer, duration time.Duration) error {
 
 // privateWords returns the credentials, and the names of the user on AWS and on this machine. Some may be empty.
 func (a *account) privateWords() []string {
-	words := []string{a.credentials.AccessKeyID, a.credentials.SecretAccessKey, a.credentials.SessionToken, a.profile, os.Getenv("USER")}
+	words := []string{a.credentials.AccessKeyID, a.credentials.SecretAccessKey, a.credentials.SessionToken, os.Getenv("USER")}
 	if strings.Contains(a.caller, "/") { // unlike the root user's ARN
 		words = append(words, path.Base(a.caller))
 	}

@@ -41,6 +41,8 @@ type stubAWS struct {
 	// deniesDeletes answers each delete as if the resource did not exist.
 	deniesDeletes bool
 	hasExpired    bool
+	// listsFrom is when the list of queues stops being empty.
+	listsFrom time.Time
 
 	mu     sync.Mutex
 	queues []string
@@ -62,6 +64,8 @@ func (s *stubAWS) Do(r *http.Request) (*http.Response, error) {
 	switch {
 	case s.hasExpired:
 		http.Error(w, `{"__type":"ExpiredToken"}`, http.StatusForbidden)
+	case action == "ListQueues" && time.Now().Before(s.listsFrom):
+		fmt.Fprint(w, "{}")
 	case action == "ListQueues":
 		json.NewEncoder(w).Encode(map[string]any{"QueueUrls": s.queues})
 	case action == "ListTopics":
@@ -105,6 +109,22 @@ func TestCleanUpDeletesOnlyItsRun(t *testing.T) {
 
 		if diff := cmp.Diff([]string{earlierQueue, foreignQueue, foreignTopic}, slices.Concat(stub.queues, stub.topics)); diff != "" {
 			t.Errorf("the remaining resources (-want +got):\n%s", diff)
+		}
+	})
+}
+
+func TestCleanUpDeletesAQueueThatIsListedLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stub, a := newStub()
+		stub.listsFrom = time.Now().Add(45 * time.Second)
+		stub.topics = nil
+
+		if err := a.cleanUp(t.Context(), io.Discard, runID, nil); err != nil {
+			t.Errorf("cleanUp() = %v, want nil", err)
+		}
+
+		if diff := cmp.Diff([]string{earlierQueue, foreignQueue}, stub.queues); diff != "" {
+			t.Errorf("the remaining queues (-want +got):\n%s", diff)
 		}
 	})
 }

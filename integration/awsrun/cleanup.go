@@ -20,6 +20,8 @@ import (
 const (
 	// listLag bounds how long AWS still lists a deleted queue. Users report a minute or two.
 	listLag = 5 * time.Minute
+	// creationLag bounds how long AWS omits a new queue from its list.
+	creationLag = time.Minute
 	// listInterval is the pause between two rounds of the cleanup.
 	listInterval = 10 * time.Second
 )
@@ -27,7 +29,7 @@ const (
 // cleanUp deletes the queues and topics of a run, and prints the commands for those that remain. reported has the
 // URLs and ARNs that the tests could not delete, which are all that we know if AWS cannot be asked.
 func (a *account) cleanUp(ctx context.Context, out io.Writer, runID string, reported []string) error {
-	printf(out, "\nDeleting what this run has left. AWS can list a deleted queue for some minutes. Press Ctrl-C to stop waiting.\n")
+	printf(out, "\nDeleting what this run has left. AWS's lists can lag for some minutes. Press Ctrl-C to stop waiting.\n")
 	left, err := a.deleteRun(ctx, runID, reported)
 	if err == nil {
 		printf(out, "AWS lists no queue or topic of this run.\n")
@@ -48,6 +50,7 @@ func (a *account) deleteRun(ctx context.Context, runID string, reported []string
 	ofRun := func(lists ...[]string) []string {
 		return slices.DeleteFunc(slices.Concat(lists...), func(resource string) bool { return tempname.RunOf(resource) != runID })
 	}
+	listsAll := time.Now().Add(creationLag)
 	deadline := time.Now().Add(listLag)
 
 	left = ofRun(reported)
@@ -57,12 +60,12 @@ func (a *account) deleteRun(ctx context.Context, runID string, reported []string
 			return left, err
 		}
 		left = ofRun(queues, topics)
-		if len(left) == 0 {
+		if len(left) == 0 && !time.Now().Before(listsAll) {
 			return nil, nil
 		}
 
 		err = a.deleteAll(ctx, left)
-		if time.Now().After(deadline) {
+		if len(left) > 0 && time.Now().After(deadline) {
 			return left, errors.Join(fmt.Errorf("AWS still lists them after %v", listLag), err)
 		}
 		if !sleep(ctx, listInterval) {

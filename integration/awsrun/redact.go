@@ -33,6 +33,8 @@ var commonRules = []rule{
 	{regexp.MustCompile(`[\w.+-]+(?:@|%40)([\w-]+\.)+[A-Za-z]{2,}\b`), "REDACTED@REDACTED"},
 	// The migration's status names the subscribers of other topics, which can be phone numbers.
 	{regexp.MustCompile(`(deliver to the \S+ subscriber )[^\s"]+`), "${1}REDACTED"},
+	// A profile's name is often a common word, such as "default", so it is replaced only in the commands that we print.
+	{regexp.MustCompile(`(AWS_PROFILE=)"[^"]*"`), "${1}REDACTED"},
 	// The endpoint token of the server under test.
 	{regexp.MustCompile(`(/t/|%2Ft%2F)[\w-]{16,}`), "${1}REDACTED"},
 }
@@ -77,8 +79,9 @@ func inBase64(text string) (forms []string) {
 	return forms
 }
 
-// numberPattern skips the digits of a URL's escape, as in %20.
-var numberPattern = regexp.MustCompile(`%[0-9A-F]{2}|[0-9]{4,}`)
+// numberPattern skips the digits of a URL's escape, as in %20. It matches hexadecimal IDs and digests as a whole, so that
+// their digits are not taken for numbers.
+var numberPattern = regexp.MustCompile(`%[0-9A-F]{2}|[0-9a-f]{14,}|[0-9]{4,}`)
 
 func (r *redactor) redact(text string) string {
 	text = r.encodedID.Replace(text)
@@ -93,7 +96,7 @@ func (r *redactor) redact(text string) string {
 		switch {
 		case len(number) == 12:
 			return "OTHERACCOUNT"
-		case strings.Contains(r.accountID, number): // a shortened value can end within the ID
+		case strings.HasPrefix(r.accountID, number), strings.HasSuffix(r.accountID, number): // a shortened value can omit a part of the ID
 			return "PARTOFACCOUNT"
 		}
 		return number

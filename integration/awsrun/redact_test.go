@@ -32,6 +32,7 @@ func TestRedact(t *testing.T) {
 		"EndpointToken":      {text: "127.0.0.1:80/t/0123456789abcdef_-AB/", want: "127.0.0.1:80/t/REDACTED/"},
 		"EmailAddress":       {text: "<Endpoint>bo.b@corp.example<", want: "<Endpoint>REDACTED@REDACTED<"},
 		"PhoneNumber":        {text: `"Only AWS can deliver to the sms subscriber +15550100."`, want: `"Only AWS can deliver to the sms subscriber REDACTED"`},
+		"Profile":            {text: `AWS_PROFILE="bo-admin" aws sqs`, want: "AWS_PROFILE=REDACTED aws sqs"},
 		"HomeDirectory":      {text: "/home/al/.aws, %2Fal%2F, Al-laptop", want: "/home/REDACTED/.aws, %2FREDACTED%2F, REDACTED-laptop"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -43,7 +44,7 @@ func TestRedact(t *testing.T) {
 }
 
 func TestRedactKeepsOtherText(t *testing.T) {
-	const text = `also local: {"SentTimestamp":"1799076000123","MaximumMessageSize":"1048576"} at aws_test.go:482`
+	const text = `also local: {"SentTimestamp":"1799076000123","MaximumMessageSize":"1048576"} at aws_test.go:482, conformance-123456789012eb-1057`
 	if got := newTestRedactor().redact(text); got != text {
 		t.Errorf("redact(%q) = %q, want it unchanged", text, got)
 	}
