@@ -31,7 +31,7 @@ func TestVerifyFindsCorruption(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	wantExit(t, 1, "queues: "+file+" is corrupt and cannot be restored; create a new backup.\n", "backup", "verify", file)
+	wantExit(t, 1, "queues: "+file+" is corrupt and cannot be restored; create a new backup, and", "backup", "verify", file)
 	wantExit(t, 1, "not restored", "backup", "restore", file, "--data", filepath.Join(t.TempDir(), "d"))
 	wantExit(t, 3, "does not exist", "backup", "verify", file+"x")
 	wantExit(t, 1, "missing", "backup", "verify", brokenFolder(t))
