@@ -94,6 +94,19 @@ func TestChangedRowIsReportedBeforeItsGroupIsReordered(t *testing.T) {
 	}
 }
 
+func TestChangedCountOfAFairGroupIsReported(t *testing.T) {
+	t.Parallel()
+	f := openDamageable(t)
+	q := f.create("q")
+	f.sendGrouped(q, "a-1 a-2 a-3")
+	f.stop()
+	execOn(t, f.o.Dir, "UPDATE groups SET members = 1")
+	f.open()
+
+	_, err := f.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1})
+	f.wantCorruptionFound("Receive", err)
+}
+
 func TestDeliveryRowWithoutItsPlaceIsReported(t *testing.T) {
 	t.Parallel()
 	f := openDamageable(t)

@@ -63,7 +63,7 @@ type Limits struct {
 	// VerifyRows aborts a transaction if the rows contradict their queue's state, for a database without page checksums.
 	// The error is [ErrMissing] if a list has fewer rows than its queue or group has counted, because later messages
 	// would overtake the rows that a damaged index hides. It is [ErrTooOld] if a changed time could expire a message.
-	// It also makes the rules read a FIFO group from its first row to its last, instead of trusting the group's [Extent].
+	// It also makes the rules read a group from its first row to its last, instead of trusting the group's [Extent].
 	VerifyRows bool
 }
 

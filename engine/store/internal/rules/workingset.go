@@ -199,8 +199,8 @@ func (w *workingSet) storeGroup(row Group) {
 	g.Group = row
 	g.loaded = true
 	g.members.unread = SortKey{Key: row.Members.Floor}
-	if w.fifo && w.tx.Limits.VerifyRows && !row.Empty() {
-		// A changed floor or size would hide the group's first or last messages, and later messages would overtake them.
+	if w.tx.Limits.VerifyRows && !row.Empty() {
+		// A changed floor or size would hide the group's first or last messages, which would be overtaken or stranded.
 		g.members.unread = SortKey{}
 		g.members.unconfirmed = true
 	}
