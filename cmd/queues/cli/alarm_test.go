@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"queues/cmd/queues/server"
+	"queues/engine/base/polltest"
 )
 
 func TestAlarms(t *testing.T) {
@@ -36,7 +37,12 @@ func TestAlarms(t *testing.T) {
 	w.run(piped(""), "alarm create busy --queue pay* --metric ApproximateNumberOfMessagesNotVisible --above 9").wantExit(0, `"metric":"ApproximateNumberOfMessagesNotVisible"`)
 	w.run(typed(""), "alarm create backlog --queue * --metric ApproximateNumberOfMessagesVisible --above 0 --notify team").wantExit(0)
 	wantPost("Alarm backlog is firing")
-	w.run(typed(""), "status").wantExit(0, "is ready", "! queue jobs: Alarm backlog is firing.")
+
+	// The status reads a cache of the alarms, which is updated after the notification is committed.
+	polltest.Until(t, "the firing alarm in the status", func() bool {
+		status := w.run(typed(""), "status").wantExit(0, "is ready")
+		return strings.Contains(status.out.String(), "! queue jobs: Alarm backlog is firing.")
+	})
 	w.run(typed(""), "alarm show backlog").wantExit(0, "backlog is firing for jobs")
 
 	w.run(typed(""), "alarm create late --notices").wantExit(1, "already exists")
