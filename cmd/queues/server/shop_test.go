@@ -23,6 +23,7 @@ import (
 
 	"queues/cmd/queues/internal/servertest"
 	"queues/engine"
+	"queues/engine/base/polltest"
 	"queues/engine/monitor/alarm"
 	"queues/engine/monitor/diagnose"
 	"queues/engine/testbench/clock"
@@ -318,7 +319,8 @@ func (s *shop) whileTimePasses(calls ...func()) {
 		}()
 	}
 	for running.Load() > 0 {
-		s.advance(100 * time.Millisecond)
+		_, err := s.clock.Advance(s.t.Context(), 100*time.Millisecond)
+		noErrors(s.t, err)
 		time.Sleep(5 * time.Millisecond)
 	}
 }
@@ -340,8 +342,12 @@ func (s *shop) deny(action string) {
 	s.command("config apply " + path)
 }
 
+// advance moves the clock once no request is running. The server records a call only after its response, so it
+// could otherwise record an earlier call at the later time.
 func (s *shop) advance(d time.Duration) {
 	s.t.Helper()
+	polltest.Until(s.t, "the end of all requests", func() bool { return s.gateway.Running() == 0 && s.admin.Running() == 0 })
+
 	_, err := s.clock.Advance(s.t.Context(), d)
 	noErrors(s.t, err)
 }
