@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
+
+	"queues/engine/base/polltest"
 )
 
 // choose makes s a random operation, and returns the receipt handles that it needs. If mayRecreate is set,
@@ -93,15 +94,16 @@ func (r *recorder) drain(t *testing.T, e *env, client int, queue string) {
 	all := []string{queue}
 	if maxReceiveCountOf(queue) > 0 {
 		all = append(all, deadLetterQueueOf(queue))
-		deadline := time.Now().Add(waitTimeout)
-		for r.perform(t, e, client, step{queue: deadLetterQueueOf(queue), do: "tasks"}).task.status == "RUNNING" {
-			if inFlight := r.perform(t, e, client, step{queue: deadLetterQueueOf(queue), do: "count"}).counts[1]; inFlight > 0 {
-				break
+
+		// A move task that has met a hidden message pauses for a second. Polls without pauses would fill the
+		// history with thousands of calls on a fast machine.
+		polltest.Within(t, waitTimeout, "the end of the move task, or a message in flight that delays it", func() bool {
+			if r.perform(t, e, client, step{queue: deadLetterQueueOf(queue), do: "tasks"}).task.status != "RUNNING" {
+				return true
 			}
-			if time.Now().After(deadline) {
-				t.Fatal("the move task has not ended")
-			}
-		}
+			inFlight := r.perform(t, e, client, step{queue: deadLetterQueueOf(queue), do: "count"}).counts[1]
+			return inFlight > 0
+		})
 	}
 	for _, queue := range all {
 		r.perform(t, e, client, step{queue: queue, do: "count"})
