@@ -237,6 +237,7 @@ func TestStatusSaysWhatItCannotWatch(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, nil)
 	s.command("alarm create typo --notices --queue jbos --notify team")
+	s.advance(0) // the status knows an alarm only once the evaluator has loaded it
 	wantExit(t, exitOK, "Check the alarm typo", "status", "--check", "--table", "--server", s.console)
 	viewer := s.consoleOf(strings.TrimSpace(s.command("key create viewer --token --role viewer")))
 	code, stdout, stderr := execute(t, "status", "--check", "--server", viewer)
