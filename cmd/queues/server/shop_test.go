@@ -394,10 +394,9 @@ func (s *shop) failingCalls(console string) []apitypes.FailingCall {
 	return nil
 }
 
-// repeat makes the calls often and long enough that their failures are listed. It adds a round, because the
-// server records a call only after its response.
+// repeat makes the calls often and long enough that their failures are listed.
 func (s *shop) repeat(calls func()) {
-	for range 4 {
+	for range 3 {
 		calls()
 		s.advance(10 * time.Second)
 	}
