@@ -12,6 +12,7 @@ import (
 	"queues/engine"
 	"queues/engine/triage/payload"
 	"queues/gateway"
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
 
@@ -33,6 +34,11 @@ type request struct {
 	// status is the HTTP status on success.
 	status    int
 	streaming bool
+	// consent is what the caller of an action has agreed to, and decoded is true once the body has been read.
+	consent apitypes.Consent
+	decoded bool
+	// replaced has the current values of the fields that an edit changes.
+	replaced map[string]any
 	// held is the semaphore in which the request has a slot, if any.
 	held semaphore
 	// urls caches the results of endpointOf by subscription ID.
@@ -79,6 +85,9 @@ func (r *request) run() (any, error) {
 		}
 	}
 
+	if plan := actions[to.id]; plan != nil {
+		return r.act(plan)
+	}
 	return handlers[to.id](r)
 }
 
@@ -94,8 +103,20 @@ func (r *request) checkNames() error {
 	return nil
 }
 
-// decode decodes the request's JSON body into a struct, rejecting unknown fields.
-func (r *request) decode(into any) error { return jsonapi.ReadBody(r.exchange, into) }
+// decode decodes the request's JSON body into a struct, rejecting unknown fields. It keeps the consent of a
+// struct that embeds one.
+func (r *request) decode(into any) error {
+	r.decoded = true
+	if err := jsonapi.ReadBody(r.exchange, into); err != nil {
+		return err
+	}
+
+	body, hasConsent := into.(interface{ Consented() *apitypes.Consent })
+	if hasConsent && r.exchange.Request.Method != http.MethodDelete {
+		r.consent = *body.Consented()
+	}
+	return nil
+}
 
 // changes reports whether the operation may modify state. explainMessage does not, and uses POST only
 // because it has a body.

@@ -2,13 +2,15 @@ package api
 
 import "queues/gateway/admin/apitypes"
 
-func rotateHandles(r *request) (any, error) {
-	if err := r.decode(&struct{}{}); err != nil {
-		return nil, err
+func rotateHandles(r *request) (*action, error) {
+	apply := func() (any, error) {
+		end, err := r.api.options.RotateHandles(r.ctx)
+		if err != nil {
+			return nil, err
+		}
+		return apitypes.RotatedHandles{OldHandlesEnd: stamp(end)}, nil
 	}
-	end, err := r.api.options.RotateHandles(r.ctx)
-	if err != nil {
-		return nil, err
-	}
-	return apitypes.RotatedHandles{OldHandlesEnd: stamp(end)}, nil
+
+	effect := note("handles", "Receipt handles get a new secret. Existing handles remain valid for at least 12 hours.")
+	return &action{effects: []apitypes.Effect{effect}, apply: apply}, nil
 }

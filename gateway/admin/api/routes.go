@@ -17,17 +17,37 @@ import (
 // handler implements an operation. It returns the value to send as JSON, or nil for status 204.
 type handler func(*request) (any, error)
 
-// forOperators wraps a handler so that it requires queue:Operate.
-func forOperators(serve handler) handler {
-	return func(r *request) (any, error) {
+// forOperators wraps a handler or a planner so that it requires queue:Operate.
+func forOperators[T any](serve func(*request) (T, error)) func(*request) (T, error) {
+	return func(r *request) (none T, _ error) {
 		if err := r.requireOperator(); err != nil {
-			return nil, err
+			return none, err
 		}
 		return serve(r)
 	}
 }
 
-// handlers has a handler for each operationId except sessions, createBackup and getPolicy,
+// actions has the planner of each write that has a dry run, by operationId.
+var actions = map[string]planner{
+	// The server.
+	"rotateHandles": forOperators(rotateHandles),
+
+	// Queues.
+
+	// Messages and tasks.
+
+	// Push subscriptions and functions.
+
+	// Topics.
+
+	// Configuration files.
+
+	// Migrations.
+
+	// Alarms and their channels.
+}
+
+// handlers has a handler for each other operationId except sessions, createBackup and getPolicy,
 // which the admin port serves.
 var handlers = map[string]handler{
 	// The server and its queues.
@@ -48,7 +68,6 @@ var handlers = map[string]handler{
 	"exportFile":      exportFile,
 	"rewrap":          forOperators(rewrap),
 	"listKeys":        forOperators(listKeys),
-	"rotateHandles":   forOperators(rotateHandles),
 
 	// Notices of the server.
 	"dismissServerNotice": forOperators(dismissServerNotice),
@@ -197,7 +216,7 @@ var router = sync.OnceValue(func() *jsonapi.Router[route] {
 		item := contract.Paths[pattern]
 		for _, method := range slices.Sorted(maps.Keys(item.Methods)) {
 			op := item.Methods[method]
-			if handlers[op.ID] == nil {
+			if handlers[op.ID] == nil && actions[op.ID] == nil {
 				continue
 			}
 			params := queryParams(slices.Concat(item.Parameters, op.Parameters), contract.Components.Parameters)

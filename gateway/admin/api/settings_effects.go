@@ -19,7 +19,7 @@ func settingEffects(was, is *engine.Queue, counts engine.Counts, now time.Time) 
 	effects := []apitypes.Effect{}
 	add := func(changes bool, field, format string, args ...any) {
 		if changes {
-			effects = append(effects, apitypes.Effect{Field: field, Text: fmt.Sprintf(format, args...)})
+			effects = append(effects, apitypes.Effect{Code: field, Field: field, Text: fmt.Sprintf(format, args...)})
 		}
 	}
 	span := func(field, text string, from, to time.Duration) {

@@ -129,11 +129,3 @@ type QueueUpdated struct {
 	Queue   *QueueDetail `json:"queue"`
 	Effects []Effect     `json:"effects"`
 }
-
-// Effect describes one consequence of an update. Warning is true if messages can be lost, rejected or
-// stored unencrypted.
-type Effect struct {
-	Field   string `json:"field"`
-	Text    string `json:"text"`
-	Warning bool   `json:"warning,omitempty"`
-}

@@ -39,6 +39,10 @@ type Details struct {
 	MaxSeconds *int `json:"maxSeconds,omitempty"`
 	// Sources are the IDs of the queues that use this queue as their dead-letter queue.
 	Sources []string `json:"sources,omitempty"`
+	// Field is the field of an edit that somebody else has changed, in the admin API.
+	Field string `json:"field,omitempty"`
+	// Effects are the effects of an action of the admin API that has a warning which was not accepted.
+	Effects any `json:"effects,omitempty"`
 }
 
 // Error returns the message.

@@ -1,10 +1,8 @@
 package adminclient
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -13,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"queues/engine/base/system"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -85,32 +82,7 @@ func (c *Client) Server(ctx context.Context) (apitypes.Server, error) {
 
 // Send is like [Client.Call], but encodes request as the JSON body. It does not retry.
 func (c *Client) Send(ctx context.Context, method, path string, request, response any) error {
-	body, err := json.Marshal(request)
-	if err != nil {
-		return err
-	}
-	return c.Call(ctx, method, path, nil, bytes.NewReader(body), response)
-}
-
-// Post sends a POST request with a JSON body. It retries only if the server is busy, because after other
-// errors the request may have taken effect. Canceling ctx does not interrupt a request in progress, so the
-// user always learns the outcome.
-func (c *Client) Post(ctx context.Context, path string, request, response any) error {
-	for wait := MinBackoff; ctx.Err() == nil; wait *= 2 {
-		err := c.Send(context.WithoutCancel(ctx), http.MethodPost, path, request, response)
-		if isUnanswered(err) && !errors.Is(err, system.ErrConnectionRefused) {
-			return fmt.Errorf("the last request may have succeeded, so check before repeating it: %w", err)
-		}
-		if !isBusy(err) || wait > MaxBackoff {
-			return err
-		}
-
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
-		}
-	}
-	return context.Cause(ctx)
+	return c.send(ctx, Request{Method: method, Path: path, Body: request}, response)
 }
 
 // IfAllowed returns a region for [Client.UseNamespace] that means the server's default region unless the server

@@ -22,6 +22,8 @@ type Error struct {
 	Status int
 	// index is the entry that caused a batch to be rejected, or nil.
 	index *int
+	// effects are the effects of an action that was refused because of a warning.
+	effects []apitypes.Effect
 	// isForeign is true if the response did not come from an admin port.
 	isForeign bool
 }
@@ -56,6 +58,14 @@ func IndexOf(err error) (index int, ok bool) {
 		return *e.index, true
 	}
 	return 0, false
+}
+
+// EffectsOf returns the effects of an action that the server refused because a warning was not accepted.
+func EffectsOf(err error) []apitypes.Effect {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.effects
+	}
+	return nil
 }
 
 // isBusy reports whether the server rejected a request because of overload or throttling. A full queue and
@@ -131,13 +141,16 @@ func (c *Client) errorOf(resp *http.Response) *Error {
 		apitypes.ErrorBody
 		Reason string
 	}
+	var effects []apitypes.Effect
+	body.Error.Details.Effects = &effects
 	err := json.NewDecoder(io.LimitReader(resp.Body, maxResponseBytes)).Decode(&body)
 
 	e := &Error{
-		Code:   body.Error.Code,
-		Text:   cmp.Or(body.Error.Message, body.Reason),
-		Status: resp.StatusCode,
-		index:  body.Error.Details.Index,
+		Code:    body.Error.Code,
+		Text:    cmp.Or(body.Error.Message, body.Reason),
+		Status:  resp.StatusCode,
+		index:   body.Error.Details.Index,
+		effects: effects,
 	}
 	if strings.HasPrefix(e.Text, "There is no such path.") { // the code is also used for other things that are missing
 		e.Text = textOtherVersion

@@ -8,11 +8,13 @@ import type { components, paths as adminPaths } from './schema'
 export type Schema = components['schemas']
 export type BenchSchema = benchComponents['schemas']
 
-type paths = adminPaths & benchPaths
-type Method = 'get' | 'post' | 'put' | 'patch' | 'delete'
-type PathOf<M extends Method> = { [P in keyof paths]: paths[P][M] extends object ? P : never }[keyof paths]
+export type paths = adminPaths & benchPaths
+export type Method = 'get' | 'post' | 'put' | 'patch' | 'delete'
+export type PathOf<M extends Method> = {
+  [P in keyof paths]: paths[P][M] extends object ? P : never
+}[keyof paths]
 type Json<T> = { content: { 'application/json': T } }
-type Result<Op> = Op extends { responses: { 200: Json<infer T> } }
+export type Result<Op> = Op extends { responses: { 200: Json<infer T> } }
   ? T
   : Op extends { responses: { 201: Json<infer T> } }
     ? T
@@ -25,7 +27,7 @@ interface Transport {
   token?: string
 }
 
-type Options<Op> = Transport & { query?: QueryOf<Op> } & (Op extends { parameters: { path: infer P } }
+export type Options<Op> = Transport & { query?: QueryOf<Op> } & (Op extends { parameters: { path: infer P } }
     ? P
     : unknown) &
   (Op extends { requestBody: Json<infer B> }
@@ -43,6 +45,7 @@ export class ApiError extends Error {
     readonly code: string,
     text: string,
     readonly status = 400,
+    readonly details: Schema['Error']['details'] = {},
   ) {
     super(text)
   }
@@ -57,7 +60,7 @@ const TIMEOUT_MS = 35_000
 const PREFETCH_TTL_MS = 10_000
 
 /** Builds a URL by substituting options for the {placeholders} in path and appending options.query. */
-function buildURL(path: string, options: object): string {
+export function buildURL(path: string, options: object): string {
   const values = options as Record<string, unknown>
   const query = values.query as Params
   return href(
@@ -83,13 +86,13 @@ export async function fetchAndRead<T>(
     const isJSON = response.headers.get('Content-Type')?.includes('json')
     if (response.status === 404 && !isJSON) throw new ApiError('not_found', 'File not found.', 404)
     const { error } = await response.json()
-    throw new ApiError(error.code, error.message, response.status)
+    throw new ApiError(error.code, error.message, response.status, error.details)
   } catch (error) {
     throw error instanceof ApiError ? error : noResponse()
   }
 }
 
-function send(method: Method, url: string, { signal, token, body }: Transport & { body?: unknown }) {
+export function send(method: Method, url: string, { signal, token, body }: Transport & { body?: unknown }) {
   const headers: Record<string, string> = {}
   if (token) headers.Authorization = `Bearer ${token}`
   if (body) headers['Content-Type'] = 'application/json'
@@ -116,6 +119,18 @@ export function prefetch(url: string) {
   )
 }
 
+/** Sends a request that may change something. If its response is lost, the error says that it may have happened. */
+export async function write(method: Method, url: string, options: Transport & { body?: unknown }) {
+  prefetched = undefined
+  try {
+    return await send(method, url, options)
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status) throw error
+    const text = 'The server did not respond, so the action may have happened. Check before you repeat it.'
+    throw new ApiError('outcome_unknown', text, 0)
+  }
+}
+
 /**
  * Calls an API operation and returns its decoded response. The options contain the path parameters, the
  * query and the body. Throws an ApiError on failure.
@@ -126,7 +141,7 @@ export async function api<M extends Method, P extends PathOf<M>>(
   options: Options<paths[P][M]>,
 ): Promise<Result<paths[P][M]>> {
   const url = buildURL(path, options)
-  if (method !== 'get') prefetched = undefined
+  if (method !== 'get') return write(method, url, options)
   if (prefetched?.url !== url || prefetched.until < Date.now()) return send(method, url, options)
   const { result } = prefetched
   prefetched = undefined

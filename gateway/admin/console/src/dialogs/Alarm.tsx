@@ -85,7 +85,7 @@ function Form({ queue, metric, alarm, list }: Props & { list: Schema['AlarmList'
       title={titleOf(alarm)}
       class="slim"
       button={taken.includes(name) ? `Update ${name}` : 'Create alarm'}
-      action={save}
+      call={save}
     >
       <Field label="Metric">
         <Select

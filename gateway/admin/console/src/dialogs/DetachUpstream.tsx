@@ -19,7 +19,7 @@ export function DetachUpstream({ upstream }: { upstream: Schema['Upstream'] }) {
       title={`Detach the upstream of ${name}`}
       button={force ? 'Force detach' : 'Detach'}
       disabled={!confirmed}
-      action={detach}
+      call={detach}
     >
       {force ? (
         <p class="note">

@@ -166,7 +166,7 @@ export function TopicSettings({ topic, canEdit }: { topic: Topic; canEdit: boole
       title={`Configuration of ${topic.name}`}
       button={canEdit && 'Save'}
       disabled={!Object.keys(attributes).length}
-      action={save}
+      call={save}
     >
       <div class="columns">
         <Fields

@@ -38,12 +38,7 @@ export function NewQueue({ name: suggested = '' }: { name?: string }) {
   }
 
   return (
-    <ActionDialog
-      title="Create queue"
-      class="slim"
-      button={`Create ${stem ? name : 'queue'}`}
-      action={create}
-    >
+    <ActionDialog title="Create queue" class="slim" button={`Create ${stem ? name : 'queue'}`} call={create}>
       <Field label="Name">
         <Input
           required

@@ -36,7 +36,7 @@ export function Policy({ of }: { of: Resource }) {
       class="wide high"
       button={canEdit && (policy || !stored ? 'Save' : 'Remove policy')}
       disabled={text === stored}
-      action={save}
+      call={save}
     >
       <div class="halves">
         <div class="fields">

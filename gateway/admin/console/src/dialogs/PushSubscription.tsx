@@ -58,7 +58,7 @@ export function PushSubscriptionDialog({ queue: name, existing, headerNames = []
     <ActionDialog
       title={existing ? `Push subscription of ${name}` : `Push ${name} to a URL`}
       button={existing ? 'Save' : 'Subscribe'}
-      action={save}
+      call={save}
     >
       <Field label="URL">
         <Input
@@ -134,7 +134,7 @@ export function RotateSecret({ queue }: { queue: string }) {
     return <SigningSecretDialog secret={changed.signingSecret} />
   }
   return (
-    <ActionDialog title="Rotate signing secret" class="slim" button="Rotate secret" action={rotate}>
+    <ActionDialog title="Rotate signing secret" class="slim" button="Rotate secret" call={rotate}>
       <p>
         For the next 24 hours, requests are signed with both the old and the new secret. Update your endpoint
         within that time.

@@ -28,7 +28,7 @@ export function SetUpstream({ queue: name, existing }: { queue: string; existing
       title={`Upstream of ${name}`}
       button={existing ? 'Save' : 'Attach upstream'}
       disabled={needsConfirmation && !confirmed}
-      action={save}
+      call={save}
     >
       <p>
         An upstream is the SQS queue that you are migrating from. The server calls it with its own AWS

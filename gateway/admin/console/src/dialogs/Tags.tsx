@@ -18,7 +18,7 @@ export function Tags({ of }: { of: Resource }) {
     return `Updated the tags of ${of.name}.`
   }
   return (
-    <ActionDialog title={`Tags of ${of.name}`} button="Save" disabled={!changes.length} action={save}>
+    <ActionDialog title={`Tags of ${of.name}`} button="Save" disabled={!changes.length} call={save}>
       <Pairs noun="tag" pairs={pairs} set={setPairs} />
       {isQueue(of) && <Declared queue={of} />}
     </ActionDialog>

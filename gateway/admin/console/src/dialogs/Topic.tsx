@@ -26,7 +26,7 @@ export function NewTopic() {
     return `Created ${name}.`
   }
   return (
-    <ActionDialog title="Create topic" class="slim" button="Create topic" action={create}>
+    <ActionDialog title="Create topic" class="slim" button="Create topic" call={create}>
       <Field label="Name">
         <Input
           required

@@ -72,7 +72,7 @@ export function TopicSubscriptionDialog({
           : `Subscribe to the topic ${topic}`
       }
       button={existing ? 'Save' : 'Subscribe'}
-      action={save}
+      call={save}
     >
       {!existing && (
         <div class="columns">

@@ -25,13 +25,12 @@ export const Loading = ({ text = 'Loading…' }: { text?: string }) => (
   </Delayed>
 )
 
-/** Shows an error's message and API error code. It renders nothing if there is no error. */
+/** Shows an error's message. It renders nothing if there is no error. */
 export function ErrorMessage({ error }: { error?: Error }) {
   if (!error) return null
   return (
     <p class="note bad above-2" role="alert">
-      <ServerText text={error.message} />{' '}
-      {error instanceof ApiError && <code class="soft">{error.code}</code>}
+      <ServerText text={error.message} />
     </p>
   )
 }

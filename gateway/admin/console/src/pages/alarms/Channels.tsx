@@ -94,7 +94,7 @@ function ChannelDialog({ channels, name: given = '' }: { channels: Channel[]; na
       title={given ? `Edit channel ${given}` : 'Create channel'}
       class="slim"
       button={isTaken ? `Update ${name}` : 'Create channel'}
-      action={save}
+      call={save}
     >
       {!given && (
         <Field label="Name">

@@ -16,7 +16,7 @@ export function Silence({ alarm: { name, causes } }: { alarm: Schema['Alarm'] })
   }
 
   return (
-    <ActionDialog title={`Silence ${name}`} class="slim" button="Silence alarm" action={silence}>
+    <ActionDialog title={`Silence ${name}`} class="slim" button="Silence alarm" call={silence}>
       <p>
         No notifications are sent while the alarm is silenced. If it is still firing when the silence ends,
         its channels are notified.

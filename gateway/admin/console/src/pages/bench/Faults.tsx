@@ -112,7 +112,7 @@ function AddFault() {
     return `Added the fault ${fault}.`
   }
   return (
-    <ActionDialog title="Add fault" button="Inject fault" action={add}>
+    <ActionDialog title="Add fault" button="Inject fault" call={add}>
       <Field label="Fault">
         <Select
           value={fault}

@@ -1,0 +1,142 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/gateway/admin/apitypes"
+)
+
+// action is one write of the admin API, and how the user agrees to it. The server states its effects.
+type action struct {
+	method string
+	path   string
+	query  url.Values
+	// body points to a request that embeds [apitypes.Consent]. It is nil if the action has no other fields.
+	body interface{ Consented() *apitypes.Consent }
+	// long is true if the server works on the request for a long time. An interrupt then stops it at once.
+	long bool
+
+	// preview receives the response to the dry run, if the command needs its details.
+	preview interface{ Previewed() *apitypes.Preview }
+	// refuse returns the error for a warning that needs a flag, such as --force, or nil. It may be nil.
+	refuse func(warning apitypes.Effect) error
+	// confirm asks the user after the effects have been printed. If it is nil, the command asks nothing,
+	// and only the warnings are printed.
+	confirm func() error
+}
+
+// interruptGrace is how long an interrupted command waits to learn the outcome of a short write.
+const interruptGrace = 2 * time.Second
+
+// act runs an action: it makes a dry run, prints the effects, asks the user, and sends the action with the
+// warnings that it printed. The server's response is decoded into result.
+func (s *session) act(ctx context.Context, a action, result any) error {
+	preview, err := s.dryRun(ctx, a)
+	if err != nil {
+		return err
+	}
+	return s.actOn(ctx, a, preview, result)
+}
+
+// dryRun returns the preview of an action, and changes nothing.
+func (s *session) dryRun(ctx context.Context, a action) (apitypes.Preview, error) {
+	response := a.preview
+	if response == nil {
+		response = &apitypes.Preview{}
+	}
+
+	if err := s.Read(ctx, a.request(apitypes.Consent{DryRun: true}), response); err != nil {
+		return apitypes.Preview{}, err
+	}
+	return *response.Previewed(), nil
+}
+
+// actOn is the part of [session.act] after the dry run, for a command that does something in between. If the
+// server finds a new warning, the user sees it and is asked again.
+func (s *session) actOn(ctx context.Context, a action, preview apitypes.Preview, result any) error {
+	consent := apitypes.Consent{ResourceID: preview.ResourceID, Was: preview.Was}
+	if result == nil {
+		result = &json.RawMessage{}
+	}
+
+	for effects := preview.Effects; ; {
+		if err := s.agree(a, effects); err != nil {
+			return err
+		}
+		for _, effect := range effects {
+			if effect.Warning {
+				consent.Accept = append(consent.Accept, effect.Code)
+			}
+		}
+
+		err := s.Write(ctx, a.request(consent), result)
+		effects = slices.DeleteFunc(adminclient.EffectsOf(err), func(e apitypes.Effect) bool {
+			return !e.Warning || slices.Contains(consent.Accept, e.Code)
+		})
+		if len(effects) == 0 {
+			return err
+		}
+		s.errOut.Say(terminal.Plain, "Nothing was changed yet, because there is a new warning:")
+	}
+}
+
+// agree prints the effects, and returns nil if the user agrees to them.
+func (s *session) agree(a action, effects []apitypes.Effect) error {
+	for _, effect := range effects {
+		if effect.Warning && a.refuse != nil {
+			if err := a.refuse(effect); err != nil {
+				return err
+			}
+		}
+	}
+
+	for _, effect := range effects {
+		if effect.Warning || (a.confirm != nil && s.interactive) {
+			printEffect(s.errOut, effect)
+		}
+	}
+
+	if a.confirm == nil {
+		return nil
+	}
+	return a.confirm()
+}
+
+func printEffect(screen *terminal.Screen, effect apitypes.Effect) {
+	style := terminal.Plain
+	if effect.Warning {
+		style = terminal.Warn
+	}
+	screen.Say(style, "%s", effect.Text)
+}
+
+// request returns the action's request with a consent.
+func (a action) request(consent apitypes.Consent) adminclient.Request {
+	r := adminclient.Request{Method: a.method, Path: a.path, Query: a.query, Long: a.long}
+	if !a.long {
+		r.Grace = interruptGrace
+	}
+
+	switch {
+	case a.method == http.MethodDelete:
+		r.Query = url.Values{"accept": consent.Accept, "resourceId": {consent.ResourceID}}
+		if consent.DryRun {
+			r.Query.Set("dryRun", "true")
+		}
+		maps.Copy(r.Query, a.query)
+	case a.body == nil:
+		r.Body = consent
+	default:
+		*a.body.Consented() = consent
+		r.Body = a.body
+	}
+	return r
+}

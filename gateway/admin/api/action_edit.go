@@ -1,0 +1,103 @@
+package api
+
+import (
+	"encoding/json"
+	"maps"
+	"net/http"
+	"reflect"
+	"slices"
+
+	"queues/gateway/internal/jsonapi"
+)
+
+// requireUnchanged refuses an edit if a field that it changes no longer has the value that the request names in
+// "was". It also records the fields' current values for the preview. Call it while planning, and again inside the
+// transaction that applies the edit.
+//
+// The edit is the request's body. Current describes the stored resource in the same JSON shape, without anything
+// that the caller may not see. Merged lists the objects, such as "tags" or "settings.redrive", whose fields are
+// edited separately. Any other object is one value.
+func (r *request) requireUnchanged(edit, current any, merged ...string) error {
+	edited, err := asObject(edit)
+	if err != nil {
+		return err
+	}
+	for _, name := range []string{"dryRun", "accept", "resourceId", "was"} {
+		delete(edited, name)
+	}
+
+	stored, err := asObject(current)
+	if err != nil {
+		return err
+	}
+
+	c := comparison{merged: merged}
+	r.replaced = c.compare("", edited, r.consent.Was, stored)
+	if r.consent.Was == nil || c.conflict == "" {
+		return nil
+	}
+
+	refusal := jsonapi.Errorf(http.StatusConflict, "changed_meanwhile",
+		"Nothing was changed, because somebody has changed %.200s since you looked at it. Look at its new value, and edit it again.", c.conflict)
+	refusal.Details.Field = c.conflict
+	return refusal
+}
+
+// comparison finds the fields of an edit that somebody else has changed.
+type comparison struct {
+	merged []string
+	// conflict is the path of the first such field.
+	conflict string
+}
+
+// compare checks the edited fields of the object at prefix, and returns their stored values.
+func (c *comparison) compare(prefix string, edited, was, stored map[string]any) map[string]any {
+	replaced := map[string]any{}
+	for _, name := range slices.Sorted(maps.Keys(edited)) {
+		path := prefix + name
+		if fields, ok := edited[name].(map[string]any); ok && slices.Contains(c.merged, path) {
+			wasFields, _ := was[name].(map[string]any)
+			storedFields, _ := stored[name].(map[string]any)
+			replaced[name] = c.compare(path+".", fields, wasFields, storedFields)
+			continue
+		}
+
+		// If somebody has made the same change, this edit overwrites nothing.
+		replaced[name] = stored[name]
+		overwrites := !sameValue(stored[name], was[name]) && !sameValue(stored[name], edited[name])
+		if overwrites && c.conflict == "" {
+			c.conflict = path
+		}
+	}
+	return replaced
+}
+
+// sameValue compares two JSON values. An absent value equals an empty one, because responses omit empty fields.
+func sameValue(a, b any) bool {
+	return reflect.DeepEqual(a, b) || (isEmptyValue(a) && isEmptyValue(b))
+}
+
+func isEmptyValue(value any) bool {
+	switch value := value.(type) {
+	case map[string]any:
+		return len(value) == 0
+	case []any:
+		return len(value) == 0
+	default:
+		return value == nil || reflect.ValueOf(value).IsZero()
+	}
+}
+
+// asObject returns the JSON object that a value encodes as.
+func asObject(value any) (map[string]any, error) {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return nil, err
+	}
+
+	var object map[string]any
+	if err := json.Unmarshal(text, &object); err != nil {
+		return nil, err
+	}
+	return object, nil
+}
