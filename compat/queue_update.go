@@ -27,6 +27,9 @@ type Update struct {
 	AllowTopic string
 	// KeepStored applies a shorter retention period only to later messages. In SQS it also applies to stored messages.
 	KeepStored bool
+	// Precondition, unless nil, sees the stored queue inside the transaction, and refuses the update by returning an
+	// error. It may run more than once, and must neither change the queue nor call the engine.
+	Precondition func(*engine.Queue) error
 	// Verify, unless nil, applies an API's stricter rules to the changed queue inside the transaction.
 	Verify func(*engine.Queue) error
 	// DryRun checks everything and stores nothing.
@@ -142,6 +145,12 @@ func (s *Service) UpdateOpened(ctx context.Context, grant engine.Grant, update U
 
 	var original, updated engine.Queue
 	change := func(q *engine.Queue) error {
+		if update.Precondition != nil {
+			if err := update.Precondition(q); err != nil {
+				return err
+			}
+		}
+
 		original = *q
 		q.Settings = q.Clone()
 		q.Tags = map[string]string{}

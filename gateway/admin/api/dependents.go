@@ -1,0 +1,294 @@
+package api
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"queues/engine"
+	"queues/engine/consumer"
+	"queues/engine/monitor"
+	"queues/engine/monitor/alarm"
+	"queues/engine/monitor/diagnose"
+	"queues/engine/topic"
+	"queues/engine/triage"
+	"queues/gateway/admin/apitypes"
+)
+
+// dependents returns what deleting a queue, a topic or a channel of the request's namespace does to the resources
+// that depend on it. The kind is [alarm.KindQueue], [alarm.KindTopic] or [alarm.KindChannel].
+//
+// It omits everything that the caller may not see, and returns nothing if the resource does not exist. The
+// resource's own messages are not among the effects.
+func (r *request) dependents(kind alarm.Kind, name string) ([]apitypes.Effect, error) {
+	v, err := viewFor(r, 0)
+	if err != nil {
+		return nil, err
+	}
+
+	var effects []apitypes.Effect
+	switch kind {
+	case alarm.KindQueue:
+		effects, err = v.queueDependents(r.named(name))
+	case alarm.KindTopic:
+		effects, err = v.topicDependents(topic.Name(r.named(name)))
+	default:
+		effects, err = v.channelDependents(alarm.Name(r.named(name)))
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	return condense(effects), nil
+}
+
+func (v *callerView) queueDependents(name engine.QueueName) ([]apitypes.Effect, error) {
+	q := v.view.Find(name)
+	if !v.sees(q) {
+		return nil, nil
+	}
+
+	var effects []apitypes.Effect
+	for _, source := range q.Sources {
+		if v.sees(v.view.Find(v.named(source))) {
+			effects = append(effects, warning("source:"+source,
+				"The queue %s sends its dead letters to %s. Its failing messages will be redelivered until they expire.", source, name.Name))
+		}
+	}
+
+	for _, c := range q.Consumers {
+		effects = append(effects, consumerLoss(c))
+	}
+	if stage := q.Stage(); stage != "" {
+		effects = append(effects, warning("upstream",
+			"The queue has an upstream, in stage %s. The messages in the upstream are kept, but this server will no longer receive them.", stage))
+	}
+
+	for _, list := range []func(*monitor.Queue) ([]apitypes.Effect, error){v.topicsSendingTo, v.alarmsWatchingOnly, v.tasksUsing} {
+		more, err := list(q)
+		if err != nil {
+			return nil, err
+		}
+		effects = append(effects, more...)
+	}
+
+	declared, err := v.declaringFile(q.Queue.ID, "queue")
+	if err != nil {
+		return nil, err
+	}
+	return append(effects, declared...), nil
+}
+
+// consumerLoss describes what happens to a push subscription, a function or a command that loses its queue.
+func consumerLoss(c monitor.Consumer) apitypes.Effect {
+	switch c.Kind {
+	case consumer.KindSubscription:
+		return warning("push", "The queue's push subscription is deleted, so its endpoint gets no more messages.")
+	case consumer.KindFunction:
+		return warning("function:"+c.Name, "The function %s gets no more messages.", c.Name)
+	default:
+		return warning("command:"+c.Name, "The command %s gets no more messages.", c.Name)
+	}
+}
+
+// topicsSendingTo describes the subscriptions whose queue or dead-letter queue is q.
+func (v *callerView) topicsSendingTo(q *monitor.Queue) (effects []apitypes.Effect, _ error) {
+	name := q.Queue.Name
+	for _, f := range v.view.Feeds(name) {
+		if f.Subscription.State != topic.Confirmed || !v.seesTopic(f.Topic.Topic) {
+			continue
+		}
+
+		from := v.topicLabel(f.Topic.Name)
+		switch fallback := f.Subscription.DeadLetterQueue; {
+		case f.DeadLetters:
+			effects = append(effects, warning("topic-dead-letters:"+from,
+				"A subscription of the topic %s uses %s as its dead-letter queue. Messages that it cannot deliver will be dropped.", from, name.Name))
+		case fallback != name && v.view.Find(fallback) != nil:
+			effects = append(effects, warning("topic:"+from,
+				"The topic %s delivers to %s. These messages will go to the subscription's dead-letter queue %s.", from, name.Name, fallback.Name))
+		default:
+			effects = append(effects, warning("topic:"+from, "The topic %s delivers to %s. These messages will be dropped.", from, name.Name))
+		}
+	}
+
+	ofRemoved, err := v.api.options.Topics.DeadLetterQueuesOfRemoved(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+	if from, ok := ofRemoved[name]; ok && v.seesTopic(&topic.Topic{Name: from}) {
+		effects = append(effects, warning("topic-dead-letters:"+v.topicLabel(from),
+			"A removed subscription of the topic %s still has messages to deliver. Those that fail will be dropped instead of going to %s.",
+			v.topicLabel(from), name.Name))
+	}
+	return effects, nil
+}
+
+// topicLabel returns a topic's name, or its ARN if it is not in the request's namespace.
+func (r *request) topicLabel(name topic.Name) string {
+	if name.Namespace != r.space {
+		return name.ARN()
+	}
+	return name.Name
+}
+
+// alarmsWatchingOnly describes the alarms that cover no other queue than q. An alarm on all queues does not
+// depend on any of them.
+func (v *callerView) alarmsWatchingOnly(q *monitor.Queue) (effects []apitypes.Effect, _ error) {
+	alarms, err := v.api.options.Alarms.Alarms(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, a := range alarms {
+		coversAll := cmp.Or(a.Rule.Queues, "*") == "*"
+		if coversAll || !a.Rule.Covers(q.Queue.Name.Name) || !v.seesAlarm(a) {
+			continue
+		}
+
+		isOther := func(other *monitor.Queue) bool { return other != q && a.Rule.Covers(other.Queue.Name.Name) }
+		if !slices.ContainsFunc(v.queues(), isOther) {
+			effects = append(effects, warning("alarm:"+a.Name.Name, "The alarm %s watches no other queue, so it can no longer fire.", a.Name.Name))
+		}
+	}
+	return effects, nil
+}
+
+// tasksUsing describes the running tasks that take messages from q or move messages to it.
+func (v *callerView) tasksUsing(q *monitor.Queue) (effects []apitypes.Effect, _ error) {
+	name := q.Queue.Name
+	sources, deadLetterQueue, err := moveSources(v.request, name.Name)
+	if err != nil {
+		return nil, err
+	}
+
+	tasks, err := v.api.options.Triage.Tasks(v.ctx, v.who, v.space, sources)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, t := range tasks {
+		isTarget := slices.ContainsFunc(t.Targets, func(target triage.PinnedQueue) bool { return target.Name == name })
+		movesBack := t.Kind == triage.Move && t.To.Name == "" && t.Queue.Name == deadLetterQueue
+		if t.State == triage.Running && (t.Queue == name || t.To == name || isTarget || movesBack) {
+			effects = append(effects, warning("task:"+t.ID, "A %s of messages in %s is running, and cannot finish.", taskKinds[t.Kind], t.Queue.Name))
+		}
+	}
+	return effects, nil
+}
+
+func (v *callerView) topicDependents(name topic.Name) ([]apitypes.Effect, error) {
+	t := v.view.FindTopic(name)
+	if t == nil {
+		return nil, nil
+	}
+
+	var effects []apitypes.Effect
+	if v.seesTopic(t.Topic) {
+		for _, sub := range t.Subscriptions {
+			if sub.State == topic.Confirmed {
+				effects = append(effects, warning("subscription:"+sub.ID, "The subscription of %s is deleted.", sub.Subscriber()))
+			}
+		}
+		slices.SortFunc(effects, func(a, b apitypes.Effect) int { return cmp.Or(cmp.Compare(a.Text, b.Text), cmp.Compare(a.Code, b.Code)) })
+
+		declared, err := v.declaringFile(t.ID, "topic")
+		if err != nil {
+			return nil, err
+		}
+		effects = append(effects, declared...)
+	}
+
+	if !v.operator {
+		return effects, nil
+	}
+
+	channels, err := v.api.options.Alarms.Channels(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range channels {
+		if c.Name.Namespace == name.Namespace && c.Topic == name.Name {
+			effects = append(effects, warning("channel:"+c.Name.Name,
+				"The channel %s publishes to %s. The notifications of its alarms will no longer arrive.", c.Name.Name, name.Name))
+		}
+	}
+	return effects, nil
+}
+
+func (v *callerView) channelDependents(name alarm.Name) ([]apitypes.Effect, error) {
+	if !v.operator {
+		return nil, nil
+	}
+
+	alarms, err := v.api.options.Alarms.Alarms(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	var effects []apitypes.Effect
+	for _, a := range alarms {
+		if a.Notifies(name) {
+			effects = append(effects, warning("alarm:"+a.Name.Name, "The alarm %s notifies the channel %s.", a.Name.Name, name.Name))
+		}
+	}
+
+	channels, err := v.api.options.Alarms.Channels(v.ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range channels {
+		if c.Name == name && c.Owner.Name != "" {
+			effects = append(effects, declaredBy(c.Owner.Name, "channel"))
+		}
+	}
+	return effects, nil
+}
+
+// declaringFile describes the configuration file that declares a queue or a topic, if there is one.
+func (r *request) declaringFile(id engine.QueueID, what string) ([]apitypes.Effect, error) {
+	if r.api.options.Files == nil {
+		return nil, nil
+	}
+
+	owner, err := r.api.options.Files.OwnerOf(r.ctx, id)
+	if err != nil || owner == "" {
+		return nil, err
+	}
+	return []apitypes.Effect{declaredBy(owner, what)}, nil
+}
+
+func declaredBy(owner, what string) apitypes.Effect {
+	return note("file", "The configuration file %s declares this %s, and creates it again when the file is next applied.", owner, what)
+}
+
+// maxDependentsOfKind limits the effects whose codes have the same prefix, such as "source:". A person must read
+// them, and a DELETE must have room for their codes in its URL.
+const maxDependentsOfKind = 10
+
+// condense removes the effects with a repeated code, and replaces those beyond maxDependentsOfKind by their number.
+func condense(effects []apitypes.Effect) (kept []apitypes.Effect) {
+	seen := map[string]bool{}
+	counts := map[string]int64{}
+	summaryAt := map[string]int{}
+	for _, effect := range effects {
+		if seen[effect.Code] {
+			continue
+		}
+		seen[effect.Code] = true
+
+		kind, _, _ := strings.Cut(effect.Code, ":")
+		counts[kind]++
+		if counts[kind] == maxDependentsOfKind+1 {
+			summaryAt[kind] = len(kept)
+		}
+		if counts[kind] <= maxDependentsOfKind+1 {
+			kept = append(kept, effect)
+		}
+	}
+
+	for kind, i := range summaryAt {
+		kept[i] = warning(kind+":*", "The same applies to %s more.", diagnose.Number(counts[kind]-maxDependentsOfKind))
+	}
+	return kept
+}
