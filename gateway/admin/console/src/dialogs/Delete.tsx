@@ -5,15 +5,14 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { api, ApiError, fetchAndRead, urlOf } from '../api/client'
 import { useAction } from '../api/useAction'
-import { messageNoun, messageCount, type Queue } from '../pages/queue/queue'
+import { messageCount, type Queue } from '../pages/queue/queue'
 import { forgetSends } from '../pages/queue/useTail'
-import { SkippedMessages } from '../pages/triage/DryRun'
-import { selectionRequest, useDryRun, type MessageSelection } from '../pages/triage/useDryRun'
+import type { MessageSelection } from '../pages/triage/useDryRun'
 import { Checkbox, Field, Input } from '../parts/controls'
 import { saveFile } from '../parts/Copy'
-import { ErrorMessage, Loading, SearchProgress } from '../parts/states'
+import { ErrorMessage, Loading } from '../parts/states'
 import { navigate, href } from '../state/route'
-import { pluralize, formatInteger, summarizeNames } from '../text/format'
+import { pluralize, summarizeNames } from '../text/format'
 import { Cancel, closeDialog, Dialog } from './Dialog'
 
 interface Props {
@@ -68,7 +67,7 @@ export const ConfirmName = ({
   </Field>
 )
 
-function DeleteDialog({ queue, title, button, chosen, destroy, children }: Props) {
+export function DeleteDialog({ queue, title, button, chosen, destroy, children }: Props) {
   const [save, setSave] = useState(queue.can.bodies)
   const [typed, setTyped] = useState('')
   const [closing] = useState(() => new AbortController())
@@ -161,46 +160,6 @@ export function DeleteQueue({ queue }: { queue: Queue }) {
       {sources.length > 0 && ` ${summarizeNames(sources, 3)} will no longer have a dead-letter queue.`}
       {fedBy.length > 0 &&
         ` The queue is still subscribed to ${summarizeNames(fedBy, 3)}, so those deliveries will fail.`}
-    </DeleteDialog>
-  )
-}
-
-export function DeleteSelected({
-  queue,
-  chosen,
-  onDone,
-}: {
-  queue: Queue
-  chosen: MessageSelection
-  onDone(): void
-}) {
-  const { name } = queue
-  const dryRun = useDryRun('delete', name, selectionRequest(chosen))
-  const plan = dryRun.phase === 'done' ? dryRun.data : undefined
-  async function remove(confirm: string) {
-    const body = { ...selectionRequest(chosen), until: plan?.until, expect: plan?.count, confirm }
-    const done = await api('post', '/api/queues/{name}/delete', { name, body })
-    closeDialog()
-    onDone()
-    return done.task
-      ? `Deleting ${pluralize(done.task.toMove, 'message')}.`
-      : `Deleted ${pluralize(done.count, 'message')}.`
-  }
-  return (
-    <DeleteDialog
-      queue={queue}
-      chosen={chosen}
-      title={`Delete ${plan ? pluralize(plan.count, messageNoun(queue)) : 'the selected messages'}?`}
-      button={plan ? `Delete ${formatInteger(plan.count)}` : 'Delete'}
-      destroy={plan?.count ? remove : undefined}
-    >
-      This cannot be undone. Messages that arrive later are not deleted.
-      <SearchProgress search={dryRun} found={dryRun.data?.matched} />
-      {plan && (
-        <ul>
-          <SkippedMessages plan={plan} />
-        </ul>
-      )}
     </DeleteDialog>
   )
 }
