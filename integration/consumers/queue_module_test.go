@@ -148,6 +148,36 @@ var queueModuleCases = map[string]queueModuleCase{
 }`,
 		want: []string{"got b2 end"},
 	},
+	"AsyncMapOfAFilterThatIsNotAwaited": {
+		module: `export function queue(batch) {
+  show(batch);
+  if (!isFirst(batch)) return;
+  batch.messages.filter(({ body }) => body === "b").map(async (message) => {
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    message.retry({ delaySeconds: 0 });
+  });
+}`,
+		want: []string{"got b2 end"},
+	},
+	"FailedAsyncMapThatIsNotAwaited": {
+		module: `export function queue(batch) {
+  show(batch);
+  if (isFirst(batch)) batch.messages.map(async () => { throw new Error("the work failed"); });
+}`,
+		want: []string{"the work failed", "got a2,b2,c2 end"},
+	},
+	"HandledFailureInAsyncMap": {
+		module: `export async function queue(batch) {
+  await Promise.allSettled(batch.messages.map(async () => { throw new Error("ignored"); }));
+}`,
+		want: []string{"3 processed"},
+	},
+	"WaitUntilAfterReturn": {
+		module: `export function queue(batch, env, ctx) {
+  setTimeout(() => ctx.waitUntil(Promise.resolve()), 200);
+}`,
+		want: []string{"ctx.waitUntil came too late"},
+	},
 	"RetryAfterReturn": {
 		module: `export function queue(batch) {
   setTimeout(() => batch.messages[0].retry(), 20);

@@ -89,24 +89,27 @@ async function consume(module, env, records) {
 
   const began = Date.now();
   const { ctx, finished } = newContext();
-  const batch = await batchOf(records, decide, ctx);
+  const batch = await batchOf(records, decide);
   try {
-    const sends = new Set();
-    ctx.waitUntil(runningSends.run(sends, callQueue, module, batch, env, ctx));
+    const running = new Set();
+    ctx.waitUntil(invocation.run({ ctx, running }, callQueue, module, batch, env, ctx));
     await finished();
 
-    // A send that the handler did not await may start another. If one fails, Node reports that after the current task.
-    while (sends.size > 0) {
-      await Promise.allSettled(sends);
+    // Work that the handler did not await may start more. If it fails, Node reports that after the current task.
+    do {
+      await Promise.allSettled(running);
       await new Promise(setImmediate);
       await finished();
-    }
+    } while (running.size > 0);
   } catch (error) {
     decide(records, { retry: true });
     await settleByHandle(outcomes, began);
     throw error;
   }
   hasEnded = true;
+  ctx.waitUntil = () => {
+    throw new Error("ctx.waitUntil came too late to keep the batch open, because queue() had returned: call it before that");
+  };
 
   const retried = records.filter((record) => outcomes.get(record)?.retry);
   if (retried.length > 0) {
@@ -130,18 +133,52 @@ async function callQueue(module, ...args) {
   }
 }
 
-async function batchOf(records, decide, ctx) {
-  // An array's forEach drops the promises of an async callback, so the messages would be deleted before their work has ended.
-  const messages = Object.defineProperty([], "forEach", {
-    value(callback, self) {
-      for (const [index, message] of messages.entries()) {
-        const returned = callback.call(self, message, index, messages);
-        if (returned instanceof Promise) {
-          ctx.waitUntil(returned);
-        }
+// The array of a batch's messages, and of what methods such as filter make of it. A plain array drops the promises
+// of an async callback unless the handler awaits them, so the messages would be deleted before their work has ended.
+class Messages extends Array {
+  /**
+   * @param {Function} callback
+   * @param {unknown} [self]
+   * @returns {void}
+   */
+  forEach(callback, self) {
+    for (const result of super.map(callback, self)) {
+      if (result instanceof Promise) {
+        invocation.getStore()?.ctx.waitUntil(result);
       }
-    },
-  });
+    }
+  }
+
+  /**
+   * @param {Function} callback
+   * @param {unknown} [self]
+   * @returns {unknown[]}
+   */
+  map(callback, self) {
+    return super.map((...args) => {
+      const result = callback.apply(self, args);
+      return result instanceof Promise ? keepBatchOpen(result) : result;
+    });
+  }
+}
+
+// Has the ctx of the running batch, and a Set of the promises that keep the batch open.
+const invocation = new AsyncLocalStorage();
+
+/**
+ * Keeps the running batch open until a promise settles. If it fails and the handler ignores the returned promise,
+ * Node reports an unhandled rejection, which fails the batch.
+ * @template T
+ * @param {Promise<T>} promise
+ * @returns {Promise<T>}
+ */
+function keepBatchOpen(promise) {
+  const running = invocation.getStore()?.running.add(promise);
+  return promise.finally(() => running?.delete(promise));
+}
+
+async function batchOf(records, decide) {
+  const messages = new Messages();
   for (const record of records) {
     messages.push({
       id: record.messageId,
@@ -267,18 +304,13 @@ async function postInBatches(what, path, field, entries) {
 
 // Producing
 
-// Has a Set for each batch, with the requests of the handler's sends that have not ended yet.
-const runningSends = new AsyncLocalStorage();
-
 function producerOf(name, url) {
   // A bearer token, even a dummy, keeps the server from treating this as an SQS request.
   const headers = { Authorization: `Bearer ${token || "none"}` };
   const sendBatch = async (messages, options) => {
     const { delaySeconds } = optionsOf("sendBatch()", options, ["delaySeconds"]);
     const encoded = [...messages].map((message) => encode(message, delaySeconds));
-    const request = post(`the send to env.${name}`, url, { messages: encoded }, headers);
-    const sends = runningSends.getStore()?.add(request);
-    await request.finally(() => sends?.delete(request));
+    await keepBatchOpen(post(`the send to env.${name}`, url, { messages: encoded }, headers));
   };
   const send = async (body, options) => sendBatch([{ ...optionsOf("send()", options), body }]);
   return { send, sendBatch };
