@@ -3,13 +3,13 @@
 //
 // Connections are redirected instead of requests. That covers fetch and every HTTP library, and it keeps
 // the Host header, which is signed and may name a bucket.
+import { readFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
 import tls from "node:tls";
 
-// The domains of engine.AWSDomainPattern, and of Lambda's function URLs.
-const awsHost =
-  /\.((amazonaws|api\.amazonwebservices)\.(com\.cn|eu)|amazonaws\.com|(api|on)\.aws|(c2s|api\.aws|(csp|api\.aws)\.hci)\.ic\.gov|sc2s\.sgov\.gov|api\.aws\.scloud|(cloud|api\.cloud-aws)\.adc-e\.uk)\.?$/i;
+// Matches the hosts of AWS's endpoints, and of Lambda's function URLs.
+const awsHost = new RegExp(readFileSync(new URL("../aws-hosts.txt", import.meta.url), "utf8").trim(), "i");
 
 // Sends connections for AWS's hosts to the service's own endpoint variable, or else to serverURL.
 export function redirectFromAWS(serverURL) {

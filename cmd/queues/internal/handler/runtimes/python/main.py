@@ -14,12 +14,9 @@ import traceback
 import types
 
 RUNTIMES = os.path.dirname(os.path.dirname(__file__))
-# The domains of engine.AWSDomainPattern, and of Lambda's function URLs.
-AWS_HOST = re.compile(
-    r"\.((amazonaws|api\.amazonwebservices)\.(com\.cn|eu)|amazonaws\.com|(api|on)\.aws|(c2s|api\.aws|(csp|api\.aws)\.hci)\.ic\.gov"
-    r"|sc2s\.sgov\.gov|api\.aws\.scloud|(cloud|api\.cloud-aws)\.adc-e\.uk)\.?$",
-    re.IGNORECASE,
-)
+# Matches the hosts of AWS's endpoints, and of Lambda's function URLs.
+with open(os.path.join(RUNTIMES, "aws-hosts.txt"), encoding="ascii") as hosts:
+    AWS_HOST: re.Pattern = re.compile(hosts.read().strip(), re.IGNORECASE)
 
 
 class LoadError(Exception):
