@@ -11,9 +11,23 @@ import (
 	"time"
 
 	"queues/compat/topics"
+	"queues/engine"
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/policy"
+	"queues/engine/base/arn"
 )
+
+// Resource returns a queue or topic as policies see it.
+func Resource(service policy.ServiceID, name engine.QueueName, tags map[string]string) policy.Resource {
+	return policy.Resource{
+		Service:   service,
+		Partition: arn.Partition(name.Region),
+		Region:    name.Region,
+		Account:   name.Account,
+		Name:      name.Name,
+		Tags:      tags,
+	}
+}
 
 // Question asks whether a principal may perform an action.
 type Question struct {

@@ -116,13 +116,7 @@ func (c keyExplainCommand) request(ctx context.Context) (*policy.Request, error)
 	if err != nil {
 		return nil, err
 	}
-	r.Resource = policy.Resource{
-		Service:   service,
-		Partition: arn.Partition(name.Region),
-		Region:    name.Region,
-		Account:   name.Account,
-		Name:      name.Name,
-	}
+	r.Resource = explain.Resource(service, name, nil)
 
 	found, err := c.resourcePolicy(ctx, r.Resource.ARN())
 	if err != nil {

@@ -13,7 +13,6 @@ import (
 	"queues/compat/explain"
 	"queues/engine"
 	"queues/engine/auth/policy"
-	"queues/engine/base/arn"
 	"queues/engine/topic"
 )
 
@@ -83,28 +82,17 @@ func (s *Server) findUnknownFacts(ctx context.Context) ([]explain.Rejection, err
 		return nil, err
 	}
 
-	home := policyResource(policy.SQS, engine.QueueName{Namespace: s.Home()}, nil)
+	home := explain.Resource(policy.SQS, engine.QueueName{Namespace: s.Home()}, nil)
 	check := explain.NewFactCheck(s.credentials.principals(), s.credentials.accounts(), home, time.Now())
 	for _, stats := range all.Queues {
 		if q := stats.Queue; !q.Name.Hidden() {
-			check.Add(policyResource(policy.SQS, q.Name, q.Tags), compat.PolicyOf(q))
+			check.Add(explain.Resource(policy.SQS, q.Name, q.Tags), compat.PolicyOf(q))
 		}
 	}
 	for _, t := range topics {
-		check.Add(policyResource(policy.SNS, engine.QueueName(t.Name), t.Tags), t.Attributes[topic.Policy])
+		check.Add(explain.Resource(policy.SNS, engine.QueueName(t.Name), t.Tags), t.Attributes[topic.Policy])
 	}
 	return check.Rejections(), nil
-}
-
-func policyResource(service policy.ServiceID, name engine.QueueName, tags map[string]string) policy.Resource {
-	return policy.Resource{
-		Service:   service,
-		Partition: arn.Partition(name.Region),
-		Region:    name.Region,
-		Account:   name.Account,
-		Name:      name.Name,
-		Tags:      tags,
-	}
 }
 
 // describeRejections returns the detail of the notice unknown_fact, or "" if there are no rejections.

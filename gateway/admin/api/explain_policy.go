@@ -7,7 +7,6 @@ import (
 	"queues/engine/auth"
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/policy"
-	"queues/engine/base/arn"
 	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
@@ -21,7 +20,7 @@ func explainQueuePolicy(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return explainPolicy(r, resourceOf(policy.SQS, g.Name, g.Tags), compat.PolicyOf(g.Queue))
+	return explainPolicy(r, explain.Resource(policy.SQS, g.Name, g.Tags), compat.PolicyOf(g.Queue))
 }
 
 func explainTopicPolicy(r *request) (any, error) {
@@ -29,18 +28,7 @@ func explainTopicPolicy(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return explainPolicy(r, resourceOf(policy.SNS, engine.QueueName(g.Name), g.Tags), g.Attributes[topic.Policy])
-}
-
-func resourceOf(service policy.ServiceID, name engine.QueueName, tags map[string]string) policy.Resource {
-	return policy.Resource{
-		Service:   service,
-		Partition: arn.Partition(name.Region),
-		Region:    name.Region,
-		Account:   name.Account,
-		Name:      name.Name,
-		Tags:      tags,
-	}
+	return explainPolicy(r, explain.Resource(policy.SNS, engine.QueueName(g.Name), g.Tags), g.Attributes[topic.Policy])
 }
 
 // explainPolicy simulates the access request in the body against a resource policy, and explains the
