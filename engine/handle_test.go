@@ -35,11 +35,11 @@ func TestReceiptHandleSigning(t *testing.T) {
 
 	t.Run("AcceptsOtherSpellings", func(t *testing.T) {
 		t.Parallel()
-		// These bytes encode as "++++////".
-		want := Ref("\xfb\xef\xbe\xff\xff\xff")
+		// The first bytes encode as "++++////".
+		want := Ref("\xfb\xef\xbe\xff\xff\xffqueue-and-sequence")
 		h := s.sign(want, basePermission)
 		for name, spelled := range map[string]string{
-			"Format2":       strings.NewReplacer("+", "-", "/", "_").Replace(h),
+			"IssuedByRC8":   "AQEB----____cXVldWUtYW5kLXNlcXVlbmNll9hgksjkPx0gIV1Uhmz_dA",
 			"UnescapedForm": strings.ReplaceAll(h, "+", " "),
 		} {
 			if got, _, err := s.verify(spelled); err != nil || got != want {

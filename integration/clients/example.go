@@ -39,6 +39,8 @@ type example struct {
 	pause string
 	// retriesBySending is true if the framework retries a failed message by sending a copy.
 	retriesBySending bool
+	// retriesDeletes is true if the example repeats a failed delete, so that a restart of the server repeats no work.
+	retriesDeletes bool
 	// needsKey is true if the worker cannot use an endpoint token.
 	needsKey bool
 }
@@ -52,14 +54,16 @@ const (
 
 var (
 	celeryExample = &example{
-		section: "Celery",
-		file:    "tasks.py",
-		before:  `python() { sender "${PYTHON:-python3}" "$@"; }; celery() { supervised "${PYTHON:-python3}" -m celery "$@" --concurrency=2; }`,
-		send:    `python -c 'import sys, tasks; [tasks.charge.delay(int(line)) for line in sys.stdin]'`,
-		pause:   pausePython,
+		section:        "Celery",
+		retriesDeletes: true,
+		file:           "tasks.py",
+		before:         `python() { sender "${PYTHON:-python3}" "$@"; }; celery() { supervised "${PYTHON:-python3}" -m celery "$@" --concurrency=2; }`,
+		send:           `python -c 'import sys, tasks; [tasks.charge.delay(int(line)) for line in sys.stdin]'`,
+		pause:          pausePython,
 	}
 	dramatiqExample = &example{
 		section:          "Dramatiq",
+		retriesDeletes:   true,
 		file:             "actors.py",
 		before:           `python() { sender python3 "$@"; }; dramatiq() { supervised python3 -m dramatiq "$@"; }`,
 		send:             `python -c 'import sys, actors; [actors.charge.send(int(line)) for line in sys.stdin]'`,

@@ -14,6 +14,8 @@ import (
 const (
 	// outageLength is how long the server stays stopped.
 	outageLength = time.Minute
+	// restartLength is an outage that ends well within the visibility timeout of the production guide's queue.
+	restartLength = 8 * time.Second
 	// resumeDeadline bounds a wait that needs no start of a process.
 	resumeDeadline = 90 * time.Second
 	// deadLetterDeadline bounds a failing message's deliveries. The production guide's queue makes five, 30 seconds apart.
@@ -118,7 +120,7 @@ list(ThreadPoolExecutor(10).map(lambda n: sqs.send_message(QueueUrl="jobs", Mess
 
 // testOutage starts the worker or producer, stops the server once the client is busy, and checks that the client
 // finishes its work after the outage. It calls started when the outage begins.
-func (d *deployment) testOutage(ctx context.Context, started func()) error {
+func (d *deployment) testOutage(ctx context.Context, length time.Duration, started func()) error {
 	paused := filepath.Join(d.work, pauseFile)
 	if err := os.WriteFile(paused, nil, 0o600); err != nil {
 		return err
@@ -150,7 +152,7 @@ func (d *deployment) testOutage(ctx context.Context, started func()) error {
 	}
 	started()
 
-	if err := sleep(ctx, outageLength); err != nil {
+	if err := sleep(ctx, length); err != nil {
 		return err
 	}
 
@@ -158,6 +160,21 @@ func (d *deployment) testOutage(ctx context.Context, started func()) error {
 		return err
 	}
 	return awaitFinished(ctx)
+}
+
+// testRestart checks that a worker repeats none of the orders that it finishes while the server restarts.
+func (d *deployment) testRestart(ctx context.Context, started func()) error {
+	if err := d.testOutage(ctx, restartLength, started); err != nil {
+		return err
+	}
+
+	printed := d.output()
+	for order := firstOrder; order <= lastOrder; order++ {
+		if times := strings.Count(printed, fmt.Sprint("charged ", order)); times != 1 {
+			return fmt.Errorf("order %d was charged %d times, want once", order, times)
+		}
+	}
+	return nil
 }
 
 // orderCheck matches the line at which each example's handler begins, and captures its indentation.

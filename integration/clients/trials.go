@@ -24,7 +24,13 @@ var (
 	outageTrial = trial{
 		name: "outage",
 		test: func(ctx context.Context, d *deployment, started func()) (map[string]reaction, error) {
-			return nil, d.testOutage(ctx, started)
+			return nil, d.testOutage(ctx, outageLength, started)
+		},
+	}
+	restartTrial = trial{
+		name: "restart",
+		test: func(ctx context.Context, d *deployment, started func()) (map[string]reaction, error) {
+			return nil, d.testRestart(ctx, started)
 		},
 	}
 	idleTrial = trial{name: "idle-faults", test: idle.testFaults}
@@ -34,6 +40,8 @@ var (
 // trials returns the trials of the client's example or producer.
 func (c client) trials() []trial {
 	switch {
+	case c.example != nil && c.example.retriesDeletes:
+		return []trial{restartTrial, outageTrial, idleTrial, busyTrial}
 	case c.example != nil:
 		return []trial{outageTrial, idleTrial, busyTrial}
 	case c.producer != nil:

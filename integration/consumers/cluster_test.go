@@ -25,7 +25,7 @@ const built = "../../bin/queues"
 
 // cluster is nodes over one schema, and an endpoint for their subscriptions.
 type cluster struct {
-	t        *testing.T
+	t        testing.TB
 	schema   string
 	endpoint *httptest.Server
 
@@ -45,6 +45,10 @@ var bodyPattern = regexp.MustCompile(`body-\d+-end`)
 
 func newCluster(t *testing.T) *cluster {
 	t.Parallel()
+	return startCluster(t)
+}
+
+func startCluster(t testing.TB) *cluster {
 	c := &cluster{t: t, schema: pgtest.Schema(t), missing: map[string]bool{}}
 	c.endpoint = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		batch, _ := io.ReadAll(r.Body)
