@@ -179,13 +179,14 @@ func (s *Server) followIdentity(ctx context.Context) (stop func()) {
 		return func() {}
 	}
 
+	var recorded storeIdentity
 	update := func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 		defer cancel()
 
 		// Errors are ignored, because the next update tries again, and the store reports outages.
 		current, err := s.currentIdentity(ctx)
-		if err != nil {
+		if err != nil || current == recorded {
 			return
 		}
 		if !s.upstreams.IsActive() {
@@ -193,7 +194,9 @@ func (s *Server) followIdentity(ctx context.Context) (stop func()) {
 				return
 			}
 		}
-		_ = s.recordIdentity(ctx, current)
+		if s.recordIdentity(ctx, current) == nil {
+			recorded = current
+		}
 	}
 
 	stopped := make(chan struct{})
