@@ -81,7 +81,12 @@ func (g Grant) checkMoveTask(ctx context.Context, targets []*Queue) error {
 	if runsOnBothSides {
 		return e.CheckChange(ctx, g.Name.Namespace)
 	}
-	return rejection
+	if rejection != nil || !g.hasUpstream() {
+		return rejection
+	}
+
+	defer g.awaitUpstream()()
+	return e.upstreams.CheckPulled(ctx, g.Queue, "the move task", `move the pulled messages with "queues redrive"`)
 }
 
 // checkPurge returns NotLocal if a purge would leave messages in the queue's upstream. An attached account purges both
@@ -95,7 +100,7 @@ func (g Grant) checkPurge(ctx context.Context) error {
 	}
 
 	defer g.awaitUpstream()()
-	return g.engine.upstreams.CheckPurge(ctx, g.Queue)
+	return g.engine.upstreams.CheckPulled(ctx, g.Queue, "the purge", "purge the upstream first")
 }
 
 // CheckMove returns NotLocal if the stage of the queue to forbids redriving the local messages of from to it.

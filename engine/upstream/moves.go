@@ -45,9 +45,9 @@ func (s *Service) CheckMove(ctx context.Context, from, to *engine.Queue) error {
 	return &engine.Error{Code: engine.NotLocal, Text: text}
 }
 
-// CheckPurge implements [engine.Upstreams]. It asks the upstream, whose waiting and delayed messages would be pulled after
-// the purge.
-func (s *Service) CheckPurge(ctx context.Context, q *engine.Queue) error {
+// CheckPulled implements [engine.Upstreams]. It asks the upstream, whose waiting and delayed messages would be pulled after
+// the operation.
+func (s *Service) CheckPulled(ctx context.Context, q *engine.Queue, operation, remedy string) error {
 	l, current, err := s.open(ctx, q)
 	if err != nil {
 		return err
@@ -64,7 +64,7 @@ func (s *Service) CheckPurge(ctx context.Context, q *engine.Queue) error {
 	case err != nil:
 		reason = "cannot be read: " + strings.TrimSuffix(textOf(err), ".")
 	case total(d.Counts) > 0:
-		reason = fmt.Sprintf("still reports messages (%d), which would arrive after the purge: purge the upstream first, or wait until they have been pulled", total(d.Counts))
+		reason = fmt.Sprintf("still reports messages (%d), which would arrive after %s: %s, or wait until they have been pulled", total(d.Counts), operation, remedy)
 	default:
 		return nil
 	}

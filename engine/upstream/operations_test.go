@@ -54,6 +54,27 @@ func TestPurgeIsRejectedWhileTheUpstreamHasMessages(t *testing.T) {
 	}
 }
 
+func TestMoveTaskIsRejectedWhileDeadLettersWaitUpstream(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		upstreamtest.Create(w, n.engine, named("jobs"), nil)
+		dead, remote := n.pair("dead", func(s *engine.Settings) { s.Delay = time.Minute })
+		n.queue("jobs").configure(func(q *engine.Queue) { q.Redrive = &engine.Redrive{Target: dead.name, MaxReceives: 3} })
+		n.completeSwitch("dead", upstream.Pull)
+		remote.send("a")
+		startMove := func() error {
+			_, err := dead.open(engine.ActionStartMove).StartMove(w.Context(), anybody, new(n.queue("jobs").open(engine.ActionSend)), 0)
+			return err
+		}
+
+		w.wantError(startMove(), engine.NotLocal, "in the stage pull, and its upstream still reports messages (1)")
+
+		time.Sleep(2 * time.Minute)
+		w.check(startMove())
+		n.queue("jobs").wantDrain("a")
+	})
+}
+
 func TestOnlyALocalQueueCanBePurgedDuringAnOutage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		n := w.start()

@@ -42,7 +42,10 @@ func isFull(err error) bool {
 
 // checkRoom returns QueueFull or AccountFull unless polls that bring expectedBytes fit in the pull's share.
 func (l *link) checkRoom(ctx context.Context, expectedBytes int64) error {
-	limits := l.engine.MaxBytes()
+	return l.checkRoomIn(ctx, l.engine.MaxBytes(), expectedBytes)
+}
+
+func (l *link) checkRoomIn(ctx context.Context, limits engine.ByteLimits, expectedBytes int64) error {
 	if limits == (engine.ByteLimits{}) {
 		return nil
 	}
@@ -88,29 +91,42 @@ func (l *link) deadLettersFillAccount(ctx context.Context) bool {
 }
 
 // storeWithinShare stores pulled messages and their record. An emptied queue gets a single message beyond the limits,
-// because neither a large message nor a full account may stop its consumers.
-func (l *link) storeWithinShare(ctx context.Context, messages []engine.NewMessage, record *engine.Record) ([]engine.Sent, error) {
+// because neither a large message nor a full account may stop its consumers. So does a passing FIFO group.
+func (l *link) storeWithinShare(ctx context.Context, messages []engine.NewMessage, record *engine.Record, isPassing bool) ([]engine.Sent, error) {
 	sent, err := l.local().StoreWithin(ctx, shareOf(l.engine.MaxBytes(), commitShare, 0), messages, record)
-	if isFull(err) && len(messages) == 1 && l.isEmptied(ctx) {
+	if isFull(err) && len(messages) == 1 && (isPassing || l.isEmptied(ctx)) {
 		return l.local().StoreWithin(ctx, engine.ByteLimits{}, messages, record)
 	}
 	return sent, err
 }
 
 // awaitRoom waits until the steady poll may start or the lease ends. Meanwhile the messages stay visible upstream,
-// which costs them no receive.
-func (p *puller) awaitRoom(ctx context.Context) {
+// which costs them no receive. isPassing is true if the poll has no room, and may take only a single message.
+func (p *puller) awaitRoom(ctx context.Context) (isPassing bool) {
 	defer p.noteHeldBack(false)
 
-	// Any other error is left to the commit, which reports it.
-	for delay := minRetryDelay; isFull(p.checkRoom(ctx, p.lastBatchBytes.Load())) && !p.isEmptied(ctx); delay = min(2*delay, maxRoomDelay) {
+	for delay := minRetryDelay; ; delay = min(2*delay, maxRoomDelay) {
+		// Any other error is left to the commit, which reports it.
+		if !isFull(p.checkRoomToPoll(ctx, p.lastBatchBytes.Load())) || p.isEmptied(ctx) {
+			return false
+		}
+		if p.mayPass(ctx) {
+			return true
+		}
+
 		d, err := p.describe(ctx, p.options.Waits.Poll)
 		p.noteHeldBack(err != nil || total(d.Counts) > 0)
 
 		isAwake := p.sleep(p.term, delay)
 		p.noteBacklog()
 		if !isAwake {
-			return
+			return false
 		}
 	}
+}
+
+// checkRoomToPoll is like [link.checkRoom], but also reserves room for the parked messages.
+func (p *puller) checkRoomToPoll(ctx context.Context, expectedBytes int64) error {
+	parkedBytes, _ := p.slow.parkedState()
+	return p.checkRoom(ctx, parkedBytes+expectedBytes)
 }

@@ -1,0 +1,137 @@
+package upstream_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/upstream"
+	"queues/engine/upstream/upstreamtest"
+)
+
+func hideForTwelveHours(s *engine.Settings) { s.VisibilityTimeout = 12 * time.Hour }
+
+// pullSlowGroup returns a FIFO queue in pull, whose group a has a backlog of 200 kB behind a message that a consumer holds.
+func pullSlowGroup(n *node) (local queue, held []engine.Delivery, backlog string) {
+	local, _ = n.pair("q.fifo", hideForTwelveHours)
+	n.completeSwitch("q.fifo", upstream.Pull)
+	local.send("a-slow")
+	held = local.wantReceive("a-slow")
+
+	backlog = numberedBodies("a", 200, 1000)
+	local.send(backlog)
+	time.Sleep(time.Minute)
+	return local, held, backlog
+}
+
+func TestSlowGroupBeyondTheLimitHoldsBackOnlyItself(t *testing.T) {
+	for name, limits := range map[string]engine.ByteLimits{"queue": {Queue: 80_000}, "account": {Account: 80_000}} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.limits = limits
+				n := w.start()
+				local, held, backlog := pullSlowGroup(n)
+
+				local.send(numberedBodies("b", 100, 1000) + " " + numberedBodies("c", 100, 1000))
+				local.wantFirstReceives(200)
+
+				n.wantHeldBack("q.fifo", true)
+				if got := local.storedBytes(); got > 40_000 {
+					w.Errorf("the slow group has pulled %d bytes, want up to half of the limit of 80,000", got)
+				}
+				local.delete(held)
+				local.wantDrain(backlog)
+				n.wantHeldBack("q.fifo", false)
+			})
+		})
+	}
+}
+
+func TestGroupsPassASlowGroupThatLocalSendsHaveFilledTheQueueWith(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Queue = 40_000
+		n := w.start()
+		local, _ := n.pair("q.fifo", hideForTwelveHours)
+		n.startSwitch("q.fifo", upstream.Pull)
+		w.check(n.trySwitch("q.fifo", upstream.SwitchParams{To: upstream.Local, SendersPaused: true}))
+		local.send("a" + strings.Repeat("x", 39_000))
+		held := local.receive(0)
+		n.completeSwitch("q.fifo", upstream.Pull)
+
+		later := numberedBodies("a", 20, 1000)
+		local.send(later + " " + numberedBodies("b", 20, 1000))
+		local.wantFirstReceives(20)
+
+		local.delete(held)
+		local.wantDrain(later)
+	})
+}
+
+func TestManyGroupsWithStoppedConsumersLeaveRoomForSenders(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Account = 100_000
+		n := w.start()
+		upstreamtest.Create(w, n.engine, named("unrelated"), nil)
+		local, remote := n.pair("q.fifo", nil)
+		local.wantReceive("")
+		for group := 'A'; group <= 'z'; group++ {
+			remote.send(numberedBodies(string(group), 3, 1000))
+		}
+
+		n.completeSwitch("q.fifo", upstream.Pull)
+		time.Sleep(10 * time.Minute)
+
+		n.wantHeldBack("q.fifo", true)
+		n.queue("unrelated").send(numberedBodies("s", 35, 1000))
+	})
+}
+
+func TestParkedGroupUsesNoReceivesThroughSwitches(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Queue = 80_000
+		n := w.start()
+		local, held, _ := pullSlowGroup(n)
+
+		n.completeSwitch("q.fifo", upstream.Proxy)
+		time.Sleep(time.Minute)
+		n.startSwitch("q.fifo", upstream.Local)
+		time.Sleep(time.Hour)
+
+		if got := n.status("q.fifo").Stage; got != upstream.Pull {
+			w.Errorf("the stage is %s, want pull while a group is parked", got)
+		}
+		local.delete(held)
+		local.wantFirstReceives(200)
+	})
+}
+
+func TestCrashesCostAParkedMessageAtMostOneReceive(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Queue = 80_000
+		n := w.start()
+		_, held, _ := pullSlowGroup(n)
+
+		for range 6 {
+			n.kill()
+			n = w.start()
+			time.Sleep(5 * time.Minute)
+		}
+
+		local := n.queue("q.fifo")
+		local.delete(held)
+		for left := 200; left > 0; {
+			got := local.receive(20 * time.Second)
+			if len(got) == 0 {
+				w.Fatalf("Receive returned nothing, want %d more messages", left)
+			}
+			for _, d := range got {
+				if d.Receives > 2 {
+					w.Fatalf("%.4s has %d receives, want at most 2", d.Body, d.Receives)
+				}
+			}
+			local.delete(got)
+			left -= len(got)
+		}
+	})
+}
