@@ -489,13 +489,13 @@ components:
         maxReceiveCount: {type: integer, minimum: 1, maximum: 1000}
     Counts:
       type: object
-      required: [visible, inFlight, delayed, truncated, oldestMessageAgeSeconds]
+      required: [visible, inFlight, delayed, truncated]
       properties:
         visible: {type: integer}
         inFlight: {type: integer}
         delayed: {type: integer}
         truncated: {type: boolean, description: True if a count was capped at 100000.}
-        oldestMessageAgeSeconds: {type: integer}
+        oldestMessageAgeSeconds: {type: integer, description: "Absent only if the queue is being migrated and all its messages are on AWS, as in the stage proxy."}
     QueueList:
       type: object
       required: [queues, nextCursor]

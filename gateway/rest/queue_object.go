@@ -45,7 +45,8 @@ type counts struct {
 	InFlight  int64 `json:"inFlight"`
 	Delayed   int64 `json:"delayed"`
 	Truncated bool  `json:"truncated"`
-	OldestAge int   `json:"oldestMessageAgeSeconds"`
+	// OldestAge is nil if all messages are in the upstream, which reports no ages.
+	OldestAge *int `json:"oldestMessageAgeSeconds,omitempty"`
 }
 
 // Values for the counted parameter of describe and list.
@@ -134,8 +135,12 @@ func countsOf(n engine.Counts, now time.Time) *counts {
 		Delayed:   min(n.Delayed, maxCounted),
 		Truncated: max(n.Visible, n.InFlight, n.Delayed) > maxCounted,
 	}
-	if !n.Oldest.IsZero() {
-		c.OldestAge = max(0, seconds(now.Sub(n.Oldest)))
+
+	switch {
+	case !n.Oldest.IsZero():
+		c.OldestAge = new(max(0, seconds(now.Sub(n.Oldest))))
+	case n.Visible+n.InFlight+n.Delayed == 0:
+		c.OldestAge = new(0)
 	}
 	return c
 }
