@@ -43,6 +43,8 @@ var readsBodies = map[string]string{
 	"GET /api/queues/{name}/recent":                   "",
 	"GET /api/queues/{name}/shared":                   "",
 	"GET /api/queues/{name}/tail":                     "?after=CURSOR",
+	"GET /api/messages":                               "",
+	"GET /api/messages.jsonl":                         "",
 	"GET /api/recent":                                 "",
 	"GET /api/topics/{topic}/messages":                "",
 	"GET /test/queues/{name}/history":                 "",

@@ -143,18 +143,40 @@ func (b Body) payloadPath() string {
 }
 
 // HasFields reports whether a body has, for each path in accepted, a field with one of the accepted values,
-// before or after decoding. It decodes only the strings on those paths. incomplete is as in [Body].
+// before or after decoding. A path can also start in the payload of an SNS envelope, so that it selects the raw and
+// the enveloped copies of an event. It decodes only the strings on those paths. incomplete is as in [Body].
 func (b *Budget) HasFields(body string, accepted map[string][]string) (found, incomplete bool) {
 	limit := b.limit()
 	d := decoder{remaining: limit}
 	const isPayload = true
 	document, layers := d.unwrap(body, isPayload, 0)
 	found = isDocument(document)
+	scopes := []scope{{document: document, depth: len(layers)}}
 	for path, values := range accepted {
-		found = found && d.hasField(document, position{rest: path, depth: len(layers)}, values)
+		found = found && d.hasFieldInScopes(&scopes, path, values)
 	}
 	b.spent += limit - d.remaining
 	return found, d.incomplete
+}
+
+// hasFieldInScopes looks for a field in a body and then in the payloads of its envelopes. It appends each payload to
+// scopes when it first needs the payload, so that several paths decode it once.
+func (d *decoder) hasFieldInScopes(scopes *[]scope, path string, values []string) bool {
+	for i := 0; ; i++ {
+		s := (*scopes)[i]
+		if d.hasField(s.document, position{rest: path, depth: s.depth}, values) {
+			return true
+		}
+		if i+1 < len(*scopes) {
+			continue
+		}
+
+		payload, ok := d.payloadOf(s)
+		if !ok {
+			return false
+		}
+		*scopes = append(*scopes, payload)
+	}
 }
 
 func (d *decoder) hasField(container string, at position, values []string) bool {

@@ -26,7 +26,8 @@ type Filter struct {
 	State engine.State `json:"state,omitempty"`
 	// From selects dead letters from any of these queues.
 	From []string `json:"from,omitempty"`
-	// Where maps each path to its accepted values.
+	// Where maps each path to its accepted values. In an SNS envelope, a path also matches the payload and the
+	// attributes that a raw delivery would have.
 	Where map[string][]string `json:"where,omitempty"`
 	// Errors selects messages whose last error has any of these patterns, which [Searcher.CommonValues] returns.
 	Errors []string `json:"errors,omitempty"`
@@ -63,11 +64,21 @@ func (f *Filter) Check(g engine.Grant) error {
 
 // Matcher returns a function that applies the filter to messages in memory. The function ignores State and
 // is not safe for concurrent use. All of its calls share one [payload.Budget].
-func (f Filter) Matcher() func(*engine.Peeked) bool {
+func (f Filter) Matcher() func(*engine.Peeked) bool { return f.CountingMatcher(new(int)) }
+
+// CountingMatcher is like [Filter.Matcher], and increments skipped as [Progress].Skipped describes.
+func (f Filter) CountingMatcher(skipped *int) func(*engine.Peeked) bool {
 	compiled := f.compile()
 	return func(m *engine.Peeked) bool {
-		isNamed := len(f.Sequences) == 0 || slices.Contains(f.Sequences, m.Sequence)
-		return isNamed && compiled.matches(m)
+		if len(f.Sequences) > 0 && !slices.Contains(f.Sequences, m.Sequence) {
+			return false
+		}
+
+		matches := compiled.matches(m)
+		if !matches && compiled.lacksBody(m) {
+			*skipped++
+		}
+		return matches
 	}
 }
 
@@ -124,7 +135,8 @@ func (match *matcher) lacksBody(m *engine.Peeked) bool {
 	}
 	// The attributes of a large message are there, but those of an encrypted one are not.
 	lacksAttributes := m.ReadError != nil && match.hasConditions()
-	return lacksAttributes || len(match.bodyFields) > 0 || match.Text != ""
+	mayBeEnvelope := m.Large != nil && m.Large.Text && len(m.Attributes) == 0 && len(match.Where) > 0
+	return lacksAttributes || mayBeEnvelope || len(match.bodyFields) > 0 || match.Text != ""
 }
 
 func (match *matcher) hasText(m *engine.Peeked) bool {
@@ -160,15 +172,24 @@ func (match *matcher) hasMetadata(m *engine.Peeked) bool {
 		return false
 	}
 
-	unmatched := len(match.Where) - len(match.bodyFields)
-	if unmatched > 0 {
-		metadata(m, func(kind Kind, path, value string) {
-			if kind == KindAttribute && slices.Contains(match.Where[path], value) {
-				unmatched-- // the names of attributes are unique
-			}
-		})
+	if len(match.Where) == len(match.bodyFields) {
+		return true
 	}
-	return unmatched == 0
+	for path, values := range match.Where {
+		name, isAttribute := strings.CutPrefix(path, AttributePrefix)
+		if isAttribute && !hasAttribute(m, name, values) {
+			return false
+		}
+	}
+	return true
+}
+
+// hasAttribute reports whether m, or the SNS envelope in its body, has a text attribute with one of the values.
+func hasAttribute(m *engine.Peeked, name string, values []string) bool {
+	isAccepted := func(a engine.Attribute) bool {
+		return a.Name == name && !strings.HasPrefix(a.Type, "Binary") && slices.Contains(values, string(a.Value))
+	}
+	return slices.ContainsFunc(m.Attributes, isAccepted) || payload.HasEnvelopeAttribute(m.Body, name, values)
 }
 
 func isBodyPath(path string) bool {

@@ -67,6 +67,8 @@ type Progress struct {
 	// Skipped is how many of those did not match, but have a body that the search needed
 	// and could not read: it is large, binary, corrupt or cannot be decrypted.
 	Skipped int
+	// Unreadable is how many of the skipped messages are corrupt or cannot be decrypted.
+	Unreadable int
 }
 
 // Step scans part of a queue and calls visit for each matching message, until visit returns false or a
@@ -102,26 +104,30 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 
 	matcher := q.compile()
 	end := s.clock.Now().Add(StepTime)
-	skipped := 0
-	for scanned := 0; ; {
+	var done Progress
+	for {
 		res, err := g.Peek(ctx, p)
 		if err != nil {
 			return Progress{}, err
 		}
 
-		scanned += res.Scanned
+		done.Scanned += res.Scanned
 		pageEnd := s.clock.Now().Add(StepTime)
 		for i := range res.Messages {
 			m := &res.Messages[i]
 			unread := len(res.Messages) - i - 1
 			if q.Until != 0 && m.Sequence > q.Until {
-				return Progress{Scanned: scanned - unread - 1, Skipped: skipped}, nil
+				done.Scanned -= unread + 1
+				return done, nil
 			}
 
 			matcher.budget = payload.Budget{} // the step's time is the limit
 			matches := matcher.matches(m)
 			if !matches && matcher.lacksBody(m) {
-				skipped++
+				done.Skipped++
+				if m.ReadError != nil {
+					done.Unreadable++
+				}
 			}
 
 			hasMore := unread > 0 || res.Next != 0
@@ -129,23 +135,25 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 			// Small bodies can be expensive to decode, so the size of a peek does not bound its time.
 			isLate := !s.clock.Now().Before(pageEnd) && payload.Decode(m.Body).Cost > 0
 			if (isEnough || isLate) && hasMore {
-				return q.progress(m.Sequence, scanned-unread, skipped), nil
+				done.Scanned -= unread
+				return q.continueAfter(m.Sequence, done), nil
 			}
 		}
 
-		progress := q.progress(res.Next, scanned, skipped)
-		if progress.Next == 0 || scanned >= StepMessages || !s.clock.Now().Before(end) {
+		progress := q.continueAfter(res.Next, done)
+		if progress.Next == 0 || done.Scanned >= StepMessages || !s.clock.Now().Before(end) {
 			return progress, nil
 		}
 		p.After = res.Next
 	}
 }
 
-func (q *Query) progress(next uint64, scanned, skipped int) Progress {
-	if q.Until != 0 && next >= q.Until {
-		next = 0
+// continueAfter returns done with the sequence number after which the search continues, unless that is its end.
+func (q *Query) continueAfter(sequence uint64, done Progress) Progress {
+	if q.Until == 0 || sequence < q.Until {
+		done.Next = sequence
 	}
-	return Progress{Next: next, Scanned: scanned, Skipped: skipped}
+	return done
 }
 
 // LastSequence returns a sequence number for Query.Until that includes all current messages and excludes later

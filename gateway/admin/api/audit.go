@@ -35,6 +35,10 @@ func (r *request) auditResponse(response any) error {
 		for _, m := range response.Messages {
 			r.exchange.AuditMessage(m.MessageID)
 		}
+	case apitypes.QueuesSearch:
+		for _, m := range response.Messages {
+			r.exchange.AuditMessage(m.MessageID)
+		}
 	case apitypes.TailPage:
 		for _, m := range response.Messages {
 			r.exchange.AuditMessage(m.MessageID)

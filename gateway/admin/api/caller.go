@@ -97,7 +97,7 @@ func (r *request) reauthorizePeek(g engine.Grant) error {
 	if g.CanReadContent() {
 		action = engine.ActionPeek
 	}
-	_, err := r.open(action)
+	_, err := r.api.engine.Open(r.ctx, r.who, action, g.Name)
 	return err
 }
 

@@ -2,10 +2,13 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -46,6 +49,76 @@ func (r *request) wantsCSV(otherFormat string) (bool, error) {
 }
 
 func exportMessages(r *request) (any, error) {
+	e, err := newExport(r)
+	if err != nil {
+		return nil, err
+	}
+
+	g, err := r.open(engine.ActionPeek)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := g.RejectEmptyInProxy(r.ctx, "an export"); err != nil {
+		return nil, err
+	}
+
+	err = e.serve(r, g.Name.Name, func() error {
+		until, err := search.LastSequence(r.ctx, g)
+		if err != nil {
+			return err
+		}
+
+		r.exchange.SetHeader("Queues-Until", formatSequence(until))
+		return e.addQueue(r, g, until)
+	})
+	if e.isAudited {
+		r.audit("exported %d messages, whole: %t", e.count, err == nil)
+	}
+	return nil, err
+}
+
+// exportQueues exports the queues that match a pattern, and omits the queues that the caller may not read.
+func exportQueues(r *request) (any, error) {
+	e, err := newExport(r)
+	if err != nil {
+		return nil, err
+	}
+	e.namesQueues = true
+
+	pattern, err := r.queryPattern()
+	if err != nil {
+		return nil, err
+	}
+
+	queues, err := r.coveredQueues(coverage{pattern: pattern})
+	if err != nil {
+		return nil, err
+	}
+
+	var exported []string
+	r.exchange.Entry.ReadsBodies = true
+	err = e.serve(r, "messages", func() error {
+		for _, q := range queues {
+			before := e.count
+			err := e.addCovered(r, q)
+			if e.count > before {
+				exported = append(exported, fmt.Sprintf("%d of %s", e.count-before, q.Name.Name))
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if e.isAudited {
+		r.audit("exported %d messages of the queues %.200s, whole: %t (%s)", e.count, cmp.Or(pattern, "*"), err == nil, strings.Join(exported, ", "))
+	}
+	return nil, err
+}
+
+// newExport parses the parameters of an export.
+func newExport(r *request) (*export, error) {
 	filter, err := queryFilter(r)
 	if err != nil {
 		return nil, err
@@ -61,59 +134,23 @@ func exportMessages(r *request) (any, error) {
 		return nil, err
 	}
 
-	g, err := r.open(engine.ActionPeek)
-	if err != nil {
-		return nil, err
-	}
-
-	if err := g.RejectEmptyInProxy(r.ctx, "an export"); err != nil {
-		return nil, err
-	}
-
-	running := r.api.exports.Add(1)
-	defer r.api.exports.Add(-1)
-	if running > maxExports {
-		return nil, jsonapi.StatusError(http.StatusTooManyRequests, "Too many exports are running. Retry later.")
-	}
-
-	// Without an end, an export would never catch up with a busy sender.
-	until, err := search.LastSequence(r.ctx, g)
-	if err != nil {
-		return nil, err
-	}
-	if err := AuditRead(r.exchange); err != nil {
-		return nil, err
-	}
-
-	e := export{exportFormat: jsonFormat, complete: complete, skew: r.skew()}
-	contentType := "application/jsonl"
-	format := "jsonl"
+	e := &export{exportFormat: jsonFormat, filter: filter, complete: complete, skew: r.skew()}
 	if asCSV {
 		e.exportFormat = csvFormat
-		format = "csv"
-		contentType = "text/csv; charset=utf-8"
-		e.part.WriteString(csvHead)
 	}
-	e.begin = func() http.ResponseWriter {
-		r.exchange.SetHeader("Queues-Until", formatSequence(until))
-		return r.stream(contentType, g.Name.Name+"."+format)
-	}
-
-	r.release()
-	err = e.run(r, g, search.Query{Filter: filter, Until: until, BodyBytes: engine.WholeBody})
-	r.audit("exported %d messages, whole: %t", e.count, err == nil)
-	if err != nil && e.w != nil {
-		e.part = *bytes.NewBufferString(truncationMarker)
-		flushErr := e.flush()
-		return nil, errors.Join(err, flushErr)
-	}
-	return nil, err
+	return e, nil
 }
 
 // export writes the messages of a search to a client.
 type export struct {
 	skew engine.Skew
 	exportFormat
+	filter search.Filter
+	// namesQueues is true if each line names its queue, and queue is then the name of the current queue.
+	namesQueues bool
+	queue       string
+	// isAudited is true once the audit log has recorded that the export begins.
+	isAudited bool
 	// complete makes a message that cannot be read an error.
 	complete bool
 	// begin sends the headers. The first flush calls it, so that an earlier error gets a status and a text.
@@ -128,11 +165,73 @@ type export struct {
 	count      int
 }
 
-func (e *export) run(r *request, g engine.Grant, q search.Query) error {
-	if q.Until == 0 {
-		return e.flush()
+// serve streams the messages that addMessages adds, as a file that is named after name.
+func (e *export) serve(r *request, name string, addMessages func() error) error {
+	running := r.api.exports.Add(1)
+	defer r.api.exports.Add(-1)
+	if running > maxExports {
+		return jsonapi.StatusError(http.StatusTooManyRequests, "Too many exports are running. Retry later.")
 	}
 
+	if err := AuditRead(r.exchange); err != nil {
+		return err
+	}
+	e.isAudited = true
+
+	e.begin = func() http.ResponseWriter { return r.stream(e.contentType, name+e.extension) }
+	if e.namesQueues && e.head != "" {
+		e.part.WriteString("queue,")
+	}
+	e.part.WriteString(e.head)
+
+	r.release()
+	err := addMessages()
+	if err == nil {
+		return e.flush()
+	}
+	if e.w != nil {
+		e.part = *bytes.NewBufferString(truncationMarker)
+		flushErr := e.flush()
+		return errors.Join(err, flushErr)
+	}
+	return err
+}
+
+// addCovered exports one queue of a pattern, unless the caller may not read the queue or it has been deleted.
+func (e *export) addCovered(r *request, q *engine.Queue) error {
+	if !r.may(q, engine.ActionPeek) {
+		return nil
+	}
+
+	g, err := r.api.engine.Open(r.ctx, r.who, engine.ActionPeek, q.Name)
+	if err != nil {
+		return unlessQueueDeleted(err)
+	}
+
+	until, err := search.LastSequence(r.ctx, g)
+	if err != nil {
+		return unlessQueueDeleted(err)
+	}
+
+	e.queue = q.Name.Name
+	return e.addQueue(r, g, until)
+}
+
+func unlessQueueDeleted(err error) error {
+	if engine.HasCode(err, engine.QueueNotFound) {
+		return nil
+	}
+	return err
+}
+
+// addQueue exports the matching messages of a queue up to a [search.LastSequence]. Without that end, an export
+// would never catch up with a busy sender.
+func (e *export) addQueue(r *request, g engine.Grant, until uint64) error {
+	if until == 0 {
+		return nil
+	}
+
+	q := search.Query{Filter: e.filter, Until: until, BodyBytes: engine.WholeBody}
 	for {
 		if err := r.api.serving.Err(); err != nil {
 			return err
@@ -188,6 +287,7 @@ func unreadableError(m *engine.Peeked) error {
 
 func (e *export) addLine(m *engine.Peeked) {
 	row := apitypes.ExportedMessage{
+		Queue:       e.queue,
 		Message:     inWallTime(rowOf(m), e.skew),
 		DedupID:     m.Dedup,
 		Sender:      m.Sender,
@@ -231,10 +331,15 @@ func csvLine(b *bytes.Buffer, m *apitypes.ExportedMessage) {
 	if m.Unreadable != "" {
 		m.State = "unreadable" // otherwise it would look like an empty message
 	}
-	for i, cell := range []string{
+	cells := []string{
 		m.Sequence, m.MessageID, m.State, m.SentAt.String(), m.ArrivedAt.String(), strconv.Itoa(m.ReceiveCount), strconv.Itoa(m.Size),
 		m.DeadLetterSourceName, m.GroupID, m.DedupID, m.Sender, m.TraceHeader, string(m.ContentType), objectCell(m.Attributes), objectCell(m.AttributeTypes), m.Body,
-	} {
+	}
+	if m.Queue != "" {
+		cells = slices.Insert(cells, 0, m.Queue)
+	}
+
+	for i, cell := range cells {
 		if i > 0 {
 			b.WriteByte(',')
 		}

@@ -11,6 +11,10 @@ import (
 
 // exportFormat is how an export writes a message.
 type exportFormat struct {
+	contentType string
+	extension   string
+	// head is the first line of the file, if the format has such a line.
+	head string
 	line func(*bytes.Buffer, *apitypes.ExportedMessage)
 	// To stream a large body, the line is written without a body, its suffix end is removed, and the body
 	// is written between before and after.
@@ -23,19 +27,24 @@ type exportFormat struct {
 
 var (
 	jsonFormat = exportFormat{
-		line:   jsonLine,
-		end:    "}\n",
-		before: `,"body":"`,
-		after:  "\"}\n",
-		escape: strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`),
+		contentType: "application/jsonl",
+		extension:   ".jsonl",
+		line:        jsonLine,
+		end:         "}\n",
+		before:      `,"body":"`,
+		after:       "\"}\n",
+		escape:      strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\n", `\n`, "\r", `\r`, "\t", `\t`),
 	}
 	// A large body always gets csvLine's apostrophe, so its first character need not be checked.
 	csvFormat = exportFormat{
-		line:   csvLine,
-		end:    "\"\r\n",
-		before: "'",
-		after:  "\"\r\n",
-		escape: strings.NewReplacer(`"`, `""`),
+		contentType: "text/csv; charset=utf-8",
+		extension:   ".csv",
+		head:        csvHead,
+		line:        csvLine,
+		end:         "\"\r\n",
+		before:      "'",
+		after:       "\"\r\n",
+		escape:      strings.NewReplacer(`"`, `""`),
 	}
 )
 

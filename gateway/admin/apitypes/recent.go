@@ -29,4 +29,8 @@ type RecentList struct {
 	More       bool        `json:"more"`
 	OtherNodes int         `json:"otherNodes"`
 	Can        Permissions `json:"can"`
+	// Skipped counts the messages that might match, but whose bodies were not kept or are too large to decode.
+	Skipped int `json:"skipped,omitempty"`
+	// Unsearched is set only in a list of several queues.
+	Unsearched []Unsearched `json:"unsearched,omitempty"`
 }

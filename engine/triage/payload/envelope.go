@@ -1,0 +1,86 @@
+package payload
+
+import (
+	"slices"
+	"strings"
+)
+
+// snsEnvelope holds the members of an SNS envelope that a raw delivery turns into the message itself. Both are JSON
+// as it was sent.
+type snsEnvelope struct {
+	message    string
+	attributes string
+}
+
+// snsEnvelopeOf parses an SNS envelope. It returns false for any other valid JSON document.
+func snsEnvelopeOf(document string) (n snsEnvelope, ok bool) {
+	if !strings.Contains(document, `"TopicArn"`) {
+		return snsEnvelope{}, false
+	}
+
+	hasTopic := false
+	for m := range members(document) {
+		switch m.key {
+		case "TopicArn":
+			hasTopic = true
+		case "Message":
+			n.message = m.raw
+		case "MessageAttributes":
+			n.attributes = m.raw
+		}
+	}
+	return n, hasTopic && n.message != ""
+}
+
+// scope is a JSON document in which a condition's path can start.
+type scope struct {
+	document string
+	// depth is the number of encodings around the document.
+	depth int
+}
+
+// payloadOf returns the payload of an SNS envelope. It returns false if s is no envelope, or its payload is not JSON.
+func (d *decoder) payloadOf(s scope) (scope, bool) {
+	n, isEnvelope := snsEnvelopeOf(s.document)
+	if !isEnvelope {
+		return scope{}, false
+	}
+	if n.message[0] != '"' {
+		return scope{document: n.message, depth: s.depth + 1}, isContainer(n.message) && s.depth < maxDepth
+	}
+
+	const isPayload = true
+	content, layers := d.open(unquote(n.message), isPayload, s.depth)
+	return scope{document: content, depth: s.depth + len(layers)}, len(layers) > 0 && isDocument(content)
+}
+
+// HasEnvelopeAttribute reports whether a body is an SNS envelope that has a text attribute with one of the values.
+// A raw delivery of the same event has that attribute as a message attribute.
+func HasEnvelopeAttribute(body, name string, values []string) bool {
+	if !strings.Contains(body, `"MessageAttributes"`) || !isDocument(body) {
+		return false
+	}
+
+	n, isEnvelope := snsEnvelopeOf(body)
+	if !isEnvelope {
+		return false
+	}
+
+	attribute := memberNamed(n.attributes, name)
+	value := memberNamed(attribute, "Value")
+	isBinary := strings.HasPrefix(memberNamed(attribute, "Type"), `"Binary`)
+	return value != "" && !isBinary && slices.Contains(values, unquote(value))
+}
+
+// memberNamed returns a member of a valid JSON value as it was sent, or "" if there is no such member.
+func memberNamed(raw, key string) string {
+	if raw == "" || !isContainer(raw) {
+		return ""
+	}
+	for m := range members(raw) {
+		if m.key == key {
+			return m.raw
+		}
+	}
+	return ""
+}
