@@ -1,42 +1,24 @@
 package queuefile
 
 import (
-	"bytes"
 	"fmt"
-	"io"
 	"os"
 
 	"queues/engine/base/configfile"
+	"queues/engine/base/textfile"
 )
 
-// ReadFile returns the content of a regular file of at most maxBytes, without a byte order mark.
+// ReadFile is [textfile.Read] for a path that a project or a watched configuration names. It reads only regular files.
 func ReadFile(path string, maxBytes int) ([]byte, error) {
-	// Opening a pipe would block until somebody writes to it.
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+	info, err := os.Stat(path)
+	switch {
+	case err != nil: // opening the file reports the cause
+	case !info.Mode().IsRegular(): // opening a pipe would block until somebody writes to it
 		return nil, fmt.Errorf("%s is not a regular file", path)
+	case info.Size() == 0: // files in /proc have this size, and a project must not read this process's environment
+		return nil, nil
 	}
-
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = f.Close() }() // only read
-
-	info, err := f.Stat()
-	if err != nil {
-		return nil, err
-	}
-
-	// Files in /proc report a size of 0, so this limit keeps a project from reading this process's
-	// environment.
-	data, err := io.ReadAll(io.LimitReader(f, min(info.Size(), int64(maxBytes)+1)))
-	if err != nil {
-		return nil, err
-	}
-	if len(data) > maxBytes {
-		return nil, fmt.Errorf("%s is larger than %d MiB", path, maxBytes>>20)
-	}
-	return bytes.TrimPrefix(data, []byte("\uFEFF")), nil
+	return textfile.Read(path, maxBytes)
 }
 
 // WarnIfEmpty returns a warning about the file at path if f declares nothing.

@@ -42,7 +42,7 @@ func TestJSONHasTheSamePositionsAndTagsAsYAML(t *testing.T) {
 		}
 		return nodes
 	}
-	const text = "\uFEFF{\"é\": [1, -2.5, 1e3],\r\n  \"b\": {\"c\": null, \"1\": true},\n\n \"e\": []}\n"
+	const text = "{\"é\": [1, -2.5, 1e3],\r\n  \"b\": {\"c\": null, \"1\": true},\n\n \"e\": []}\n"
 
 	got := describe(text)
 	want := describe(text + "# A comment makes it YAML.")

@@ -10,6 +10,7 @@ import (
 
 	"queues/engine/base/shell"
 	"queues/engine/base/system"
+	"queues/engine/base/textfile"
 )
 
 // maxLinks is the maximum number of symlinks that a path may pass through.
@@ -173,7 +174,7 @@ func (resolved resolvedPath) read(path string) (data []byte, warnings []string, 
 		warnings = append(warnings, fmt.Sprintf("%s belongs to user %d, who can change it", path, ownerOf(info)))
 	}
 
-	data, err = os.ReadFile(resolved.file())
+	data, err = textfile.Read(resolved.file(), textfile.MaxBytes)
 	if errors.Is(err, fs.ErrPermission) {
 		err = fmt.Errorf("this user may not read %s: give it to the user that the server runs as: %w", path, err)
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +15,10 @@ import (
 )
 
 const maxProblems = 100
+
+// version12 matches the directive "%YAML 1.2" at the start of a file. The library reads that version's values, but
+// accepts only the directive of version 1.1.
+var version12 = regexp.MustCompile(`^((?:[ \t]*(?:#.*)?\n)*%YAML[ \t]+)1\.2\b`)
 
 // Reader reads one YAML or JSON file strictly, and collects its problems. No problem quotes the
 // file, because a typing mistake can put a secret anywhere.
@@ -73,13 +78,13 @@ func (r *Reader) Err() error {
 // Load parses data as a single YAML or JSON document. It returns the document node, whose only child is
 // the top-level value, or nil if it recorded a problem.
 func (r *Reader) Load(data []byte) *yaml.Node {
-	data = bytes.TrimPrefix(data, []byte("\uFEFF"))
 	if json.Valid(data) {
 		return r.loadJSON(data)
 	}
 
 	// With CRLF the library would write a blank line after each line of a comment.
 	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
+	data = version12.ReplaceAll(data, []byte("${1}1.1"))
 	loader, err := yaml.NewLoader(bytes.NewReader(data))
 	if err != nil {
 		r.failSyntax(data, err)

@@ -4,6 +4,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+
+	"queues/cmd/queues/dev/project/draft"
 )
 
 const (
@@ -12,11 +14,14 @@ const (
 	cdkFormat   = "CDK app"
 	// imageFormat describes Compose files and init scripts, which [Read] rejects.
 	imageFormat = "needs the queues-dev image"
+	// maxMatches limits the files that are read for a list of patterns, because a directory may be full of data.
+	maxMatches = 200
 )
 
 var (
-	templateNames = []string{"template.yaml", "template.yml", "template.json"}
-	hookStages    = []string{"boot.d", "start.d", "ready.d", "shutdown.d"}
+	templateNames    = []string{"template.yaml", "template.yml", "template.json"}
+	templatePatterns = []string{"[^.]*.yaml", "[^.]*.yml", "[^.]*.template", "[^.]*.json"}
+	hookStages       = []string{"boot.d", "start.d", "ready.d", "shutdown.d"}
 
 	assemblyMark      = regexp.MustCompile(`"(aws:cloudformation:stack|cdk:cloud-assembly)"`)
 	queueResourceMark = regexp.MustCompile(`AWS::(SQS|SNS|Serverless|Lambda)::`)
@@ -56,8 +61,6 @@ func (dir directory) candidates() (all Candidates) {
 
 // matching returns the paths of the entries that match the patterns, in the order of the patterns.
 func (dir directory) matching(patterns ...string) (paths []string) {
-	// Most callers read the files, which must not take long in a directory full of data.
-	const maxMatches = 200
 	for _, pattern := range patterns {
 		for _, entry := range dir.entries {
 			matches, _ := filepath.Match(pattern, entry.Name()) // the patterns are constants
@@ -102,9 +105,23 @@ func (dir directory) isTemplateWith(path string, mark *regexp.Regexp) bool {
 
 // otherTemplates returns the templates that do not have SAM's default name, and whose content matches mark.
 func (dir directory) otherTemplates(mark *regexp.Regexp) []string {
-	return slices.DeleteFunc(dir.matching("[^.]*.yaml", "[^.]*.yml", "[^.]*.template", "[^.]*.json"), func(path string) bool {
+	return slices.DeleteFunc(dir.matching(templatePatterns...), func(path string) bool {
 		return slices.Contains(templateNames, filepath.Base(path)) || !dir.isTemplateWith(path, mark)
 	})
+}
+
+// noteUnread warns about the files that may be templates, but that otherTemplates cannot examine.
+func (dir directory) noteUnread(d *draft.Draft) {
+	paths := dir.matching(templatePatterns...)
+	if len(paths) == maxMatches {
+		d.Note(draft.Place{File: dir.path}, "looked for templates in only the first %d YAML and JSON files", maxMatches)
+	}
+
+	for _, path := range paths {
+		if _, err := dir.access.readFile(path); err != nil && !draft.IsDir(path) {
+			d.Note(draft.Place{File: path}, "skipped this file, which may be a template: %v", err)
+		}
+	}
 }
 
 func (dir directory) elasticMQFiles() []string {

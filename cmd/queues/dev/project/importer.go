@@ -1,14 +1,10 @@
 package project
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
-	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 
 	"queues/cmd/queues/dev/project/cloudformation"
 	"queues/cmd/queues/dev/project/draft"
@@ -16,18 +12,6 @@ import (
 	"queues/cmd/queues/dev/project/serverless"
 	"queues/compat/queuefile"
 	"queues/engine/base/configfile"
-)
-
-type kind int
-
-const (
-	ownFile kind = iota
-	script
-	elasticMQConfiguration
-	template
-	serverlessService
-	composeFile
-	cloudAssembly
 )
 
 // Options configures an import.
@@ -161,7 +145,7 @@ func (s source) parse(access *Access) (r Result, err error) {
 	case elasticMQConfiguration:
 		r.Server = elasticmq.Read(d, s.path, s.data, s.options.Properties)
 	case template:
-		if stacks := s.siblingTemplates(access); stacks != nil {
+		if stacks := s.siblingTemplates(d, access); stacks != nil {
 			cloudformation.ReadStacks(d, stacks, s.options.Parameters)
 		} else {
 			cloudformation.Read(d, s.path, s.data, s.options.Parameters)
@@ -180,7 +164,7 @@ func (s source) parse(access *Access) (r Result, err error) {
 }
 
 // siblingTemplates returns all templates of a project that is a directory of templates, or else nil.
-func (s source) siblingTemplates(access *Access) []string {
+func (s source) siblingTemplates(d *draft.Draft, access *Access) []string {
 	if s.options.Directory == "" || slices.Contains(templateNames, filepath.Base(s.path)) {
 		return nil
 	}
@@ -196,6 +180,7 @@ func (s source) siblingTemplates(access *Access) []string {
 		mark = queueOrTableMark
 	}
 
+	dir.noteUnread(d)
 	access.recordInput(dir.path) // to notice a new template
 	// The source stays first even if it has become invalid, so that its error is reported.
 	return append([]string{s.path}, slices.DeleteFunc(dir.otherTemplates(mark), func(path string) bool { return path == s.path })...)
@@ -210,68 +195,4 @@ func (o Options) confinedDraft(access *Access) *draft.Draft {
 	d.ReadFile = access.readFile
 	d.ReadManifest = access.readManifest
 	return d
-}
-
-var (
-	templateMark = regexp.MustCompile(`(?m)^Resources\s*:|^AWSTemplateFormatVersion|(?s:"Resources"\s*:\s*\{.*"AWS::)`)
-	serviceMark  = regexp.MustCompile(`(?m)^(service|frameworkVersion)\s*:`)
-	composeMark  = regexp.MustCompile(`(?m)^(services|include)\s*:`)
-	scriptMark   = regexp.MustCompile(`(?m)^(aws|awslocal) `)
-	hoconMark    = regexp.MustCompile(`(?m)^include classpath|^queues\s*[{=]`)
-
-	composeName  = regexp.MustCompile(`^(docker-)?compose[.-]`)
-	templateName = regexp.MustCompile(`^template\.|\.template\.json$`)
-)
-
-// kindOf detects a file's format from its name and content.
-func kindOf(path string, data []byte) kind {
-	ext := filepath.Ext(path)
-	switch {
-	case ext == ".sh" || ext == ".bash" || bytes.HasPrefix(data, []byte("#!")):
-		return script
-	case ext == ".conf" || ext == ".hocon" || hoconMark.Match(data):
-		return elasticMQConfiguration
-	case serviceMark.Match(data) || filepath.Base(path) == "serverless.json":
-		return serverlessService
-	case templateMark.Match(data):
-		return template
-	case composeMark.Match(data):
-		return composeFile
-	case scriptMark.Match(data):
-		return script
-	}
-
-	// Our own format may read any secret, so it must not hide under the name of another tool's file.
-	name := strings.ToLower(filepath.Base(path))
-	switch {
-	case composeName.MatchString(name):
-		return composeFile
-	case strings.HasPrefix(name, "serverless."):
-		return serverlessService
-	case templateName.MatchString(name):
-		return template
-	}
-	return ownFile
-}
-
-// checkFormat returns an error if a file's format is unsupported, or does not accept the given parameters.
-func checkFormat(path string, data []byte, k kind, o Options) error {
-	if k != ownFile && !bytes.HasPrefix(data, []byte("#!")) {
-		// Ignore the contents, because a file may quote text that looks like an unsupported format.
-		data = nil
-	}
-
-	err := checkSupported(path, data)
-	takesParameters := k == template || k == cloudAssembly || k == serverlessService
-	switch {
-	case err != nil:
-		return fmt.Errorf("%s: %w", path, err)
-	case k == composeFile:
-		return fmt.Errorf("%s: %s", path, runCompose)
-	case k == script:
-		return fmt.Errorf("%s: %s", path, runScript)
-	case len(o.Parameters) > 0 && !takesParameters:
-		return fmt.Errorf("%s: only templates and serverless.yml have parameters: set environment variables instead", path)
-	}
-	return nil
 }

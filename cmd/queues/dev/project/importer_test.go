@@ -168,7 +168,7 @@ func TestUnsetVariablesOfDotEnvAreReported(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
 		"serverless.yml": "service: a\nprovider: {name: aws}\nresources: {Resources: {Q: {Type: 'AWS::SQS::Queue', Properties: {QueueName: '${env:NAME}'}}}}",
-		".env":           "BASE=jobs\nPASSWORD=a$secret\nLITERAL='$b'\nOPTIONAL=${C:-}",
+		".env":           "BASE=jobs\nPASSWORD=a$secret\nLITERAL=\\$b\nOPTIONAL=${C:-}",
 		".env.dev":       "NAME=${BASE}-${STAGE}${SUFFIX}",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {

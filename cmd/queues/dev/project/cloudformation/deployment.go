@@ -86,7 +86,7 @@ func newDeployment(d *draft.Draft, path string, parameters map[string]string) *d
 // and SSM parameters of other stacks. If d.ReadFile is nil, no other file is read.
 func Read(d *draft.Draft, path string, data []byte, parameters map[string]string) {
 	all := newDeployment(d, path, parameters)
-	all.addTemplate(path, d.ParseYAML(path, data))
+	all.addTemplate(path, parseTemplate(d, path, data))
 	all.read()
 	all.rejectUnusedParameters()
 }
@@ -143,7 +143,7 @@ func (d *deployment) parseFile(path string) (*yaml.Node, error) {
 	if !d.Spend(draft.Place{File: path}, len(data)/8) {
 		return nil, errLimit
 	}
-	return d.ParseYAML(path, data), nil
+	return parseTemplate(d.Draft, path, data), nil
 }
 
 func (d *deployment) addTemplate(path string, root *yaml.Node) {

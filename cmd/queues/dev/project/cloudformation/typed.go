@@ -3,14 +3,45 @@ package cloudformation
 import (
 	"encoding/json"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
 
+	"queues/cmd/queues/dev/project/draft"
 	"queues/engine/base/configfile"
 )
 
-// isTrue reports whether text means true in YAML 1.1, which CloudFormation and SAM use.
+// parseTemplate parses a template as YAML 1.1, as CloudFormation and SAM do. Unlike in YAML 1.2, the words yes, no,
+// on and off are booleans unless they are quoted.
+func parseTemplate(d *draft.Draft, path string, data []byte) *yaml.Node {
+	root := d.ParseYAML(path, data)
+	if json.Valid(data) {
+		return root
+	}
+
+	for section, content := range configfile.Fields(root) {
+		// The keys of a mapping are looked up by values, so both must be read in the same way.
+		markBooleans(content, section.Value == "Mappings")
+	}
+	return root
+}
+
+func markBooleans(n *yaml.Node, includeKeys bool) {
+	isPlain := n.Tag == "!!str" && n.Style == 0
+	if isPlain && (isTrue(n.Value) || isFalse(n.Value)) {
+		n.Tag = "!!bool"
+		n.Value = strconv.FormatBool(isTrue(n.Value))
+	}
+
+	for i, child := range n.Content {
+		if isKey := n.Kind == yaml.MappingNode && i%2 == 0; includeKeys || !isKey {
+			markBooleans(child, includeKeys)
+		}
+	}
+}
+
+// isTrue reports whether text means true in YAML 1.1.
 func isTrue(text string) bool {
 	return slices.Contains([]string{"true", "yes", "on"}, strings.ToLower(text))
 }
