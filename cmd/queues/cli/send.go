@@ -15,10 +15,9 @@ import (
 	"unicode/utf8"
 
 	"queues/cmd/queues/cli/internal/adminclient"
-	"queues/cmd/queues/cli/internal/saved"
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/engine"
 	"queues/engine/base/shell"
+	"queues/engine/base/textfile"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -31,9 +30,11 @@ const (
 // sendCommand is "queues send".
 type sendCommand struct {
 	Flags
-	Name      string            `arg:"" queue:"" name:"queue" help:"Name, URL or ARN of the queue."`
+	Name      string            `arg:"" queue:"" name:"queue" help:"Name, URL or ARN of the queue. With --from, '*' returns each message to the queue that the file names."`
 	Body      *string           `arg:"" optional:"" help:"Message body (default: standard input)."`
-	From      *string           `placeholder:"FILE" help:"Send the messages in a file written by \"queues purge --save\", \"queues receive\" or an export. Use - for standard input."`
+	From      *string           `placeholder:"FILE" help:"Send the messages in a file written by --save, \"queues receive\", an export, \"aws sqs receive-message\" or Lambda. Use - for standard input."`
+	Skip      uint              `placeholder:"N" help:"With --from, leave out the first N messages, to continue after a failure."`
+	Merge     bool              `help:"With --from, send all messages to this queue, even if the file names other queues."`
 	Lines     bool              `xor:"dedup,binary" help:"Send each non-empty line of standard input as a separate message."`
 	Binary    bool              `xor:"binary" help:"Allow a body that is not UTF-8 text. Bodies over 1 MiB can always be binary."`
 	Attribute map[string]string `short:"a" aliases:"attr" mapsep:"none" placeholder:"NAME=VALUE" help:"Message attribute of type String. Can be repeated."`
@@ -67,13 +68,21 @@ func (*sendCommand) Help() string {
 			"queues send orders.fifo paid --group customer-7 --dedup order-42",
 			"queues send jobs --lines < bodies.txt",
 			"queues send jobs --from jobs.jsonl",
+			"queues send '*' --from everything.jsonl",
 		)
 }
 
 func (c *sendCommand) AfterApply() error {
 	describesMessage := c.Body != nil || c.Lines || c.Binary || len(c.Attribute) > 0 || c.Delay != nil || c.Dedup != ""
-	return require(c.From == nil || !describesMessage,
-		"--from reads complete messages, so it cannot be combined with a body, --lines, --binary, --attribute, --delay or --dedup")
+	switch {
+	case c.From != nil && describesMessage:
+		return errors.New("--from reads complete messages, so it cannot be combined with a body, --lines, --binary, --attribute, --delay or --dedup")
+	case c.From == nil && (c.Skip > 0 || c.Merge || c.Name == apitypes.OwnQueues):
+		return errors.New("--skip, --merge and the queue '*' require --from")
+	case c.Name != apitypes.OwnQueues && strings.Contains(c.Name, "*"):
+		return errors.New("send accepts no pattern except '*', which returns each message of --from to the queue that the file names")
+	}
+	return require(!c.Merge || c.Name != apitypes.OwnQueues, "--merge needs the name of one queue")
 }
 
 func (c *sendCommand) Run(ctx context.Context, s *session) error {
@@ -151,7 +160,7 @@ func (s *sender) stoppedBy(err error) error {
 }
 
 func (s *sender) sendLines(ctx context.Context) error {
-	in := bufio.NewReaderSize(s.in, maxBytes+len("\r\n"))
+	in := bufio.NewReaderSize(textfile.NewReader(s.in), maxBytes+len("\r\n"))
 	var read int64
 	for n := 1; s.out.Err() == nil; n++ {
 		// Lines of a slow writer do not wait for a batch to fill.
@@ -165,10 +174,6 @@ func (s *sender) sendLines(ctx context.Context) error {
 		// ErrBufferFull means that the line is too long, which add reports.
 		if readErr != nil && !errors.Is(readErr, io.EOF) && !errors.Is(readErr, bufio.ErrBufferFull) {
 			return readErr
-		}
-
-		if n == 1 {
-			line = bytes.TrimPrefix(line, []byte(saved.ByteOrderMark))
 		}
 
 		body := bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r"))
@@ -209,9 +214,6 @@ func (c *sendCommand) message(line int) newMessage {
 // size returns the bytes of the body and the attributes.
 func (m *newMessage) size() int {
 	size := len(m.Body)
-	if m.ContentType == engine.ContentJSON || m.ContentType == engine.ContentBytes {
-		size += len(engine.ContentTypeAttribute + "String" + m.ContentType)
-	}
 	for name, value := range m.Attributes {
 		size += len(name) + len(m.AttributeType(name)) + len(value)
 	}
@@ -325,7 +327,7 @@ func (s *sender) report(r verbatim[apitypes.SentMessage]) {
 
 // stream sends one message with a body of any size. length is zero if it is unknown.
 func (s *sender) stream(ctx context.Context, m newMessage, body io.Reader, length int64) error {
-	query := url.Values{"groupId": {valueOf(m.GroupID)}, "dedupId": {valueOf(m.DedupID)}, "traceHeader": {m.TraceHeader}}
+	query := url.Values{"groupId": {valueOf(m.GroupID)}, "dedupId": {valueOf(m.DedupID)}}
 	if m.DelaySeconds != nil {
 		query.Set("delaySeconds", strconv.Itoa(*m.DelaySeconds))
 	}

@@ -1,100 +1,213 @@
 package cli
 
 import (
-	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"net/url"
 	"os"
 	"os/signal"
-	"strings"
+	"slices"
+	"strconv"
 	"syscall"
 
-	"queues/cmd/queues/cli/internal/saved"
+	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/gateway/admin/apitypes"
 )
 
 // notLoaded names what a send cannot restore.
 const notLoaded = "They are new messages, with new IDs, timestamps and receive counts. Their delays and dead-letter sources were not restored."
 
-// sendFile sends the saved messages in the file of --from.
+// sendFile sends the saved messages in the file of --from. The server checks all of a regular file before it sends
+// anything. A pipe can be read only once, so it is sent up to its first bad line.
 func (c *sendCommand) sendFile(ctx context.Context, s *session) error {
-	signal.Ignore(syscall.SIGPIPE) // report the last sent line even if standard output is closed
+	signal.Ignore(syscall.SIGPIPE) // report how to continue even if standard output is closed
 
-	var in io.Reader = s.in
-	size := s.inBytes
+	var pipe io.Reader = s.in
+	file := s.inFile
 	if *c.From != standardStream {
-		file, err := os.Open(*c.From)
+		opened, err := os.Open(*c.From)
 		if err != nil {
 			return err
 		}
-		defer func() { _ = file.Close() }()
-		in = file
-		size = sizeOf(file)
+		defer func() { _ = opened.Close() }()
+		pipe = interruptible{ctx: ctx, r: opened}
+		file = unreadPart(opened)
 	}
 
-	out := &sender{session: s, sendCommand: &sendCommand{Name: c.Name, Lines: true}}
-	err := c.sendAllSaved(ctx, out, &countingReader{r: in}, size)
-	s.errOut.EndProgress()
-	if err != nil {
-		return out.stoppedBy(err)
-	}
-
-	s.narration().Say(terminal.Plain, "Sent %s to %s.", messages(out.sent), c.Name)
-	if out.sent > 0 {
-		s.narration().Say(terminal.Dim, notLoaded)
-	}
-	return nil
-}
-
-func (c *sendCommand) sendAllSaved(ctx context.Context, out *sender, file *countingReader, size int64) error {
-	in := saved.NewReader(file)
-	for out.out.Err() == nil {
-		if !in.HasLine() { // lines of a slow writer do not wait for a batch to fill
-			if err := out.flush(ctx); err != nil {
-				return err
-			}
-		}
-
-		m, err := in.Next()
-		if errors.Is(err, io.EOF) {
-			return out.flush(ctx)
-		}
-		if err != nil {
-			return out.flushAndFail(ctx, fmt.Errorf("line %d: %w", in.Line, err))
-		}
-
-		if err := c.sendSaved(ctx, out, &m, in.Line); err != nil {
-			return err
-		}
-		if !out.json || out.out.Columns() == 0 {
-			out.errOut.Progress(file.count.Load(), size, "%s sent", number(out.sent))
-		}
-	}
-	return out.out.Err()
-}
-
-func (c *sendCommand) sendSaved(ctx context.Context, out *sender, m *saved.Message, line int) error {
-	next := newMessage{NewMessage: m.NewMessage, line: line}
-	if group := cmp.Or(valueOf(m.GroupID), c.Group); group != "" {
-		next.GroupID = &group
-	}
-
-	next.DedupID = nil
-	if strings.HasSuffix(c.Name, fifoSuffix) {
-		// The old ID may still be in the deduplication window, so the queue would drop the message.
-		next.DedupID = new(rand.Text())
-	}
-
-	if m.Stream == nil {
-		return out.enqueue(ctx, next)
-	}
-
-	if err := out.flush(ctx); err != nil {
+	// An empty part finds a missing queue or permission before any input is consumed.
+	check := c.newPass(s, true)
+	if err := check.post(ctx, []byte("\n")); err != nil {
 		return err
 	}
-	// Without a length, the server stores nothing before the line is read to its end.
-	return out.stream(ctx, next, m.Stream, 0)
+
+	if file != nil {
+		check = c.newPass(s, true)
+		if err := check.run(ctx, io.NewSectionReader(file, 0, file.Size()), file.Size()); err != nil {
+			return check.stoppedBy(err)
+		}
+		pipe = file
+	}
+
+	load := c.newPass(s, false)
+	if err := load.run(ctx, pipe, check.size); err != nil {
+		return load.stoppedBy(err)
+	}
+	return load.finish()
+}
+
+// loadPass is one pass over a file, which either checks or sends its messages.
+type loadPass struct {
+	*session
+	command *sendCommand
+	dryRun  bool
+	// size is the size of the file, or zero for a pipe.
+	size int64
+
+	// done counts the messages that were sent, skipped or unreadable, and lastLine is the line of the last of them.
+	done     int
+	lastLine int
+	// firstLine is the first line of the current part, and doneBefore is done at its start.
+	firstLine  int
+	doneBefore int
+	sent       int64
+	unreadable int64
+	queues     map[string]int64
+}
+
+func (c *sendCommand) newPass(s *session, dryRun bool) *loadPass {
+	return &loadPass{session: s, command: c, dryRun: dryRun, firstLine: 1, queues: map[string]int64{}}
+}
+
+func (p *loadPass) run(ctx context.Context, input io.Reader, size int64) error {
+	defer p.errOut.EndProgress()
+	p.size = size
+	counted := &countingReader{r: input}
+
+	parts := &splitter{
+		post: func(part []byte) error {
+			p.showProgress(counted.count.Load())
+			return p.post(ctx, part)
+		},
+		stream: func(part io.Reader) error {
+			var loaded *apitypes.Loaded
+			stop := showActivity(p.errOut, func() string { return "Uploading: " + megabytes(counted.count.Load()) })
+			err := p.LoadStream(ctx, p.query(), part, func(result *apitypes.Loaded) { loaded = result })
+			stop()
+			if loaded != nil {
+				p.add(loaded)
+			}
+			return err
+		},
+	}
+	if err := parts.run(counted, size == 0); err != nil {
+		return err
+	}
+	return require(p.done >= int(p.command.Skip), "--skip is %d, but the input has only %s", p.command.Skip, messages(int64(p.done)))
+}
+
+func (p *loadPass) post(ctx context.Context, part []byte) error {
+	if err := p.Load(ctx, p.query, part, p.add); err != nil {
+		return err
+	}
+	return p.out.Err()
+}
+
+// next returns the number of messages to skip in order to continue.
+func (p *loadPass) next() int { return max(p.done, int(p.command.Skip)) }
+
+// query returns the parameters for the current part. A retry skips the messages that are done.
+func (p *loadPass) query() url.Values {
+	query := url.Values{
+		"queue":     {p.command.Name},
+		"merge":     {strconv.FormatBool(p.command.Merge)},
+		"groupId":   {p.command.Group},
+		"skip":      {strconv.Itoa(p.next() - p.doneBefore)},
+		"firstLine": {strconv.Itoa(p.firstLine)},
+	}
+	if p.dryRun {
+		query.Set("dryRun", "true")
+	}
+	return query
+}
+
+// add counts and prints what the server has done with the current part.
+func (p *loadPass) add(loaded *apitypes.Loaded) {
+	p.done = max(p.done, p.doneBefore+loaded.Done)
+	p.lastLine = max(p.lastLine, loaded.LastLine)
+	if loaded.NextLine != 0 {
+		p.firstLine = loaded.NextLine
+		p.doneBefore = p.done
+	}
+	if p.dryRun {
+		return
+	}
+
+	for name, n := range loaded.Queues {
+		p.queues[name] += int64(n)
+		p.sent += int64(n)
+	}
+	for _, line := range loaded.Unreadable {
+		p.unreadable++
+		p.errOut.Say(terminal.Warn, "Line %d is left out, because its message could not be read when it was saved.", line)
+	}
+	if p.json {
+		for _, sent := range loaded.Messages {
+			p.out.JSON(sent)
+		}
+	}
+}
+
+func (p *loadPass) showProgress(bytes int64) {
+	switch {
+	case p.dryRun:
+		p.errOut.Progress(bytes, p.size, "%s checked", number(p.done))
+	case !p.json || p.out.Columns() == 0:
+		p.errOut.Progress(bytes, p.size, "%s sent", number(p.sent))
+	}
+}
+
+// finish prints the result of a pass that has reached the end of the input.
+func (p *loadPass) finish() error {
+	out := p.narration()
+	for _, name := range slices.Sorted(maps.Keys(p.queues)) {
+		out.Say(terminal.Plain, "Sent %s to %s.", messages(p.queues[name]), name)
+	}
+	if p.sent == 0 {
+		out.Say(terminal.Plain, "Sent %s to %s.", messages(0), p.command.Name)
+	} else {
+		out.Say(terminal.Dim, notLoaded)
+	}
+
+	return require(p.unreadable == 0, "left out %s; all other messages were sent, so do not load the file again",
+		count(p.unreadable, "unreadable message", "unreadable messages"))
+}
+
+// stoppedBy wraps err with what was sent, and says how to continue.
+func (p *loadPass) stoppedBy(err error) error {
+	if p.sent == 0 && !adminclient.IsOutcomeUnknown(err) {
+		return fmt.Errorf("nothing was sent: %w", withFlagAdvice(err))
+	}
+
+	resume := fmt.Sprintf("to continue, repeat the command with the same input and --skip %d", p.next())
+	if adminclient.IsOutcomeUnknown(err) {
+		resume = "some of the following messages may have been sent too, so check the queue, and add their number to --skip\n" + resume
+	}
+	stopped := fmt.Errorf("stopped after line %d, with %s sent: %w", p.lastLine, messages(p.sent), withFlagAdvice(err))
+	return errors.Join(stopped, errors.New(resume))
+}
+
+// withFlagAdvice names the argument that fixes an error about a line.
+func withFlagAdvice(err error) error {
+	e, ok := errors.AsType[*adminclient.Error](err)
+	switch {
+	case ok && e.Code == "other_queue":
+		return errors.Join(errors.New(e.Text), errors.New("pass '*' in place of the queue's name to return each message, or --merge to send them all to this queue"))
+	case ok && e.Code == "missing_group_id":
+		return errors.Join(errors.New(e.Text), errors.New("pass --group to give such messages a group"))
+	}
+	return err
 }

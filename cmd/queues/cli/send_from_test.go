@@ -5,13 +5,16 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
+	"queues/cmd/queues/cli"
 	"queues/cmd/queues/server"
 	"queues/gateway/admin/apitypes"
 )
@@ -81,13 +84,12 @@ func TestSendFromFlushesBeforeWaitingForInput(t *testing.T) {
 	p.wantExit(0, "Sent 1 message")
 }
 
-func TestSendFromWithAttributesInHeaders(t *testing.T) {
+func TestSendFromLoadsLongAttributesOfABinaryBody(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "jobs")
-	const line = `{"body":"AP8=","contentType":"bytes","largeBody":{"untyped":true},"attributes":{"a":"%s"}}`
-	w.run(piped(fmt.Sprintf(line, `\u007f`)), "send jobs --from -").wantExit(0)
-	w.run(piped(fmt.Sprintf(line, strings.Repeat("x", 16_300))), "send jobs --from -").wantExit(0)
-	w.run(piped(fmt.Sprintf(line, strings.Repeat("x", 16_400))), "send jobs --from -").wantExit(1, "attributes of a binary or large body")
+	line := `{"body":"AP8=","contentType":"bytes","largeBody":{"untyped":true},"attributes":{"a":"` + strings.Repeat("x", 100_000) + `"}}`
+	w.run(piped(line), "send jobs --from -").wantExit(0)
+	w.wantVisible("jobs", 1)
 }
 
 func TestByteOrderMarkIsNoPartOfALine(t *testing.T) {
@@ -99,13 +101,107 @@ func TestByteOrderMarkIsNoPartOfALine(t *testing.T) {
 	w.wantLeft("sent", "a:0")
 }
 
+func TestSendReadsUTF16(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "loaded", "sent")
+	inUTF16 := func(text string) string { return "\xFF\xFE" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" }
+	w.run(piped(""), "send loaded", "--from", w.writeFile(inUTF16(`{"body":"a"}`+"\r\n"))).wantExit(0)
+	w.wantLeft("loaded", "a:0")
+	w.run(piped(inUTF16("a\r\nb\r\n")), "send sent --lines").wantExit(0)
+	w.wantLeft("sent", "a:0 b:0")
+}
+
 func TestSendFromReportsWhereItStopped(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "jobs")
-	w.run(piped(`{"body":"a"}`+"\n"+`{"body":"cut`), "send jobs --from -").wantExit(1, "stopped after line 1, with 1 message sent.\nqueues: Line 2: it is not a message")
-	w.wantLeft("jobs", "a:0")
+	w.run(piped(`{"body":"a"}`+"\n"+`{"body":"cut`), "send jobs --from -").wantExit(1, "stopped after line 1, with 1 message sent.\nqueues: Line 2: It is not valid JSON", "--skip 1")
+	w.run(piped(`{"body":"a"}`+"\n"+`{"body":"b"}`), "send jobs --from - --skip 1").wantExit(0, "Sent 1 message")
+	w.run(piped(`{"body":"a"}`), "send jobs --from - --skip 2").wantExit(1, "the input has only 1 message")
+	w.wantLeft("jobs", "a:0 b:0")
 	w.run(piped(""), "create f.fifo").wantExit(0)
 	w.run(piped(`{"body":"a"}`), "send f --from -").wantExit(1, "Did you mean f.fifo?")
 	w.run(piped(`{"body":"a"}`), "send f.fifo --from -").wantExit(1, "Pass --group")
 	w.run(piped(`{"body":"a"}`), "send f.fifo --from - --group g").wantExit(0)
+}
+
+func (f *fixture) writeFile(text string) (path string) {
+	f.t.Helper()
+	path = filepath.Join(f.t.TempDir(), "saved.jsonl")
+	f.must(os.WriteFile(path, []byte(text), 0o600))
+	return path
+}
+
+// paddedLines returns enough lines of about 1 KiB for several requests.
+func paddedLines(n int) string {
+	return strings.Repeat(`{"body":"`+strings.Repeat("x", 1000)+`"}`+"\n", n)
+}
+
+func TestSendFromRefusesABadFileBeforeItSendsAnything(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	for last, want := range map[string]string{
+		`{"to":"ann","body":"Hello"}`:                     `Line 401: The field "to" is not`,
+		`{"body":"` + strings.Repeat("x", 1<<20+1) + `"}`: "Line 401: The message has 1048577 bytes",
+	} {
+		path := w.writeFile(paddedLines(400) + last)
+		w.run(piped(""), "send jobs", "--from", path).wantExit(1, "Nothing was sent", want)
+
+		redirected, err := os.Open(path)
+		w.must(err)
+		w.run(cli.Env{In: redirected}, "send jobs --from -").wantExit(1, "Nothing was sent", want)
+		w.must(redirected.Close())
+	}
+	w.wantVisible("jobs", 0)
+}
+
+func TestSendFromKeepsQueuesApart(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "a", "b", "all")
+	path := w.writeFile(`{"queue":"a","body":"1"}` + "\n" + `{"queue":"b","body":"2"}` + "\n" + `{"queue":"a","body":"3"}`)
+
+	w.run(piped(""), "send a", "--from", path).wantExit(1, "Nothing was sent", "Line 2: The message was saved from the queue b", "--merge")
+	w.run(piped(`{"queue":"c","body":"1"}`), "send * --from -").wantExit(1, "There is no queue c")
+	w.run(piped(`{"body":"1"}`), "send * --from -").wantExit(1, `no field "queue"`)
+	w.run(typed(""), "send *", "--from", path).wantExit(0, "Sent 2 messages to a.", "Sent 1 message to b.")
+	w.run(typed(""), "send all --merge", "--from", path).wantExit(0, "Sent 3 messages to all.")
+
+	w.wantLeft("a", "1:0 3:0")
+	w.wantLeft("b", "2:0")
+	w.wantLeft("all", "1:0 2:0 3:0")
+}
+
+func TestSendFromReportsUnreadableLinesAndSendsTheOthers(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	path := w.writeFile(`{"body":"a"}` + "\n" + `{"messageId":"m","unreadable":"no key"}` + "\n" + `{"body":"b"}`)
+	w.run(piped(""), "send jobs", "--from", path).wantExit(1, "Line 2 is left out", "do not load the file again")
+	w.wantLeft("jobs", "a:0 b:0")
+}
+
+func TestSendFromSaysThatALostResponseMayHaveSentMessages(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	var sends atomic.Int32
+	w.modify.Store(new(func(r *http.Response) {
+		if r.Request.URL.Path == "/api/load" && !r.Request.URL.Query().Has("dryRun") && sends.Add(1) == 2 {
+			panic(http.ErrAbortHandler)
+		}
+	}))
+
+	p := w.run(piped(""), "send jobs", "--from", w.writeFile(paddedLines(400))).wantExit(1, "may have been sent too")
+	confirmed := strings.Count(p.out.String(), "messageId")
+	if want := fmt.Sprint("--skip ", confirmed, "\n"); confirmed == 0 || !strings.Contains(p.err.String(), want) {
+		t.Errorf("after %d confirmed messages the command printed\n%s\nwant %q in it", confirmed, &p.err, want)
+	}
+}
+
+func TestSendFromStreamsALineBeyondTheLineLimit(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{})
+	w.run(piped(""), "create jobs --tag queues:max-size=20MiB").wantExit(0)
+	long := `{"groupId":"g","body":"` + strings.Repeat("x", 14<<20) + `"}` + "\n"
+
+	w.run(piped(""), "send jobs", "--from", w.writeFile(paddedLines(1)+long+"bad")).wantExit(1, "Nothing was sent", "Line 3")
+	w.run(piped(paddedLines(1)+long+paddedLines(1)), "send jobs --from -").wantExit(0, "Sent 3 messages")
+	w.run(piped(""), "show jobs 2 --json").wantExit(0, `"size":14680064`)
 }

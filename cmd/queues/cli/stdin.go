@@ -18,13 +18,26 @@ func cancelOnEOF(ctx context.Context, input io.Reader) context.Context {
 	return ctx
 }
 
+// unreadPart returns the rest of r if r is a regular file, and otherwise nil.
+func unreadPart(r io.Reader) *io.SectionReader {
+	file, ok := r.(*os.File)
+	if !ok {
+		return nil
+	}
+
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+
+	at, _ := file.Seek(0, io.SeekCurrent) // a regular file has a position
+	return io.NewSectionReader(file, at, info.Size()-at)
+}
+
 // sizeOf returns the number of unread bytes if r is a regular file, and otherwise zero.
 func sizeOf(r io.Reader) int64 {
-	if file, ok := r.(*os.File); ok {
-		if info, err := file.Stat(); err == nil && info.Mode().IsRegular() {
-			at, _ := file.Seek(0, io.SeekCurrent) // a regular file has a position
-			return info.Size() - at
-		}
+	if part := unreadPart(r); part != nil {
+		return part.Size()
 	}
 	return 0
 }

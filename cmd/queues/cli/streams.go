@@ -17,6 +17,8 @@ type streams struct {
 	in *bufio.Reader
 	// inBytes is the size of the input if it is a file, and otherwise zero.
 	inBytes int64
+	// inFile reads the input without consuming it. It is nil unless the input is a regular file.
+	inFile *io.SectionReader
 	// out receives results. errOut receives prompts and progress.
 	out         *terminal.Screen
 	errOut      *terminal.Screen
@@ -28,6 +30,7 @@ func newStreams(ctx context.Context, env Env, asJSON bool) *streams {
 	return &streams{
 		in:          bufio.NewReaderSize(interruptible{ctx: ctx, r: env.In}, 64<<10),
 		inBytes:     sizeOf(env.In),
+		inFile:      unreadPart(env.In),
 		out:         terminal.New(env.Out, env.OutWidth, env.Color),
 		errOut:      terminal.New(env.Err, env.ErrWidth, env.Color),
 		json:        asJSON,

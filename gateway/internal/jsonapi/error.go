@@ -43,6 +43,8 @@ type Details struct {
 	Field string `json:"field,omitempty"`
 	// Effects are the effects of an action of the admin API that has a warning which was not accepted.
 	Effects any `json:"effects,omitempty"`
+	// Loaded is what a load of saved messages has done before it failed, in the admin API.
+	Loaded any `json:"loaded,omitempty"`
 }
 
 // Error returns the message.

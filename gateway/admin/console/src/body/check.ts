@@ -38,3 +38,17 @@ export function validateDraft(
     valid,
   }
 }
+
+/** The longest text that SQS clients receive whole, under the server's default limits. */
+const MAX_INLINE_BYTES = 16 * 2 ** 20
+
+/** Reports whether SQS clients would receive a pointer to the file, because it is binary or large. */
+export async function arrivesAsPointer(file: Blob): Promise<boolean> {
+  if (file.size > MAX_INLINE_BYTES) return true
+  const bytes = await file.arrayBuffer()
+  try {
+    return FORBIDDEN.test(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
+  } catch {
+    return true
+  }
+}

@@ -1,6 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
 import { api, type Schema } from '../api/client'
-import { useAction } from '../api/useAction'
 import { useLoad } from '../api/useLoad'
 import { requestOf, type Editable } from '../body/content'
 import { unwrapEnvelope } from '../body/envelope'
@@ -8,8 +7,8 @@ import { Outcomes, summarizeOutcomes } from '../pages/topics/Outcomes'
 import type { Topic } from '../pages/topics/parts'
 import { Checkbox, Field, Input, TextArea, DEBOUNCE_MS } from '../parts/controls'
 import { ErrorMessage } from '../parts/states'
+import { ActionDialog } from './ActionDialog'
 import { AddAttribute, AttributeFields } from './AttributeFields'
-import { Cancel, closeDialog, Dialog } from './Dialog'
 import { randomID } from './sending'
 
 type Message = Editable<Schema['TopicMessage']>
@@ -21,15 +20,16 @@ interface Props {
   previewOnly?: boolean
 }
 
-export function Publish({ topic: { name: topic, type }, previewOnly, ...props }: Props) {
+export function Publish({ topic: { name: topic, type, contentBasedDedup }, previewOnly, ...props }: Props) {
   const [draft, setDraft] = useState(props.draft ?? { body: '' })
   const edit = (change: Partial<Message>) => setDraft({ ...draft, ...change })
   const { body, attributes = [] } = draft
-  const { run, error } = useAction()
   const fifo = type === 'fifo'
   const inner = useMemo(() => unwrapEnvelope(body), [body])
   // Keep the ID until the draft changes, so that a retry after a lost response is deduplicated.
   const dedup = useMemo(randomID, [draft])
+  // A generated ID would override the topic's deduplication. Only publishing a message again is meant to do that.
+  const generated = contentBasedDedup && !props.draft ? undefined : dedup
 
   const isComplete = body !== '' && attributes.every(({ name, value }) => name && value)
   const dryRun = useLoad(
@@ -37,24 +37,26 @@ export function Publish({ topic: { name: topic, type }, previewOnly, ...props }:
     async signal => api('post', '/api/topics/{topic}/explain', { topic, body: requestOf(draft), signal }),
     { delay: DEBOUNCE_MS },
   )
-  const publish = () =>
-    run(async () => {
-      const message = requestOf({ ...draft, dedupId: fifo ? dedup : undefined })
-      const { outcomes = [], forwarded } = await api('post', '/api/topics/{topic}/messages', {
-        topic,
-        body: message,
-      })
-      closeDialog()
-      return forwarded
-        ? `Published to ${topic} on AWS.`
-        : `Published to ${topic}: ${summarizeOutcomes(outcomes)}.`
-    })
+  async function publish() {
+    const message = requestOf({ ...draft, dedupId: fifo ? draft.dedupId || generated : undefined })
+    const result = await api('post', '/api/topics/{topic}/messages', { topic, body: message }).catch(
+      error => {
+        if (error.message !== dryRun.error?.message) throw error // otherwise the preview shows it already
+      },
+    )
+    if (!result) return
+    if (result.deduplicated) return `${topic} dropped the message as a duplicate.`
+    if (result.forwarded) return `Published to ${topic} on AWS.`
+    return `Published to ${topic}: ${summarizeOutcomes(result.outcomes ?? [])}.`
+  }
 
   return (
-    <Dialog
+    <ActionDialog
       class="high"
       title={previewOnly ? 'Test a message against the subscriptions' : `Publish to ${topic}`}
-      onSubmit={previewOnly ? () => {} : publish}
+      button={!previewOnly && 'Publish'}
+      call={publish}
+      extra={previewOnly && <span class="soft">The message will not be published.</span>}
     >
       <Field label="Message body">
         <TextArea rows={6} required autofocus value={body} set={body => edit({ body })} />
@@ -82,6 +84,16 @@ export function Publish({ topic: { name: topic, type }, previewOnly, ...props }:
               />
             </Field>
           )}
+          {fifo && (
+            <Field label="Message deduplication ID" hint="MessageDeduplicationId">
+              <Input
+                class="mono"
+                placeholder={generated ? 'Generated automatically' : 'Based on the content'}
+                value={draft.dedupId ?? ''}
+                set={dedupId => edit({ dedupId: dedupId || undefined })}
+              />
+            </Field>
+          )}
         </div>
       )}
       <AttributeFields ofTopic attributes={attributes} set={attributes => edit({ attributes })} />
@@ -101,19 +113,6 @@ export function Publish({ topic: { name: topic, type }, previewOnly, ...props }:
           dryRun.data && <Outcomes outcomes={dryRun.data.outcomes} />
         )}
       </div>
-      {error?.message !== dryRun.error?.message && <ErrorMessage error={error} />}
-      <div class="bar">
-        {previewOnly && <span class="soft">The message will not be published.</span>}
-        <Cancel text={previewOnly ? 'Close' : undefined} />
-        {!previewOnly && (
-          <button type="submit" class="main">
-            Publish
-            <kbd class="not-phone" aria-hidden="true">
-              Ctrl Enter
-            </kbd>
-          </button>
-        )}
-      </div>
-    </Dialog>
+    </ActionDialog>
   )
 }

@@ -1,9 +1,8 @@
 import { useMemo, useState } from 'preact/hooks'
-import { api } from '../api/client'
-import { useAction } from '../api/useAction'
+import { api, type Schema } from '../api/client'
 import { useLoad } from '../api/useLoad'
 import { requestOf } from '../body/content'
-import { validateDraft } from '../body/check'
+import { arrivesAsPointer, validateDraft } from '../body/check'
 import { indentJSON } from '../body/json'
 import { forgetSends } from '../pages/queue/useTail'
 import { Field, Input, TextArea } from '../parts/controls'
@@ -11,12 +10,13 @@ import { Copy } from '../parts/Copy'
 import { DurationInput } from '../parts/DurationInput'
 import { FileButton } from '../parts/FileButton'
 import { isFifo, QueuePicker } from '../parts/QueuePicker'
-import { ErrorMessage, Loading } from '../parts/states'
+import { Loading } from '../parts/states'
 import { sendCommand } from '../text/command'
 import { formatDuration } from '../text/duration'
 import { formatInteger } from '../text/format'
+import { ActionDialog } from './ActionDialog'
 import { AddAttribute, AttributeFields } from './AttributeFields'
-import { Cancel, closeDialog, Dialog } from './Dialog'
+import { Load } from './Load'
 import { randomID, sendCopies, sendFile, type Draft } from './sending'
 
 const MAX_ATTRIBUTES = 10
@@ -42,7 +42,12 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
   const [file, setFile] = useState<File>()
   const [delay, setDelay] = useState<number>()
   const [copies, setCopies] = useState('1')
-  const { run, busy, error } = useAction()
+  const [isLoad, setIsLoad] = useState(false)
+  const [isSending, setIsSending] = useState(false)
+  const [created, setCreated] = useState<string>()
+  const { data: pointerFile } = useLoad(!!file && [file.name, file.size, file.lastModified], async () =>
+    file && (await arrivesAsPointer(file)) ? file : undefined,
+  )
   const { data: target } = useLoad(!createsQueue && to, signal =>
     api('get', '/api/queues/{name}', { name: to, signal }),
   )
@@ -55,10 +60,13 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
   // Keep the ID until the draft changes, so that a retry after a lost response is deduplicated.
   const dedup = useMemo(randomID, [draft, file])
   const fifo = isFifo(to)
+  // A generated ID would override the queue's deduplication. Only "Send again" is meant to do that.
+  const dedupOf = (target?: Schema['QueueDetail']) =>
+    draft.dedupId || (target?.settings.contentBasedDedup && !props.draft ? undefined : dedup)
   const message: Draft = {
     ...draft,
     groupId: draft.groupId || undefined,
-    dedupId: fifo && !replaces ? draft.dedupId || dedup : undefined,
+    dedupId: fifo && !replaces ? dedupOf(queue) : undefined,
     delaySeconds: fifo ? undefined : delay,
   }
 
@@ -70,27 +78,53 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
     edit({ body: (isPayload ? props.draft?.body : payload) ?? '' })
     setIsPayload(!isPayload)
   }
-  async function deliver() {
-    if (createsQueue) await api('post', '/api/queues', { body: { name: to } })
-    if (file) return sendFile(to, message, file)
-    if (!replaces) return sendCopies(to, message, Number(copies))
-    await api('post', '/api/queues/{name}/messages/{sequence}/redrive', {
-      ...replaces,
-      body: { destination: to, message: requestOf(message), isPayload },
-    })
-    forgetSends([replaces.sequence])
-    return `Redrove the message from ${replaces.name} to ${to}.`
+  function choose(file: File) {
+    setFile(file)
+    setIsLoad(!createsQueue && /\.(jsonl|ndjson)$/i.test(file.name))
   }
-  const submit = () =>
-    run(async () => {
-      const done = await deliver()
-      closeDialog()
-      props.onSent?.()
-      return done
-    })
+  async function deliver(signal: AbortSignal) {
+    if (replaces) {
+      await api('post', '/api/queues/{name}/messages/{sequence}/redrive', {
+        ...replaces,
+        body: { destination: to, message: requestOf(message), isPayload },
+      })
+      forgetSends([replaces.sequence])
+      return `Redrove the message from ${replaces.name} to ${to}.`
+    }
 
+    if (createsQueue && created !== to) {
+      await api('post', '/api/queues', { body: { name: to } })
+      setCreated(to)
+    }
+    // The settings may not have loaded yet. A sender who may not read them gets a generated ID.
+    const load = () => api('get', '/api/queues/{name}', { name: to, signal }).catch(() => undefined)
+    const complete = fifo ? { ...message, dedupId: dedupOf(queue ?? (await load())) } : message
+    return file ? sendFile(to, complete, file, signal) : sendCopies(to, complete, Number(copies), signal)
+  }
+  async function call(signal: AbortSignal) {
+    setIsSending(true)
+    const summary = await deliver(signal).finally(() => setIsSending(false))
+    if (!signal.aborted) props.onSent?.()
+    return summary
+  }
+
+  if (isLoad) return <Load to={to} file={file} sendWhole={file => (setFile(file), setIsLoad(false))} />
+
+  const count = !file && Number(copies) > 1 ? ` ${formatInteger(Number(copies))}` : ''
   return (
-    <Dialog title={replaces ? 'Edit and redrive' : 'Send message'} onSubmit={submit}>
+    <ActionDialog
+      title={replaces ? 'Edit and redrive' : 'Send message'}
+      button={queue?.can.send !== false && (replaces ? 'Redrive' : `Send${count}`)}
+      disabled={!to || !verdict.valid}
+      call={call}
+      extra={
+        queue &&
+        !file &&
+        !isPayload && (
+          <Copy showsLabel label="Copy as AWS CLI command" text={() => sendCommand(queue, message)} />
+        )
+      }
+    >
       <Field label={createsQueue ? 'Name of the new queue' : 'Queue'}>
         {createsQueue ? (
           <Input value={to} set={setTo} />
@@ -124,7 +158,12 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
               Type a body
             </button>
           ) : (
-            !replaces && <FileButton text="Choose a file" set={setFile} />
+            !replaces && <FileButton text="Choose a file" set={choose} />
+          )}
+          {!replaces && !createsQueue && !props.draft && (
+            <button type="button" class="link" onClick={() => setIsLoad(true)}>
+              Load saved messages
+            </button>
           )}
           {payload && (
             <button type="button" class="link" onClick={switchText}>
@@ -137,6 +176,13 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
             </button>
           )}
         </div>
+        {file && verdict.valid && (
+          <p class={pointerFile === file ? 'note' : 'soft'}>
+            The whole file is sent as one message.
+            {pointerFile === file &&
+              ' Because it is binary or large, SQS clients receive a pointer from which to download it.'}
+          </p>
+        )}
       </div>
       {fifo && (
         <div class="columns">
@@ -147,7 +193,7 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
             <Field label="Message deduplication ID" hint="MessageDeduplicationId">
               <Input
                 class="mono"
-                placeholder="Generated automatically"
+                placeholder={message.dedupId ? 'Generated automatically' : 'Based on the content'}
                 value={draft.dedupId ?? ''}
                 set={dedupId => edit({ dedupId })}
               />
@@ -181,27 +227,12 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
           </span>
         )}
       </div>
-      {busy && <Loading text="Sending…" />}
-      <ErrorMessage error={error} />
+      {isSending && <Loading text="Sending…" />}
       {queue?.can.send === false && (
         <p class="note calm">
           You do not have permission to send to {to}. {queue.can.hint}
         </p>
       )}
-      <div class="bar">
-        {queue && !file && !isPayload && (
-          <Copy showsLabel label="Copy as AWS CLI command" text={() => sendCommand(queue, message)} />
-        )}
-        <Cancel />
-        {queue?.can.send !== false && (
-          <button type="submit" class="main" disabled={!to || !verdict.valid}>
-            {replaces ? 'Redrive' : 'Send'} {!file && Number(copies) > 1 && formatInteger(Number(copies))}
-            <kbd class="not-phone" aria-hidden="true">
-              Ctrl Enter
-            </kbd>
-          </button>
-        )}
-      </div>
-    </Dialog>
+    </ActionDialog>
   )
 }

@@ -1,0 +1,155 @@
+import { useState } from 'preact/hooks'
+import { ApiError } from '../api/client'
+import { Checkbox, Field, Input } from '../parts/controls'
+import { FileButton } from '../parts/FileButton'
+import { isFifo, QueuePicker } from '../parts/QueuePicker'
+import { Loading } from '../parts/states'
+import { formatInteger, pluralize } from '../text/format'
+import { ActionDialog } from './ActionDialog'
+import { Close, Dialog } from './Dialog'
+import { Pass } from './loading'
+
+const MAX_LISTED_LINES = 20
+
+interface Props {
+  to: string
+  file?: File
+  /** Returns to the Send dialog, to send the file as the body of one message. */
+  sendWhole(file: File): void
+}
+
+/** Sends the messages of a saved file. It checks the whole file first, so that a bad file changes nothing. */
+export function Load({ sendWhole, ...props }: Props) {
+  const [to, setTo] = useState(props.to)
+  const [file, setFile] = useState(props.file)
+  const [toOwnQueues, setToOwnQueues] = useState(false)
+  // It is undefined until the server has found a line of another queue.
+  const [merge, setMerge] = useState<boolean>()
+  const [groupId, setGroupId] = useState('')
+  const [skip, setSkip] = useState('0')
+  const [status, setStatus] = useState<string>()
+
+  const offersGroup = toOwnQueues || isFifo(to)
+  const options = {
+    queue: toOwnQueues ? '*' : to,
+    merge: !toOwnQueues && !!merge,
+    groupId: offersGroup ? groupId : undefined,
+    skip: Number(skip),
+  }
+  const show = (verb: string) => (fraction: number) => setStatus(`${verb}… ${Math.floor(fraction * 100)}%`)
+
+  function choose(file: File) {
+    setFile(file)
+    setMerge(undefined)
+    setSkip('0')
+  }
+  async function check(file: File, signal: AbortSignal) {
+    const pass = new Pass(options, true)
+    try {
+      await pass.run(file, signal, show('Checking'))
+    } catch (error) {
+      if (signal.aborted) return
+      const code = error instanceof ApiError && error.code
+      if (code === 'other_queue') setMerge(false)
+      const reason = code === 'outcome_unknown' ? 'The server did not respond.' : (error as Error).message
+      throw new Error(`Nothing was sent. ${reason}`)
+    }
+    if (pass.isComplete && pass.done <= options.skip) {
+      throw new Error(`Nothing was sent, because ${file.name} has ${pluralize(pass.done, 'message')}.`)
+    }
+  }
+  async function send(file: File, signal: AbortSignal) {
+    const pass = new Pass(options, false)
+    // The result must not replace a dialog that the user has opened meanwhile.
+    const report = (text: string) =>
+      signal.aborted && document.querySelector('dialog') ? text : <Result text={text} pass={pass} />
+    const resume = () => `To continue, load the file again and skip ${pluralize(pass.next, 'message')}.`
+    try {
+      await pass.run(file, signal, show('Sending'))
+    } catch (error) {
+      setSkip(String(pass.next))
+      const before = pass.sent ? ` Before that: ${pass.summary}` : ''
+      const text = `${(error as Error).message}${before} ${resume()}`
+      if (signal.aborted) return report(text)
+      throw new Error(`${text} ${describeUnreadable(pass)}`.trim())
+    }
+    if (!pass.isComplete) return report(`Stopped. ${pass.summary} ${resume()}`)
+    return pass.unreadable.length ? report(pass.summary) : pass.summary
+  }
+  async function call(signal: AbortSignal) {
+    if (!file) return
+    try {
+      await check(file, signal)
+      return signal.aborted ? 'Stopped. Nothing was sent.' : await send(file, signal)
+    } finally {
+      setStatus(undefined)
+    }
+  }
+
+  return (
+    <ActionDialog title="Load saved messages" button="Load" disabled={!file || !options.queue} call={call}>
+      <p class="soft">
+        Loads a JSON Lines export, the output of <code>aws sqs receive-message</code>, or Lambda's SQS events,
+        as <code>queues send --from</code> does. A CSV file cannot be loaded. The messages get new IDs, so
+        loading a file twice sends them twice.
+      </p>
+      <div class="bar loose">
+        <p class="grow">{file ? `${file.name}, ${pluralize(file.size, 'byte')}` : 'No file is chosen.'}</p>
+        <FileButton text="Choose a file" set={choose} />
+        {file && !status && (
+          <button type="button" class="link" onClick={() => sendWhole(file)}>
+            Send it as one message
+          </button>
+        )}
+      </div>
+      <Checkbox checked={toOwnQueues} set={setToOwnQueues}>
+        Return each message to the queue that the file names
+      </Checkbox>
+      {!toOwnQueues && (
+        <Field label="Queue">
+          <QueuePicker empty="Choose a queue" value={to} set={setTo} />
+        </Field>
+      )}
+      {!toOwnQueues && merge !== undefined && (
+        <Checkbox checked={merge} set={setMerge}>
+          Merge the messages of other queues into this queue
+        </Checkbox>
+      )}
+      <div class="columns">
+        {offersGroup && (
+          <Field label="Message group ID for messages without one">
+            <Input class="mono" value={groupId} set={setGroupId} />
+          </Field>
+        )}
+        <Field label="Messages to skip">
+          <Input type="number" required min={0} value={skip} set={setSkip} />
+        </Field>
+      </div>
+      {status && <Loading text={status} />}
+    </ActionDialog>
+  )
+}
+
+function describeUnreadable({ unreadable }: Pass) {
+  if (!unreadable.length) return ''
+  const lines = unreadable.slice(0, MAX_LISTED_LINES).join(', ')
+  const more = unreadable.length - MAX_LISTED_LINES
+  return (
+    `Left out ${pluralize(unreadable.length, 'message')} that could not be read when the file was saved, ` +
+    `on ${unreadable.length === 1 ? 'line' : 'lines'} ${lines}${more > 0 ? ` and ${formatInteger(more)} more` : ''}.`
+  )
+}
+
+/** Reports an incomplete load. A toast would disappear before the user has noted where to continue. */
+function Result({ text, pass }: { text: string; pass: Pass }) {
+  return (
+    <Dialog title="Not all messages were loaded" class="slim">
+      <p>
+        {text} {describeUnreadable(pass)}
+      </p>
+      <div class="bar">
+        <Close />
+      </div>
+    </Dialog>
+  )
+}
