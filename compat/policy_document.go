@@ -68,10 +68,7 @@ func openPolicy(q *engine.Queue) (PolicyDocument, error) {
 
 // PolicyWithTopic returns a queue's policy with a statement that lets a topic send to the queue.
 func PolicyWithTopic(q *engine.Queue, topicARN string) string {
-	source, _ := json.Marshal(topicARN) // a string always encodes
-	statement := `{"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Action":"sqs:SendMessage","Resource":"` + QueueARN(q.Name) +
-		`","Condition":{"ArnEquals":{"aws:SourceArn":` + string(source) + `}}}`
-
+	statement := topicStatement(q.Name, topicARN)
 	p, ok := SplitPolicy(PolicyOf(q))
 	// A stored policy is always valid, so a failure means that there are no statements to keep.
 	if !ok {
@@ -81,6 +78,31 @@ func PolicyWithTopic(q *engine.Queue, topicARN string) string {
 		p.statements = append(p.statements, json.RawMessage(statement))
 	}
 	return p.String()
+}
+
+// RevokeTopic atomically removes the statement of [PolicyWithTopic] from a queue's policy, and keeps all others.
+func (s *Service) RevokeTopic(ctx context.Context, c Caller, name engine.QueueName, topicARN string) error {
+	q, err := s.engine.Open(ctx, c.Who(), engine.ActionConfigure, name)
+	if err != nil {
+		return err
+	}
+
+	statement := topicStatement(name, topicARN)
+	failure := changePolicy(ctx, q, func(p *PolicyDocument) *protocol.Error {
+		p.statements = slices.DeleteFunc(p.statements, func(s json.RawMessage) bool { return SameJSON(string(s), statement) })
+		return nil
+	})
+	if failure != nil {
+		return failure
+	}
+	return nil
+}
+
+// topicStatement returns the policy statement that lets a topic send to a queue.
+func topicStatement(queue engine.QueueName, topicARN string) string {
+	source, _ := json.Marshal(topicARN) // a string always encodes
+	return `{"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Action":"sqs:SendMessage","Resource":"` + QueueARN(queue) +
+		`","Condition":{"ArnEquals":{"aws:SourceArn":` + string(source) + `}}}`
 }
 
 // SplitPolicy splits a compact JSON policy into its statements. It returns false unless the policy is an

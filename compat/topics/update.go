@@ -18,23 +18,38 @@ type Update struct {
 	Attributes map[string]string
 	Tags       map[string]string
 	Untag      []string
+	// Precondition sees the stored topic, and refuses the update by returning an error. It runs when the update is
+	// planned, and again as part of the commit.
+	Precondition func(*topic.Definition) error
 }
 
-// Update authorizes every part of u and applies it to a topic atomically. An error is either an engine
+// UpdatePlan is an [Update] that has been authorized and validated.
+type UpdatePlan struct {
+	Before *topic.Topic
+	After  *topic.Topic
+	// Apply updates the topic atomically. It fails if the topic has been recreated.
+	Apply func(context.Context) error
+}
+
+// PlanUpdate authorizes and validates every part of u, and changes nothing. An error is either an engine
 // error or a wire error.
-func (s *Service) Update(ctx context.Context, c Caller, name topic.Name, u Update) error {
+func (s *Service) PlanUpdate(ctx context.Context, c Caller, name topic.Name, u Update) (*UpdatePlan, error) {
 	t, err := s.openToUpdate(ctx, c, name, u)
 	if err != nil {
-		return err
+		return nil, err
 	}
 
 	for i, key := range slices.Sorted(maps.Keys(u.Tags)) {
 		if err := checkTag(i+1, sns.Tag{Key: &key, Value: new(u.Tags[key])}); err != nil {
-			return err
+			return nil, err
 		}
 	}
 
-	return t.Update(ctx, func(d *topic.Definition) error {
+	change := func(d *topic.Definition) error {
+		if err := u.Precondition(d); err != nil {
+			return err
+		}
+
 		a := attributeChange{
 			Options:     s.options,
 			topic:       name,
@@ -56,7 +71,15 @@ func (s *Service) Update(ctx context.Context, c Caller, name topic.Name, u Updat
 			delete(d.Tags, key)
 		}
 		return checkTagCount(d.Tags)
-	})
+	}
+
+	after, err := t.PreviewUpdate(ctx, change)
+	if err != nil {
+		return nil, err
+	}
+
+	apply := func(ctx context.Context) error { return t.Update(ctx, change) }
+	return &UpdatePlan{Before: t.Topic, After: after, Apply: apply}, nil
 }
 
 // openToUpdate looks up a topic and authorizes every action that u requires. If u sets attributes, it
@@ -83,25 +106,4 @@ func (s *Service) openToUpdate(ctx context.Context, c Caller, name topic.Name, u
 		}
 	}
 	return g, nil
-}
-
-// UpdateSubscription is SetSubscriptionAttributes for several attributes in one commit. An empty
-// value removes an attribute.
-func (s *Service) UpdateSubscription(ctx context.Context, c Caller, name topic.Name, id string, changes map[string]string) error {
-	t, err := s.topics.OpenSubscription(ctx, c.Who(), engine.ActionConfigureSubscription, name, id)
-	if err != nil {
-		return err
-	}
-
-	return t.Configure(ctx, func(sub *topic.Subscription) error {
-		// Set all attributes again, so that a new filter is validated against the new scope.
-		wanted := maps.Clone(sub.Attributes)
-		maps.Copy(wanted, changes)
-		maps.DeleteFunc(wanted, func(_, value string) bool { return value == "" })
-		clear(sub.Attributes)
-
-		a := subscriptionChange{protocol: sub.Protocol, endpoint: sub.Endpoint, owner: sub.Owner}
-		a.attributeChange = attributeChange{Options: s.options, topic: name, attributes: sub.Attributes}
-		return a.setAll(wanted)
-	})
 }

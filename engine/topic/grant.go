@@ -161,15 +161,20 @@ func (g Grant) Configure(ctx context.Context, change func(*Subscription) error) 
 		return err
 	}
 
-	_, _, err := g.service.updateSubscription(ctx, g.ID, g.Subscription.ID, func(sub *Subscription) error {
+	_, _, err := g.service.updateSubscription(ctx, g.ID, g.Subscription.ID, g.authorizingTargets(ctx, change))
+	return err
+}
+
+// authorizingTargets extends a change of a subscription by the authorization of the queues that it adds.
+func (g Grant) authorizingTargets(ctx context.Context, change func(*Subscription) error) func(*Subscription) error {
+	return func(sub *Subscription) error {
 		before := *sub
 		before.Attributes = cloned(sub.Attributes)
 		if err := change(sub); err != nil {
 			return err
 		}
 		return g.service.AuthorizeTargets(ctx, g.access.Who, &before, sub)
-	})
-	return err
+	}
 }
 
 // Delete deletes the topic and its subscriptions. Messages already delivered to queues are not affected, and
@@ -220,7 +225,7 @@ func (s *Service) changeLock(topic engine.QueueID) background.Semaphore {
 func (s *Service) update(ctx context.Context, id engine.QueueID, change func(*Definition) error) (updated *Topic, err error) {
 	err = s.changeLock(id).With(ctx, func() error {
 		for {
-			updated, err = s.tryUpdate(ctx, id, change)
+			updated, err = s.tryUpdate(ctx, id, change, s.commit)
 			// ErrTopicChanged means that another node changed the topic first.
 			if !errors.Is(err, engine.ErrTopicChanged) {
 				return err
@@ -237,9 +242,13 @@ func (s *Service) update(ctx context.Context, id engine.QueueID, change func(*De
 // because every change encodes and decodes all subscriptions.
 const largeTopicBytes = 128 << 10
 
-// tryUpdate makes one attempt to apply, validate and store a change. It returns [engine.ErrTopicChanged]
-// if the topic was changed concurrently.
-func (s *Service) tryUpdate(ctx context.Context, id engine.QueueID, change func(*Definition) error) (*Topic, error) {
+// tryUpdate applies a change to a copy of a topic, validates the copy, and returns the result of finish.
+func (s *Service) tryUpdate(
+	ctx context.Context,
+	id engine.QueueID,
+	change func(*Definition) error,
+	finish func(ctx context.Context, old, changed *Topic) (*Topic, error),
+) (*Topic, error) {
 	old, err := s.findByID(ctx, id)
 	if err != nil {
 		return nil, err
@@ -283,18 +292,23 @@ func (s *Service) tryUpdate(ctx context.Context, id engine.QueueID, change func(
 	if err := s.checkAttached(ctx, old, &next); err != nil {
 		return nil, err
 	}
+	return finish(ctx, old, changed)
+}
+
+// commit stores a changed topic. It returns [engine.ErrTopicChanged] if the topic was changed concurrently.
+func (s *Service) commit(ctx context.Context, old, changed *Topic) (*Topic, error) {
 	if err := s.prepareRemoval(ctx, old, old.subscriptionsMissingFrom(changed)); err != nil {
 		return nil, err
 	}
 
 	stored, err := s.hidden.Update(ctx, engine.UpdateQueueParams{
-		Queue: id,
+		Queue: old.ID,
 		Change: func(q *engine.Queue) error {
 			if q.Extra[engine.ExtraVersion] != old.queue.Extra[engine.ExtraVersion] {
 				return engine.ErrTopicChanged
 			}
-			q.Settings = next.Settings
-			q.Tags = next.Tags
+			q.Settings = changed.queue.Settings
+			q.Tags = changed.queue.Tags
 			return nil
 		},
 	})
@@ -310,13 +324,7 @@ func (s *Service) tryUpdate(ctx context.Context, id engine.QueueID, change func(
 // updateSubscription atomically applies change to one subscription, and returns the updated topic and
 // subscription.
 func (s *Service) updateSubscription(ctx context.Context, topic engine.QueueID, id string, change func(*Subscription) error) (*Topic, *Subscription, error) {
-	t, err := s.update(ctx, topic, func(d *Definition) error {
-		i := slices.IndexFunc(d.Subscriptions, func(sub *Subscription) bool { return sub.ID == id })
-		if i < 0 {
-			return errNoSubscription()
-		}
-		return change(d.Subscriptions[i])
-	})
+	t, err := s.update(ctx, topic, changing(id, change))
 	if engine.HasCode(err, engine.TopicNotFound) {
 		err = errNoSubscription()
 	}
@@ -324,6 +332,17 @@ func (s *Service) updateSubscription(ctx context.Context, topic engine.QueueID, 
 		return nil, nil, err
 	}
 	return t, t.subscription(id, time.Time{}), nil
+}
+
+// changing converts a change of one subscription to a change of its topic.
+func changing(id string, change func(*Subscription) error) func(*Definition) error {
+	return func(d *Definition) error {
+		i := slices.IndexFunc(d.Subscriptions, func(sub *Subscription) bool { return sub.ID == id })
+		if i < 0 {
+			return errNoSubscription()
+		}
+		return change(d.Subscriptions[i])
+	}
 }
 
 // settingTexts flattens the topic's attributes, tags and subscriptions into key-value pairs for the audit

@@ -207,6 +207,17 @@ func (s *Service) deadLetterUnsubscribed(ctx context.Context, known *Subscriptio
 // permission to unsubscribe in the topic's account, and the topic may have been deleted. It returns
 // TopicSubscriptionNotFound unless the subscription was removed and still has a backlog.
 func (s *Service) StopDeliveries(ctx context.Context, who engine.Principal, topic Name, id string) error {
+	t, sub, err := s.openRemoved(ctx, who, topic, id)
+	if err != nil {
+		return err
+	}
+
+	defer s.supervisor.wake()
+	return s.endBacklog(ctx, t, sub, "an operator stopped the deliveries to "+sub.Subscriber())
+}
+
+// openRemoved authorizes the principal to stop the deliveries to a removed subscription, and looks it up.
+func (s *Service) openRemoved(ctx context.Context, who engine.Principal, topic Name, id string) (*Topic, *Subscription, error) {
 	_, err := s.OpenWith(ctx, engine.Access{
 		Who:    who,
 		Action: engine.ActionUnsubscribe,
@@ -214,31 +225,29 @@ func (s *Service) StopDeliveries(ctx context.Context, who engine.Principal, topi
 		Owner:  topic.Account,
 	})
 	if err != nil && !engine.HasCode(err, engine.TopicNotFound) {
-		return err
+		return nil, nil, err
 	}
 
 	if uuid.Validate(id) != nil {
-		return errNoSubscription()
+		return nil, nil, errNoSubscription()
 	}
 
 	e, err := endpoints.Get(ctx, s.engine, id)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	if e.Topic != topic {
-		return errNoSubscription()
+		return nil, nil, errNoSubscription()
 	}
 
 	t, sub, err := s.subscriptionOf(ctx, e)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 	if !sub.removed {
-		return errNoSubscription()
+		return nil, nil, errNoSubscription()
 	}
-
-	defer s.supervisor.wake()
-	return s.endBacklog(ctx, t, sub, "an operator stopped the deliveries to "+sub.Subscriber())
+	return t, sub, nil
 }
 
 // DeadLetterQueuesOfRemoved returns the dead-letter queues of the removed subscriptions that still have a

@@ -150,24 +150,8 @@ func (s *Service) Create(ctx context.Context, who engine.Principal, name Name, d
 		return nil, false, err
 	}
 
-	q := &engine.Queue{Name: name.queue()}
-	if name.FIFO() {
-		q.Kind = engine.FIFO
-	}
-	q.Retention = backlogRetention // unused, but every queue needs a retention period
-	d.Subscriptions = nil
-	d.writeTo(q)
-
-	if err := decode(q, nil).check(); err != nil {
-		return nil, false, err
-	}
-	if err := s.engine.CheckEncryption(name.Namespace, nil, q.Extra); err != nil {
-		return nil, false, err
-	}
-	if err := s.engine.CheckSecurity(&engine.Settings{}, q); err != nil {
-		return nil, false, err
-	}
-	if err := s.engine.CheckCreation(ctx, name.Namespace); err != nil {
+	q, err := s.newTopicQueue(ctx, name, d)
+	if err != nil {
 		return nil, false, err
 	}
 
@@ -186,6 +170,31 @@ func (s *Service) Create(ctx context.Context, who engine.Principal, name Name, d
 		s.engine.LogChanges(ctx, "topic", engine.QueueName(name), nil, t.settingTexts())
 	}
 	return t, made.Created, nil
+}
+
+// newTopicQueue validates a new topic, and returns its hidden queue without storing it.
+func (s *Service) newTopicQueue(ctx context.Context, name Name, d Definition) (*engine.Queue, error) {
+	q := &engine.Queue{Name: name.queue()}
+	if name.FIFO() {
+		q.Kind = engine.FIFO
+	}
+	q.Retention = backlogRetention // unused, but every queue needs a retention period
+	d.Subscriptions = nil
+	d.writeTo(q)
+
+	if err := decode(q, nil).check(); err != nil {
+		return nil, err
+	}
+	if err := s.engine.CheckEncryption(name.Namespace, nil, q.Extra); err != nil {
+		return nil, err
+	}
+	if err := s.engine.CheckSecurity(&engine.Settings{}, q); err != nil {
+		return nil, err
+	}
+	if err := s.engine.CheckCreation(ctx, name.Namespace); err != nil {
+		return nil, err
+	}
+	return q, nil
 }
 
 // refresh loads the latest topic and queue changes from other nodes, which otherwise can take a second to

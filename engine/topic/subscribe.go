@@ -54,38 +54,17 @@ type SubscribeParams struct {
 // for a function unless the principal is an operator, and for a queue that [Service.AuthorizeTargets] rejects.
 func (subscriber Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (*Subscription, error) {
 	s := subscriber.service
-	if s.engine.IsAttached(subscriber.Name.Namespace) {
-		return nil, subscriber.rejectAttached(ctx, p)
-	}
-
-	wanted, trusted, err := subscriber.newSubscription(ctx, p)
+	wanted, existing, trusted, err := subscriber.admit(ctx, p)
 	if err != nil {
 		return nil, err
-	}
-	if err := s.AuthorizeTargets(ctx, subscriber.access.Who, nil, wanted); err != nil {
-		return nil, err
-	}
-
-	subscriptions := subscriber.subscriptionsAt(s.now())
-	i, err := p.existingIn(subscriptions, wanted)
-	if err != nil {
-		return nil, err
-	}
-	if i < 0 || subscriptions[i].State != Confirmed {
-		if err := s.checkDeliverable(wanted.Protocol); err != nil {
-			return nil, err
-		}
-		if err := s.CheckConfirmable(wanted.Protocol); err != nil {
-			return nil, err
-		}
 	}
 
 	// Create the backlog first, so that it exists before any publish needs it. Doing so for an existing
 	// subscription too repairs an endpoint record that is missing or cannot be decrypted.
 	newID := wanted.ID
-	if i >= 0 {
-		wanted.ID = subscriptions[i].ID
-		if err := s.deadLetterUnsubscribed(ctx, subscriptions[i]); err != nil {
+	if existing != nil {
+		wanted.ID = existing.ID
+		if err := s.deadLetterUnsubscribed(ctx, existing); err != nil {
 			return nil, err
 		}
 	}
@@ -130,6 +109,42 @@ func (subscriber Subscriber) Subscribe(ctx context.Context, p SubscribeParams) (
 		}
 	}
 	return sub, nil
+}
+
+// admit authorizes and validates a request to subscribe. It returns the results of [Subscriber.newSubscription],
+// and the existing subscription that the request reuses, if any.
+func (subscriber Subscriber) admit(ctx context.Context, p SubscribeParams) (wanted, existing *Subscription, trusted bool, err error) {
+	s := subscriber.service
+	if s.engine.IsAttached(subscriber.Name.Namespace) {
+		return nil, nil, false, subscriber.rejectAttached(ctx, p)
+	}
+
+	wanted, trusted, err = subscriber.newSubscription(ctx, p)
+	if err != nil {
+		return nil, nil, false, err
+	}
+	if err := s.AuthorizeTargets(ctx, subscriber.access.Who, nil, wanted); err != nil {
+		return nil, nil, false, err
+	}
+
+	subscriptions := subscriber.subscriptionsAt(s.now())
+	i, err := p.existingIn(subscriptions, wanted)
+	if err != nil {
+		return nil, nil, false, err
+	}
+	if i >= 0 {
+		existing = subscriptions[i]
+	}
+
+	if existing == nil || existing.State != Confirmed {
+		if err := s.checkDeliverable(wanted.Protocol); err != nil {
+			return nil, nil, false, err
+		}
+		if err := s.CheckConfirmable(wanted.Protocol); err != nil {
+			return nil, nil, false, err
+		}
+	}
+	return wanted, existing, trusted, nil
 }
 
 // checkDeliverable returns InvalidTopic if a new subscription would never get a message. That includes email, whose

@@ -30,8 +30,15 @@ func (c client) createTopic(name string, subscriptions ...apitypes.NewTopicSubsc
 	c.t.Helper()
 	c.post("/topics", apitypes.NewTopic{Name: name})
 	for _, s := range subscriptions {
-		c.post("/topics/"+name+"/subscriptions", s)
+		c.addSubscription(name, s)
 	}
+}
+
+// addSubscription subscribes through the admin API, even if the queue does not exist.
+func (c client) addSubscription(topic string, s apitypes.NewTopicSubscription) {
+	c.t.Helper()
+	s.Accept = []string{apitypes.EffectMissingQueue + ":" + s.Queue}
+	c.post("/topics/"+topic+"/subscriptions", s)
 }
 
 // publish publishes a message with the attribute "event".
@@ -122,8 +129,10 @@ func TestTopicLifecycle(t *testing.T) {
 	p.hasFocus("heading", "orders.fifo")
 
 	p.click("button", "Unsubscribe")
-	p.click("button", `Really unsubscribe\?`)
+	p.see("The topic sends no new messages to the queue billing")
+	p.pressCtrl(input.Enter)
 	p.see("This topic has no subscriptions")
+	p.seeNoDialog()
 
 	p.click("button", "Delete")
 	p.fill("textbox", "Type orders.fifo to confirm", "orders.fifo")
@@ -151,7 +160,7 @@ func TestTopicShowsDeliveryOutcomes(t *testing.T) {
 		{Queue: "emails"},
 		{Queue: "gone", TopicSubscriptionSettings: subscriberSettings{DeadLetterQueue: new("lost-copies")}},
 	} {
-		s.post("/topics/orders/subscriptions", sub)
+		s.addSubscription("orders", sub)
 	}
 	s.subscribe("orders", "http", endpoint.URL+"/hook?token=secret")
 	s.createTopic("quiet")

@@ -21,11 +21,12 @@ func (s *testServer) admin(method, path, body string) string {
 	return text
 }
 
-// topic creates a topic with raw subscriptions, each given as JSON without braces.
+// topic creates a topic with raw subscriptions, each given as JSON without braces. The queues "picky", "none" and
+// "gone" need not exist.
 func (s *testServer) topic(name string, subscriptions ...string) {
 	s.admin("POST", "/topics", `{"name":"`+name+`"}`)
 	for _, members := range subscriptions {
-		s.admin("POST", "/topics/"+name+"/subscriptions", `{"raw":true,`+members+"}")
+		s.admin("POST", "/topics/"+name+"/subscriptions", `{"raw":true,"accept":["missing-queue:picky","missing-queue:none","missing-queue:gone"],`+members+"}")
 	}
 }
 
@@ -94,8 +95,9 @@ func TestCopiesOfRemovedSubscriptionsAreMeasured(t *testing.T) {
 		s.publish(name)
 	}
 	id := all(`"arn":"arn:aws:sns:[^"]*:stays:([^"]+)"`, s.admin("GET", "/topics/stays", ""))[0]
-	s.admin("DELETE", "/topics/stays/subscriptions/"+id, "")
-	s.admin("DELETE", "/topics/goes?confirm=goes", "")
+	s.admin("DELETE", "/topics/stays/subscriptions/"+id+"?accept=backlog:"+id, "")
+	id = all(`"arn":"arn:aws:sns:[^"]*:goes:([^"]+)"`, s.admin("GET", "/topics/goes", ""))[0]
+	s.admin("DELETE", "/topics/goes?confirm=goes&accept=subscription:"+id+"&accept=backlog:"+id, "")
 	await := func(path, pattern string) {
 		t.Helper()
 		polltest.Succeeds(t, func() error {

@@ -49,7 +49,8 @@ func (c *topicCreateCommand) Run(ctx context.Context, s *session) error {
 	}
 
 	var created verbatim[apitypes.TopicDetail]
-	if err := s.Post(ctx, "/topics", apitypes.NewTopic{Name: c.Topic, Attributes: c.attributes(), Tags: c.Tag}, &created); err != nil {
+	request := &apitypes.NewTopic{Name: c.Topic, Attributes: c.attributes(), Tags: c.Tag}
+	if err := s.act(ctx, action{method: http.MethodPost, path: "/topics", body: request}, &created); err != nil {
 		return err
 	}
 
@@ -86,9 +87,10 @@ func (c *topicUpdateCommand) Run(ctx context.Context, s *session) error {
 	if c.Dismiss {
 		return s.dismissLostDeliveries(ctx, c.Topic)
 	}
-	update := apitypes.TopicUpdate{Attributes: c.attributes(), Tags: tagChanges(c.Tag, c.Untag)}
+
+	update := &apitypes.TopicUpdate{Attributes: c.attributes(), Tags: tagChanges(c.Tag, c.Untag)}
 	var updated verbatim[apitypes.TopicDetail]
-	if err := s.Send(ctx, http.MethodPatch, topicPath(c.Topic), update, &updated); err != nil {
+	if err := s.act(ctx, action{method: http.MethodPatch, path: topicPath(c.Topic), body: update}, &updated); err != nil {
 		return err
 	}
 	s.done(updated, "Updated topic %s.", c.Topic)
@@ -97,7 +99,7 @@ func (c *topicUpdateCommand) Run(ctx context.Context, s *session) error {
 
 func (s *session) dismissLostDeliveries(ctx context.Context, name string) error {
 	var t verbatim[apitypes.TopicDetail]
-	if err := s.Post(ctx, topicPath(name)+"/dismiss", struct{}{}, &t); err != nil {
+	if err := s.act(ctx, action{method: http.MethodPost, path: topicPath(name) + "/dismiss"}, &t); err != nil {
 		return err
 	}
 	s.done(t, "Dismissed the notices of %s about undelivered messages.", name)
@@ -118,29 +120,17 @@ func (*topicDeleteCommand) Help() string {
 }
 
 func (c *topicDeleteCommand) Run(ctx context.Context, s *session) error {
-	var t apitypes.TopicDetail
-	if err := s.Get(ctx, topicPath(c.Topic), nil, &t); err != nil {
+	question := fmt.Sprintf("Delete topic %s on the server at %s?", c.Topic, s.Address())
+	err := s.act(ctx, action{
+		method:  http.MethodDelete,
+		path:    topicPath(c.Topic),
+		query:   url.Values{"confirm": {c.Topic}},
+		confirm: func() error { return c.confirm(s.streams, question) },
+	}, nil)
+	if err != nil {
 		return err
 	}
 
-	s.warnOfBacklogs(t.Subscriptions...)
-	question := fmt.Sprintf("Delete topic %s and its %s on the server at %s?", t.Name, count(t.SubscriptionCount, "subscription", "subscriptions"), s.Address())
-	if err := c.confirm(s.streams, question); err != nil {
-		return err
-	}
-
-	if err := s.Call(ctx, http.MethodDelete, topicPath(t.Name), url.Values{"confirm": {t.Name}}, nil, nil); err != nil {
-		return err
-	}
-	s.done(map[string]any{"topic": t.Name, "deleted": true}, "Deleted topic %s.", t.Name)
+	s.done(map[string]any{"topic": c.Topic, "deleted": true}, "Deleted topic %s.", c.Topic)
 	return nil
-}
-
-// warnOfBacklogs reports the undelivered messages that remain after the subscriptions are removed.
-func (s *session) warnOfBacklogs(subscriptions ...apitypes.TopicSubscription) {
-	for _, sub := range subscriptions {
-		if sub.Waiting > 0 {
-			s.errOut.Say(terminal.Warn, "The server will keep trying to deliver %s that %s has not received yet.", messages(sub.Waiting), subscriptionTitle(&sub))
-		}
-	}
 }

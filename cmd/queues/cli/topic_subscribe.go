@@ -8,12 +8,10 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
-	"slices"
 	"strings"
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/compat"
 	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 )
@@ -29,16 +27,16 @@ type topicSubscribeCommand struct {
 	Filter            *string `group:"Settings" placeholder:"JSON" help:"Deliver only messages that match this SNS filter policy. NAME=VALUE matches one string. Use {} to remove the filter."`
 	FilterScope       *string `group:"Settings" enum:"MessageAttributes,MessageBody" placeholder:"SCOPE" help:"What the filter matches: MessageAttributes or MessageBody (default: MessageAttributes)."`
 	DeliveryPolicy    *string `group:"Settings" placeholder:"JSON" help:"SNS delivery policy, which sets the retries of an HTTP endpoint."`
-	DeadLetterQueue   string  `group:"Settings" aliases:"dlq" xor:"dead" placeholder:"QUEUE" help:"Queue for messages that cannot be delivered to the subscriber."`
+	DeadLetterQueue   *string `group:"Settings" aliases:"dlq" xor:"dead" placeholder:"QUEUE" help:"Queue for messages that cannot be delivered to the subscriber."`
 	NoDeadLetterQueue bool    `group:"Settings" xor:"dead" help:"Remove the dead-letter queue from an existing subscription."`
 	Force             bool    `help:"Subscribe even if a queue does not exist yet. Messages for a missing queue are dropped."`
 	Flags
 }
 
 func (*topicSubscribeCommand) Help() string {
-	return "If the queue or function is already subscribed, this changes the settings that you specify and keeps the others. " +
-		"To change the subscription of an HTTP endpoint, select it with --id. " +
-		"On a server with access keys, the command first adds a statement to the policy of each queue that does not allow the topic yet. " +
+	return "If the queue, function or URL is already subscribed, this changes the settings that you specify and keeps the others. " +
+		"A URL must be complete, with its credentials and query; otherwise select its subscription with --id. " +
+		"The server adds a statement to the policy of each queue that does not allow the topic yet. " +
 		"As in SNS, an HTTP endpoint must confirm its subscription before it receives messages." +
 		examples(
 			"queues topic subscribe orders billing --raw",
@@ -54,77 +52,58 @@ func (c *topicSubscribeCommand) AfterApply() error {
 	if c.Filter != nil {
 		*c.Filter = simpleFilter.ReplaceAllString(*c.Filter, `{"$1":["$2"]}`)
 	}
-	// A script with an unset variable must not remove a filter.
+
+	// A script with an unset variable must not remove a setting, or subscribe without it.
 	hasValidFilter := c.Filter == nil || json.Valid([]byte(*c.Filter))
-	return cmp.Or(c.check(), require(hasValidFilter, `--filter must be NAME=VALUE or an SNS filter policy in JSON, such as '{"shop":["eu"]}'`))
+	hasValidPolicy := c.DeliveryPolicy == nil || json.Valid([]byte(*c.DeliveryPolicy))
+	return cmp.Or(
+		c.check(),
+		require(hasValidFilter, `--filter must be NAME=VALUE or an SNS filter policy in JSON, such as '{"shop":["eu"]}'`),
+		require(hasValidPolicy, "--delivery-policy must be an SNS delivery policy in JSON; use {} for the default retries"),
+		require(c.DeadLetterQueue == nil || *c.DeadLetterQueue != "", "--dead-letter-queue is empty; name a queue, or use --no-dead-letter-queue to remove it"),
+	)
 }
 
 func (c *topicSubscribeCommand) Run(ctx context.Context, s *session) error {
-	if err := c.checkServer(ctx, s, c.DeadLetterQueue); err != nil {
+	if err := c.checkServer(ctx, s, valueOf(c.DeadLetterQueue)); err != nil {
 		return err
 	}
 
-	var t apitypes.TopicDetail
-	if err := s.Get(ctx, topicPath(c.Topic), nil, &t); err != nil {
+	var before apitypes.TopicDetail
+	if err := s.Get(ctx, topicPath(c.Topic), nil, &before); err != nil {
 		return err
 	}
 
-	request, err := c.request(ctx, s, &t)
+	a, err := c.action(&before)
 	if err != nil {
 		return err
 	}
+	a.refuse = c.refuseMissingQueue
 
-	// This comes first, because messages are dropped until the policy allows them.
-	if err := s.allowTopic(ctx, &t, request.Queue, valueOf(request.DeadLetterQueue)); err != nil {
-		return err
-	}
-
-	existing, err := c.find(&t)
+	preview, err := s.dryRun(ctx, a)
 	if err != nil {
 		return err
-	}
-
-	// An endpoint that looks the same may have another query, so only the server can compare URLs.
-	isSubscribed := len(existing) > 0 && c.URL == ""
-	if isSubscribed || c.ID != "" {
-		return c.update(ctx, s, &t, request.TopicSubscriptionSettings)
-	}
-
-	if c.NoDeadLetterQueue {
-		return usage("--no-dead-letter-queue applies only to an existing subscription; select it with --id")
 	}
 
 	var after verbatim[apitypes.TopicDetail]
-	if err := s.Post(ctx, topicPath(c.Topic)+"/subscriptions", request, &after); err != nil {
-		if len(existing) > 0 && adminclient.CodeOf(err) == "invalid_request" {
-			return usage("%s\nto change existing settings, %s", terminal.Escape(err.Error()), offerIDs(existing))
-		}
+	if err := s.actOn(ctx, a, preview, &after); err != nil {
 		return err
 	}
 
-	s.reportNewSubscription(&t, after)
+	for _, effect := range preview.Effects {
+		if strings.HasPrefix(effect.Code, apitypes.EffectAllowTopic+":") {
+			s.narration().Say(terminal.Plain, "%s", effect.Text)
+		}
+	}
+	c.report(s, &before, after)
 	return nil
 }
 
-// request converts the flags, and checks that the queues exist.
-func (c *topicSubscribeCommand) request(ctx context.Context, s *session, t *apitypes.TopicDetail) (*apitypes.NewTopicSubscription, error) {
-	queue, err := c.queueARN(t)
+// action converts the flags to a request.
+func (c *topicSubscribeCommand) action(t *apitypes.TopicDetail) (action, error) {
+	deadLetterQueue, err := queueARNNear(t, valueOf(c.DeadLetterQueue))
 	if err != nil {
-		return nil, err
-	}
-
-	deadLetterQueue, err := queueARNNear(t, c.DeadLetterQueue)
-	if err != nil {
-		return nil, err
-	}
-
-	for _, arn := range []string{queue, deadLetterQueue} {
-		if arn == "" || c.Force {
-			continue
-		}
-		if err := s.checkSubscribedQueue(ctx, arn); err != nil {
-			return nil, err
-		}
+		return action{}, err
 	}
 
 	settings := apitypes.TopicSubscriptionSettings{
@@ -136,69 +115,80 @@ func (c *topicSubscribeCommand) request(ctx context.Context, s *session, t *apit
 	if deadLetterQueue != "" || c.NoDeadLetterQueue {
 		settings.DeadLetterQueue = &deadLetterQueue
 	}
-	return &apitypes.NewTopicSubscription{
+
+	if c.ID != "" || c.NoDeadLetterQueue {
+		sub, err := c.findOne(t)
+		if err != nil {
+			return action{}, err
+		}
+		update := &apitypes.TopicSubscriptionUpdate{TopicSubscriptionSettings: settings}
+		return action{method: http.MethodPatch, path: topicSubscriptionPath(t.Name, sub.ID), body: update}, nil
+	}
+
+	queue, err := c.queueARN(t)
+	if err != nil {
+		return action{}, err
+	}
+
+	request := &apitypes.NewTopicSubscription{
 		Queue:                     queue,
 		URL:                       c.URL,
 		Function:                  c.Function,
+		Update:                    true,
 		TopicSubscriptionSettings: settings,
-	}, nil
+	}
+	return action{method: http.MethodPost, path: topicPath(t.Name) + "/subscriptions", body: request}, nil
 }
 
-// checkSubscribedQueue rejects a queue that does not exist, because SNS would accept a misspelled
-// name and then drop every message. Subscribing needs no permission to inspect the queue.
-func (s *session) checkSubscribedQueue(ctx context.Context, arn string) error {
-	name, ok := compat.ParseQueueARN(arn)
-	if !ok {
-		return usage("%q is not the ARN of a queue", arn)
-	}
-
-	err := s.Get(ctx, queuePath(name.Name), inNamespaceOf(name), &apitypes.QueueDetail{})
-	switch adminclient.CodeOf(err) {
-	case "queue_not_found":
-		return fmt.Errorf(`queue %s does not exist in %s; create it with "queues create %[1]s", `+
-			"pass --force to subscribe anyway, or use --url for an HTTP endpoint", name.Name, name.Region)
-	case "access_denied":
+// refuseMissingQueue makes a queue that does not exist need --force, because its name may be misspelled.
+func (c *topicSubscribeCommand) refuseMissingQueue(warning apitypes.Effect) error {
+	queue, isMissing := strings.CutPrefix(warning.Code, apitypes.EffectMissingQueue+":")
+	if !isMissing || c.Force {
 		return nil
 	}
-	return err
+	return fmt.Errorf(`%s Create it with "queues create %s%s", pass --force to subscribe anyway, or use --url for an HTTP endpoint`,
+		warning.Text, queue, c.namespaceFlags())
 }
 
-func (c *topicSubscribeCommand) update(ctx context.Context, s *session, t *apitypes.TopicDetail, settings apitypes.TopicSubscriptionSettings) error {
-	sub, err := c.findOne(t)
-	if err != nil {
-		return err
-	}
-	if settings == (apitypes.TopicSubscriptionSettings{}) {
-		s.done(t, "The subscription is unchanged, because %s is already subscribed to topic %s.", subscriptionTitle(sub), t.Name)
-		return nil
-	}
-
-	var after verbatim[apitypes.TopicDetail]
-	if err := s.Send(ctx, http.MethodPatch, topicSubscriptionPath(t.Name, sub.ID), settings, &after); err != nil {
-		return err
-	}
-	s.done(after, "Updated the subscription of %s to topic %s.", subscriptionTitle(sub), t.Name)
-	return nil
-}
-
-// reportNewSubscription prints the subscription that a topic has gained, and why it may not get messages yet.
-func (s *session) reportNewSubscription(before *apitypes.TopicDetail, after verbatim[apitypes.TopicDetail]) {
-	existingIDs := map[string]bool{}
+// report prints which subscription the topic has gained or changed, and why it may not get messages yet.
+func (c *topicSubscribeCommand) report(s *session, before *apitypes.TopicDetail, after verbatim[apitypes.TopicDetail]) {
+	old := map[string]*apitypes.TopicSubscription{}
 	for _, sub := range before.Subscriptions {
-		existingIDs[sub.ID] = true
+		old[sub.ID] = &sub
 	}
-	i := slices.IndexFunc(after.value.Subscriptions, func(sub apitypes.TopicSubscription) bool { return !existingIDs[sub.ID] })
-	if i < 0 {
-		s.done(after, "Topic %s already has this subscription.", before.Name)
+
+	for _, sub := range after.value.Subscriptions {
+		switch was := old[sub.ID]; {
+		case !c.mayName(&after.value, &sub):
+			continue
+		case was == nil || was.State == topic.Deleted && sub.State != topic.Deleted:
+			s.done(after, "Subscribed %s to topic %s.", subscriptionTitle(&sub), before.Name)
+		case !haveSameSettings(was, &sub):
+			s.done(after, "Updated the subscription of %s to topic %s.", subscriptionTitle(&sub), before.Name)
+		default:
+			continue
+		}
+
+		if sub.State != topic.Confirmed {
+			s.errOut.Say(terminal.Warn, "The subscription is pending until the subscriber visits the SubscribeURL in its confirmation message.")
+		}
 		return
 	}
+	s.done(after, "The subscription is unchanged, because the subscriber is already subscribed to topic %s.", before.Name)
+}
 
-	sub := &after.value.Subscriptions[i]
-	s.done(after, "Subscribed %s to topic %s.", subscriptionTitle(sub), before.Name)
-	if sub.State != topic.Confirmed {
-		s.errOut.Say(terminal.Warn, "The subscription is pending until the subscriber visits the SubscribeURL in its confirmation message.")
+// mayName reports whether the flags can mean a subscription. Only the server can compare complete URLs.
+func (c *topicSubscribeCommand) mayName(t *apitypes.TopicDetail, sub *apitypes.TopicSubscription) bool {
+	if c.URL != "" {
+		return sub.Protocol.IsHTTP()
 	}
-	s.errOut.Say(terminal.Warn, "%s", s.notice(sub.Notice))
+	found, err := c.findOne(t)
+	return err == nil && found.ID == sub.ID
+}
+
+func haveSameSettings(a, b *apitypes.TopicSubscription) bool {
+	return a.Raw == b.Raw && a.Filter == b.Filter && a.FilterScope == b.FilterScope &&
+		a.DeadLetterQueue == b.DeadLetterQueue && a.DeliveryPolicy == b.DeliveryPolicy
 }
 
 // topicUnsubscribeCommand is "queues topic unsubscribe".
@@ -240,12 +230,13 @@ func (c *topicUnsubscribeCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 
-	s.warnOfBacklogs(*sub)
-	if err := c.confirm(s.streams, fmt.Sprintf("Unsubscribe %s from topic %s?", subscriptionTitle(sub), t.Name)); err != nil {
-		return err
-	}
-
-	if err := s.Call(ctx, http.MethodDelete, topicSubscriptionPath(t.Name, sub.ID), nil, nil, nil); err != nil {
+	question := fmt.Sprintf("Unsubscribe %s from topic %s?", subscriptionTitle(sub), t.Name)
+	err = s.act(ctx, action{
+		method:  http.MethodDelete,
+		path:    topicSubscriptionPath(t.Name, sub.ID),
+		confirm: func() error { return c.confirm(s.streams, question) },
+	}, nil)
+	if err != nil {
 		return err
 	}
 
@@ -259,12 +250,13 @@ func (c *topicUnsubscribeCommand) Run(ctx context.Context, s *session) error {
 // stopDeliveries ends the backlog of the removed subscription c.ID. It returns notFound if there is none.
 func (c *topicUnsubscribeCommand) stopDeliveries(ctx context.Context, s *session, notFound error) error {
 	id := c.ID[strings.LastIndexByte(c.ID, ':')+1:] // it may be an ARN
-	question := fmt.Sprintf("Topic %s no longer has this subscription. Dead-letter or drop the messages that still wait for it?", c.Topic)
-	if err := c.confirm(s.streams, question); err != nil {
-		return err
-	}
-
-	err := s.Call(ctx, http.MethodDelete, topicSubscriptionPath(c.Topic, id), url.Values{"confirm": {c.Topic}}, nil, nil)
+	question := fmt.Sprintf("Topic %s no longer has this subscription. Stop delivering the messages that still wait for it?", c.Topic)
+	err := s.act(ctx, action{
+		method:  http.MethodDelete,
+		path:    topicSubscriptionPath(c.Topic, id),
+		query:   url.Values{"confirm": {c.Topic}},
+		confirm: func() error { return c.confirm(s.streams, question) },
+	}, nil)
 	if adminclient.CodeOf(err) == "topic_subscription_not_found" {
 		return notFound
 	}

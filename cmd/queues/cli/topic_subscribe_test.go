@@ -29,7 +29,7 @@ func TestTopicIsCreatedUpdatedAndDeleted(t *testing.T) {
 	w.run(typed(""), "topic publish steps.fifo m --group g").wantExit(1, "--dedup")
 
 	w.run(piped(""), "topic delete steps.fifo").wantExit(2, "--yes")
-	w.run(typed("y\n"), "topic delete steps.fifo").wantExit(0, "its 1 subscription", "Deleted topic")
+	w.run(typed("y\n"), "topic delete steps.fifo").wantExit(0, "subscription of the queue jobs.fifo is deleted", "Deleted topic")
 	w.run(typed(""), "topic list").wantExit(0, "No topics")
 	w.wantVisible("jobs.fifo", 1)
 }
@@ -75,8 +75,8 @@ func TestEndpointsAndFunctionsSubscribeToATopic(t *testing.T) {
 	w.run(piped(""), "topic subscribe orders --url "+endpoint).wantExit(0).decode(&orders)
 	first := orders.Subscriptions[0]
 
-	w.run(typed(""), "topic subscribe orders --raw --url "+endpoint).wantExit(2, "--id "+first.ID)
-	w.run(typed(""), "topic subscribe orders --raw --id "+first.ID).wantExit(0, "Updated")
+	w.run(typed(""), "topic subscribe orders --raw --url "+first.Endpoint+"?key=1").wantExit(0, "Updated")
+	w.run(typed(""), "topic subscribe orders --delivery-policy {\"guaranteed\":true} --id "+first.ID).wantExit(0, "Updated")
 
 	w.run(typed(""), "topic unsubscribe orders -y --url "+endpoint).wantExit(2, "several subscriptions")
 	w.run(typed(""), "topic unsubscribe orders -y --id "+first.ARN).wantExit(0)
@@ -84,7 +84,7 @@ func TestEndpointsAndFunctionsSubscribeToATopic(t *testing.T) {
 
 	w.run(typed(""), "topic subscribe orders --function resize").wantExit(0, "Subscribed function resize")
 	w.run(typed(""), "topic publish orders m").wantExit(0)
-	w.run(typed("y\n"), "topic unsubscribe orders --function resize").wantExit(0, "keep trying to deliver 1 message that function resize has not received")
+	w.run(typed("y\n"), "topic unsubscribe orders --function resize").wantExit(0, "keeps trying to deliver the messages that wait for the function resize (now 1)")
 	w.run(typed(""), "topic show orders").wantExit(0, "No subscribers")
 }
 
@@ -116,11 +116,11 @@ func TestSubscribeChangesAPolicyOnlyIfNeededAndAllowed(t *testing.T) {
 	t.Parallel()
 	w, snsToken := withKeys(t, "jobs", "closed")
 	w.run(typed(""), "topic create orders").wantExit(0)
-	w.run(typed(""), "topic subscribe orders jobs").wantExit(0, "Added a statement to the policy of queue jobs")
+	w.run(typed(""), "topic subscribe orders jobs").wantExit(0, "The policy of the queue jobs gets a statement")
 	w.run(typed(""), "topic unsubscribe orders jobs --yes").wantExit(0)
 
 	w.token = snsToken
-	w.run(typed(""), "topic subscribe orders closed").wantExit(1, "policy of queue closed must allow the topic")
+	w.run(typed(""), "topic subscribe orders closed").wantExit(1, "policy of the queue closed must allow the topic")
 	var orders apitypes.TopicDetail
 	w.run(piped(""), "topic subscribe orders jobs").wantExit(0).decode(&orders)
 	if len(orders.Subscriptions) != 1 || orders.Subscriptions[0].Notice != nil {

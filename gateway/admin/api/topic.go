@@ -1,21 +1,14 @@
 package api
 
 import (
-	"cmp"
-	"maps"
-	"net/http"
 	"net/url"
-	"strconv"
 
-	"queues/compat"
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
-	"queues/protocol"
-	"queues/protocol/sns"
 )
 
 // topic returns the name of the topic in the path.
@@ -48,16 +41,6 @@ func (r *request) topicCaller() topics.Caller {
 	return c
 }
 
-// callSNS executes an SNS operation as the caller and discards its output. It reports whether the
-// operation created a new resource.
-func (r *request) callSNS(op protocol.Operation, input any) (created bool, _ error) {
-	result, failure := r.api.options.SNS.Do(r.ctx, r.topicCaller(), protocol.Call{Operation: op, Input: input})
-	if failure != nil {
-		return false, failure
-	}
-	return result.Created, nil
-}
-
 func (v *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
 	d := &apitypes.TopicDetail{
 		Topic:             v.topicRow(t),
@@ -85,7 +68,7 @@ func (v *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
 		}
 		if one.HasFilter {
 			one.Filter = sub.Attributes[topic.FilterPolicy]
-			one.FilterScope = cmp.Or(sub.Attributes[topic.FilterPolicyScope], "MessageAttributes")
+			one.FilterScope = filterScopeOf(sub.Subscription)
 		}
 		if sub.Drops.Count > 0 {
 			one.Drops = &apitypes.Drops{Count: sub.Drops.Count, Reason: jsonapi.Sentence(sub.Drops.Reason), At: stamp(sub.Drops.At)}
@@ -139,50 +122,7 @@ func getTopic(r *request) (any, error) {
 	if c.Gone {
 		return nil, errNoTopic
 	}
-
-	if r.query.Has("queue") {
-		c.Topic.QueueNeedsPolicy, err = queueNeedsPolicy(r)
-		if err != nil {
-			return nil, err
-		}
-	}
 	return c.Topic, nil
-}
-
-// queueNeedsPolicy reports whether the queue in the query lacks a statement that allows the topic. Only a caller who
-// may subscribe can ask, because the notice of a subscription would tell that caller the same.
-func queueNeedsPolicy(r *request) (bool, error) {
-	g, err := r.openTopic(engine.ActionSubscribe)
-	if err != nil {
-		return false, err
-	}
-	queue, ok := compat.ParseQueueARN(r.query.Get("queue"))
-	if !ok {
-		return false, jsonapi.Invalid("The parameter queue must be the ARN of a queue.")
-	}
-	if !r.api.engine.HasAuthorizer() {
-		return queueWillNeedPolicy(r, g.Name, queue)
-	}
-	return r.api.options.Topics.QueueNeedsPolicy(r.ctx, g.Topic, queue)
-}
-
-// queueWillNeedPolicy reports whether a queue needs another statement once the server has access keys. It is false if
-// the statement cannot be added, because the subscription works until then.
-func queueWillNeedPolicy(r *request, from topic.Name, name engine.QueueName) (bool, error) {
-	q, err := r.api.engine.LookupName(r.ctx, name)
-	if engine.HasCode(err, engine.QueueNotFound) {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-
-	service := r.api.options.Topics
-	if q.HasUpstream || r.api.engine.IsAttached(name.Namespace) || service.QueueAllowsWithKeys(r.ctx, from, q) {
-		return false, nil
-	}
-	_, helps := topics.WithPermission(r.ctx, service, from, q)
-	return helps, nil
 }
 
 // changedTopic returns the topic in the request path after a change. Its error says that the change itself
@@ -193,55 +133,4 @@ func changedTopic(r *request) (any, error) {
 		return nil, errNotShown("topic", err)
 	}
 	return d, nil
-}
-
-func createTopic(r *request) (any, error) {
-	var in apitypes.NewTopic
-	if err := r.decode(&in); err != nil {
-		return nil, err
-	}
-	if !topics.ValidName(in.Name) {
-		return nil, jsonapi.Invalid("A topic's name has 1 to 256 letters, digits, hyphens and underscores, and may end in .fifo.")
-	}
-
-	r.vars["topic"] = in.Name
-	r.exchange.Entry.Topic = in.Name
-	r.status = http.StatusCreated
-	if err := r.authorizeSeeTopic(); err != nil && !engine.HasCode(err, engine.TopicNotFound) {
-		return nil, err
-	}
-
-	input := &sns.CreateTopicInput{Name: &in.Name, Attributes: topicAttributes(r.topic(), in)}
-	for key, value := range in.Tags {
-		input.Tags = append(input.Tags, sns.Tag{Key: &key, Value: &value})
-	}
-	created, err := r.callSNS(sns.CreateTopic, input)
-	if err != nil {
-		return nil, err
-	}
-	if !created {
-		return nil, jsonapi.Errorf(http.StatusConflict, "topic_name_taken", "A topic named %s already exists.", in.Name)
-	}
-
-	return changedTopic(r)
-}
-
-func topicAttributes(name topic.Name, in apitypes.NewTopic) map[string]string {
-	attributes := map[string]string{"FifoTopic": strconv.FormatBool(name.FIFO())}
-	maps.Copy(attributes, in.Attributes)
-	if in.ContentBasedDedup {
-		attributes[topic.ContentBasedDeduplication] = "true"
-	}
-	return attributes
-}
-
-func deleteTopic(r *request) (any, error) {
-	g, err := r.openTopic(engine.ActionDelete)
-	if err != nil {
-		return nil, err
-	}
-	if r.query.Get("confirm") != g.Name.Name {
-		return nil, errNotConfirmed("topic")
-	}
-	return nil, g.Delete(r.ctx)
 }

@@ -1,23 +1,24 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
-	"maps"
+	"errors"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
 	"queues/compat"
+	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/base/arn"
 	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
-	"queues/protocol/sns"
 )
 
-func subscribeQueue(r *request) (any, error) {
+func subscribeQueue(r *request) (*action, error) {
 	if err := r.authorizeSeeTopic(); err != nil {
 		return nil, err
 	}
@@ -31,22 +32,141 @@ func subscribeQueue(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	attributes := subscriptionAttributes(r, in.TopicSubscriptionSettings)
-	maps.DeleteFunc(attributes, func(_, value string) bool { return value == "" })
 
-	r.status = http.StatusCreated
-	_, err = r.callSNS(sns.Subscribe, &sns.SubscribeInput{
-		TopicARN:   new(r.topic().ARN()),
-		Protocol:   new(string(protocol)),
-		Endpoint:   &endpoint,
-		Attributes: attributes,
+	plan, err := r.api.options.SNS.PlanSubscribe(r.ctx, r.topicCaller(), r.topic(), topics.SubscribeRequest{
+		Protocol:           protocol,
+		Endpoint:           endpoint,
+		UpdatesExisting:    in.Update,
+		SubscriptionUpdate: subscriptionUpdate(r, in.TopicSubscriptionSettings),
 	})
+	if err != nil {
+		return nil, explainAlreadySubscribed(err)
+	}
+
+	// Subscribing again restores a permission that is missing.
+	grants, err := r.planGrants(plan, plan.After.Queue, namedDeadLetterQueue(plan, in.TopicSubscriptionSettings))
 	if err != nil {
 		return nil, err
 	}
 
-	r.audit("%s %.80q", protocol, in.Queue+in.Function) // a URL may hold a secret
-	return changedTopic(r)
+	apply := func() (any, error) {
+		if err := grants.apply(); err != nil {
+			return nil, explainAlreadySubscribed(err)
+		}
+
+		r.status = http.StatusCreated
+		r.audit("%s %.80q", protocol, in.Queue+in.Function) // a URL may hold a secret
+		return changedTopic(r)
+	}
+
+	effects := append(subscriptionEffects(plan.Before, plan.After), grants.effects...)
+	return &action{effects: effects, resourceID: plan.Topic.ID.String(), apply: apply}, nil
+}
+
+func explainAlreadySubscribed(err error) error {
+	if errors.Is(err, topics.ErrAlreadySubscribed) {
+		return jsonapi.Errorf(http.StatusConflict, "already_subscribed",
+			"This subscriber already has a subscription to the topic, with other settings. Edit that subscription instead.")
+	}
+	return err
+}
+
+func updateTopicSubscription(r *request) (*action, error) {
+	if err := r.authorizeSeeTopic(); err != nil {
+		return nil, err
+	}
+
+	var in apitypes.TopicSubscriptionUpdate
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+
+	id := r.vars["subscription"]
+	plan, err := r.api.options.SNS.PlanSubscriptionUpdate(r.ctx, r.topicCaller(), r.topic(), id, subscriptionUpdate(r, in.TopicSubscriptionSettings))
+	if err != nil {
+		return nil, err
+	}
+
+	grants, err := r.planGrants(plan, namedDeadLetterQueue(plan, in.TopicSubscriptionSettings))
+	if err != nil {
+		return nil, err
+	}
+
+	apply := func() (any, error) {
+		if err := grants.apply(); err != nil {
+			return nil, err
+		}
+
+		r.audit("subscription %s", id)
+		return changedTopic(r)
+	}
+
+	effects := append(subscriptionEffects(plan.Before, plan.After), grants.effects...)
+	return &action{effects: effects, resourceID: id, apply: apply}, nil
+}
+
+// namedDeadLetterQueue returns the dead-letter queue that a request sets, or zero. An edit of other settings must
+// not restore a permission that the queue's owner has revoked.
+func namedDeadLetterQueue(plan *topics.SubscriptionPlan, in apitypes.TopicSubscriptionSettings) engine.QueueName {
+	if in.DeadLetterQueue == nil {
+		return engine.QueueName{}
+	}
+	return plan.After.DeadLetterQueue
+}
+
+// subscriptionUpdate converts a request's settings to an update that overwrites nobody's change.
+func subscriptionUpdate(r *request, in apitypes.TopicSubscriptionSettings) topics.SubscriptionUpdate {
+	precondition := func(stored *topic.Subscription) error {
+		return r.requireUnchanged(in, apitypes.TopicSubscriptionSettings{
+			Raw:             &stored.Raw,
+			Filter:          new(stored.Attributes[topic.FilterPolicy]),
+			FilterScope:     new(filterScopeOf(stored)),
+			DeadLetterQueue: &stored.DeadLetterQueue.Name,
+			DeliveryPolicy:  new(stored.Attributes[topic.DeliveryPolicy]),
+		})
+	}
+	return topics.SubscriptionUpdate{Attributes: subscriptionAttributes(r, in), Precondition: precondition}
+}
+
+// filterScopeOf returns the part of a message that a subscription's filter tests.
+func filterScopeOf(sub *topic.Subscription) string {
+	if !sub.HasFilter() {
+		return "MessageAttributes"
+	}
+	return cmp.Or(sub.Attributes[topic.FilterPolicyScope], "MessageAttributes")
+}
+
+// subscriptionEffects describes a new or changed subscription. Before is nil for a new subscription.
+func subscriptionEffects(before, after *topic.Subscription) (effects []apitypes.Effect) {
+	add := func(applies bool, effect apitypes.Effect) {
+		if applies {
+			effects = append(effects, effect)
+		}
+	}
+
+	isNew := before == nil
+	if isNew {
+		before = &topic.Subscription{}
+	}
+	changes := func(attribute string) bool { return before.Attributes[attribute] != after.Attributes[attribute] }
+	changesFilter := changes(topic.FilterPolicy) || changes(topic.FilterPolicyScope)
+
+	add(isNew, note("subscription", "The topic sends new messages to %s.", after.Subscriber()))
+	add(!isNew, note("subscription", "The existing subscription of %s is kept.", after.Subscriber()))
+	add(after.State == topic.Pending, note("pending", "The subscriber gets no messages until it visits the SubscribeURL in its confirmation message."))
+	add(changesFilter && after.HasFilter(), note("filter", "Messages that do not match the filter are not delivered."))
+	add(before.HasFilter() && !after.HasFilter(), note("filter", "The filter is removed, so all messages are delivered."))
+	add(!before.Raw && after.Raw, note("raw", "Messages are delivered without the SNS envelope."))
+	add(before.Raw && !after.Raw, note("raw", "Messages are delivered in the SNS envelope."))
+	add(changes(topic.DeliveryPolicy), note("deliveryPolicy", "The rules for retries change."))
+
+	if queue := after.DeadLetterQueue.Name; queue != "" {
+		add(changes(topic.RedrivePolicy), note("deadLetterQueue", "Messages that cannot be delivered go to %s.", queue))
+	} else {
+		add(changes(topic.RedrivePolicy), warning("deadLetterQueue",
+			"Messages that cannot be delivered are dropped instead of going to %s.", before.DeadLetterQueue.Name))
+	}
+	return effects
 }
 
 // protocolAndEndpoint converts the request's queue, URL or function to the Protocol and Endpoint of SNS's
@@ -98,79 +218,4 @@ func subscriptionAttributes(r *request, in apitypes.TopicSubscriptionSettings) m
 		attributes[topic.RedrivePolicy] = string(policy)
 	}
 	return attributes
-}
-
-// unsubscribeFromTopic deletes a topic subscription. Unlike SNS, it also deletes subscriptions that are
-// pending confirmation. With confirm, it instead stops the deliveries to a subscription that is already
-// deleted, so that a repeated request loses no messages.
-func unsubscribeFromTopic(r *request) (any, error) {
-	if confirm := r.query.Get("confirm"); confirm != "" {
-		if confirm != r.topic().Name {
-			return nil, errNotConfirmed("topic")
-		}
-		r.audit("waiting messages of the subscription %.40q", r.vars["subscription"])
-		return nil, r.api.options.Topics.StopDeliveries(r.ctx, r.who, r.topic(), r.vars["subscription"])
-	}
-
-	if err := r.authorizeSeeTopic(); err != nil {
-		return nil, err
-	}
-
-	g, err := r.api.options.Topics.OpenSubscription(r.ctx, r.who, engine.ActionUnsubscribe, r.topic(), r.vars["subscription"])
-	if err != nil {
-		return nil, err
-	}
-
-	r.audit("subscription %s", g.Subscription.ID)
-	return nil, g.Unsubscribe(r.ctx)
-}
-
-func dismissTopicNotice(r *request) (any, error) {
-	g, err := r.openTopic(engine.ActionPause)
-	if err != nil {
-		return nil, err
-	}
-	// The response describes the topic, so the caller must also be allowed to see it.
-	if err := r.authorizeSeeTopic(); err != nil {
-		return nil, err
-	}
-
-	var in struct {
-		Subscription string `json:"subscription"`
-	}
-	if err := r.decode(&in); err != nil {
-		return nil, err
-	}
-
-	statuses, err := r.api.options.Topics.Statuses(r.ctx, g.Topic)
-	if err != nil {
-		return nil, err
-	}
-	if len(statuses) == 0 {
-		return nil, errNoTopic
-	}
-
-	dismissed := 0
-	for _, sub := range statuses[0].Subscriptions {
-		chosen := in.Subscription == "" || in.Subscription == sub.ID
-		if !chosen || !sub.Dismissible {
-			continue
-		}
-		if err := g.Dismiss(r.ctx, sub.ID); err != nil {
-			return nil, err
-		}
-		dismissed++
-	}
-	if in.Subscription == "" && statuses[0].Removed.Dismissible {
-		if err := g.DismissRemoved(r.ctx); err != nil {
-			return nil, err
-		}
-		dismissed++
-	}
-
-	if dismissed == 0 {
-		return nil, jsonapi.Errorf(http.StatusConflict, "no_notice", "There is no notice about lost copies or dead letters to dismiss. Other notices disappear when their cause is fixed.")
-	}
-	r.audit("lost copies of %d subscriptions", dismissed)
-	return changedTopic(r)
 }

@@ -20,12 +20,15 @@ func (endpoints) Subscriber(_, _, url string, _ bool) consumer.Target {
 	return endpoints{consumer.ResultKind(path.Base(url))}
 }
 
-// topic creates a topic with subscriptions, each given as JSON without braces. It returns the topic.
+// topic creates a topic with subscriptions, each given as JSON without braces. It accepts their warnings, and
+// returns the topic.
 func (e *env) topic(name string, subscriptions ...string) response {
 	e.t.Helper()
 	last := e.do("POST", "/api/topics", `{"name":"`+name+`"}`).wantStatus(201)
 	for _, members := range subscriptions {
-		last = e.do("POST", "/api/topics/"+name+"/subscriptions", "{"+members+"}").wantStatus(201)
+		path := "/api/topics/" + name + "/subscriptions"
+		codes := strings.Fields(strings.Trim(e.do("POST", path, `{"dryRun":true,`+members+"}").wantStatus(202).at("effects.*.code"), "[]"))
+		last = e.do("POST", path, `{"accept":["`+strings.Join(codes, `","`)+`"],`+members+"}").wantStatus(201)
 	}
 	return last
 }
@@ -181,7 +184,7 @@ func TestTopicsShowOnlyToThoseWhoMaySeeThem(t *testing.T) {
 	e := setup{keys: true}.start(t)
 	e.create("q")
 	e.as("*").topic("mine")
-	e.as("*").topic("theirs", `"queue":"q"`)
+	e.as("*").topic("theirs", `"queue":"q"`, `"queue":"missing"`)
 	user := e.as("sqs:*", "sns:ListTopics", "sns:Publish", "sns:*@mine")
 
 	user.get("/api/topics").wantFields("topics.*.name", "[mine]", "can.bodies", false, "can.publish", true)
@@ -243,7 +246,7 @@ func TestChangesOfTopics(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		e := newEnv(t)
-		e.topic("t", `"queue":"q"`)
+		id := e.topic("t", `"queue":"q"`).at("subscriptions.0.id")
 		f := e.openPage("topic=t")
 		f.wantAnswerAfter(25).wantFields("topic", nil)
 
@@ -256,7 +259,7 @@ func TestChangesOfTopics(t *testing.T) {
 		f.wantAnswerAfter(1).wantFields("topic.subscriptions.0.counts.delivered", 1)
 
 		f.ask()
-		e.do("DELETE", "/api/topics/t?confirm=t", nil).wantStatus(204)
+		e.do("DELETE", "/api/topics/t?confirm=t&accept=subscription:"+id, nil).wantStatus(204)
 		f.wantAnswerAfter(1).wantFields("gone", true)
 
 		f = e.openPage("view=topics")

@@ -92,8 +92,6 @@ type TopicDetail struct {
 	KeyIgnored bool `json:"keyIgnored,omitempty"`
 	// Subscriptions lists all subscriptions, in the same order as Subscribers.
 	Subscriptions []TopicSubscription `json:"subscriptions"`
-	// QueueNeedsPolicy is true if the request names a queue whose policy lacks a statement that allows the topic.
-	QueueNeedsPolicy bool `json:"queueNeedsPolicy,omitempty"`
 	// OtherNodes is the number of other running nodes, whose deliveries are not counted.
 	OtherNodes int              `json:"otherNodes,omitempty"`
 	Rev        string           `json:"rev"`
@@ -140,6 +138,7 @@ type Feed struct {
 
 // NewTopic is the request to create a topic. A name that ends in .fifo creates a FIFO topic.
 type NewTopic struct {
+	Consent
 	Name              string `json:"name"`
 	ContentBasedDedup bool   `json:"contentBasedDedup,omitempty"`
 	// Attributes are the attributes of SNS's CreateTopic.
@@ -149,17 +148,42 @@ type NewTopic struct {
 
 // TopicUpdate changes a topic. Attributes are those of SetTopicAttributes. A nil tag is removed.
 type TopicUpdate struct {
+	Consent
 	Attributes map[string]string  `json:"attributes,omitempty"`
 	Tags       map[string]*string `json:"tags,omitempty"`
 }
 
 // NewTopicSubscription subscribes a queue, a URL or a function. A queue is a name in the topic's namespace, or an ARN.
 type NewTopicSubscription struct {
+	Consent
 	Queue    string `json:"queue,omitempty"`
 	URL      string `json:"url,omitempty"`
 	Function string `json:"function,omitempty"`
+	// Update applies the settings to the subscriber's existing subscription, if there is one. Otherwise an existing
+	// subscription with other settings is an error.
+	Update bool `json:"update,omitempty"`
 	TopicSubscriptionSettings
 }
+
+// TopicSubscriptionUpdate is the request to change a subscription.
+type TopicSubscriptionUpdate struct {
+	Consent
+	TopicSubscriptionSettings
+}
+
+// TopicDismissal dismisses the notices of one subscription, or of the whole topic if Subscription is empty.
+type TopicDismissal struct {
+	Consent
+	Subscription string `json:"subscription,omitempty"`
+}
+
+// The codes of a subscription's effects that clients act on. A colon and the queue's name follow.
+const (
+	// EffectMissingQueue warns that the subscribed queue or the dead-letter queue does not exist.
+	EffectMissingQueue = "missing-queue"
+	// EffectAllowTopic says that a queue's policy gets a statement that allows the topic.
+	EffectAllowTopic = "allow-topic"
+)
 
 // TopicSubscriptionSettings changes a subscription. A nil field keeps the setting, and an empty string
 // removes it.

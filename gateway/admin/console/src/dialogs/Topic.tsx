@@ -1,17 +1,13 @@
 // Dialogs that create and delete topics.
 
 import { useState } from 'preact/hooks'
-import { api } from '../api/client'
-import { useAction } from '../api/useAction'
-import type { Topic } from '../pages/topics/parts'
+import { action } from '../api/action'
 import { Checkbox, Field, Input } from '../parts/controls'
 import { isFifo } from '../parts/QueuePicker'
-import { ErrorMessage } from '../parts/states'
 import { navigate, href, topicPath } from '../state/route'
-import { pluralize } from '../text/format'
 import { ActionDialog } from './ActionDialog'
 import { ConfirmName } from './Delete'
-import { Cancel, closeDialog, Dialog } from './Dialog'
+import { closeDialog } from './Dialog'
 
 export function NewTopic() {
   const [typed, setTyped] = useState('')
@@ -19,14 +15,19 @@ export function NewTopic() {
   const name = typed.trim()
   const fifo = isFifo(name)
 
-  async function create() {
-    await api('post', '/api/topics', { body: { name, contentBasedDedup: fifo && byBody } })
+  function done() {
     closeDialog()
     navigate(href(topicPath(name)))
     return `Created ${name}.`
   }
   return (
-    <ActionDialog title="Create topic" class="slim" button="Create topic" call={create}>
+    <ActionDialog
+      title="Create topic"
+      class="slim"
+      button="Create topic"
+      action={!!name && action('post', '/api/topics', { body: { name, contentBasedDedup: fifo && byBody } })}
+      done={done}
+    >
       <Field label="Name">
         <Input
           required
@@ -49,31 +50,24 @@ export function NewTopic() {
   )
 }
 
-export function DeleteTopic({ topic: { name, subscriptions } }: { topic: Topic }) {
+export function DeleteTopic({ name }: { name: string }) {
   const [typed, setTyped] = useState('')
-  const { run, error } = useAction()
-  const waiting = subscriptions.reduce((sum, subscription) => sum + subscription.waiting, 0)
-  const remove = () =>
-    run(async () => {
-      await api('delete', '/api/topics/{topic}', { topic: name, query: { confirm: typed } })
-      closeDialog()
-      navigate(href('/topics'))
-      return `Deleted ${name}.`
-    })
+  function done() {
+    closeDialog()
+    navigate(href('/topics'))
+    return `Deleted ${name}.`
+  }
   return (
-    <Dialog title={`Delete the topic ${name}?`} class="slim" onSubmit={remove}>
-      <p>
-        This cannot be undone. The topic's subscriptions are also deleted. Messages already delivered to
-        queues are kept. {waiting > 0 && `Delivery of ${pluralize(waiting, 'waiting message')} continues.`}
-      </p>
+    <ActionDialog
+      title={`Delete the topic ${name}?`}
+      class="slim"
+      button="Delete topic"
+      destroys
+      disabled={typed !== name}
+      action={action('delete', '/api/topics/{topic}', { topic: name, query: { confirm: name } })}
+      done={done}
+    >
       <ConfirmName name={name} value={typed} set={setTyped} />
-      <ErrorMessage error={error} />
-      <div class="bar">
-        <Cancel />
-        <button type="submit" class="destroy" disabled={typed !== name}>
-          Delete topic
-        </button>
-      </div>
-    </Dialog>
+    </ActionDialog>
   )
 }

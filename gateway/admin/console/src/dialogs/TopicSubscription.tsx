@@ -1,9 +1,12 @@
 import { useState } from 'preact/hooks'
-import { api, ApiError, type Schema } from '../api/client'
+import { action } from '../api/action'
+import type { Schema } from '../api/client'
 import { subscriberLabel } from '../pages/topics/parts'
 import { Checkbox, Field, Input, Select, TextArea } from '../parts/controls'
+import { focusHeading } from '../parts/focus'
 import { QueuePicker } from '../parts/QueuePicker'
 import { ActionDialog } from './ActionDialog'
+import { closeDialog } from './Dialog'
 import { changedEntries } from './resource'
 
 const KINDS = { queue: 'Queue', arn: 'Queue ARN', url: 'URL', function: 'Function' }
@@ -40,29 +43,24 @@ export function TopicSubscriptionDialog({
     setSubscriber('')
     edit({ raw: false, deliveryPolicy: '' }) // not all endpoint types support these settings
   }
-  async function save() {
-    const body: Schema['TopicSubscriptionSettings'] = changedEntries(before, {
-      ...form,
-      filter: form.filter.trim(),
-    })
-    if (body.filter) body.filterScope = form.filterScope
-    if (existing) {
-      await api('patch', '/api/topics/{topic}/subscriptions/{subscription}', {
+
+  const body: Schema['TopicSubscriptionSettings'] = changedEntries(before, { ...form, filter: form.filter.trim() })
+  if (body.filter) body.filterScope = form.filterScope
+  const request = existing
+    ? Object.keys(body).length > 0 &&
+      action('patch', '/api/topics/{topic}/subscriptions/{subscription}', {
         topic,
         subscription: existing.id,
-        body,
+        body: { ...body, was: before },
       })
-      return `Updated the subscription of ${subscriberLabel(existing)}.`
-    }
-    if (!subscriber) throw new ApiError('invalid_request', 'Choose a queue.')
-    const field = kind === 'arn' ? 'queue' : kind
-    await api('post', '/api/topics/{topic}/subscriptions', { topic, body: { ...body, [field]: subscriber } })
-    if (kind === 'url')
-      return 'Subscribed. The endpoint receives messages after it confirms the subscription.'
-    return kind === 'arn'
-      ? 'Subscribed. If the queue belongs to another account, its owner must confirm the subscription.'
-      : `Subscribed ${subscriber}.`
-  }
+    : action('post', '/api/topics/{topic}/subscriptions', {
+        topic,
+        body: { ...body, [kind === 'arn' ? 'queue' : kind]: subscriber },
+      })
+  const done = () =>
+    existing
+      ? `Updated the subscription of ${subscriberLabel(existing)}.`
+      : `Subscribed ${kind === 'url' ? 'the endpoint' : subscriber}.`
 
   return (
     <ActionDialog
@@ -72,7 +70,9 @@ export function TopicSubscriptionDialog({
           : `Subscribe to the topic ${topic}`
       }
       button={existing ? 'Save' : 'Subscribe'}
-      call={save}
+      disabled={!existing && !subscriber}
+      action={!!(existing || subscriber) && request}
+      done={done}
     >
       {!existing && (
         <div class="columns">
@@ -131,5 +131,24 @@ export function TopicSubscriptionDialog({
         </Field>
       )}
     </ActionDialog>
+  )
+}
+
+export function Unsubscribe({ topic, subscription }: { topic: string; subscription: Schema['TopicSubscription'] }) {
+  const label = subscriberLabel(subscription)
+  function done() {
+    closeDialog()
+    focusHeading()
+    return `Unsubscribed ${label}.`
+  }
+  return (
+    <ActionDialog
+      title={`Unsubscribe ${label} from the topic ${topic}?`}
+      class="slim"
+      button="Unsubscribe"
+      destroys
+      action={action('delete', '/api/topics/{topic}/subscriptions/{subscription}', { topic, subscription: subscription.id })}
+      done={done}
+    />
   )
 }

@@ -1,12 +1,12 @@
-import { api, type Schema } from '../../api/client'
+import { action } from '../../api/action'
+import type { Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { jsonLines, tokenize } from '../../body/json'
+import { actAtOnce } from '../../dialogs/ActionDialog'
 import { Close, Dialog } from '../../dialogs/Dialog'
-import { TopicSubscriptionDialog } from '../../dialogs/TopicSubscription'
+import { TopicSubscriptionDialog, Unsubscribe } from '../../dialogs/TopicSubscription'
 import { Code } from '../../parts/Code'
-import { DeleteButton } from '../../parts/controls'
 import { Age, Count, None, Time } from '../../parts/values'
-import { focusHeading } from '../../parts/focus'
 import { keepHeight, NoticeRow } from '../../parts/NoticeRow'
 import { LiveTable } from '../../parts/LiveTable'
 import { ErrorMessage } from '../../parts/states'
@@ -59,6 +59,15 @@ export function Subscriptions({ topic }: { topic: Topic }) {
   )
 }
 
+/** Dismisses the notice of one subscription, or all notices of the topic. */
+export const dismissNotice = (topic: string, subscription?: string) =>
+  actAtOnce(
+    'Dismiss the notice?',
+    'Dismiss',
+    action('post', '/api/topics/{topic}/dismiss', { topic, body: { subscription } }),
+    () => 'Dismissed. The problem will be shown again if another message is dropped.',
+  )
+
 function Row({ topic: { name: topic, can }, subscription }: { topic: Topic; subscription: Subscription }) {
   const { id, protocol, notice, counts } = subscription
   const ownsConfiguration = useOwnsConfiguration()
@@ -66,17 +75,7 @@ function Row({ topic: { name: topic, can }, subscription }: { topic: Topic; subs
   const label = isURL ? subscription.endpoint : subscriberLabel(subscription)
   const link = subscriberHref(subscription)
   const { run, error } = useAction()
-  const dismiss = () =>
-    run(async () => {
-      await api('post', '/api/topics/{topic}/dismiss', { topic, body: { subscription: id } })
-      return 'Dismissed. The problem will be shown again if another message is dropped.'
-    })
-  const unsubscribe = () =>
-    run(async () => {
-      await api('delete', '/api/topics/{topic}/subscriptions/{subscription}', { topic, subscription: id })
-      focusHeading()
-      return `Unsubscribed ${subscriberLabel(subscription)}.`
-    })
+  const dismiss = () => run(() => dismissNotice(topic, id))
 
   return (
     <tbody>
@@ -120,7 +119,7 @@ function Row({ topic: { name: topic, can }, subscription }: { topic: Topic; subs
               </button>
             )}
             {ownsConfiguration && can.unsubscribe && (
-              <DeleteButton small text="Unsubscribe" question="Really unsubscribe?" onDelete={unsubscribe} />
+              <button class="link soft" onClick={() => dialog.set(<Unsubscribe topic={topic} subscription={subscription} />)}>Unsubscribe</button>
             )}
             <ErrorMessage error={error} />
           </div>

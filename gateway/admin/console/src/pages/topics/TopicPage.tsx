@@ -1,4 +1,3 @@
-import { api } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { useChanges } from '../../api/useChanges'
 import { Publish } from '../../dialogs/Publish'
@@ -17,7 +16,7 @@ import { MIN_PERIODS } from '../history/range'
 import { TopicSidebar } from './TopicSidebar'
 import { matchesSearch, type Topic } from './parts'
 import { Recent } from './Recent'
-import { Subscriptions } from './Subscriptions'
+import { dismissNotice, Subscriptions } from './Subscriptions'
 
 export function TopicPage({ name }: { name: string }) {
   const { data, error } = useChanges({ view: 'topic', topic: name })
@@ -51,7 +50,7 @@ export function TopicPage({ name }: { name: string }) {
           </button>
         )}
         {ownsConfiguration && can.delete && (
-          <button class="destroy" onClick={() => dialog.set(<DeleteTopic topic={topic} />)}>
+          <button class="destroy" onClick={() => dialog.set(<DeleteTopic name={name} />)}>
             Delete
           </button>
         )}
@@ -113,11 +112,7 @@ function Published({ topic: { history, createdAt } }: { topic: Topic }) {
 function TopicNotice({ topic: { name, can, notice, subscriptions } }: { topic: Topic }) {
   const { run, error } = useAction()
   if (!notice || subscriptions.some(s => s.notice?.text === notice.text)) return null
-  const dismiss = () =>
-    run(async () => {
-      await api('post', '/api/topics/{topic}/dismiss', { topic: name, body: {} })
-      return 'Dismissed. The problem will be shown again if another message is dropped.'
-    })
+  const dismiss = () => run(() => dismissNotice(name))
   return (
     <>
       <p class="note above-2">
