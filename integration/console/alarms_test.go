@@ -41,13 +41,14 @@ func TestCreateSilenceAndDeleteAlarm(t *testing.T) {
 	p.fill("textbox", "Webhook URL.*", webhook.URL+"/T0K3N")
 	p.picture("dialog")
 	p.click("button", "Create alarm")
-	p.see("The test notification reached the webhook")
+	p.see("The test notification reached the webhook", "Save the signing secret", "whsec_")
+	p.click("button", "Done")
 	p.see("1 alarm is firing", "Any queue: Messages available above 1. Notifies webhook", "payments since .*: 2 messages are available", "webhook OK "+webhook.URL)
 	p.seeNo("T0K3N")
 	<-fired
 
 	p.click("button", "Silence…")
-	p.see("No notifications are sent while the alarm is silenced")
+	p.see("New problems are not notified until the alarm is resolved", "still told when it ends")
 	p.audit()
 	p.pressCtrl(input.Enter)
 	p.see("Silenced by admin until the alarm is resolved")
@@ -71,7 +72,7 @@ func TestCreateSilenceAndDeleteAlarm(t *testing.T) {
 
 	s.admin("DELETE", "/alarms/oldest", "", nil)
 	p.seeNo("queue: Age of oldest message above")
-	s.admin("PUT", "/alarms/visible", `{"queues":"*","metric":"ApproximateNumberOfMessagesVisible","above":1}`, &struct{}{})
+	s.admin("PATCH", "/alarms/visible", `{"notify":[],"accept":["channel:webhook"]}`, &struct{}{})
 	s.admin("DELETE", "/channels/webhook", "", nil)
 	p.see("A channel is a webhook")
 
@@ -80,7 +81,7 @@ func TestCreateSilenceAndDeleteAlarm(t *testing.T) {
 	p.click("button", "Update visible")
 	p.see("No alarm is firing")
 
-	p.click("button", "Delete")
-	p.click("button", `Delete permanently\?`)
+	p.click("button", "Delete…")
+	p.click("button", "Delete permanently")
 	p.see("No alarms yet")
 }

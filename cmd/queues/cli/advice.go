@@ -72,6 +72,10 @@ func (s *session) advice(ctx context.Context, err error, f *Flags) string {
 		return `Pass --dedup, or run "queues update NAME --content-based-dedup".`
 	case e.Code == "subscription_exists":
 		return `Use "queues consumer update" to change it.`
+	case e.Code == "alarm_exists", e.Code == "channel_exists":
+		return `Use "queues ` + strings.TrimSuffix(f.command, "create") + `update" to change it.`
+	case e.Code == "channel_not_found":
+		return `Run "queues alarm channel list" to list the channels.`
 	case e.Code == "topic_not_found":
 		return s.findMissingTopic(ctx, f.argument)
 	case f.command == "topic publish" && strings.Contains(e.Text, "MessageGroupId"):

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -21,7 +20,7 @@ type alarmCommand struct {
 	Show    alarmShowCommand    `cmd:"" help:"Show an alarm's rule, and why it is firing."`
 	Update  alarmUpdateCommand  `cmd:"" help:"Change an alarm's rule or channels."`
 	Delete  alarmDeleteCommand  `cmd:"" help:"Delete an alarm."`
-	Silence alarmSilenceCommand `cmd:"" suggest:"mute" help:"Suppress an alarm's notifications temporarily."`
+	Silence alarmSilenceCommand `cmd:"" suggest:"mute" help:"Stop an alarm from notifying new problems for a while."`
 	Channel channelCommand      `cmd:"" help:"Manage the webhooks and topics that alarms notify."`
 }
 
@@ -108,7 +107,7 @@ func describeSilence(a *apitypes.Alarm, clock func(time.Time) string) string {
 	return fmt.Sprintf("%s is silenced by %s until %s.", a.Name, a.Silence.By, clock(a.Silence.Until.Time))
 }
 
-// findAlarm returns the alarm with the given name. If there is none, the error wraps [errNoAlarm].
+// findAlarm returns the alarm with the given name.
 func (s *session) findAlarm(ctx context.Context, name string) (none verbatim[apitypes.Alarm], _ error) {
 	var list struct{ Alarms []verbatim[apitypes.Alarm] }
 	if err := s.Get(ctx, "/alarms", nil, &list); err != nil {
@@ -119,10 +118,8 @@ func (s *session) findAlarm(ctx context.Context, name string) (none verbatim[api
 			return one, nil
 		}
 	}
-	return none, fmt.Errorf(`%w named %s in this account and region; run "queues alarm list" to list the alarms`, errNoAlarm, name)
+	return none, fmt.Errorf(`there is no alarm named %s in this account and region; run "queues alarm list" to list the alarms`, name)
 }
-
-var errNoAlarm = errors.New("there is no alarm")
 
 type alarmShowCommand struct {
 	Flags
@@ -169,10 +166,10 @@ func (*alarmDeleteCommand) Help() string {
 }
 
 func (c *alarmDeleteCommand) Run(ctx context.Context, s *session) error {
-	if err := c.confirm(s.streams, fmt.Sprintf("Delete the alarm %s on the server at %s?", c.Alarm, s.Address())); err != nil {
-		return err
+	confirm := func() error {
+		return c.confirm(s.streams, fmt.Sprintf("Delete the alarm %s on the server at %s?", c.Alarm, s.Address()))
 	}
-	if err := s.Call(ctx, http.MethodDelete, alarmPath(c.Alarm), nil, nil, &struct{}{}); err != nil {
+	if err := s.act(ctx, action{method: http.MethodDelete, path: alarmPath(c.Alarm), confirm: confirm}, nil); err != nil {
 		return err
 	}
 	s.done(map[string]any{"alarm": c.Alarm, "deleted": true}, "Deleted the alarm %s on the server at %s.", c.Alarm, s.Address())
@@ -181,28 +178,27 @@ func (c *alarmDeleteCommand) Run(ctx context.Context, s *session) error {
 
 type alarmSilenceCommand struct {
 	Flags
-	Alarm string  `arg:"" help:"Name of the alarm."`
-	For   Seconds `xor:"length" placeholder:"DURATION" help:"How long to silence the alarm, such as 2h (default: until it is resolved)."`
-	End   bool    `xor:"length" help:"End the silence now."`
+	Alarm string   `arg:"" help:"Name of the alarm."`
+	For   *Seconds `xor:"length" placeholder:"DURATION" help:"How long to silence the alarm, such as 2h (default: until it is resolved)."`
+	End   bool     `xor:"length" help:"End the silence now."`
 }
 
 func (*alarmSilenceCommand) Help() string {
-	return examples("queues alarm silence late --for 2h", "queues alarm silence late --end")
+	return "If the channels were already told of a problem, they are still told when it ends." +
+		examples("queues alarm silence late --for 2h", "queues alarm silence late --end")
 }
 
 func (c *alarmSilenceCommand) Run(ctx context.Context, s *session) error {
-	var got verbatim[apitypes.Alarm]
-	var err error
-	path := alarmPath(c.Alarm) + "/silence"
-	if c.End {
-		err = s.Call(ctx, http.MethodDelete, path, nil, nil, &got)
-	} else {
-		err = s.Send(ctx, http.MethodPut, path, apitypes.NewSilence{ForSeconds: int64(c.For)}, &got)
-	}
-	if err != nil {
-		return err
+	a := action{method: http.MethodDelete, path: alarmPath(c.Alarm) + "/silence"}
+	if !c.End {
+		a.method = http.MethodPut
+		a.body = &apitypes.NewSilence{ForSeconds: int64Of(c.For)}
 	}
 
+	var got verbatim[apitypes.Alarm]
+	if err := s.act(ctx, a, &got); err != nil {
+		return err
+	}
 	s.done(got, "%s", describeSilence(&got.value, s.clock))
 	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
 	"queues/cmd/queues/cli/internal/terminal"
@@ -19,7 +18,7 @@ import (
 type channelCommand struct {
 	List   channelListCommand   `cmd:"" default:"withargs" help:"List notification channels and their states."`
 	Create channelCreateCommand `cmd:"" help:"Create a notification channel."`
-	Update channelUpdateCommand `cmd:"" help:"Change where a channel sends notifications."`
+	Update channelUpdateCommand `cmd:"" help:"Change a channel's destination or signing secret."`
 	Delete channelDeleteCommand `cmd:"" help:"Delete a channel and its pending notifications."`
 	Test   channelTestCommand   `cmd:"" help:"Send a test notification to a channel."`
 }
@@ -63,10 +62,12 @@ func (c *channelListCommand) Run(ctx context.Context, s *session) error {
 	return nil
 }
 
-type (
-	channelCreateCommand struct{ channelFlags }
-	channelUpdateCommand struct{ channelFlags }
-)
+type channelCreateCommand struct{ channelFlags }
+
+type channelUpdateCommand struct {
+	channelFlags
+	RotateSecret bool `help:"Create a new signing secret, which replaces the old secret at once."`
+}
 
 // channelFlags name a channel and its destination.
 type channelFlags struct {
@@ -76,7 +77,7 @@ type channelFlags struct {
 	Topic   string `xor:"to" placeholder:"NAME" help:"SNS topic to publish notifications to, in CloudWatch's format."`
 }
 
-func (c *channelFlags) AfterApply() error {
+func (c *channelCreateCommand) AfterApply() error {
 	return require(c.URL != "" || c.Topic != "", "specify the channel's destination with --url or --topic")
 }
 
@@ -88,52 +89,37 @@ func (*channelCreateCommand) Help() string {
 }
 
 func (c *channelCreateCommand) Run(ctx context.Context, s *session) error {
-	exists, err := c.exists(ctx, s)
-	if err != nil {
-		return err
-	}
-	if exists {
-		return fmt.Errorf(`the channel %s already exists; use "queues alarm channel update" to change it`, c.Channel)
-	}
-	return c.put(ctx, s)
+	return c.save(ctx, s, http.MethodPut, apitypes.ChannelEdit{})
+}
+
+func (c *channelUpdateCommand) AfterApply() error {
+	return require(c.URL != "" || c.Topic != "" || c.RotateSecret, "specify --url, --topic or --rotate-secret")
 }
 
 func (*channelUpdateCommand) Help() string {
-	return examples("queues alarm channel update team --url - < webhook-url.txt")
+	return examples("queues alarm channel update team --url - < webhook-url.txt", "queues alarm channel update team --rotate-secret")
 }
 
 func (c *channelUpdateCommand) Run(ctx context.Context, s *session) error {
-	exists, err := c.exists(ctx, s)
-	if err != nil {
-		return err
-	}
-	if !exists {
-		return fmt.Errorf(`cannot find the channel %s; run "queues alarm channel list" to list the channels`, c.Channel)
-	}
-	return c.put(ctx, s)
+	return c.save(ctx, s, http.MethodPatch, apitypes.ChannelEdit{RotateSecret: c.RotateSecret})
 }
 
-func (c *channelFlags) exists(ctx context.Context, s *session) (bool, error) {
-	var list apitypes.AlarmList
-	if err := s.Get(ctx, "/alarms", nil, &list); err != nil {
-		return false, err
-	}
-	return slices.ContainsFunc(list.Channels, func(channel apitypes.Channel) bool { return channel.Name == c.Channel }), nil
-}
-
-// put creates or replaces the channel, and prints the result.
-func (c *channelFlags) put(ctx context.Context, s *session) error {
-	to := alarm.Destination{URL: c.URL, Topic: c.Topic}
+// save sends the edit with the destination that the flags name, and prints the result.
+func (c *channelFlags) save(ctx context.Context, s *session, method string, to apitypes.ChannelEdit) error {
+	to.Destination = alarm.Destination{URL: c.URL, Topic: c.Topic}
 	if c.URL == standardStream {
 		line, err := s.in.ReadSlice('\n')
 		if err != nil && err != io.EOF {
 			return fmt.Errorf("cannot read the URL: %w", err)
 		}
 		to.URL = strings.TrimSpace(string(line))
+		if to.URL == "" {
+			return errors.New("standard input has no URL")
+		}
 	}
 
 	var got verbatim[apitypes.Channel]
-	if err := s.Send(ctx, http.MethodPut, channelPath(c.Channel), to, &got); err != nil {
+	if err := s.act(ctx, action{method: method, path: channelPath(c.Channel), body: &to}, &got); err != nil {
 		return err
 	}
 
@@ -156,10 +142,10 @@ func (*channelDeleteCommand) Help() string {
 }
 
 func (c *channelDeleteCommand) Run(ctx context.Context, s *session) error {
-	if err := c.confirm(s.streams, fmt.Sprintf("Delete the channel %s and its pending notifications on the server at %s?", c.Channel, s.Address())); err != nil {
-		return err
+	confirm := func() error {
+		return c.confirm(s.streams, fmt.Sprintf("Delete the channel %s on the server at %s?", c.Channel, s.Address()))
 	}
-	if err := s.Call(ctx, http.MethodDelete, channelPath(c.Channel), nil, nil, &struct{}{}); err != nil {
+	if err := s.act(ctx, action{method: http.MethodDelete, path: channelPath(c.Channel), confirm: confirm}, nil); err != nil {
 		return err
 	}
 	s.done(map[string]any{"channel": c.Channel, "deleted": true}, "Deleted the channel %s on the server at %s.", c.Channel, s.Address())

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"reflect"
@@ -111,15 +110,13 @@ func (c *alarmCreateCommand) Run(ctx context.Context, s *session, line *kong.Con
 		return err
 	}
 
-	_, err := s.findAlarm(ctx, c.Alarm)
-	if err == nil {
-		return fmt.Errorf(`the alarm %s already exists; use "queues alarm update" to change it`, c.Alarm)
-	}
-	if !errors.Is(err, errNoAlarm) {
+	a := action{method: http.MethodPut, path: alarmPath(c.Alarm), body: &apitypes.NewAlarm{Rule: rule}}
+	var got verbatim[apitypes.Alarm]
+	if err := s.act(ctx, a, &got); err != nil {
 		return err
 	}
-
-	return s.putAlarm(ctx, c.Alarm, rule)
+	s.printSavedAlarm(got)
+	return nil
 }
 
 type alarmUpdateCommand struct {
@@ -142,18 +139,45 @@ func (c *alarmUpdateCommand) Run(ctx context.Context, s *session, line *kong.Con
 	if err != nil {
 		return err
 	}
-	if err := c.applyTo(&found.value.Rule, line); err != nil {
+	rule := found.value.Rule
+	if err := c.applyTo(&rule, line); err != nil {
 		return err
 	}
-	return s.putAlarm(ctx, c.Alarm, found.value.Rule)
+
+	edit := &apitypes.AlarmEdit{Queues: c.Queue, ForSeconds: int64Of(c.For)}
+	if hasFlag(line, "notify") {
+		edit.Notify = new(append([]string{}, c.Notify...))
+	}
+	if c.Notices || c.Metric+c.Above+c.Below != "" {
+		edit.Trigger = apitypes.TriggerOf(rule)
+	}
+
+	a := action{method: http.MethodPatch, path: alarmPath(c.Alarm), body: edit}
+	preview, err := s.dryRun(ctx, a)
+	if err != nil {
+		return err
+	}
+	// A threshold was parsed for the metric that was read above.
+	preview.Was["trigger"] = apitypes.TriggerOf(found.value.Rule)
+
+	var got verbatim[apitypes.Alarm]
+	if err := s.actOn(ctx, a, preview, &got); err != nil {
+		return err
+	}
+	s.printSavedAlarm(got)
+	return nil
 }
 
-func (s *session) putAlarm(ctx context.Context, name string, rule alarm.Rule) error {
-	var got verbatim[apitypes.Alarm]
-	if err := s.Send(ctx, http.MethodPut, alarmPath(name), rule, &got); err != nil {
-		return err
+func (s *session) printSavedAlarm(got verbatim[apitypes.Alarm]) {
+	a := &got.value
+	s.done(got, "The alarm %s fires on %s, and notifies %s.", a.Name, a.Condition, cmp.Or(strings.Join(a.Notify, ", "), "nobody"))
+	s.errOut.Say(terminal.Warn, "%s", a.Warning)
+}
+
+// int64Of converts an optional duration to the admin API's type.
+func int64Of(s *Seconds) *int64 {
+	if s == nil {
+		return nil
 	}
-	s.done(got, "The alarm %s fires on %s, and notifies %s.", name, got.value.Condition, cmp.Or(strings.Join(rule.Notify, ", "), "nobody"))
-	s.errOut.Say(terminal.Warn, "%s", got.value.Warning)
-	return nil
+	return new(int64(*s))
 }

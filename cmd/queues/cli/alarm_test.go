@@ -45,7 +45,7 @@ func TestAlarms(t *testing.T) {
 	})
 	w.run(typed(""), "alarm show backlog").wantExit(0, "backlog is firing for jobs")
 
-	w.run(typed(""), "alarm create late --notices").wantExit(1, "already exists")
+	w.run(typed(""), "alarm create late --notices").wantExit(1, "already exists", `"queues alarm update"`)
 	w.run(typed(""), "alarm update missing --notices").wantExit(1, "no alarm named missing")
 	w.run(typed(""), "alarm update late --above 20m --notify team").wantExit(0, "above 20 min for 5 min, and notifies team")
 	w.run(typed(""), "alarm update late --notify=").wantExit(0, "above 20 min for 5 min, and notifies nobody")
@@ -54,15 +54,19 @@ func TestAlarms(t *testing.T) {
 	w.run(piped("y\n"), "alarm delete late").wantExit(2, "--yes")
 	w.run(typed("y\n"), "alarm delete late").wantExit(0, "Deleted")
 
-	w.run(typed(""), "alarm channel create team --url "+webhook.URL).wantExit(1, "already exists")
-	w.run(typed(""), "alarm channel update other --url "+webhook.URL).wantExit(1, "cannot find")
+	w.run(typed(""), "alarm channel create team --url "+webhook.URL).wantExit(1, "already exists", `"queues alarm channel update"`)
+	w.run(typed(""), "alarm channel update other --url "+webhook.URL).wantExit(1, "no channel named other")
 	w.run(typed(""), "alarm channel update team --url "+webhook.URL).wantExit(0)
+	w.run(typed(""), "alarm channel update team --rotate-secret").wantExit(0, "whsec_", "new secret at once")
 
+	w.run(typed(""), "alarm silence backlog --for 0").wantExit(1, "from 1 second to 30 days")
+	w.run(typed(""), "alarm silence backlog --for=").wantExit(2, "expected a duration")
 	w.run(typed(""), "alarm silence backlog").wantExit(0, "until it is resolved")
 	w.run(typed(""), "alarm list").wantExit(0, "backlog is firing for jobs", "1 message is available.", "silenced by")
 	w.run(typed(""), "alarm silence backlog --end").wantExit(0, "not silenced")
 
 	w.run(typed(""), "alarm channel delete team -y").wantExit(1, "backlog notifies")
-	w.run(piped(""), "alarm delete backlog --yes").wantExit(0, `"deleted":true`)
+	w.run(piped(""), "alarm delete backlog --yes").wantExit(0, `"deleted":true`, "The alarm is firing")
+	wantPost("Alarm backlog was deleted while it was firing")
 	w.run(piped(""), "alarm channel list").wantExit(0, `"address":"`+webhook.URL+`"`)
 }

@@ -157,9 +157,9 @@ func TestChangesAreAuditedWithOldAndNewValues(t *testing.T) {
 	r.WantAdmin(t, "DELETE /api/queues/jobs/upstream?force=true", "", 204, "")
 
 	r.WantAdmin(t, "PUT /api/channels/team", `{"url":"https://example.com/S3CRET4"}`, 200, "")
-	r.WantAdmin(t, "PUT /api/channels/team", `{"url":"https://example.com/S3CRET5"}`, 200, "")
+	r.WantAdmin(t, "PATCH /api/channels/team", `{"url":"https://example.com/S3CRET5"}`, 200, "")
 	r.WantAdmin(t, "PUT /api/alarms/backlog", `{"queues":"jobs","metric":"ApproximateNumberOfMessagesVisible","above":1}`, 200, "")
-	r.WantAdmin(t, "PUT /api/alarms/backlog", `{"queues":"jobs","metric":"ApproximateNumberOfMessagesVisible","above":2}`, 200, "")
+	r.WantAdmin(t, "PATCH /api/alarms/backlog", `{"trigger":{"metric":"ApproximateNumberOfMessagesVisible","above":2}}`, 200, "")
 	r.WantAdmin(t, "DELETE /api/alarms/backlog", "", 204, "")
 
 	sns.want("CreateTopic&Name=news", 200, "")

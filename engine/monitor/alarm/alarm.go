@@ -53,9 +53,12 @@ func stateIf(firing bool) State {
 
 // Alarm is a rule with its state. Its JSON is the stored form. Copies share their slices.
 type Alarm struct {
-	Name  Name  `json:"-"`
-	Rule  Rule  `json:"rule"`
-	Owner Owner `json:"owner,omitzero"`
+	Name Name `json:"-"`
+	// ID distinguishes the alarm from a deleted alarm of the same name. It is empty for an alarm that was created
+	// in format 1 or 2.
+	ID    string `json:"id,omitempty"`
+	Rule  Rule   `json:"rule"`
+	Owner Owner  `json:"owner,omitzero"`
 	// Modified is when the rule last changed, and Since when the state did.
 	Modified time.Time `json:"modified"`
 	Since    time.Time `json:"since"`
@@ -78,6 +81,9 @@ type Alarm struct {
 	// version is the record's version, or zero if the alarm is not stored.
 	version int64
 }
+
+// Exists reports whether the alarm was read from a record.
+func (a Alarm) Exists() bool { return a.version != 0 }
 
 // State returns Firing if the alarm has at least one cause, and OK otherwise.
 func (a Alarm) State() State { return stateIf(len(a.Causes) > 0) }
@@ -151,6 +157,8 @@ type Change struct {
 	At    time.Time `json:"at"`
 	Fired []string  `json:"fired,omitempty"`
 	Ended []string  `json:"ended,omitempty"`
+	// Condition is the alarm's condition at that time. It is empty if the condition has not been edited since.
+	Condition string `json:"condition,omitempty"`
 }
 
 var alarmRecords = engine.Records[Alarm]{

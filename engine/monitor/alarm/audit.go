@@ -7,21 +7,6 @@ import (
 	"queues/engine/base/audit"
 )
 
-// editAlarm changes the record of an alarm as [engine.Records.Update] does, and logs what has changed.
-func (s *Service) editAlarm(ctx context.Context, name Name, change func(Alarm) (*Alarm, error)) (Alarm, error) {
-	var before audit.Settings
-	after, err := alarmRecords.Update(ctx, s.engine, name.key(), func(a Alarm) (*Alarm, error) {
-		before = a.settingTexts()
-		return change(a)
-	})
-	if err != nil {
-		return Alarm{}, err
-	}
-
-	s.engine.LogChanges(ctx, "alarm", engine.QueueName(name), before, after.settingTexts())
-	return after, nil
-}
-
 // editChannel updates a channel's record and logs the changed settings.
 func (s *Service) editChannel(ctx context.Context, name Name, change func(Channel) (*Channel, error)) (Channel, error) {
 	var before audit.Settings
@@ -37,11 +22,8 @@ func (s *Service) editChannel(ctx context.Context, name Name, change func(Channe
 	return after, nil
 }
 
-// settingTexts returns the alarm's settings for the audit log, or nil if the alarm is not stored.
+// settingTexts returns the alarm's settings for the audit log.
 func (a Alarm) settingTexts() audit.Settings {
-	if a.version == 0 {
-		return nil
-	}
 	texts := audit.FieldsOf("", a.Rule)
 	if a.Silence != nil {
 		texts["silence"] = string(encode(a.Silence))

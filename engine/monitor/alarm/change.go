@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/google/uuid"
-
 	"queues/engine"
 )
 
@@ -199,11 +197,9 @@ func (s *Service) commit(ctx context.Context, t transition) error {
 
 	var messages []engine.NewMessage
 	if t.notifies() {
-		body := string(encode(s.notificationOf(t)))
+		n := s.notificationOf(t)
 		for _, c := range s.known.Load().channelsOf(a) {
-			id := uuid.New()
-			m := engine.Message{ID: engine.MessageID(id), Body: body, Group: c.group(), Dedup: id.String()}
-			messages = append(messages, engine.NewMessage{Message: m})
+			messages = append(messages, c.message(n))
 		}
 	}
 

@@ -3,8 +3,8 @@ package alarm
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"slices"
 	"time"
@@ -12,7 +12,9 @@ import (
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
+	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
+	"queues/engine/topic"
 )
 
 const maxChannels = 100
@@ -45,7 +47,9 @@ type Channel struct {
 	// not stored.
 	ID string `json:"id"`
 	Destination
-	Owner Owner `json:"owner,omitzero"`
+	// Revision counts the changes of URL and Topic. It lets an edit name the URL that it replaces, which is secret.
+	Revision int64 `json:"revision,omitempty"`
+	Owner    Owner `json:"owner,omitzero"`
 	// Failure is why deliveries have failed since FailingSince; empty if the last one succeeded.
 	Failure      string    `json:"failure,omitempty"`
 	FailingSince time.Time `json:"failingSince,omitzero"`
@@ -81,7 +85,8 @@ const (
 )
 
 // StatusOf returns a channel's state and a notice that explains it. The notice is nil for [ChannelOK].
-func (s *Service) StatusOf(c Channel) (ChannelState, *diagnose.Notice) {
+// The view says which topics exist, and is nil if that is unknown.
+func (s *Service) StatusOf(c Channel, view *monitor.View) (ChannelState, *diagnose.Notice) {
 	notice := &diagnose.Notice{Code: diagnose.ChannelFailing, Since: c.FailingSince}
 	subject := "Notifications do not reach the channel " + c.Name.Name + ": "
 	switch {
@@ -90,6 +95,8 @@ func (s *Service) StatusOf(c Channel) (ChannelState, *diagnose.Notice) {
 		return ChannelPaused, notice
 	case c.unreadable():
 		notice.Text = subject + unreadableChannel + ". Start the server with the correct --encryption-keys file, or set the channel again."
+	case c.Topic != "" && view != nil && view.FindTopic(topic.Name(c.Name.sibling(c.Topic))) == nil:
+		notice.Text = subject + "its topic " + c.Topic + " does not exist. Create the topic, or give the channel another destination."
 	case c.Failure != "":
 		notice.Text = subject + c.Failure + `. Any pending notifications will be retried. Run "queues alarm channel test ` + c.Name.Name + `" to test the channel now.`
 	default:
@@ -104,6 +111,14 @@ func (s *Service) paused() bool { return s.options.Consumers.IsPaused(s.consumer
 // Channels returns the channels of all namespaces, ordered by account, region and name.
 func (s *Service) Channels(ctx context.Context) ([]Channel, error) {
 	return channelRecords.List(ctx, s.engine)
+}
+
+// Channel returns one channel. If there is no such channel, the result does not [Channel.Exists].
+func (s *Service) Channel(ctx context.Context, name Name) (Channel, error) {
+	if checkName(name) != nil { // it may be no valid key
+		return Channel{Name: name}, nil
+	}
+	return channelRecords.Get(ctx, s.engine, name.key())
 }
 
 // CheckDestination validates d and returns InvalidAlarm or InvalidEndpoint. It does not check that the
@@ -132,45 +147,66 @@ func (s *Service) CheckDestination(d Destination) error {
 	return nil
 }
 
-// PutChannel creates a channel or changes its destination. Pending notifications go to the new
-// destination. If d has a URL but no SigningSecret, the stored secret is kept, or a random secret is
-// generated and returned as newSecret. A zero owner keeps the stored owner.
-//
-// It returns InvalidAlarm, InvalidEndpoint or TopicNotFound.
-func (s *Service) PutChannel(ctx context.Context, name Name, d Destination, owner Owner) (c Channel, newSecret string, err error) {
-	if err := checkName(name); err != nil {
-		return Channel{}, "", err
+// CheckChannel returns InvalidAlarm, InvalidEndpoint or TopicNotFound if the channel, which need not exist, cannot be
+// given the destination.
+func (s *Service) CheckChannel(ctx context.Context, c Channel, d Destination) error {
+	if err := checkName(c.Name); err != nil {
+		return err
 	}
 	if err := s.CheckDestination(d); err != nil {
-		return Channel{}, "", err
+		return err
 	}
 
 	if d.Topic != "" {
-		if _, err := s.openTopic(ctx, name, d.Topic, engine.ActionInspect); err != nil {
-			return Channel{}, "", err
+		if _, err := s.openTopic(ctx, c.Name, d.Topic, engine.ActionInspect); err != nil {
+			return err
 		}
 	}
-	if _, err := s.outbox(ctx); err != nil { // report a queue quota now instead of when an alarm fires
+	return s.checkCreation(ctx, c.Name, channelRecords.Kind, c.version, maxChannels, "channels")
+}
+
+// PutChannel is [Service.EditChannel] with a destination that does not depend on the stored channel.
+func (s *Service) PutChannel(ctx context.Context, name Name, d Destination, owner Owner) (c Channel, newSecret string, err error) {
+	return s.EditChannel(ctx, name, owner, func(Channel) (Destination, error) { return d, nil })
+}
+
+// EditChannel creates a channel or replaces its destination with the result of change. That function gets the stored
+// channel, and is called again after a concurrent write. Pending notifications go to the new destination. If the
+// destination has a URL but no SigningSecret, the stored secret is kept, or a random secret is generated and returned
+// as newSecret. A zero owner keeps the stored owner.
+//
+// It returns the errors of [Service.CheckChannel].
+func (s *Service) EditChannel(ctx context.Context, name Name, owner Owner, change func(Channel) (Destination, error)) (c Channel, newSecret string, err error) {
+	if err := checkName(name); err != nil {
 		return Channel{}, "", err
 	}
 
 	defer s.wakeEvaluator()
 	random := subscription.NewSecret().Value
 	c, err = s.editChannel(ctx, name, func(c Channel) (*Channel, error) {
-		if err := s.checkCreation(ctx, name, channelRecords.Kind, c.version, maxChannels, "channels"); err != nil {
+		wanted, err := change(c)
+		if err != nil {
+			return nil, err
+		}
+		if err := s.CheckChannel(ctx, c, wanted); err != nil {
+			return nil, err
+		}
+		if _, err := s.outbox(ctx); err != nil { // report a queue quota now instead of when an alarm fires
 			return nil, err
 		}
 
-		wanted := d
 		if wanted.URL != "" {
-			wanted.SigningSecret = cmp.Or(d.SigningSecret, c.SigningSecret, random)
+			wanted.SigningSecret = cmp.Or(wanted.SigningSecret, c.SigningSecret, random)
+		}
+		if wanted.URL != c.URL || wanted.Topic != c.Topic {
+			c.Revision++
 		}
 		if wanted != c.Destination {
 			c.Destination = wanted
 			c.Failure = ""
 			c.FailingSince = time.Time{}
 		}
-		c.ID = cmp.Or(c.ID, rand.Text()[:12])
+		c.ID = cmp.Or(c.ID, newID())
 		c.Owner = cmp.Or(owner, c.Owner)
 		return &c, nil
 	})
@@ -184,21 +220,29 @@ func (s *Service) PutChannel(ctx context.Context, name Name, d Destination, owne
 	return c, newSecret, nil
 }
 
-// RemoveChannel deletes a channel and discards its pending notifications. It returns ChannelNotFound, or
-// InvalidAlarm if an alarm still uses the channel.
-func (s *Service) RemoveChannel(ctx context.Context, name Name) error {
+// CheckUnused returns InvalidAlarm if an alarm notifies the channel.
+func (s *Service) CheckUnused(ctx context.Context, channel Name) error {
 	alarms, err := alarmRecords.List(ctx, s.engine)
 	if err != nil {
 		return err
 	}
 	for _, a := range alarms {
-		if a.Notifies(name) {
+		if a.Notifies(channel) {
 			return invalid("the alarm %s notifies this channel: change or remove it first", a.Name.Name)
 		}
 	}
+	return nil
+}
+
+// RemoveChannel deletes a channel and discards its pending notifications. It returns ChannelNotFound, or the error of
+// [Service.CheckUnused].
+func (s *Service) RemoveChannel(ctx context.Context, name Name) error {
+	if err := s.CheckUnused(ctx, name); err != nil {
+		return err
+	}
 
 	defer s.wakeEvaluator()
-	_, err = s.editChannel(ctx, name, func(c Channel) (*Channel, error) { return nil, c.checkExists() })
+	_, err := s.editChannel(ctx, name, func(c Channel) (*Channel, error) { return nil, c.CheckExists() })
 	return err
 }
 
@@ -207,9 +251,13 @@ func (a Alarm) Notifies(channel Name) bool {
 	return a.Name.Namespace == channel.Namespace && slices.Contains(a.Rule.Notify, channel.Name)
 }
 
-func (c Channel) checkExists() error {
-	if c.version == 0 {
-		return &engine.Error{Code: engine.ChannelNotFound, Text: "there is no channel of that name in this region and account"}
+// Exists reports whether the channel was read from a record.
+func (c Channel) Exists() bool { return c.version != 0 }
+
+// CheckExists returns ChannelNotFound unless the channel exists.
+func (c Channel) CheckExists() error {
+	if !c.Exists() {
+		return &engine.Error{Code: engine.ChannelNotFound, Text: fmt.Sprintf("there is no channel named %.64s in this region and account", c.Name.Name)}
 	}
 	return nil
 }

@@ -94,7 +94,7 @@ func (a Alarm) Warning(view *monitor.View) string {
 
 	switch {
 	case a.Unreadable:
-		return "The alarm cannot fire because it is corrupt or was written by a newer version. Create it again."
+		return "The alarm cannot fire because it is corrupt or was written by a newer version. Delete it, and create it again."
 	case len(queues) == 0 && a.Rule.coversServer():
 		return "There are no queues in " + place + ", and the alarm does not watch other regions or accounts."
 	case !slices.ContainsFunc(queues, isCovered):

@@ -140,6 +140,7 @@ func TestRestartResolvesNoDeadLettersOfQueuesThatAwaitTheirProbe(t *testing.T) {
 		f.alarm("problems", alarm.Rule{Notices: alarm.AllNotices, Notify: []string{"early"}})
 		f.advance(time.Hour)
 		f.alarm("problems", alarm.Rule{Notices: alarm.AllNotices})
+		f.wantNotifications("team", "firing +q000 +q001 +q002")
 
 		f.kill()
 		f.start()

@@ -260,7 +260,7 @@ func TestFailedChannelTestDoesNotReportPendingNotifications(t *testing.T) {
 		channels, err := f.alarms.Channels(f.t.Context())
 		f.check(err)
 		const want = `Notifications do not reach the channel team: cannot connect. Any pending notifications will be retried. Run "queues alarm channel test team" to test the channel now.`
-		if _, notice := f.alarms.StatusOf(channels[0]); notice == nil || notice.Text != want {
+		if _, notice := f.alarms.StatusOf(channels[0], nil); notice == nil || notice.Text != want {
 			f.t.Errorf("the notice of StatusOf = %+v, want %s", notice, want)
 		}
 	})
@@ -290,7 +290,7 @@ func TestChannelsArePausedAfterARestore(t *testing.T) {
 		f.wantNoNotification("team")
 
 		_, channels := f.alarms.Known()
-		if got, _ := f.alarms.StatusOf(channels[0]); got != alarm.ChannelPaused {
+		if got, _ := f.alarms.StatusOf(channels[0], nil); got != alarm.ChannelPaused {
 			t.Errorf("StatusOf after the restore = %s, want %s", got, alarm.ChannelPaused)
 		}
 

@@ -120,6 +120,7 @@ func TestAlarmsOnSums(t *testing.T) {
 		f.wantNotifications("team", "firing +q")
 
 		f.check(f.alarms.Remove(f.t.Context(), named("quiet")))
+		f.wantNotifications("team", "ok -q")
 
 		f.alarm("busy", alarm.Rule{Queues: "q", Metric: alarm.Sent, Above: new(int64(6)), ForSeconds: 60})
 		for range 30 { // a steady 6 a minute

@@ -116,6 +116,7 @@ func (f *fixture) start() *node {
 		Home:          home,
 	})
 	mon.Alarms = n.alarms.Firing
+	mon.Topics = n.topics
 	n.monitor = mon
 	n.alarms.Start()
 

@@ -11,7 +11,7 @@ import (
 // Incident is a period during which an alarm was firing for a queue.
 type Incident struct {
 	Queue engine.QueueName
-	// Alarm is the alarm's name, and Condition describes its current rule.
+	// Alarm is the alarm's name, and Condition describes the rule that made it fire.
 	Alarm     string
 	Condition string
 	// Started is zero if the start of a resolved incident is no longer in the alarm's log.
@@ -28,30 +28,35 @@ func (s *Service) Incidents() []Incident { return s.known.Load().incidents() }
 func IncidentsOf(alarms []Alarm) []Incident {
 	var open, resolved []Incident
 	for _, a := range alarms {
-		condition := a.Rule.Condition()
-		incident := func(queue string, from, to time.Time) Incident {
+		current := a.Rule.Condition()
+		incident := func(queue string, start Change, resolved time.Time) Incident {
 			return Incident{
 				Queue:     engine.QueueName(a.Name.sibling(queue)),
 				Alarm:     a.Name.Name,
-				Condition: condition,
-				Started:   from,
-				Resolved:  to,
+				Condition: cmp.Or(start.Condition, current),
+				Started:   start.At,
+				Resolved:  resolved,
 			}
 		}
 
-		started := map[string]time.Time{}
+		starts := map[string]Change{}
 		for _, change := range a.Log {
 			for _, queue := range change.Fired {
-				started[queue] = change.At
+				starts[queue] = change
 			}
 			for _, queue := range change.Ended {
-				resolved = append(resolved, incident(queue, started[queue], change.At))
+				start, isLogged := starts[queue]
+				if !isLogged {
+					start.Condition = change.Condition
+				}
+				resolved = append(resolved, incident(queue, start, change.At))
 			}
 		}
 
 		for _, c := range firstOfEachQueue(a.Causes) {
-			since := cmp.Or(started[c.Name], c.Since)
-			open = append(open, incident(c.Name, since, time.Time{}))
+			start := starts[c.Name]
+			start.At = cmp.Or(start.At, c.Since)
+			open = append(open, incident(c.Name, start, time.Time{}))
 		}
 	}
 

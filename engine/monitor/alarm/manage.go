@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/rand"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -26,35 +28,38 @@ func (s *Service) Alarms(ctx context.Context) ([]Alarm, error) {
 	return s.withServerCauses(alarms), nil
 }
 
-// Put creates an alarm or replaces its rule. It keeps the alarm's state and silence, so causes that are
-// still firing are not notified again. A zero owner keeps the stored owner. It returns InvalidAlarm for an
-// invalid name or rule.
+// Get returns one alarm with its stored causes. If there is no such alarm, the result does not [Alarm.Exists].
+func (s *Service) Get(ctx context.Context, name Name) (Alarm, error) {
+	if checkName(name) != nil { // it may be no valid key
+		return Alarm{Name: name}, nil
+	}
+	return alarmRecords.Get(ctx, s.engine, name.key())
+}
+
+// Put is [Service.Edit] with a rule that does not depend on the stored alarm.
 func (s *Service) Put(ctx context.Context, name Name, rule Rule, owner Owner) (Alarm, error) {
-	if err := checkName(name); err != nil {
-		return Alarm{}, err
-	}
-	if err := rule.Check(); err != nil {
-		return Alarm{}, err
-	}
+	return s.Edit(ctx, name, owner, func(Alarm) (Rule, error) { return rule, nil })
+}
 
-	channels, err := s.Channels(ctx)
-	if err != nil {
-		return Alarm{}, err
-	}
-	for _, channel := range rule.Notify {
-		if !slices.ContainsFunc(channels, func(c Channel) bool { return c.Name == name.sibling(channel) }) {
-			return Alarm{}, invalid("there is no channel %.64q in this region and account", channel)
-		}
-	}
-
-	defer s.wakeEvaluator()
+// Edit creates an alarm or replaces its rule with the result of change. That function gets the stored alarm, and
+// is called again after a concurrent write. Edit keeps the alarm's state and silence, so causes that are still firing
+// are not notified again. A zero owner keeps the stored owner. It returns the errors of [Service.CheckRule].
+func (s *Service) Edit(ctx context.Context, name Name, owner Owner, change func(Alarm) (Rule, error)) (Alarm, error) {
 	now := s.engine.Clock().Now()
 	return s.editAlarm(ctx, name, func(a Alarm) (*Alarm, error) {
-		if err := s.checkCreation(ctx, name, alarmRecords.Kind, a.version, maxAlarms, "alarms"); err != nil {
+		rule, err := change(a)
+		if err != nil {
+			return nil, err
+		}
+		if err := s.CheckRule(ctx, a, rule, ""); err != nil {
 			return nil, err
 		}
 
+		if !a.Exists() {
+			a.ID = newID()
+		}
 		if !a.Rule.Equal(rule) {
+			a.Log = a.logBefore(rule)
 			a.Rule = rule
 			a.Modified = now
 		}
@@ -62,6 +67,45 @@ func (s *Service) Put(ctx context.Context, name Name, rule Rule, owner Owner) (A
 		a.Owner = cmp.Or(owner, a.Owner)
 		return &a, nil
 	})
+}
+
+func newID() string { return rand.Text()[:12] }
+
+// logBefore returns the log that the alarm needs when it gets another rule, so that its incidents keep their condition.
+func (a Alarm) logBefore(rule Rule) []Change {
+	condition := a.Rule.Condition()
+	if condition == rule.Condition() {
+		return a.Log
+	}
+
+	log := slices.Clone(a.Log)
+	for i := range log {
+		log[i].Condition = cmp.Or(log[i].Condition, condition)
+	}
+	return log
+}
+
+// CheckRule returns InvalidAlarm if the alarm, which need not exist, cannot be given the rule. The rule may notify
+// newChannel, which is about to be created.
+func (s *Service) CheckRule(ctx context.Context, a Alarm, rule Rule, newChannel string) error {
+	if err := checkName(a.Name); err != nil {
+		return err
+	}
+	if err := rule.Check(); err != nil {
+		return err
+	}
+
+	for _, name := range rule.Notify {
+		c, err := s.Channel(ctx, a.Name.sibling(name))
+		if err != nil {
+			return err
+		}
+		if !c.Exists() && (name != newChannel || name == "") {
+			return invalid("there is no channel %.64q in this region and account", name)
+		}
+	}
+
+	return s.checkCreation(ctx, a.Name, alarmRecords.Kind, a.version, maxAlarms, "alarms")
 }
 
 // Equal reports whether two rules have the same values.
@@ -94,57 +138,56 @@ func (s *Service) checkCreation(ctx context.Context, name Name, kind string, ver
 	return nil
 }
 
-// Remove deletes an alarm and its log without sending a notification. It returns AlarmNotFound for an
-// unknown alarm.
+// Remove deletes an alarm and its log. If its channels were told that it is firing, they are told that it was
+// deleted. It returns AlarmNotFound for an unknown alarm.
 func (s *Service) Remove(ctx context.Context, name Name) error {
-	defer s.wakeEvaluator()
-	_, err := s.editAlarm(ctx, name, func(a Alarm) (*Alarm, error) { return nil, a.checkExists() })
+	_, err := s.editAlarm(ctx, name, func(a Alarm) (*Alarm, error) { return nil, a.CheckExists() })
 	return err
 }
 
-func (a Alarm) checkExists() error {
-	if a.version == 0 {
-		return &engine.Error{Code: engine.AlarmNotFound, Text: "there is no alarm of that name in this region and account"}
+// CheckExists returns AlarmNotFound unless the alarm exists.
+func (a Alarm) CheckExists() error {
+	if !a.Exists() {
+		return &engine.Error{Code: engine.AlarmNotFound, Text: fmt.Sprintf("there is no alarm named %.64s in this region and account", a.Name.Name)}
 	}
 	return nil
 }
 
-// Silence suppresses an alarm's "firing" notifications for d, or until the alarm is resolved if d is zero.
-// Causes that are still firing are notified when the silence expires. It returns AlarmNotFound or
-// InvalidAlarm.
-func (s *Service) Silence(ctx context.Context, name Name, by string, d time.Duration) (Alarm, error) {
-	if d < 0 || d > MaxSilence {
-		return Alarm{}, invalid("a silence lasts at most 30 days")
+// CheckSilence returns AlarmNotFound or InvalidAlarm if the alarm cannot be silenced for d.
+func (a Alarm) CheckSilence(d time.Duration) error {
+	switch {
+	case d < 0 || d > MaxSilence:
+		return invalid("a silence lasts at most 30 days")
+	case a.Unreadable:
+		return errUnreadable
+	case a.Exists() && d == 0 && a.State() == OK:
+		return invalid("the silence needs a duration, because the alarm is not firing, or is firing only for the store")
 	}
+	return a.CheckExists()
+}
+
+var errUnreadable = invalid("the alarm is corrupt or was written by a newer version; delete it and create it again")
+
+// Silence suppresses an alarm's "firing" notifications for d, or until the alarm is resolved if d is zero.
+// Causes that began during the silence and are still firing are notified when it expires. It returns the errors of
+// [Alarm.CheckSilence].
+func (s *Service) Silence(ctx context.Context, name Name, by string, d time.Duration) (Alarm, error) {
 	silence := &Silence{By: by, Since: s.engine.Clock().Now()}
 	if d > 0 {
 		silence.Until = silence.Since.Add(d)
 	}
-	return s.setSilence(ctx, name, silence)
+
+	return s.editAlarm(ctx, name, func(a Alarm) (*Alarm, error) {
+		a.Silence = silence
+		return &a, a.CheckSilence(d)
+	})
 }
 
 // Unsilence ends an alarm's silence, if it has one. It returns AlarmNotFound.
 func (s *Service) Unsilence(ctx context.Context, name Name) (Alarm, error) {
-	return s.setSilence(ctx, name, nil)
-}
-
-func (s *Service) setSilence(ctx context.Context, name Name, silence *Silence) (Alarm, error) {
-	defer s.wakeEvaluator()
 	return s.editAlarm(ctx, name, func(a Alarm) (*Alarm, error) {
-		if err := a.checkExists(); err != nil {
-			return nil, err
-		}
-
-		endsWithAlarm := silence != nil && silence.Until.IsZero()
-		switch {
-		case a.Unreadable:
-			return nil, invalid("the alarm is corrupt or was written by a newer version; create it again")
-		case endsWithAlarm && a.State() == OK:
-			return nil, invalid("the silence needs a duration because the alarm is not firing for any queue, topic or channel")
-		}
-
-		a.Silence = silence
-		return &a, nil
+		a.Silence = nil
+		return &a, a.CheckExists()
 	})
 }
 

@@ -121,7 +121,7 @@ func (s *Service) otherNotices(a Alarm, view *monitor.View) (found []Cause) {
 		add(KindFunction, engine.QueueName{Namespace: f.Queue.Namespace, Name: f.Name}, f.Notice)
 	}
 	for _, c := range s.known.Load().channels {
-		if _, notice := s.StatusOf(c); notice != nil {
+		if _, notice := s.StatusOf(c, view); notice != nil {
 			add(KindChannel, engine.QueueName(c.Name), notice)
 		}
 	}

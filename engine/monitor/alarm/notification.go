@@ -34,9 +34,17 @@ type Notification struct {
 	Fired  []Cause `json:"fired"`
 	Ended  []Cause `json:"ended"`
 	Firing int     `json:"firing"`
+	// Reason is set if the state is OK only because the channel will get no more notifications from a firing alarm.
+	Reason string `json:"reason,omitempty"`
 	// Link is a page of the console; empty without an admin port.
 	Link string `json:"link,omitempty"`
 }
+
+// The values of [Notification].Reason.
+const (
+	ReasonDeleted        = "alarm_deleted"
+	ReasonChannelRemoved = "channel_removed"
+)
 
 func (s *Service) newNotification(kind string, name Name, now time.Time) Notification {
 	return Notification{

@@ -192,19 +192,23 @@ func (a Alarm) withCauses(causes []Cause) Alarm {
 	return a
 }
 
-// withServerCauses returns alarms with the server's current notices added as causes to every alarm that
-// watches the server.
+// WithServerCauses returns the alarm as it is shown: if it watches the server, with the causes that are not stored.
+func (s *Service) WithServerCauses(a Alarm) Alarm {
+	if !a.Rule.coversServer() {
+		return a
+	}
+	return a.withCauses(*s.serverCauses.Load())
+}
+
+// withServerCauses applies [Service.WithServerCauses] to each alarm. It does not modify alarms.
 func (s *Service) withServerCauses(alarms []Alarm) []Alarm {
-	causes := *s.serverCauses.Load()
-	if len(causes) == 0 {
+	if len(*s.serverCauses.Load()) == 0 {
 		return alarms
 	}
 
-	alarms = slices.Clone(alarms)
+	shown := make([]Alarm, len(alarms))
 	for i, a := range alarms {
-		if a.Rule.coversServer() {
-			alarms[i] = a.withCauses(causes)
-		}
+		shown[i] = s.WithServerCauses(a)
 	}
-	return alarms
+	return shown
 }

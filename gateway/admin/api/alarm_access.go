@@ -88,26 +88,22 @@ func (v *callerView) unpausableQueues() []string {
 	return v.unpausable
 }
 
-// authorizeSilence returns an error unless the caller may silence the alarm in the path.
-func authorizeSilence(r *request) error {
-	name := alarmNameInPath(r)
-	s, err := viewFor(r, 0)
+// alarmToSilence returns the alarm in the path, which need not exist, if the caller may silence it.
+func alarmToSilence(r *request) (alarm.Alarm, error) {
+	a, err := r.api.options.Alarms.Get(r.ctx, alarmNameInPath(r))
 	if err != nil {
-		return err
+		return alarm.Alarm{}, err
 	}
 
-	alarms, err := r.api.options.Alarms.Alarms(r.ctx)
+	v, err := viewFor(r, 0)
 	if err != nil {
-		return err
+		return alarm.Alarm{}, err
 	}
 
-	var rule alarm.Rule // the zero rule covers all queues, so a denial does not reveal whether the alarm exists
-	if i := slices.IndexFunc(alarms, func(a alarm.Alarm) bool { return a.Name == name }); i >= 0 {
-		rule = alarms[i].Rule
+	// The rule of a missing alarm covers all queues, so a denial does not reveal whether the alarm exists.
+	if !v.maySilence(a.Rule) {
+		return alarm.Alarm{}, jsonapi.Errorf(http.StatusForbidden, "access_denied",
+			"Silencing the alarm %.64q needs queue:Pause on every queue that it covers, or the operator role.", a.Name.Name)
 	}
-	if !s.maySilence(rule) {
-		return jsonapi.Errorf(http.StatusForbidden, "access_denied",
-			"Silencing the alarm %.64q needs queue:Pause on every queue that it covers, or the operator role.", name.Name)
-	}
-	return nil
+	return a, nil
 }

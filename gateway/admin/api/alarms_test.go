@@ -43,7 +43,7 @@ func TestAlarms(t *testing.T) {
 	secret := e.do("PUT", "/api/channels/team", `{"url":"https://example.com/T0K3N/failed"}`).wantStatus(200).at("signingSecret")
 	e.do("POST", "/api/channels/team/test", nil).wantStatus(200).wantFields("delivered", false)
 	e.get("/api/alarms").wantFields("channels.0.state", "failing", "channels.0.notice.code", "channel_failing")
-	e.do("PUT", "/api/channels/team", `{"url":"https://example.com/T0K3N/answered"}`).wantStatus(200).wantFields("signingSecret", nil)
+	e.do("PATCH", "/api/channels/team", `{"url":"https://example.com/T0K3N/answered"}`).wantStatus(200).wantFields("signingSecret", nil)
 	e.do("POST", "/api/channels/team/test", nil).wantStatus(200).wantFields("delivered", true)
 
 	e.do("PUT", "/api/alarms/backlog", rule).wantStatus(200).wantFields("state", "ok", "warning", "No queue matches pay* in region us-east-1 of account 000000000000, so the alarm cannot fire.")
@@ -69,7 +69,8 @@ func TestAlarms(t *testing.T) {
 		wantFields("warning", "There are no queues in region eu-west-1 of account 000000000000, and the alarm does not watch other regions or accounts.")
 
 	e.do("DELETE", "/api/channels/team", nil).wantError(400, "invalid_request")
-	e.do("DELETE", "/api/alarms/backlog", nil).wantStatus(204)
+	e.do("DELETE", "/api/alarms/backlog", nil).wantError(409, "not_accepted")
+	e.do("DELETE", "/api/alarms/backlog?accept=firing", nil).wantStatus(204)
 	e.do("DELETE", "/api/alarms/backlog", nil).wantError(404, "alarm_not_found")
 	e.do("DELETE", "/api/channels/team", nil).wantStatus(204)
 	e.do("POST", "/api/channels/team/test", nil).wantError(404, "channel_not_found")

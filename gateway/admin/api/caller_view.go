@@ -175,7 +175,7 @@ func (v *callerView) otherNotice() *apitypes.Notice {
 
 	alarms, channels := v.api.options.Alarms.Known()
 	for _, c := range channels {
-		if notice := channelOf(v.request, c).Notice; notice != nil && c.Name.Namespace == v.space {
+		if notice := channelOf(v, c).Notice; notice != nil && c.Name.Namespace == v.space {
 			return notice
 		}
 	}

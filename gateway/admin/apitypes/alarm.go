@@ -44,6 +44,52 @@ type Alarm struct {
 	Owner string `json:"owner,omitempty"`
 }
 
+// NewAlarm is the request to create an alarm.
+type NewAlarm struct {
+	Consent
+	alarm.Rule
+	// Channel is created together with the alarm. The alarm notifies it only if Notify names it.
+	Channel *NewChannel `json:"channel,omitempty"`
+}
+
+// AlarmEdit is the request to change an alarm. A nil field keeps its value.
+type AlarmEdit struct {
+	Consent
+	Queues     *string       `json:"queues,omitempty"`
+	Trigger    *AlarmTrigger `json:"trigger,omitempty"`
+	ForSeconds *int64        `json:"forSeconds,omitempty"`
+	Notify     *[]string     `json:"notify,omitempty"`
+	// Channel is as in [NewAlarm].
+	Channel *NewChannel `json:"channel,omitempty"`
+}
+
+// AlarmTrigger is what makes an alarm fire. It is edited as one value, because a threshold has its metric's unit.
+type AlarmTrigger struct {
+	Metric  alarm.Metric `json:"metric,omitempty"`
+	Notices string       `json:"notices,omitempty"`
+	Above   *int64       `json:"above,omitempty"`
+	Below   *int64       `json:"below,omitempty"`
+}
+
+// TriggerOf returns the trigger of a rule.
+func TriggerOf(r alarm.Rule) *AlarmTrigger {
+	return &AlarmTrigger{Metric: r.Metric, Notices: r.Notices, Above: r.Above, Below: r.Below}
+}
+
+// NewChannel is a webhook that is created together with an alarm.
+type NewChannel struct {
+	Name string `json:"name"`
+	URL  string `json:"url"`
+}
+
+// SavedAlarm is the response to creating or changing an alarm.
+type SavedAlarm struct {
+	Alarm
+	// Channel is the channel that was created with the alarm, and Test is the result of its test notification.
+	Channel *Channel     `json:"channel,omitempty"`
+	Test    *ChannelTest `json:"test,omitempty"`
+}
+
 // Cause is something that an alarm fires for.
 type Cause struct {
 	alarm.Subject
@@ -60,10 +106,19 @@ type Silence struct {
 	Until Time   `json:"until,omitzero"`
 }
 
-// NewSilence is the request to silence an alarm. If ForSeconds is zero, the silence lasts until the alarm
+// NewSilence is the request to silence an alarm. Without ForSeconds, the silence lasts until the alarm
 // is resolved.
 type NewSilence struct {
-	ForSeconds int64 `json:"forSeconds,omitempty"`
+	Consent
+	ForSeconds *int64 `json:"forSeconds,omitempty"`
+}
+
+// ChannelEdit is the request to create or change a channel. An edit without a URL and a topic keeps the destination.
+type ChannelEdit struct {
+	Consent
+	alarm.Destination
+	// RotateSecret replaces the signing secret with a random secret.
+	RotateSecret bool `json:"rotateSecret,omitempty"`
 }
 
 // Channel is a destination for alarm notifications. Address omits the URL's path, which may be secret.
@@ -74,6 +129,8 @@ type Channel struct {
 	State   alarm.ChannelState `json:"state"`
 	Notice  *Notice            `json:"notice,omitempty"`
 	Owner   string             `json:"owner,omitempty"`
+	// Revision changes with the URL or topic. An edit names it as "destination" in Was, because the URL is secret.
+	Revision int64 `json:"revision"`
 	// SigningSecret is returned only by the call that generated it.
 	SigningSecret string `json:"signingSecret,omitempty"`
 }

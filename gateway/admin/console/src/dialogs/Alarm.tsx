@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { action } from '../api/action'
 import { api, type Schema } from '../api/client'
 import { useLoad } from '../api/useLoad'
 import {
@@ -13,8 +14,10 @@ import {
 import { Checkbox, Field, Input, Select } from '../parts/controls'
 import { DurationInput } from '../parts/DurationInput'
 import { ErrorMessage } from '../parts/states'
+import { showToast } from '../state/frame'
 import { ActionDialog } from './ActionDialog'
 import { Close, Dialog } from './Dialog'
+import { SigningSecretDialog } from './PushSubscription'
 
 interface Props {
   /** A queue's name, in which * stands for any characters. */
@@ -42,41 +45,60 @@ export function AlarmDialog(props: Props) {
   )
 }
 
+type Edit = Schema['AlarmEdit']
+
+/** Returns a rule in the shape of an edit. */
+const editOf = ({ queues = '', metric, notices, above, below, forSeconds = 0, notify = [] }: Rule) => ({
+  queues,
+  trigger: { metric, notices, above, below },
+  forSeconds,
+  notify,
+})
+
+/** Returns the edit that turns one rule into another, or false if they are the same. */
+function changes(before: Rule, after: Rule): Edit | false {
+  const was = editOf(before)
+  const changed = Object.entries(editOf(after)).filter(
+    ([field, value]) => JSON.stringify(value) !== JSON.stringify(was[field as keyof typeof was]),
+  )
+  return changed.length > 0 && { ...Object.fromEntries(changed), was }
+}
+
+function saved({ name, condition, warning, channel, test }: Schema['SavedAlarm']) {
+  const outcome = warning ?? `Saved the alarm ${name}. Condition: ${labelCondition(condition)}.`
+  if (!channel) return outcome
+  showToast(
+    `${outcome} The test notification ${test?.error ? `failed: ${test.error}` : 'reached the webhook'}.`,
+  )
+  return <SigningSecretDialog secret={channel.signingSecret} />
+}
+
 function Form({ queue, metric, alarm, list }: Props & { list: Schema['AlarmList'] }) {
-  // Ignore reloads of the list, so that a retry overwrites the alarm and channel of the first attempt.
+  // Ignore reloads of the list, so that the form does not change under the user.
   const [{ alarms, channels }] = useState(list)
   const [rule, setRule] = useState<Rule>(alarm ?? defaultRule(metric))
   const [queues, setQueues] = useState(alarm?.queues ?? queue ?? '')
   const [notify, setNotify] = useState(alarm ? (alarm.notify ?? []) : channels.slice(0, 1).map(c => c.name))
   const [url, setURL] = useState('')
   const [typedName, setTypedName] = useState(alarm?.name ?? '')
-  const taken = alarms.map(other => other.name)
-  const name = typedName || suggestAlarmName(queues, rule.metric, taken)
+  const name =
+    typedName ||
+    suggestAlarmName(
+      queues,
+      rule.metric,
+      alarms.map(other => other.name),
+    )
 
-  async function save() {
-    const channel = FIRST_CHANNEL
-    if (url) await api('put', '/api/channels/{channel}', { channel, body: { url } })
-    const { metric, notices, above, below, forSeconds } = rule
-    const watched = queues || (metric && '*')
-    const body = {
-      queues: watched,
-      metric,
-      notices,
-      above,
-      below,
-      forSeconds,
-      notify: url ? [channel] : notify,
-    }
-    const saved = await api('put', '/api/alarms/{alarm}', { alarm: name, body })
-    const test = url ? await api('post', '/api/channels/{channel}/test', { channel }) : undefined
-    if (test?.error)
-      throw new Error(
-        `The alarm was saved, but the test notification did not reach the webhook: ${test.error}.`,
-      )
-    if (test?.warning) throw new Error(`The alarm was saved, and the test arrived. ${test.warning}`)
-    const outcome = saved.warning ?? `Saved the alarm ${name}. Condition: ${labelCondition(saved.condition)}.`
-    return test ? `${outcome} The test notification reached the webhook.` : outcome
+  const channel = url ? { name: FIRST_CHANNEL, url } : undefined
+  const wanted = {
+    ...rule,
+    queues: queues || (rule.metric && '*'),
+    notify: channel ? [channel.name] : notify,
   }
+  const edit = alarm && changes(alarm, wanted)
+  const request = alarm
+    ? !!edit && action('patch', '/api/alarms/{alarm}', { alarm: name, body: { ...edit, channel } })
+    : action('put', '/api/alarms/{alarm}', { alarm: name, body: { ...wanted, channel } })
   const choose = (channel: string, chosen: boolean) =>
     setNotify(chosen ? [...notify, channel] : notify.filter(other => other !== channel))
 
@@ -84,8 +106,9 @@ function Form({ queue, metric, alarm, list }: Props & { list: Schema['AlarmList'
     <ActionDialog
       title={titleOf(alarm)}
       class="slim"
-      button={taken.includes(name) ? `Update ${name}` : 'Create alarm'}
-      call={save}
+      button={alarm ? `Update ${name}` : 'Create alarm'}
+      action={request}
+      done={saved}
     >
       <Field label="Metric">
         <Select
@@ -112,7 +135,7 @@ function Form({ queue, metric, alarm, list }: Props & { list: Schema['AlarmList'
           ))}
         </div>
       ) : (
-        <Field label="Webhook URL (receives a test notification when you save)">
+        <Field label="Webhook URL">
           <Input type="url" required={!alarm} autofocus value={url} set={setURL} />
         </Field>
       )}
@@ -121,7 +144,6 @@ function Form({ queue, metric, alarm, list }: Props & { list: Schema['AlarmList'
           <Input maxLength={64} placeholder={name} value={typedName} set={setTypedName} />
         </Field>
       )}
-      {alarm?.owner && <p class="note">Applying {alarm.owner} will undo this change.</p>}
     </ActionDialog>
   )
 }

@@ -1,17 +1,18 @@
+import { action } from '../../api/action'
 import { api, type Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { useChanges } from '../../api/useChanges'
 import { POLL, useLoad } from '../../api/useLoad'
+import { actAtOnce } from '../../dialogs/ActionDialog'
 import { AlarmDialog } from '../../dialogs/Alarm'
-import { DeleteButton } from '../../parts/controls'
 import { Age, QueueLink, ServerText, Time } from '../../parts/values'
-import { focusHeading } from '../../parts/focus'
 import { PageHeader } from '../../parts/PageHeader'
 import { Icon } from '../../parts/Icon'
 import { ErrorMessage, PagePlaceholder } from '../../parts/states'
 import { dialog } from '../../state/frame'
 import { pluralize, formatInteger } from '../../text/format'
 import { Channels } from './Channels'
+import { Delete } from './Delete'
 import { Incidents } from './Incidents'
 import { labelCondition } from './rule'
 import { Silence } from './Silence'
@@ -73,17 +74,16 @@ export function AlarmsPage() {
 function Row({ alarm, canEdit }: { alarm: Alarm; canEdit: boolean }) {
   const { name, state, since, queues, notify, causes, firing, silence, warning, owner } = alarm
   const { run, error } = useAction()
+  const endSilence = action('delete', '/api/alarms/{alarm}/silence', { alarm: name })
   const unsilence = () =>
-    run(async () => {
-      await api('delete', '/api/alarms/{alarm}/silence', { alarm: name })
-      return `Notifications for ${name} are enabled again.`
-    })
-  const remove = () =>
-    run(async () => {
-      await api('delete', '/api/alarms/{alarm}', { alarm: name })
-      focusHeading()
-      return `Deleted the alarm ${name}.`
-    })
+    run(() =>
+      actAtOnce(
+        `Unsilence ${name}`,
+        'Unsilence',
+        endSilence,
+        () => `Notifications for ${name} are enabled again.`,
+      ),
+    )
 
   return (
     <li>
@@ -143,7 +143,10 @@ function Row({ alarm, canEdit }: { alarm: Alarm; canEdit: boolean }) {
             <button class="link" onClick={() => dialog.set(<AlarmDialog alarm={alarm} />)}>
               Edit
             </button>
-            <DeleteButton small onDelete={remove} />
+            <Delete
+              what={`alarm ${name}`}
+              action={action('delete', '/api/alarms/{alarm}', { alarm: name })}
+            />
           </>
         )}
       </div>

@@ -1,12 +1,13 @@
 import { useState } from 'preact/hooks'
+import { action } from '../../api/action'
 import { api, type Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { ActionDialog } from '../../dialogs/ActionDialog'
 import { SigningSecretDialog } from '../../dialogs/PushSubscription'
-import { DeleteButton, Field, Input } from '../../parts/controls'
-import { focusHeading } from '../../parts/focus'
+import { Checkbox, Field, Input } from '../../parts/controls'
 import { ErrorMessage } from '../../parts/states'
 import { dialog } from '../../state/frame'
+import { Delete } from './Delete'
 
 type Channel = Schema['Channel']
 
@@ -15,7 +16,7 @@ export function Channels({ channels }: { channels: Channel[] }) {
     <section class="above-12">
       <div class="bar">
         <h2 class="grow">Notification channels</h2>
-        <button onClick={() => dialog.set(<ChannelDialog channels={channels} />)}>Create channel</button>
+        <button onClick={() => dialog.set(<ChannelDialog />)}>Create channel</button>
       </div>
       {channels.length > 0 ? (
         <ul class="entries alarms">
@@ -39,15 +40,8 @@ function Row({ channel }: { channel: Channel }) {
     run(async () => {
       const { error, warning } = await api('post', '/api/channels/{channel}/test', { channel: name })
       if (error) throw new Error(`The test notification failed: ${error}.`)
-      if (warning)
-        throw new Error('The test notification arrived, but alarms will not while the channel is paused.')
+      if (warning) throw new Error(`The test notification arrived. ${warning}`)
       return `The test notification reached ${name}.`
-    })
-  const remove = () =>
-    run(async () => {
-      await api('delete', '/api/channels/{channel}', { channel: name })
-      focusHeading()
-      return `Deleted the channel ${name}.`
     })
 
   return (
@@ -65,38 +59,46 @@ function Row({ channel }: { channel: Channel }) {
         <button class="link" onClick={test}>
           Send test
         </button>
-        <button class="link" onClick={() => dialog.set(<ChannelDialog channels={[channel]} name={name} />)}>
+        <button class="link" onClick={() => dialog.set(<ChannelDialog channel={channel} />)}>
           Edit
         </button>
-        <DeleteButton small onDelete={remove} />
+        <Delete
+          what={`channel ${name}`}
+          action={action('delete', '/api/channels/{channel}', { channel: name })}
+        />
       </div>
     </li>
   )
 }
 
 /**
- * Creates a notification channel, or changes the destination of the named channel. The URL field starts
+ * Creates a notification channel, or changes the given channel. The URL field starts
  * empty, because the server never returns a webhook's full URL.
  */
-function ChannelDialog({ channels, name: given = '' }: { channels: Channel[]; name?: string }) {
-  const [name, setName] = useState(given)
+function ChannelDialog({ channel }: { channel?: Channel }) {
+  const [name, setName] = useState(channel?.name ?? '')
   const [to, setTo] = useState('')
-  const isTaken = channels.some(other => other.name === name)
+  const [rotateSecret, setRotateSecret] = useState(false)
 
-  async function save() {
-    const body = /[:/]/.test(to) ? { url: to } : { topic: to }
-    const { signingSecret } = await api('put', '/api/channels/{channel}', { channel: name, body })
-    return signingSecret ? <SigningSecretDialog secret={signingSecret} /> : `Saved the channel ${name}.`
-  }
+  const body = /[:/]/.test(to) ? { url: to } : { topic: to }
+  const request = channel
+    ? action('patch', '/api/channels/{channel}', {
+        channel: name,
+        body: { ...body, rotateSecret, was: { destination: channel.revision } },
+      })
+    : action('put', '/api/channels/{channel}', { channel: name, body })
 
   return (
     <ActionDialog
-      title={given ? `Edit channel ${given}` : 'Create channel'}
+      title={channel ? `Edit channel ${name}` : 'Create channel'}
       class="slim"
-      button={isTaken ? `Update ${name}` : 'Create channel'}
-      call={save}
+      button={channel ? `Update ${name}` : 'Create channel'}
+      action={!!name && (!!to || rotateSecret) && request}
+      done={({ signingSecret }) =>
+        signingSecret ? <SigningSecretDialog secret={signingSecret} /> : `Saved the channel ${name}.`
+      }
     >
-      {!given && (
+      {!channel && (
         <Field label="Name">
           <Input
             required
@@ -108,8 +110,18 @@ function ChannelDialog({ channels, name: given = '' }: { channels: Channel[]; na
         </Field>
       )}
       <Field label="Webhook URL or topic name">
-        <Input required value={to} set={text => setTo(text.trim())} />
+        <Input
+          required={!channel}
+          placeholder={channel && 'Unchanged'}
+          value={to}
+          set={text => setTo(text.trim())}
+        />
       </Field>
+      {channel && !channel.topic && (
+        <Checkbox checked={rotateSecret} set={setRotateSecret}>
+          Create a new signing secret
+        </Checkbox>
+      )}
     </ActionDialog>
   )
 }
