@@ -45,6 +45,14 @@ var actions = map[string]planner{
 	// Migrations.
 
 	// Alarms and their channels.
+	"createAlarm":    forOperators(createAlarm),
+	"updateAlarm":    forOperators(updateAlarm),
+	"deleteAlarm":    forOperators(deleteAlarm),
+	"silenceAlarm":   silenceAlarm,
+	"unsilenceAlarm": unsilenceAlarm,
+	"createChannel":  forOperators(createChannel),
+	"updateChannel":  forOperators(updateChannel),
+	"deleteChannel":  forOperators(deleteChannel),
 }
 
 // handlers has a handler for each other operationId except sessions, createBackup and getPolicy,
@@ -131,14 +139,8 @@ var handlers = map[string]handler{
 	"returnMessages": withDenialRemedy(returnMessages),
 
 	// Alarms and their channels.
-	"listAlarms":     listAlarms,
-	"putAlarm":       forOperators(putAlarm),
-	"deleteAlarm":    forOperators(deleteAlarm),
-	"silenceAlarm":   silenceAlarm,
-	"unsilenceAlarm": unsilenceAlarm,
-	"putChannel":     forOperators(putChannel),
-	"deleteChannel":  forOperators(deleteChannel),
-	"testChannel":    forOperators(testChannel),
+	"listAlarms":  listAlarms,
+	"testChannel": forOperators(testChannel),
 
 	// Workers.
 	"putWorker":    putWorker,

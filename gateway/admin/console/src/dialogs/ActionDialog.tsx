@@ -92,7 +92,7 @@ export function ActionDialog<T>(props: Look & (WithPreview<T> | WithoutPreview))
     <Dialog title={title} class={props.class} onSubmit={button ? submit : closeDialog}>
       {children}
       <Effects effects={preview.effects} />
-      <ErrorMessage error={(isCurrent && error) || preview.error} />
+      <ErrorMessage error={(isCurrent && error) || (busy ? undefined : preview.error)} />
       <div class="bar">
         {extra}
         <Cancel text={button ? 'Cancel' : 'Close'} />
