@@ -167,3 +167,26 @@ func TestRetryWithZeroDelayDoesNotSpin(t *testing.T) {
 		r.wantMessages("q", "a#104")
 	})
 }
+
+func TestMessagesThatAFailingHandlerDeletedCountAsAcknowledged(t *testing.T) {
+	for name, test := range map[string]struct {
+		kind    engine.Kind
+		respond handler
+	}{
+		"the whole batch fails":           {kind: engine.Standard, respond: fail},
+		"behind a failure of their group": {kind: engine.FIFO, respond: byBody{"a1": retry}.answer},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, setup{kind: test.kind, maxReceives: 9}, func(r *rig) {
+				r.consume(consumer.Settings{}, func(ctx context.Context, b consumer.Batch) consumer.Result {
+					p := engine.AcknowledgeHandlesParams{Handles: []string{b.Messages[1].Handle}}
+					must(r.open("q", engine.ActionAcknowledge).Acknowledge(ctx, p))
+					return test.respond(ctx, b)
+				})
+				r.send("a1", "a2", "a3")
+				advance(time.Second)
+				r.wantEqual("the tally", r.status().Totals.Tally, consumer.Tally{Acked: 1, Retried: 2})
+			})
+		})
+	}
+}
