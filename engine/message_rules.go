@@ -62,6 +62,14 @@ func (m *Message) Size() int {
 	return n
 }
 
+// SentSize returns the [Message.Size] that the message had when it was sent, even if it is encrypted now.
+func (m *Message) SentSize() int {
+	if m.PlainSize > 0 {
+		return m.PlainSize
+	}
+	return m.Size()
+}
+
 // MemorySize returns the bytes that the message occupies in memory: [Message.Size] without a chunked body.
 func (m *Message) MemorySize() int { return m.Size() - m.BodySize() + len(m.Body) }
 

@@ -27,8 +27,7 @@ type Totals struct {
 	DeadArrived  int64
 	// Expired counts the messages removed at the end of their retention.
 	Expired int64
-	// SentBytes is the size of the messages in Sent, measured as [QueueStats].Bytes
-	// is.
+	// SentBytes is the sum of [Message.SentSize] over the messages in Sent.
 	SentBytes int64
 }
 

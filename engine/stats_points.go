@@ -51,7 +51,7 @@ type Peak struct {
 	Visible  int64
 	InFlight int64
 	Delayed  int64
-	// Age is the age of the oldest message, truncated to seconds. It is sampled once per minute.
+	// Age is the age of the oldest message, truncated to seconds. A message counts with its age when it leaves.
 	Age time.Duration
 }
 

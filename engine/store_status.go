@@ -109,6 +109,17 @@ type Report struct {
 	// Remote is true if the report arrives after its call has returned, as reports from other nodes do.
 	// Such a report may be a duplicate.
 	Remote bool
+	// DeadLetters is nil unless the commit moved messages that were received too often. Only the node that made
+	// the commit learns of them.
+	DeadLetters *DeadLetters
+}
+
+// DeadLetters are the messages that one commit moved from a queue to its dead-letter queue.
+type DeadLetters struct {
+	Target QueueName
+	At     time.Time
+	// Sequences are the sequence numbers that the messages had in the source queue.
+	Sequences []uint64
 }
 
 // ReportFunc receives the reports of a commit.

@@ -33,6 +33,8 @@ type Wakeups struct {
 	firstWaiter   chan struct{}
 	workSignals   [workKinds]chan struct{}
 	notifications notifications
+	// onDeadLetters may be nil.
+	onDeadLetters func(QueueID, *DeadLetters)
 }
 
 // waitList holds the receives that are waiting on one queue, longest waiting first.
@@ -82,6 +84,14 @@ func NewWakeups(clock Clock) *Wakeups {
 	return w
 }
 
+// OnDeadLetters sets a callback for each report that has [Report].DeadLetters. f must be quick, and must call neither
+// the store nor w.
+func (w *Wakeups) OnDeadLetters(f func(source QueueID, moved *DeadLetters)) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.onDeadLetters = f
+}
+
 // Report wakes waiters after a commit; it is the [ReportFunc] for a store.
 func (w *Wakeups) Report(reports []Report) {
 	signal(w.activity)
@@ -95,6 +105,9 @@ func (w *Wakeups) Report(reports []Report) {
 		}
 		if r.Deleted {
 			w.Notify(QueueChanges)
+		}
+		if r.DeadLetters != nil && w.onDeadLetters != nil {
+			w.onDeadLetters(r.Queue, r.DeadLetters)
 		}
 		for _, watch := range w.watches[r.Queue] {
 			watch.add(r)

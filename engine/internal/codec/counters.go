@@ -32,6 +32,8 @@ type Change struct {
 	// Counts are the message counts after the commit, without Oldest.
 	Counts engine.Counts
 	Marks  engine.Marks
+	// RemovedAge is the greatest age of the messages that the commit removes, in whole seconds.
+	RemovedAge time.Duration
 }
 
 func (cs *Counters) isChangedBy(c *Change) bool {
@@ -75,7 +77,7 @@ func (cs *Counters) Record(c *Change) {
 	m := &cs.Open
 	m.Totals.Add(c.Totals)
 	m.Last = c.Counts
-	m.Peak = m.Peak.Max(engine.Peak{Visible: c.Counts.Visible, InFlight: c.Counts.InFlight, Delayed: c.Counts.Delayed})
+	m.Peak = m.Peak.Max(engine.Peak{Visible: c.Counts.Visible, InFlight: c.Counts.InFlight, Delayed: c.Counts.Delayed, Age: c.RemovedAge})
 	m.Marks |= c.Marks
 
 	if c.Totals.Sent > 0 {

@@ -17,7 +17,8 @@ const (
 	hasLarge       = 4
 	hasDigest      = 8
 	hasChecksum    = 16
-	allFlags       = hasKey | hasLarge | hasDigest | hasChecksum
+	hasPlainSize   = 32
+	allFlags       = hasKey | hasLarge | hasDigest | hasChecksum | hasPlainSize
 )
 
 // minDigestedBytes is the body size from which the digest is stored. A shorter body is cheap to hash again.
@@ -31,8 +32,8 @@ var ErrMessage = errors.New("the stored message cannot be read")
 
 // EncodeMessage encodes every field of a message except its body. The format is a version byte, the
 // message ID, the optional large body ID and size, the optional data key ID, length-prefixed strings and
-// attributes, the optional digest of the body, and a checksum that also covers the body. The optional IDs and the
-// size have fixed lengths, so that SQL can read them.
+// attributes, the optional size before encryption, the optional digest of the body, and a checksum that also covers
+// the body. The optional IDs and the large body's size have fixed lengths, so that SQL can read them.
 //
 // To store a message again, first [Verify] it, or the new checksum would hide that it has changed.
 func EncodeMessage(m *engine.Message) []byte {
@@ -50,6 +51,10 @@ func EncodeMessage(m *engine.Message) []byte {
 	}
 	b = appendAttributes(b, m)
 
+	if m.PlainSize > 0 {
+		b[0] |= hasPlainSize
+		b = binary.AppendUvarint(b, uint64(m.PlainSize))
+	}
 	if len(m.Body) >= minDigestedBytes && m.HasDigest() {
 		b[0] |= hasDigest
 		b = append(b, m.Digest.Sum[:]...)
@@ -153,6 +158,10 @@ func DecodeMessage(b []byte) (engine.Message, error) {
 	m.Group = d.text()
 	m.Dedup = d.text()
 	m.Attributes = d.attributes()
+	if b[0]&hasPlainSize != 0 {
+		m.PlainSize = int(d.uvarint())
+		d.failed = d.failed || m.PlainSize <= 0
+	}
 	if b[0]&hasDigest != 0 {
 		d.take(md5.Size)
 	}

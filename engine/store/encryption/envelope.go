@@ -22,7 +22,7 @@ var errCorrupt = &engine.Error{Code: engine.KeyInvalid, Text: "The encrypted mes
 // seal returns a copy of m whose content is encrypted into an envelope in Body. The copy's Dedup field is
 // empty.
 func (k *dataKey) seal(m *engine.Message) engine.Message {
-	out := engine.Message{ID: m.ID, Sender: m.Sender, Group: m.Group, Key: k.id}
+	out := engine.Message{ID: m.ID, Sender: m.Sender, Group: m.Group, Key: k.id, PlainSize: m.Size()}
 	var digest, secret string
 	if l := m.Large; l != nil {
 		digest = l.Digest
@@ -86,6 +86,7 @@ func unpack(content []byte, m *engine.Message) error {
 	r := partReader{rest: content}
 	out := *m
 	out.Key = 0
+	out.PlainSize = 0
 	out.Trace = string(r.next())
 
 	// If a move has replaced the hash with the message ID, that deduplication ID stays.

@@ -377,3 +377,12 @@ func TestRecordsThatQuoteMessagesAreEncrypted(t *testing.T) {
 		wantEqual(t, "the number of records after the removal of "+kind, len(n.records(kind)), 0)
 	}
 }
+
+func TestSentBytesAreThePlainSize(t *testing.T) {
+	t.Parallel()
+	n := start(t)
+	q := n.queue("q", "")
+	n.send(q, "secret")
+	stats := must(n.Stats(t.Context(), engine.StatsParams{Queue: q.ID}))
+	wantEqual(t, "SentBytes", stats.Queues[0].Totals.SentBytes, int64(len("secret")))
+}

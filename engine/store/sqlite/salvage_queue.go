@@ -262,7 +262,7 @@ func (s *salvage) write(q *salvagedQueue, m *rules.Message) error {
 	}
 
 	q.state.Tally(m, q.Kind)
-	if group := q.tallyGroup(m); !group.Empty() {
+	if group := q.state.TallyGroup(m, q.Kind, q.groups); !group.Empty() {
 		if err := s.to.putGroup(q.state.Epoch, &rules.GroupChange{Group: group, Moved: true}); err != nil {
 			return err
 		}
@@ -283,45 +283,6 @@ func (s *salvage) flush() error {
 	s.to.writes = 0
 	s.to.bytes = 0
 	return s.to.flush()
-}
-
-// tallyGroup adds a message to its group, whose messages must come in order, and returns the group's row. The row is
-// empty if the message has no group.
-func (q *salvagedQueue) tallyGroup(m *rules.Message) rules.Group {
-	if m.Group == (rules.Key{}) {
-		return rules.Group{}
-	}
-
-	group := q.groups[m.Group]
-	if group == nil {
-		group = &rules.Group{Key: m.Group}
-		q.groups[m.Group] = group
-	}
-
-	isMember := m.Place == rules.Ready
-	isHidden := m.Place == rules.InFlight
-	if q.Kind == engine.FIFO {
-		isMember = true
-		isHidden = m.Place.Hidden()
-	}
-	if isHidden {
-		group.Hidden++
-	}
-	if !isMember {
-		return *group
-	}
-
-	// A group is in the ready-group list if its first member is visible.
-	group.Members.Include(int64(m.ID))
-	if group.Members.Size == 1 && !isHidden {
-		group.Position = int64(m.ID)
-		if q.Kind == engine.FIFO {
-			q.state.LastPosition++
-			group.Position = q.state.LastPosition
-		}
-		q.state.Lists[rules.ReadyGroupList].Include(group.Position)
-	}
-	return *group
 }
 
 // copyLargeBody copies the chunks of a message's large body, unless a chunk is missing or changed.

@@ -25,7 +25,7 @@ func testBodiesCycle(t testing.TB, e kindEnv) {
 	size := storedSize(n.Message)
 	e.restart()
 
-	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: size}, size)
+	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: n.Large.Bytes}, size)
 	wantSendWithin(e.env, engine.ByteLimits{Queue: size}, q, int(engine.QueueFull), e.message("b"))
 	peeked := wantPeek(e.env, q, engine.PeekParams{}, "")[0]
 	wantMessage(t, peeked.Message, n.Message)
@@ -46,7 +46,7 @@ func testBodiesCycle(t testing.TB, e kindEnv) {
 	e.ackAll(q, got)
 	e.restart()
 	e.large.wantSwept(n.Large)
-	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: size, Received: 4, Returned: 3, Deleted: 1}, 0)
+	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: n.Large.Bytes, Received: 4, Returned: 3, Deleted: 1}, 0)
 }
 
 // testBodiesDeletedWithItsMessage ends a message in flight, a visible one and a delayed one in each way.

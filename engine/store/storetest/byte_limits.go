@@ -34,7 +34,7 @@ func testByteLimitsQueue(_ testing.TB, e kindEnv) {
 
 	wantSendWithin(e.env, limits, q, full, b, c)
 	wantSendWithin(e.env, engine.ByteLimits{Queue: 2*size - 1}, q, full, b)
-	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: size}, size)
+	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: 1}, size)
 	wantSendWithin(e.env, limits, q, ok, b) // a rejected message is no duplicate
 	wantSendWithin(e.env, limits, dead, ok, e.message("x"), e.message("y"))
 
@@ -119,7 +119,7 @@ func testByteLimitsEdits(t testing.TB, e *env) {
 	}
 
 	wantCode(t, "Edit", replaceAll("cc", 2*size+1), engine.AccountFull)
-	wantTotals(e, q, engine.Totals{Sent: 2, SentBytes: 2 * size}, 2*size)
+	wantTotals(e, q, engine.Totals{Sent: 2, SentBytes: 2}, 2*size)
 
 	if err := replaceAll("cc", 2*size+2); err != nil {
 		t.Errorf("an edit that fits: %v", err)

@@ -29,7 +29,7 @@ func testBodiesCycleOfCompressibleBodies(t testing.TB, e kindEnv) {
 		wantSendWithin(e.env, engine.ByteLimits{Queue: bytes - 1}, q, int(engine.QueueFull), n)
 		wantSendWithin(e.env, engine.ByteLimits{Queue: bytes}, q, ok, n)
 		e.restart()
-		wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: bytes}, bytes)
+		wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: int64(len(n.Body))}, bytes)
 		wantBodyAndSizes(e.env, q, n.Message)
 		wantMessage(t, e.wantReceiveFor(q, 0, n.Body)[0].Message, n.Message)
 

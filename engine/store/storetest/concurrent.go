@@ -24,6 +24,7 @@ func concurrentTests() []test {
 		{"PublishUnderLoad", testConcurrentPublishUnderLoad},
 		{"InFlightLimit", testConcurrentInFlightLimit},
 		{"FailuresAreIsolated", testConcurrentFailuresAreIsolated},
+		{"RandomCalls", testConcurrentRandomCalls},
 		{"CloseUnderLoad", testConcurrentCloseUnderLoad},
 	}
 }

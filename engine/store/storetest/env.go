@@ -102,6 +102,13 @@ func (l *reportLog) take() map[engine.QueueID]engine.Report {
 		sum.Ready += r.Ready
 		sum.Due = earlier(sum.Due, r.Due)
 		sum.Deleted = sum.Deleted || r.Deleted
+		if r.DeadLetters != nil {
+			moved := *r.DeadLetters
+			if sum.DeadLetters != nil {
+				moved.Sequences = slices.Concat(sum.DeadLetters.Sequences, moved.Sequences)
+			}
+			sum.DeadLetters = &moved
+		}
 		sums[r.Queue] = sum
 	}
 	l.reports = nil

@@ -11,7 +11,7 @@ import (
 func TestFullMessage(t *testing.T) {
 	t.Parallel()
 	// These fields say how the body is stored, and have their own tests.
-	storageFields := []string{"Key", "Large", "Digest"}
+	storageFields := []string{"Key", "PlainSize", "Large", "Digest"}
 
 	m := FullMessage()
 	for _, part := range []any{m, m.Attributes[0]} {

@@ -88,6 +88,10 @@ type modelQueue struct {
 	uncommitted         engine.Totals
 	uncommittedLifetime engine.LifetimeTotals
 	marks               engine.Marks
+	// oldestRemoved is the earliest send time of the messages that the call in progress has removed.
+	oldestRemoved time.Time
+	// deadLetters is nil unless the call in progress has moved messages that were received too often.
+	deadLetters *engine.DeadLetters
 	// points holds the queue's per-minute statistics.
 	points []engine.Point
 
@@ -229,8 +233,10 @@ func (d *modelData) commit(all ...engine.Report) {
 	for _, r := range all {
 		if q := d.queues[r.Queue]; q != nil {
 			d.record(q)
+			r.DeadLetters = q.deadLetters
+			q.deadLetters = nil
 		}
-		if r.Ready > 0 || !r.Due.IsZero() || r.Deleted {
+		if r.Ready > 0 || !r.Due.IsZero() || r.Deleted || r.DeadLetters != nil {
 			said = append(said, r)
 		}
 	}
@@ -307,6 +313,7 @@ func (m *Model) settle(q *modelQueue, now time.Time) int {
 				ready++
 			}
 			q.uncommitted.Expired++
+			q.oldestRemoved = earlier(q.oldestRemoved, msg.sent)
 			continue
 		}
 

@@ -141,7 +141,7 @@ func (d *modelData) arrive(q *modelQueue, content engine.Message, now time.Time)
 // postpone counts and delays a new message that has just arrived.
 func (q *modelQueue) postpone(msg *modelMessage, delay time.Duration, report *engine.Report, now time.Time) {
 	q.uncommitted.Sent++
-	q.uncommitted.SentBytes += msg.size
+	q.uncommitted.SentBytes += int64(msg.SentSize())
 	msg.due = now.Add(delay)
 	if delay > 0 {
 		msg.place = delayed
@@ -153,6 +153,7 @@ func (q *modelQueue) postpone(msg *modelMessage, delay time.Duration, report *en
 
 // remove takes a message out of a queue.
 func (q *modelQueue) remove(msg *modelMessage) {
+	q.oldestRemoved = earlier(q.oldestRemoved, msg.sent)
 	q.messages = slices.DeleteFunc(q.messages, func(other *modelMessage) bool { return other == msg })
 }
 

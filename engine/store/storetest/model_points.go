@@ -22,8 +22,10 @@ func (q *modelQueue) addPoint(now time.Time, before engine.Counts, did engine.To
 	}
 	c := q.stats.Counts
 	peak := engine.Peak{Visible: c.Visible, InFlight: c.InFlight, Delayed: c.Delayed}
+	peak.Age = engine.Counts{Oldest: q.oldestRemoved}.At(now).Age
 	q.points[len(q.points)-1].Extend(&engine.Point{Totals: did, Last: inSeconds(c), Peak: peak, Marks: q.marks})
 	q.marks = 0
+	q.oldestRemoved = time.Time{}
 }
 
 // Points returns a part of a queue's history. The model forgets nothing.

@@ -261,6 +261,7 @@ func (m *Model) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 
 	held := 0
 	for _, msg := range q.messages {
+		q.oldestRemoved = earlier(q.oldestRemoved, msg.sent)
 		if msg.place == inFlight {
 			held++
 		}

@@ -21,6 +21,15 @@ func (d *modelData) deadLetterTarget(q *modelQueue, msg *modelMessage) *modelQue
 	return target
 }
 
+// deadLetterExhausted is like deadLetter, for messages that were received too often. The next report of q names them.
+func (m *Model) deadLetterExhausted(q, target *modelQueue, dead []*modelMessage, now time.Time) engine.Report {
+	q.deadLetters = cmp.Or(q.deadLetters, &engine.DeadLetters{Target: target.Name, At: now})
+	for _, msg := range dead {
+		q.deadLetters.Sequences = append(q.deadLetters.Sequences, msg.sequence)
+	}
+	return m.deadLetter(q, target, dead, now)
+}
+
 // deadLetter moves messages to a dead-letter queue, and returns that queue's report.
 func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time.Time) engine.Report {
 	report := m.settleAndReport(target, now)

@@ -15,6 +15,7 @@ func pointsTests() []test {
 	return []test{
 		{"Minutes", testPointsMinutes},
 		{"Marks", testPointsMarks},
+		{"AgeOfMessagesThatLeaveWithinTheirMinute", testPointsAgeOfMessagesThatLeaveWithinTheirMinute},
 		{"SixteenMonths", testPointsSixteenMonths},
 	}
 }
@@ -37,7 +38,6 @@ func atMidnight(e *env) time.Time {
 func testPointsMinutes(t testing.TB, e *env) {
 	q := e.create("q", withTimeout(12*time.Hour), withRetention(14*day))
 	start := atMidnight(e)
-	size := storedSize(message("a").Message)
 
 	e.send(q, "a")
 	e.clock.Advance(20 * time.Second)
@@ -52,9 +52,9 @@ func testPointsMinutes(t testing.TB, e *env) {
 	left := engine.Counts{Visible: 2, Delayed: 1, Oldest: start.Add(20 * time.Second)}
 	minutes := []engine.Point{{
 		Start:  start,
-		Totals: engine.Totals{Sent: 4, SentBytes: 4 * size, Received: 1, Deleted: 1},
+		Totals: engine.Totals{Sent: 4, SentBytes: 4, Received: 1, Deleted: 1},
 		Last:   left,
-		Peak:   engine.Peak{Visible: 3, InFlight: 1, Delayed: 1},
+		Peak:   engine.Peak{Visible: 3, InFlight: 1, Delayed: 1, Age: 20 * time.Second},
 	}, {
 		Start:  start.Add(10 * time.Minute),
 		Totals: engine.Totals{Received: 2, Deleted: 2},
@@ -64,7 +64,7 @@ func testPointsMinutes(t testing.TB, e *env) {
 	}}
 	whole := []engine.Point{{
 		Start:  start,
-		Totals: engine.Totals{Sent: 4, SentBytes: 4 * size, Received: 3, Deleted: 3},
+		Totals: engine.Totals{Sent: 4, SentBytes: 4, Received: 3, Deleted: 3},
 		Peak:   engine.Peak{Visible: 3, InFlight: 2, Delayed: 1, Age: 610 * time.Second},
 		Marks:  engine.Purged,
 	}}
@@ -88,6 +88,29 @@ func testPointsMinutes(t testing.TB, e *env) {
 	compare("after the roll-up", 1)
 	if got := pointsOf(e, q, engine.ByMinute, start.Add(time.Minute)); len(got) != 2 || got[0].Before != left {
 		t.Errorf("from the second minute on: got %+v, want two points, the first after %+v", got, left)
+	}
+}
+
+func testPointsAgeOfMessagesThatLeaveWithinTheirMinute(t testing.TB, e *env) {
+	for name, remove := range map[string]func(q *engine.Queue){
+		"deleted": func(q *engine.Queue) { e.ackAll(q, e.wantReceive(q, "a")) },
+		"purged":  func(q *engine.Queue) { e.purge(q) },
+		"dead-lettered": func(q *engine.Queue) {
+			e.wantReceiveFor(q, 0, "a")
+			e.wantReceiveRetrying(q, 10, 0, "")
+		},
+	} {
+		q, _ := e.createWithDLQ(name, name+"-dead")
+		start := atMidnight(e)
+		e.send(q, "a")
+		e.clock.Advance(55*time.Second + 500*time.Millisecond)
+		remove(q)
+		e.restart()
+
+		points := pointsOf(e, q, engine.ByMinute, start)
+		if len(points) != 1 || points[0].Peak.Age != 55*time.Second {
+			t.Errorf("Points of a message that was %s after 55.5s = %+v, want one point with a peak age of 55s", name, points)
+		}
 	}
 }
 

@@ -1,8 +1,11 @@
 package storetest
 
 import (
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
 )
@@ -17,6 +20,7 @@ func reportsTests() []test {
 		{"SweepOfManyQueues", testReportsSweepOfManyQueues},
 		{"LateChange", testReportsLateChange},
 		{"Delete", testReportsDelete},
+		{"DeadLetters", testReportsDeadLetters},
 		{"NothingHappened", testReportsNothingHappened},
 	}
 }
@@ -235,5 +239,32 @@ func wantWoken(e *env, q *engine.Queue) {
 	e.t.Helper()
 	if e.log.take()[q.ID].Ready == 0 {
 		e.t.Fatalf("%s was not reported as ready", q.Name.Name)
+	}
+}
+
+func testReportsDeadLetters(t testing.TB, e *env) {
+	q, dead := e.createWithDLQ("q", "dead")
+	e.send(q, "a b")
+	want := &engine.DeadLetters{Target: dead.Name}
+	for _, d := range e.wantReceive(q, "a b") {
+		want.Sequences = append(want.Sequences, d.Sequence)
+	}
+	if got := e.log.take()[q.ID].DeadLetters; got != nil {
+		t.Errorf("after the first receive, the reports have the dead letters %+v, want none", got)
+	}
+
+	e.clock.Advance(time.Minute)
+	want.At = e.clock.Now()
+	e.wantReceiveRetrying(q, 10, time.Minute, "")
+	e.drain()
+
+	got := e.log.take()[q.ID].DeadLetters
+	if got != nil {
+		slices.Sort(got.Sequences)
+		got.Sequences = slices.Compact(got.Sequences) // the model reports a commit to each of its nodes
+	}
+	slices.Sort(want.Sequences)
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("the dead letters of the reports (-want +got):\n%s", d)
 	}
 }

@@ -69,7 +69,6 @@ func testStatsSelectsQueues(t testing.TB, e *env) {
 func testStatsMinutes(t testing.TB, e *env) {
 	q := e.create("q", withTimeout(12*time.Hour))
 	start := e.clock.Now().Truncate(time.Minute).Add(time.Minute)
-	size := storedSize(message("a").Message)
 	at := func(d time.Duration) {
 		e.clock.Set(start.Add(d))
 		e.drain()
@@ -95,7 +94,7 @@ func testStatsMinutes(t testing.TB, e *env) {
 	want := []engine.Point{
 		{
 			Start:  start,
-			Totals: engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 2},
+			Totals: engine.Totals{Sent: 3, SentBytes: 3, Received: 2},
 			Last:   first,
 			Peak:   engine.Peak{Visible: 3, InFlight: 2},
 		},

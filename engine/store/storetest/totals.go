@@ -14,7 +14,8 @@ func totalsTests() []test {
 		{"Expired", testTotalsExpired},
 		{"DeadLettersAndMoves", testTotalsDeadLettersAndMoves},
 		{"Edits", testTotalsEdits},
-	}), test{"DuplicatesAndAttempts", testTotalsDuplicatesAndAttempts}, test{"OldDeadLetters", testTotalsOldDeadLetters})
+	}), test{"DuplicatesAndAttempts", testTotalsDuplicatesAndAttempts}, test{"OldDeadLetters", testTotalsOldDeadLetters},
+		test{"SentBytes", testTotalsSentBytes})
 }
 
 // kindTest is a test that runs once for each kind of queue.
@@ -116,7 +117,7 @@ func testTotalsCycle(t testing.TB, e kindEnv) {
 	received := e.clock.Now()
 
 	got := e.wantReceive(q, "a b c")
-	want := engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 3}
+	want := engine.Totals{Sent: 3, SentBytes: 3, Received: 3}
 	wantTotals(e.env, q, want, 3*size)
 
 	e.clock.Advance(time.Second)
@@ -147,7 +148,7 @@ func testTotalsCycle(t testing.TB, e kindEnv) {
 func testTotalsReturned(_ testing.TB, e kindEnv) {
 	q := e.create("q", e.kind, withDelay(time.Second))
 	size := e.put(q, "ab")
-	want := engine.Totals{Sent: 2, SentBytes: 2 * size}
+	want := engine.Totals{Sent: 2, SentBytes: 2}
 	wantTotals(e.env, q, want, 2*size)
 	e.clock.Advance(time.Second) // the end of a delay is no return
 	e.drain()
@@ -180,7 +181,7 @@ func testTotalsExpired(_ testing.TB, e kindEnv) {
 	e.put(q, "c")
 	e.clock.Advance(59 * time.Minute)
 	e.drain()
-	wantTotals(e.env, q, engine.Totals{Sent: 3, SentBytes: 3 * size, Received: 1, Expired: 2}, size)
+	wantTotals(e.env, q, engine.Totals{Sent: 3, SentBytes: 3, Received: 1, Expired: 2}, size)
 }
 
 func testTotalsDeadLettersAndMoves(_ testing.TB, e kindEnv) {
@@ -189,14 +190,14 @@ func testTotalsDeadLettersAndMoves(_ testing.TB, e kindEnv) {
 	e.wantReceiveFor(q, 0, "a b")
 	e.clock.Advance(time.Second)
 	e.wantReceiveRetrying(q, 10, 0, "")
-	want := engine.Totals{Sent: 2, SentBytes: 2 * size, Received: 2, Returned: 2, DeadLettered: 2}
+	want := engine.Totals{Sent: 2, SentBytes: 2, Received: 2, Returned: 2, DeadLettered: 2}
 	wantTotals(e.env, q, want, 0)
 	wantTotals(e.env, dead, engine.Totals{DeadArrived: 2}, 2*size)
 
 	e.moves.start(dead, q, 0)
 	e.moves.drain()
 	size = storedSize(e.receive(q, 1)[0].Message) // a FIFO message has a new deduplication ID
-	want.Add(engine.Totals{Sent: 2, SentBytes: 2 * size, Received: 1})
+	want.Add(engine.Totals{Sent: 2, SentBytes: 2, Received: 1})
 	wantTotals(e.env, q, want, 2*size)
 	wantTotals(e.env, dead, engine.Totals{DeadArrived: 2}, 0)
 	wantLifetime(e.env, dead, engine.LifetimeTotals{Redriven: 2})
@@ -222,10 +223,10 @@ func testTotalsEdits(t testing.TB, e kindEnv) {
 		t.Fatal(err)
 	}
 
-	wantTotals(e.env, q, engine.Totals{Sent: 4, SentBytes: 4 * size, Received: 4, Returned: 1, DeadLettered: 1}, size)
+	wantTotals(e.env, q, engine.Totals{Sent: 4, SentBytes: 4, Received: 4, Returned: 1, DeadLettered: 1}, size)
 	wantLifetime(e.env, q, engine.LifetimeTotals{Removed: 1, Redriven: 1})
 	edited := storedSize(e.wantReceiveOne(other, "longer").Message)
-	wantTotals(e.env, other, engine.Totals{Sent: 1, SentBytes: edited, Received: 1, DeadArrived: 1}, edited+size)
+	wantTotals(e.env, other, engine.Totals{Sent: 1, SentBytes: int64(len("longer")), Received: 1, DeadArrived: 1}, edited+size)
 }
 
 func testTotalsDuplicatesAndAttempts(_ testing.TB, e *env) {
@@ -238,7 +239,7 @@ func testTotalsDuplicatesAndAttempts(_ testing.TB, e *env) {
 	}
 
 	size := storedSize(m.Message)
-	wantTotals(e, q, engine.Totals{Sent: 1, SentBytes: size, Received: 1}, size)
+	wantTotals(e, q, engine.Totals{Sent: 1, SentBytes: int64(len("a1")), Received: 1}, size)
 
 	e.purge(q)
 	e.restart()
@@ -257,5 +258,29 @@ func testTotalsOldDeadLetters(_ testing.TB, e *env) {
 		notice()
 		e.drain()
 		wantTotals(e, dead, engine.Totals{DeadArrived: int64(i + 1), Expired: int64(i + 1)}, 0)
+	}
+}
+
+// testTotalsSentBytes checks that the total has the attributes, but no overhead of storage or encryption.
+func testTotalsSentBytes(t testing.TB, e *env) {
+	q := e.create("q")
+	other := e.create("other")
+	plain := message("body")
+	plain.Sender = "sender"
+	plain.Attributes = []engine.Attribute{{Name: "name", Type: "String", Value: []byte("value")}}
+	encrypted := message("a long ciphertext")
+	encrypted.Key = 1
+	encrypted.PlainSize = 3
+	const want = int64(len("body"+"name"+"String"+"value") + 3)
+
+	e.sendAll(q, plain, encrypted)
+	e.restart()
+	e.moves.start(q, other, 0)
+	e.moves.drain()
+
+	for _, queue := range []*engine.Queue{q, other} {
+		if got := statsOf(e, queue).Totals.SentBytes; got != want {
+			t.Errorf("SentBytes of %s = %d, want %d", queue.Name.Name, got, want)
+		}
 	}
 }

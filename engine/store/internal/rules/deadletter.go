@@ -97,8 +97,15 @@ func (d *deadLetters) move() {
 	if len(d.messages) == 0 {
 		return
 	}
+
+	report := &d.from.report
+	if report.DeadLetters == nil {
+		report.DeadLetters = &engine.DeadLetters{Target: d.to.Name, At: d.from.now.UTC()}
+	}
+
 	loadMoving(d.from, d.to, d.messages)
 	for _, m := range d.messages {
+		report.DeadLetters.Sequences = append(report.DeadLetters.Sequences, uint64(m.ID))
 		moveDeadLetter(d.from, d.to, m)
 		readyGroups{d.from}.sendToBack(m)
 	}

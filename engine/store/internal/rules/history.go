@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"time"
+
 	"queues/engine"
 	"queues/engine/internal/codec"
 )
@@ -21,10 +23,11 @@ func (h History) record() (row codec.Minute) {
 	q := h.q
 	ledger := &q.State.Ledger
 	change := codec.Change{
-		NowMS:  int64(q.now),
-		Totals: q.totals,
-		Counts: q.State.Counts(),
-		Marks:  q.marks,
+		NowMS:      int64(q.now),
+		Totals:     q.totals,
+		Counts:     q.State.Counts(),
+		Marks:      q.marks,
+		RemovedAge: h.removedAge(),
 	}
 	if ledger.BeginsMinute(&change) {
 		row = ledger.BeginMinute(change.NowMS, int64(h.oldestBefore()))
@@ -40,6 +43,31 @@ func (h History) record() (row codec.Minute) {
 		q.State.SweepAt = min(q.State.SweepAt, q.now)
 	}
 	return row
+}
+
+// removedAge returns the greatest age of the messages that this transaction removes, in whole seconds. Without it,
+// a message that comes and goes within one minute would have no age in the history.
+func (h History) removedAge() time.Duration {
+	q := h.q
+	oldest := q.now
+	for _, m := range q.rows.changedMessages {
+		if m.gone {
+			oldest = min(oldest, m.Sent)
+		}
+	}
+
+	// A purge reads no rows. The stored lower bound was exact when the minute began, and still is unless messages have left.
+	if q.State.Epoch != q.stored.Epoch {
+		open := &q.State.Ledger.Open
+		if open.Totals.Deleted+open.Totals.DeadLettered == 0 && open.Marks&engine.Redriven == 0 {
+			oldest = min(oldest, q.stored.Oldest)
+		}
+	}
+
+	if oldest == q.now {
+		return 0
+	}
+	return q.now.Sub(max(oldest, AgesFrom(q.now, q.tx.Skew))).Truncate(time.Second)
 }
 
 // oldestBefore returns the send time of the queue's oldest message before this transaction, or zero if the

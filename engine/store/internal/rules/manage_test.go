@@ -178,7 +178,7 @@ func TestStatisticsOfAQueue(t *testing.T) {
 	stats := q.state.Stats(nil, 0)
 	wantEqual(t, "Counts", stats.Counts, engine.Counts{Visible: 2, InFlight: 1})
 	wantEqual(t, "Bytes", stats.Bytes, 3*q.message(1).Size)
-	wantEqual(t, "Totals", stats.Totals, engine.Totals{Sent: 3, Received: 1, SentBytes: stats.Bytes})
+	wantEqual(t, "Totals", stats.Totals, engine.Totals{Sent: 3, Received: 1, SentBytes: int64(3 * len("body"))})
 	wantEqual(t, "LastSend", stats.LastSend, start.UTC())
 	wantEqual(t, "LastReceive", stats.LastReceive, store.now.UTC())
 	wantEqual(t, "the minute that has ended", q.last.Minute.Number, 0)

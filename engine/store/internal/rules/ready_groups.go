@@ -1,5 +1,7 @@
 package rules
 
+import "queues/engine"
+
 // readyGroups maintains the ready-group list, which holds the message groups that have a receivable message, in
 // the order in which receives serve them.
 //
@@ -7,13 +9,21 @@ package rules
 // standard queue its position is the ID of its first ready message.
 type readyGroups struct{ q *Queue }
 
+// roleInGroup reports whether a message is in its group's list of members, and whether it counts in [Group].Hidden.
+func (m *Message) roleInGroup(kind engine.Kind) (isMember, isHidden bool) {
+	if kind == engine.FIFO {
+		return true, m.Place.Hidden() || m.Parked
+	}
+	return m.Place == Ready, m.Place == InFlight
+}
+
 // count adds a message to its group's counters (n = 1) or subtracts it (n = -1). If that can affect the
 // group's position, it marks the group for the next update.
 func (r readyGroups) count(m *Message, n int64) {
 	q := r.q
 	g := q.rows.group(m.Group)
-	blocksGroup := q.fifo() && (m.Place == Delayed || m.Parked)
-	if m.Place == InFlight || blocksGroup {
+	isMember, isHidden := m.roleInGroup(q.Kind)
+	if isHidden {
 		g.Hidden += n
 	}
 
@@ -22,7 +32,6 @@ func (r readyGroups) count(m *Message, n int64) {
 		q.rows.changedGroups = append(q.rows.changedGroups, g)
 	}
 
-	isMember := q.fifo() || m.Place == Ready
 	behindOthers := n > 0 && m.ID == q.State.LastID && g.Members.Size > 0
 	if isMember && !behindOthers && !g.misplaced {
 		g.misplaced = true
@@ -111,4 +120,39 @@ func (r readyGroups) members(i int) *list {
 		qs.read()
 	}
 	return members
+}
+
+// TallyGroup adds a stored message to its group in groups, and the group to [ReadyGroupList] if it is ready. Like
+// [State.Tally], it recomputes a queue from its rows, which must come in order and must not be parked. It returns the
+// group's row, which is empty if the message has no group.
+func (s *State) TallyGroup(m *Message, kind engine.Kind, groups map[Key]*Group) Group {
+	if m.Group == (Key{}) {
+		return Group{}
+	}
+
+	g := groups[m.Group]
+	if g == nil {
+		g = &Group{Key: m.Group}
+		groups[m.Group] = g
+	}
+
+	isMember, isHidden := m.roleInGroup(kind)
+	if isHidden {
+		g.Hidden++
+	}
+	if !isMember {
+		return *g
+	}
+
+	// A group is in the ready-group list if its first member is visible.
+	g.Members.Include(int64(m.ID))
+	if g.Members.Size == 1 && !isHidden {
+		g.Position = int64(m.ID)
+		if kind == engine.FIFO {
+			s.LastPosition++
+			g.Position = s.LastPosition
+		}
+		s.Lists[ReadyGroupList].Include(g.Position)
+	}
+	return *g
 }

@@ -22,7 +22,7 @@ func TestSendKeepsOrMakesTheIDsAndCountsTheBytes(t *testing.T) {
 		if sent[1].ID == sent[2].ID || sent[1].ID == (engine.MessageID{}) {
 			store.Errorf("Send made the IDs %v and %v, want distinct, nonzero IDs", sent[1].ID, sent[2].ID)
 		}
-		wantEqual(store, "the totals", q.totals(), engine.Totals{Sent: 3, SentBytes: q.state.Bytes})
+		wantEqual(store, "the totals", q.totals(), engine.Totals{Sent: 3, SentBytes: int64(3 * len("body"))})
 		wantEqual(store, "ID", q.receive(3).Messages[2].ID, sent[2].ID)
 	})
 }

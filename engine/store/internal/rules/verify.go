@@ -7,9 +7,9 @@ import (
 	"queues/engine"
 )
 
-// The checks in this file find damage that has left a row readable. A false alarm stops a queue, so each check
-// tests only what is never true of intact data. They hold on several nodes too, because a driver reports a
-// conflict instead of returning rows that are newer than the queue's state.
+// The checks in this file find damage that has left a row readable. On SQLite, a false alarm stops the sends of
+// every queue until a restart, so each check tests only what is never true of intact data. They hold on several nodes
+// too, because a driver reports a conflict instead of returning rows that are newer than the queue's state.
 
 var (
 	// ErrCorrupt is wrapped by every error which means that the stored data is damaged.
