@@ -63,6 +63,17 @@ type reservation struct {
 	taken    int64
 	rejected int64
 	released bool
+	// handovers are set during the claim, and only read afterwards.
+	handovers []func()
+}
+
+// OnHandover arranges for f to be called when the target has the claimed messages, and again when the attempt ends.
+func (r *reservation) OnHandover(f func()) { r.handovers = append(r.handovers, f) }
+
+func (r *reservation) handOver() {
+	for _, f := range r.handovers {
+		f()
+	}
 }
 
 // Take reserves more memory for the batch, and reports whether the limits allowed it.

@@ -225,6 +225,8 @@ func (s workerSlot) Deliver(ctx context.Context, b Batch) Result {
 	if c == nil {
 		return unreachedWorker()
 	}
+
+	b.HandedOver()
 	select {
 	case <-c.ended:
 	case <-ctx.Done():

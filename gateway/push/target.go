@@ -83,8 +83,9 @@ func (s slot) Deliver(ctx context.Context, b consumer.Batch) consumer.Result {
 	var connected atomic.Bool
 	r, err := s.request(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		// The transport asks for a second connection only if it wrote nothing to the first.
-		GetConn: func(string) { connected.Store(false) },
-		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
+		GetConn:      func(string) { connected.Store(false) },
+		GotConn:      func(httptrace.GotConnInfo) { connected.Store(true) },
+		WroteHeaders: b.HandedOver,
 	}), &b)
 	if err != nil {
 		return consumer.Result{Kind: consumer.Unreached, Text: err.Error()}

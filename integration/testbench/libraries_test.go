@@ -46,6 +46,7 @@ func TestNode(t *testing.T) {
 	}{
 		"sqs-consumer": {"node retries.test.mjs", "pass 7"},
 		"node:test":    {"node library.test.mjs", "pass 5"},
+		"assertions":   {"node assertions.test.mjs", "pass 5"},
 		"jest":         {"node_modules/.bin/jest --testRegex=jest.spec.cjs", "1 passed"},
 		"vitest":       {"node_modules/.bin/vitest run vitest.spec.mts", "1 passed"},
 		"types":        {"node_modules/.bin/tsc --noEmit --strict --module nodenext --lib esnext --types vitest --skipLibCheck vitest.spec.mts", ""},
@@ -79,6 +80,11 @@ func nodeModules(t *testing.T) string {
 func TestPython(t *testing.T) {
 	t.Parallel()
 	wantOutput(t, withLibraries(t, "python/test_library.py"), "8 passed", python, "-m", "pytest")
+}
+
+func TestPythonAssertionsCanFail(t *testing.T) {
+	t.Parallel()
+	wantOutput(t, withLibraries(t, "python/test_assertions.py"), "6 passed", python, "-m", "pytest")
 }
 
 func TestServerEndsWithAKilledTest(t *testing.T) {

@@ -105,6 +105,8 @@ type exampleT struct {
 func (*exampleT) Helper()                           {}
 func (*exampleT) Log(...any)                        {}
 func (*exampleT) Logf(string, ...any)               {}
+func (*exampleT) Failed() bool                      { return false }
+func (*exampleT) Skipped() bool                     { return false }
 func (*exampleT) Output() io.Writer                 { return io.Discard }
 func (*exampleT) Context() context.Context          { return context.Background() }
 func (*exampleT) Fatal(args ...any)                 { panic(fmt.Sprint(args...)) }

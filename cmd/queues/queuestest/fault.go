@@ -22,6 +22,8 @@ type Fault struct {
 	Seed int64   `json:"seed,omitempty"`
 	// Delay is the length of the delay for the kinds "late", "latency" and "duplicate".
 	Delay time.Duration `json:"-"`
+	// Optional allows the fault to match no call. Otherwise such a fault fails the test when the server stops.
+	Optional bool `json:"optional,omitempty"`
 }
 
 // Inject adds a fault to this queue.
@@ -49,10 +51,19 @@ func (n *Namespace) inject(t testing.TB, queue string, f Fault) {
 	}
 
 	n.server.Call(t, "POST /test/faults", rule, nil)
+	n.server.hasFaults.Store(true)
 }
 
 // ClearFaults removes the faults of the namespace and of its queues.
 func (n *Namespace) ClearFaults(t testing.TB) {
 	t.Helper()
 	n.server.Call(t, "DELETE /test/faults?account="+n.Account, nil, nil)
+}
+
+// verifyFaults fails a test that would otherwise pass although one of its faults has matched no call.
+func (s *Server) verifyFaults(t testing.TB) {
+	t.Helper()
+	if s.hasFaults.Load() && !t.Failed() && !t.Skipped() {
+		s.Call(t, "POST /test/faults/verify", nil, nil)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,6 +25,7 @@ type Server struct {
 	http        *http.Client
 	token       string
 	environment apitypes.Environment
+	hasFaults   atomic.Bool
 }
 
 // Start starts a server and waits until it is ready. The server logs to t and stops when the test ends.
@@ -56,6 +58,8 @@ func Start(t testing.TB, options ...Option) *Server {
 			t.Errorf("queuestest: %v", err)
 		}
 	})
+
+	t.Cleanup(func() { s.verifyFaults(t) })
 
 	s.Call(t, "GET /health/ready", nil, nil)
 	t.Logf("queuestest: SQS on http://%s, console on %s", a.Addr(), s.AdminURL)

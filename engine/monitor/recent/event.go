@@ -48,6 +48,8 @@ type Event struct {
 	sent time.Time
 	meta []byte
 	body string
+	// isClaim marks a receive that is counted only once its message has reached the handler; see [claimant].
+	isClaim bool
 	// outcome is nil unless the message has left its queue.
 	outcome *Outcome
 }
@@ -74,7 +76,7 @@ func (e Event) withMessage(m *engine.Message) Event {
 // withoutMessage returns the event without message content. The test bench still counts it, but
 // [Store.List] ignores it.
 func (e Event) withoutMessage() Event {
-	return Event{Kind: e.Kind, At: e.At, Receives: e.Receives, order: e.order, ref: e.ref}
+	return Event{Kind: e.Kind, At: e.At, Receives: e.Receives, order: e.order, ref: e.ref, isClaim: e.isClaim}
 }
 
 // Message returns the event's message, or false if the content is not known. See [Page.InOrder].

@@ -1,6 +1,7 @@
 package recent
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -72,6 +73,8 @@ func (s *Store) resolve(ctx context.Context, q *engine.Queue, messages []unresol
 			m.Receives = stored.Receives
 		case m.lifecycle.deadLetter != nil:
 			m.Outcome = *m.lifecycle.deadLetter
+		case s.hasExpired(m):
+			m.Status = StatusExpired
 		default:
 			missing = append(missing, m)
 		}
@@ -80,18 +83,9 @@ func (s *Store) resolve(ctx context.Context, q *engine.Queue, messages []unresol
 		return
 	}
 
-	deadLetters := s.newestDeadLetters(ctx, q)
+	deadLetters := s.findDeadLetters(ctx, q, missing)
 	for _, m := range missing {
-		letter, isDead := deadLetters[m.ID]
-		switch {
-		case isDead:
-			m.Outcome = Outcome{Status: StatusDeadLettered, Left: letter.Arrived, Target: q.Redrive.Target.Name}
-			s.addDeadLetter(ctx, q.Name, m.ID, m.Outcome) // so that it is still known after a redrive
-		case s.hasExpired(ctx, m):
-			m.Status = StatusExpired
-		default:
-			m.Status = StatusGone
-		}
+		m.Outcome = cmp.Or(deadLetters[m.ID], Outcome{Status: StatusGone})
 	}
 }
 
@@ -119,43 +113,9 @@ func (s *Store) peek(ctx context.Context, queue engine.QueueID, messages []unres
 	}
 }
 
-// newestDeadLetters returns the messages from q among the newest page of its dead-letter queue, or nil on
-// error.
-func (s *Store) newestDeadLetters(ctx context.Context, q *engine.Queue) map[engine.MessageID]engine.Peeked {
-	if q.Redrive == nil {
-		return nil
-	}
-
-	target, err := s.FindQueue(ctx, q.Redrive.Target)
-	if err != nil {
-		return nil
-	}
-
-	page, err := s.Peek(ctx, engine.PeekParams{Queue: target.ID, Newest: true, Limit: engine.MaxPeek})
-	if err != nil {
-		return nil
-	}
-
-	letters := map[engine.MessageID]engine.Peeked{}
-	for _, m := range page.Messages {
-		if m.Source == q.Name {
-			letters[m.ID] = m
-		}
-	}
-	return letters
-}
-
 // hasExpired reports whether a missing message must have expired, because its retention period is over and
 // it cannot have been deleted or moved.
-func (s *Store) hasExpired(ctx context.Context, m unresolved) bool {
+func (s *Store) hasExpired(m unresolved) bool {
 	isOverdue := !s.options.Clock.Now().Before(m.Sent.Add(m.Queue.RetentionWith(m.Sent)))
-	if !isOverdue || !m.lifecycle.observed {
-		return false
-	}
-	// A message that was never received cannot have moved to a dead-letter queue, so it has expired.
-	if m.Receives == 0 {
-		return true
-	}
-	stats, err := s.Stats(ctx, engine.StatsParams{Queue: m.Queue.ID})
-	return err == nil && stats.Queues[0].Totals.DeadLettered == 0
+	return isOverdue && m.lifecycle.observed
 }

@@ -43,6 +43,7 @@ func (s *Store) Edit(ctx context.Context, p engine.EditParams) (engine.EditResul
 	s.gate.enter()
 	defer s.gate.leave()
 
+	s.noteEditedDeadLetters(ctx, &p)
 	res, err := s.Store.Edit(ctx, p)
 	s.noteFailure(p.Queue, err)
 	if err != nil {
@@ -81,23 +82,10 @@ func (s *Store) nameOf(ctx context.Context, queue engine.QueueID) string {
 	return q.Name.Name
 }
 
-// addDeadLetter records in the source queue's events that a message was seen in a dead-letter queue. The
-// store does not report the move itself.
-func (s *Store) addDeadLetter(ctx context.Context, source engine.QueueName, id engine.MessageID, outcome Outcome) {
-	q, err := s.FindQueue(ctx, source)
-	if err != nil {
-		// The event is only informational, and the source queue may have been deleted.
-		return
-	}
-	e := s.event(seenAsDeadLetter)
-	e.id = id
-	e.outcome = &outcome
-	s.ring.add(q.ID, e)
-}
-
 // StartMove calls the underlying store and marks the source queue's events as incomplete, because the
 // store does not report which messages a move task moves.
 func (s *Store) StartMove(ctx context.Context, p engine.StartMoveParams) (engine.MoveTask, error) {
+	s.noteLeavingDeadLetters(ctx, p.Source, nil)
 	task, err := s.Store.StartMove(ctx, p)
 	if mayHaveHappened(err) {
 		s.ring.markUnobserved(p.Source, s.orders.Add(1))

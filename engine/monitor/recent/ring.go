@@ -19,6 +19,8 @@ type log struct {
 	queue  engine.QueueID
 	events []*Event
 	polls  polls
+	// claimed has the receives that Counts.Received does not include yet; see [claimant].
+	claimed map[engine.Ref]bool
 	// purged is the logical time of the last purge.
 	purged uint64
 	// unobserved is a logical time. Messages sent before it may have left the queue without an event.
@@ -37,8 +39,9 @@ type ring struct {
 	bytes  int
 	// forgotten is the logical time of the last [Store.ForgetAll].
 	forgotten uint64
-	// nextPoll is nil until somebody asks for it.
-	nextPoll chan struct{}
+	// nextPoll and nextHandover are nil until somebody asks for them.
+	nextPoll     chan struct{}
+	nextHandover chan struct{}
 }
 
 func (r *ring) logOf(queue engine.QueueID) *log {
@@ -62,17 +65,7 @@ func (r *ring) add(queue engine.QueueID, e Event) {
 		e = e.withoutMessage()
 	}
 
-	switch e.Kind {
-	case Sent:
-		l.Sent++
-	case Received:
-		l.Received++
-	case Released:
-		l.Received--
-	case Deleted:
-		l.Deleted++
-	}
-
+	l.count(&e)
 	l.events = append(l.events, &e)
 	r.owners = append(r.owners, l)
 	r.bytes += e.bytes()
@@ -86,6 +79,24 @@ func (r *ring) add(queue engine.QueueID, e Event) {
 		if owner.events == nil && !r.testBench && r.logs[owner.queue] == owner {
 			delete(r.logs, owner.queue)
 		}
+	}
+}
+
+// count adds an event to the log's totals.
+func (l *log) count(e *Event) {
+	switch {
+	case e.Kind == Sent:
+		l.Sent++
+	case e.isClaim:
+		l.addClaim(e.ref)
+	case e.Kind == Received:
+		l.Received++
+	case e.Kind == Released:
+		l.confirmClaim(e.ref)
+		l.Received--
+	case e.Kind == Deleted:
+		l.confirmClaim(e.ref)
+		l.Deleted++
 	}
 }
 

@@ -30,6 +30,14 @@ type Injector struct {
 	mu     sync.Mutex
 	rules  []*rule
 	lastID int
+	// unused has the rules that no call has matched so far, including removed rules.
+	unused []*usage
+}
+
+// usage records whether a call has matched a rule. The rules of a preset share one usage.
+type usage struct {
+	given   Rule
+	matched bool
 }
 
 // Status is an installed rule with its ID and the number of faults that it has injected.
@@ -42,6 +50,7 @@ type Status struct {
 type rule struct {
 	Status
 	delay   time.Duration
+	usage   *usage
 	removed chan struct{}
 	queues  map[engine.QueueName]*progress
 	stale   map[engine.Ref]bool
@@ -73,6 +82,12 @@ func (in *Injector) Add(given Rule) ([]Status, error) {
 		return nil, fmt.Errorf("at most %d rules can be set: remove some", maxRules)
 	}
 
+	use := &usage{given: given}
+	in.unused = slices.DeleteFunc(in.unused, func(u *usage) bool { return u.matched })
+	if !given.Optional && !given.Lasting && len(in.unused) < maxRules {
+		in.unused = append(in.unused, use)
+	}
+
 	added := make([]Status, len(rules))
 	for i, r := range rules {
 		in.lastID++
@@ -82,6 +97,7 @@ func (in *Injector) Add(given Rule) ([]Status, error) {
 		in.rules = append(in.rules, &rule{
 			Status:  added[i],
 			delay:   delay,
+			usage:   use,
 			removed: make(chan struct{}),
 			queues:  map[engine.QueueName]*progress{},
 			stale:   map[engine.Ref]bool{},
@@ -101,6 +117,22 @@ func (in *Injector) List() []Status {
 		list[i] = r.Status
 	}
 	return list
+}
+
+// TakeUnused returns the rules that were added since its last call, and that no call has matched, even if they were
+// removed. A rule that was matched is used, even if its rate has spared every call.
+func (in *Injector) TakeUnused() []Rule {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+
+	var rules []Rule
+	for _, u := range in.unused {
+		if !u.matched {
+			rules = append(rules, u.given)
+		}
+	}
+	in.unused = nil
+	return rules
 }
 
 // Remove removes a rule, and reports whether it was set.
@@ -214,6 +246,7 @@ func (r *rule) exhausted(p *progress) bool { return r.Count != nil && p.hits >= 
 // draw decides at random, using the rule's rate and seed, whether to inject the fault into t, and counts
 // the injection. It returns false once the rule has reached its count.
 func (r *rule) draw(t target) bool {
+	r.usage.matched = true
 	p := r.progressOn(t.queue)
 	if p.random[t.action] == nil {
 		sum := sha256.Sum256(fmt.Appendln(nil, r.Seed, r.Kind, t.queue.Name, t.action))

@@ -108,6 +108,8 @@ type Rule struct {
 	Count *int   `json:"count,omitempty"`
 	Delay string `json:"delay,omitempty"`
 	Seed  int64  `json:"seed"`
+	// Optional keeps the rule out of [Injector.TakeUnused].
+	Optional bool `json:"optional,omitempty"`
 	// Lasting makes the rule survive [Injector.Reset].
 	Lasting bool `json:"-"`
 }
@@ -196,6 +198,7 @@ func expand(r Rule) ([]Rule, error) {
 		part.Account = r.Account
 		part.Region = r.Region
 		part.Seed = r.Seed
+		part.Optional = r.Optional
 		part.Lasting = r.Lasting
 		if part.check() == nil { // leaves out what does not apply to the queue or topic
 			rules = append(rules, part)

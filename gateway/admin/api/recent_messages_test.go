@@ -47,9 +47,8 @@ func TestRecentReportsOutcomes(t *testing.T) {
 	e.do("POST", "/api/queues/dlq/purge", `{"confirm":"dlq"}`)
 	e.get("/api/queues/q/recent").wantFields("messages.*.outcome", outcomes)
 
-	// "held" was received, and this queue has had dead letters. So nothing proves that it expired.
 	e.advance(96 * time.Hour)
-	e.get("/api/queues/q/recent").wantFields("messages.0.outcome", "expired", "messages.3.outcome", "gone")
+	e.get("/api/queues/q/recent").wantFields("messages.0.outcome", "expired", "messages.3.outcome", "expired", "messages.6.outcome", "dead_lettered")
 }
 
 func TestRecentKnowsADeadLetterThatWasDeletedAtOnce(t *testing.T) {
@@ -119,4 +118,20 @@ func TestRecentSaysThatItIsOff(t *testing.T) {
 	for _, path := range []string{"/api/recent", "/api/queues/q/recent", "/api/topics/t/messages"} {
 		e.do("GET", path, nil).wantError(409, "recent_off")
 	}
+}
+
+func TestRecentRemembersDeadLettersThatNobodyHasSeen(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("dlq")
+	e.create("q", redrive("dlq", 1))
+	first := e.send("q", "first")[0]
+	e.receive("q", 1)
+	e.advance(30 * time.Second)
+	e.receive("q", 1)
+
+	e.must(e.store.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: e.open("dlq", engine.ActionPeek).ID}))
+	e.advance(96 * time.Hour)
+	e.get("/api/queues/q/recent?find="+first.ID.String()).wantFields("messages.*.outcome", "[dead_lettered]",
+		"messages.0.target", "dlq", "messages.0.leftAt", "2026-03-04T03:00:30.000Z")
 }

@@ -3,6 +3,7 @@ package testbench
 import (
 	"net/http"
 	"strconv"
+	"strings"
 
 	"queues/compat"
 	"queues/compat/topics"
@@ -18,6 +19,7 @@ type faultList struct {
 func (b *Bench) handleFaults() {
 	b.handle("GET /test/faults", func(*request) (any, error) { return faultList{b.options.Faults.List()}, nil })
 	b.handle("POST /test/faults", b.addFault)
+	b.handle("POST /test/faults/verify", b.verifyFaults)
 	b.handle("DELETE /test/faults", b.removeFaults, "queue", "account")
 	b.handle("DELETE /test/faults/{id}", b.removeFault)
 }
@@ -62,16 +64,44 @@ func withPlainNames(rule fault.Rule) fault.Rule {
 	return rule
 }
 
-func (b *Bench) removeFaults(r *request) (any, error) {
-	for name := range r.query.Values {
-		if r.query.Get(name) == "" { // an unset variable must not remove the rules of other tests
-			return nil, jsonapi.Invalid("The parameter %s is empty.", name)
-		}
+// verifyFaults fails if a rule has matched no call, because its test has then run without the fault.
+func (b *Bench) verifyFaults(r *request) (any, error) {
+	if err := r.decode(&struct{}{}); err != nil {
+		return nil, err
 	}
 
+	var unused []string
+	for _, rule := range b.options.Faults.TakeUnused() {
+		unused = append(unused, describeRule(rule))
+	}
+	if len(unused) == 0 {
+		return nil, nil
+	}
+
+	return nil, jsonapi.Errorf(http.StatusExpectationFailed, "unused_faults",
+		"These faults were never triggered, because no call matched them: %.2000s. Check their names, including the suffix .fifo, or set optional if a fault may stay unused.",
+		strings.Join(unused, "; "))
+}
+
+// describeRule returns a rule's kind and filters, such as "throttle queue=orders".
+func describeRule(rule fault.Rule) string {
+	text := string(rule.Kind)
+	for _, filter := range [][2]string{{"queue", rule.Queue}, {"topic", rule.Topic}, {"action", rule.Action}, {"account", rule.Account}, {"region", rule.Region}} {
+		if filter[1] != "" {
+			text += " " + filter[0] + "=" + filter[1]
+		}
+	}
+	return text
+}
+
+func (b *Bench) removeFaults(r *request) (any, error) {
 	scope, ok := compat.ParseQueue(r.query.Get("queue"), engine.Namespace{Account: r.query.Get("account")})
 	if !ok {
 		return nil, jsonapi.Invalid("The parameter queue must be a name, URL or ARN.")
+	}
+
+	if _, err := b.namespace(scope.Account, scope.Region); err != nil {
+		return nil, err
 	}
 
 	b.options.Faults.RemoveWithin(scope)

@@ -6,7 +6,7 @@ info:
     Tests control `queues dev` through this API, on its admin port. `queues serve` does not have it.
 
     - Times are RFC 3339 in UTC with milliseconds. Durations are texts such as `500ms`, `31s` or `4d`.
-    - Unknown fields and parameters are rejected. Content-Type is ignored.
+    - Unknown fields and parameters are rejected, and so are empty values and null. Content-Type is ignored.
     - A later release may add fields to responses, and values to each `x-extensible-enum`, so clients must accept both.
     - With access keys, every call needs a token whose policy allows `queue:Operate`.
 security: [{}, {token: []}]
@@ -84,6 +84,16 @@ paths:
       responses:
         '204': {description: The rules are removed.}
         <<: *errors
+  /test/faults/verify:
+    post:
+      operationId: verifyFaults
+      summary: Fail if a rule has matched no call
+      description: |
+        It checks the rules that were added since the last such call, even if they were removed, except optional rules.
+        If any has matched no call, the response is 417 with the code `unused_faults`, and names them.
+      responses:
+        '204': {description: Every rule has matched a call.}
+        <<: *errors
   /test/faults/{id}:
     delete:
       operationId: removeFault
@@ -112,9 +122,9 @@ paths:
         - {name: visible, in: query, description: The count must equal this value., schema: {type: integer, minimum: 0}}
         - {name: inFlight, in: query, description: The count must equal this value., schema: {type: integer, minimum: 0}}
         - {name: delayed, in: query, description: The count must equal this value., schema: {type: integer, minimum: 0}}
-        - {name: sent, in: query, description: The count must be at least this value., schema: {type: integer, minimum: 0}}
-        - {name: received, in: query, description: The count must be at least this value., schema: {type: integer, minimum: 0}}
-        - {name: deleted, in: query, description: The count must be at least this value., schema: {type: integer, minimum: 0}}
+        - {name: sent, in: query, description: "The count must be at least this value, or exactly 0.", schema: {type: integer, minimum: 0}}
+        - {name: received, in: query, description: "The count must be at least this value, or exactly 0.", schema: {type: integer, minimum: 0}}
+        - {name: deleted, in: query, description: "The count must be at least this value, or exactly 0.", schema: {type: integer, minimum: 0}}
       responses:
         '200': {description: They hold., content: {application/json: {schema: {$ref: '#/components/schemas/Counts'}}}}
         <<: *errors
@@ -125,7 +135,7 @@ paths:
       summary: Wait for matching messages, including consumed ones
       parameters:
         - *timeout
-        - {name: body, in: query, description: A text that the body contains., schema: {type: array, items: {type: string}}}
+        - {name: body, in: query, description: "A text that the body contains. The content type `bytes` is searched before its encoding in base64.", schema: {type: array, items: {type: string}}}
         - {name: attribute, in: query, description: "NAME=VALUE, or NAME for any value.", schema: {type: array, items: {type: string}}}
         - {name: groupId, in: query, description: The message group., schema: {type: string}}
         - {name: count, in: query, description: How many different messages., schema: {type: integer, minimum: 1, maximum: 1000, default: 1}}
@@ -236,6 +246,7 @@ components:
         count: {type: integer, minimum: 1, description: The maximum number of hits per queue. The default is no limit.}
         delay: {type: string, description: "For latency (1s), late (5s) and duplicate (0s). At most 15m."}
         seed: {type: integer, format: int64, description: Chooses the random sequence. The default is 0.}
+        optional: {type: boolean, description: "True if the rule may match no call. See verifyFaults."}
         id: {type: integer, readOnly: true}
         hits: {type: integer, readOnly: true}
 

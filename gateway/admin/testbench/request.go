@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"time"
 
 	"queues/compat"
@@ -36,6 +37,13 @@ func (r *request) run() (response any, err error) {
 		return nil, err
 	}
 
+	// An unset variable in a test must not turn a filter off.
+	for name, values := range r.query.Values {
+		if slices.Contains(values, "") {
+			return nil, jsonapi.Invalid("The parameter %s is empty. Give it a value, or leave it out.", name)
+		}
+	}
+
 	// A filter in the body of a DELETE must not be ignored.
 	takesBody := r.exchange.Request.Method == http.MethodPost || r.exchange.Request.Method == http.MethodPut
 	if !takesBody && r.exchange.Request.ContentLength != 0 {
@@ -47,8 +55,38 @@ func (r *request) run() (response any, err error) {
 	return to.serve(r)
 }
 
-// decode decodes the request's JSON body into a struct, rejecting unknown fields.
-func (r *request) decode(into any) error { return jsonapi.ReadBody(r.exchange, into) }
+// decode decodes the request's JSON body into a struct. It rejects unknown fields, and also fields that are null or
+// empty, which would act as if they were left out.
+func (r *request) decode(into any) error {
+	var body json.RawMessage
+	if err := jsonapi.ReadBody(r.exchange, &body); err != nil || body == nil {
+		return err
+	}
+	if err := jsonapi.Decode(body, into); err != nil {
+		return err
+	}
+
+	var fields map[string]any
+	if err := jsonapi.Decode(body, &fields); err != nil {
+		return err
+	}
+	return rejectEmpty(fields)
+}
+
+// rejectEmpty returns an error if a field, at any depth, is null, an empty string or an empty object.
+func rejectEmpty(fields map[string]any) error {
+	for name, value := range fields {
+		nested, isObject := value.(map[string]any)
+		isEmptyObject := isObject && len(nested) == 0
+		if value == nil || value == "" || isEmptyObject {
+			return jsonapi.Invalid("The field %.80s is empty. Give it a value, or leave it out.", name)
+		}
+		if err := rejectEmpty(nested); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 func (r *request) write(response any) error {
 	switch response := response.(type) {

@@ -1,7 +1,6 @@
 package testbench
 
 import (
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -11,27 +10,17 @@ import (
 )
 
 func (b *Bench) reset(r *request) (any, error) {
-	// Raw, so that a test's unset variable, "" or null, is an error and does not reset everything.
 	var in struct {
-		Account    json.RawMessage `json:"account"`
-		Region     json.RawMessage `json:"region"`
-		Queue      json.RawMessage `json:"queue"`
-		KeepQueues bool            `json:"keepQueues"`
+		Account    string `json:"account"`
+		Region     string `json:"region"`
+		Queue      string `json:"queue"`
+		KeepQueues bool   `json:"keepQueues"`
 	}
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
 
-	var scope engine.QueueName
-	for part, given := range map[*string]json.RawMessage{&scope.Account: in.Account, &scope.Region: in.Region, &scope.Name: in.Queue} {
-		if given == nil {
-			continue
-		}
-		if json.Unmarshal(given, part) != nil || *part == "" {
-			return nil, jsonapi.Invalid("Account, region and queue must be strings that are not empty. Leave one out to mean all.")
-		}
-	}
-
+	scope := engine.QueueName{Namespace: engine.Namespace{Account: in.Account, Region: in.Region}, Name: in.Queue}
 	name, err := b.queueName(scope.Name, scope.Account, scope.Region)
 	if err != nil {
 		return nil, err

@@ -40,6 +40,8 @@ type clockRun struct {
 	// deadLetterQueues has the dead-letter queues of topic subscriptions, whose messages the store does
 	// not count as dead letters.
 	deadLetterQueues map[engine.QueueName][]engine.QueueName
+	// onlyDeadLetters has the queues whose messages are all visible dead letters of other queues.
+	onlyDeadLetters map[engine.QueueID]bool
 	// consumersBack is true once all consumers have polled again in this round. A step may end their long
 	// polls, but any delivery starts a new round.
 	consumersBack bool
@@ -61,6 +63,7 @@ const (
 // true if the awaited condition holds or, without a condition, all queues are idle. It returns errLimit if
 // the clock would advance by more than run.limit in total.
 func (run *clockRun) round(ctx, inTime context.Context) (done bool, err error) {
+	handover := run.options.Recent.NextHandover()
 	changed, err := run.read(ctx)
 	if err != nil {
 		return false, err
@@ -72,7 +75,7 @@ func (run *clockRun) round(ctx, inTime context.Context) (done bool, err error) {
 	unchanged, cancel := context.WithCancel(inTime)
 	defer cancel()
 	go func() {
-		engine.Signals{changed, unchanged.Done()}.Select()
+		engine.Signals{changed, handover, unchanged.Done()}.Select()
 		cancel()
 	}()
 
@@ -112,6 +115,13 @@ func (run *clockRun) read(ctx context.Context) (changed <-chan struct{}, err err
 		return nil, err
 	}
 
+	run.onlyDeadLetters = map[engine.QueueID]bool{}
+	for _, q := range stats.Queues {
+		if run.onlyDeadLetters[q.Queue.ID], err = run.hasOnlyDeadLetters(ctx, q); err != nil {
+			return nil, err
+		}
+	}
+
 	run.queues = stats.Queues
 	run.consumersBack = false
 	run.findPushed()
@@ -122,6 +132,34 @@ func (run *clockRun) read(ctx context.Context) (changed <-chan struct{}, err err
 		}
 	}
 	return run.options.Recent.Changed(stats.Revision), nil
+}
+
+// hasOnlyDeadLetters reports whether all messages of a queue are visible, and were dead-lettered by other queues.
+func (run *clockRun) hasOnlyDeadLetters(ctx context.Context, q engine.QueueStats) (bool, error) {
+	if q.Messages() != q.Counts.Visible || q.Counts.Visible > q.Totals.DeadArrived {
+		return false, nil
+	}
+	if q.Messages() == 0 || q.Totals.Sent == 0 {
+		return true, nil
+	}
+
+	for p := (engine.PeekParams{Queue: q.Queue.ID, Newest: true, Limit: engine.MaxPeek}); ; {
+		page, err := run.options.Recent.Peek(ctx, p)
+		if engine.HasCode(err, engine.QueueNotFound) {
+			return true, nil
+		}
+		if err != nil {
+			return false, err
+		}
+
+		if slices.ContainsFunc(page.Messages, func(m engine.Peeked) bool { return m.Source.Name == "" }) {
+			return false, nil
+		}
+		if page.Next == 0 {
+			return true, nil
+		}
+		p.After = page.Next
+	}
 }
 
 // checkExpiry returns an error if messages have expired since the last round, because their queue would
@@ -197,7 +235,7 @@ func (run *clockRun) step(next clock.Next, changed <-chan struct{}) outcome {
 
 // isIdle reports whether a queue is empty, or contains only visible dead letters and has no push consumer.
 func (run *clockRun) isIdle(q engine.QueueStats) bool {
-	allDead := q.Counts.Visible <= q.Totals.DeadArrived || len(run.deadLetterQueues[q.Queue.Name]) > 0
+	allDead := run.onlyDeadLetters[q.Queue.ID] || len(run.deadLetterQueues[q.Queue.Name]) > 0
 	onlyDeadLetters := q.Messages() == q.Counts.Visible && allDead
 	awaitsOperator := onlyDeadLetters && !run.pushed[q.Queue.ID]
 	return q.Messages() == 0 || awaitsOperator

@@ -19,7 +19,7 @@ const (
 )
 
 // countNames are the counts that a caller can wait for. The first exactCounts are gauges that must match
-// exactly. The others are counters that must reach at least the given value.
+// exactly. The others are counters that must reach at least the given value, or be zero if it is zero.
 var countNames = []string{"visible", "inFlight", "delayed", "sent", "received", "deleted"}
 
 const exactCounts = 3
@@ -79,6 +79,7 @@ func (r *request) await(check func(engine.QueueStats) (missing string, err error
 	defer timer.Stop()
 	store := r.bench.options.Recent
 	var last engine.QueueStats
+	var handover <-chan struct{}
 	for over := timeout == 0; ; {
 		res, err := store.Stats(r.ctx, engine.StatsParams{Queue: q.ID})
 		if err != nil {
@@ -86,8 +87,9 @@ func (r *request) await(check func(engine.QueueStats) (missing string, err error
 		}
 
 		now := res.Queues[0]
-		if over || now.Queue != last.Queue || now.Counts != last.Counts || now.Totals != last.Totals {
+		if over || closed(handover) || now.Queue != last.Queue || now.Counts != last.Counts || now.Totals != last.Totals {
 			last = now
+			handover = store.NextHandover()
 			unmetCondition, err := check(now)
 			if err != nil {
 				return err
@@ -104,6 +106,7 @@ func (r *request) await(check func(engine.QueueStats) (missing string, err error
 
 		select {
 		case <-store.Changed(res.Revision):
+		case <-handover:
 		case <-timer.C:
 			over = true
 		case <-r.ctx.Done():
@@ -159,7 +162,7 @@ func (c *condition) missing(ctx context.Context, store *recent.Store, queue engi
 		c.got[countNames[i]] = n
 		want, asked := c.want[countNames[i]]
 		holds := n >= want
-		if i < exactCounts {
+		if i < exactCounts || want == 0 { // "at least zero" could never fail
 			holds = n == want
 		}
 		if asked && !holds {

@@ -22,7 +22,8 @@ type pattern struct {
 	group      string
 }
 
-func (p pattern) matches(m *message) bool {
+// matches reports whether m matches. body is its body as it was sent, because m has the base64 of bytes.
+func (p pattern) matches(m *message, body string) bool {
 	for _, attribute := range p.attributes {
 		name, want, exact := strings.Cut(attribute, "=")
 		got, has := m.Attributes[name]
@@ -31,7 +32,7 @@ func (p pattern) matches(m *message) bool {
 			return false
 		}
 	}
-	lacks := func(text string) bool { return !strings.Contains(m.Body, text) }
+	lacks := func(text string) bool { return !strings.Contains(body, text) }
 	return (p.group == "" || p.group == m.GroupID) && !slices.ContainsFunc(p.texts, lacks)
 }
 
@@ -130,7 +131,7 @@ func (s *search) consider(stored engine.Message) {
 
 	m := messageOf(stored)
 	same := func(other *message) bool { return other.MessageID == m.MessageID }
-	matches := s.matches(m)
+	matches := s.matches(m, stored.Body)
 	switch {
 	case matches && !slices.ContainsFunc(s.found, same):
 		s.found = append(s.found, m)

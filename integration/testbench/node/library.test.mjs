@@ -40,7 +40,7 @@ test('every call', async t => {
   await node(`new (require('@aws-sdk/client-sqs').SQS)().sendMessage({ QueueUrl: 'orders', MessageBody: 'child' })`, queues.env)
   assert.equal(queues.env.no_proxy, '127.0.0.1,example.com')
   await queues.wait('orders', { visible: 2 })
-  const [message] = await queues.waitForMessages('orders', { body: ['salt &', 'pepper'], groupId: undefined })
+  const [message] = await queues.waitForMessages('orders', { body: ['salt &', 'pepper'] })
   assert.equal(message.body, 'salt & pepper')
   assert.equal((await queues.history('orders', { limit: 1 })).events.length, 1)
 

@@ -12,6 +12,7 @@ const http = require('node:http')
 const path = require('node:path')
 const { createInterface } = require('node:readline')
 const { clearTimeout, setTimeout } = require('node:timers')
+const { inspect } = require('node:util')
 
 const FLAGS = ['--listen=127.0.0.1:0', '--admin=127.0.0.1:0', '--log-format=json', '--stop-with-stdin']
 const START_TIMEOUT_MS = 60_000
@@ -22,7 +23,11 @@ const WAIT_TIMEOUT = '3s'
 // The global agent may have a proxy, and its open connections would outlive a test.
 const agent = new http.Agent()
 
-async function start({ args = [], binary, token } = {}) {
+async function start(options = {}) {
+  const { args = [], binary, token, ...unknown } = requireObject('the argument of start', options)
+  const [name] = Object.keys(unknown)
+  if (name) throw new TypeError(`start has no option ${name}. It takes args, binary and token.`)
+
   const server = new ServerProcess(findBinary(binary), args)
   try {
     return new Queues(server, await server.serving(), token)
@@ -128,6 +133,7 @@ class ServerProcess {
 class Queues {
   #server
   #token
+  #hasFaults = false
 
   constructor(server, { endpoint, admin, account, region }, token) {
     this.#server = server
@@ -176,8 +182,9 @@ class Queues {
     return new Date(clock.now)
   }
 
-  advance(duration) {
-    return this.call('POST', '/test/clock', { advance: duration })
+  async advance(duration, ...extra) {
+    rejectExtra('advance', extra)
+    return this.call('POST', '/test/clock', keepUnset({ advance: duration }))
   }
 
   freeze() {
@@ -188,60 +195,134 @@ class Queues {
     return this.call('POST', '/test/clock', { freeze: false })
   }
 
-  runClock(options = {}) {
-    return this.call('POST', '/test/clock/run', withTimeout(options))
+  async runClock(...args) {
+    return this.call('POST', '/test/clock/run', keepUnset(withTimeout(optionsOf('runClock', args))))
   }
 
-  reset(scope = {}) {
-    // JSON would drop an unset variable, and the server would reset everything.
-    const parts = Object.entries(scope).map(([name, value]) => [name, value ?? null])
-    return this.call('POST', '/test/reset', Object.fromEntries(parts))
+  async reset(...args) {
+    return this.call('POST', '/test/reset', keepUnset(optionsOf('reset', args)))
   }
 
-  inject(fault, rule) {
-    return this.call('POST', '/test/faults', { ...(typeof fault === 'string' ? { fault } : fault), ...rule })
+  async inject(fault, ...args) {
+    const kind = typeof fault === 'string' ? { fault } : requireObject('a fault that is not a name', fault)
+    const added = await this.call('POST', '/test/faults', keepUnset({ ...kind, ...optionsOf('inject', args) }))
+    this.#hasFaults = true
+    return added
   }
 
-  clearFaults() {
+  async clearFaults(...extra) {
+    rejectExtra('clearFaults', extra)
     return this.call('DELETE', '/test/faults')
   }
 
-  wait(queue, counts) {
-    return this.#queryQueue(queue, 'wait', withTimeout(counts))
+  async wait(queue, ...args) {
+    return this.#queryQueue(queue, 'wait', withTimeout(optionsOf('wait', args)))
   }
 
-  waitEmpty(queue, options) {
-    return this.wait(queue, { visible: 0, inFlight: 0, delayed: 0, ...options })
+  async waitEmpty(queue, ...args) {
+    return this.wait(queue, { visible: 0, inFlight: 0, delayed: 0, ...optionsOf('waitEmpty', args) })
   }
 
-  async waitForMessages(queue, match) {
-    const found = await this.#queryQueue(queue, 'messages/wait', withTimeout(match))
+  async waitForMessages(queue, ...args) {
+    const match = withTimeout(optionsOf('waitForMessages', args))
+    if (isObject(match.attribute)) {
+      match.attribute = Object.entries(match.attribute).map(([name, value]) => `${name}=${textOf(`attribute ${name}`, value)}`)
+    }
+    const found = await this.#queryQueue(queue, 'messages/wait', match)
     return found.messages
   }
 
-  history(queue, options) {
-    return this.#queryQueue(queue, 'history', options)
+  async history(queue, ...args) {
+    return this.#queryQueue(queue, 'history', optionsOf('history', args))
   }
 
-  stop() {
-    return this.#server.stop()
+  async stop() {
+    const hasFaults = this.#hasFaults
+    this.#hasFaults = false
+    try {
+      if (hasFaults) await this.call('POST', '/test/faults/verify')
+    } finally {
+      await this.#server.stop()
+    }
   }
 
   [Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]() {
     return this.stop()
   }
 
-  #queryQueue(queue, route, parameters = {}) {
+  #queryQueue(queue, route, parameters) {
     const query = new URLSearchParams()
-    for (const [name, values] of Object.entries(parameters)) {
-      for (const value of [values ?? []].flat()) query.append(name, value)
+    for (const [name, given] of Object.entries(parameters)) {
+      const values = Array.isArray(given) && given.length > 0 ? given : [given]
+      for (const value of values) query.append(name, textOf(name, value))
     }
-    return this.call('GET', `/test/queues/${encodeURIComponent(queue)}/${route}?${query}`)
+    return this.call('GET', `/test/queues/${encodeURIComponent(textOf('queue', queue))}/${route}?${query}`)
   }
 }
 
 function withTimeout(options) {
-  return { ...options, timeout: options?.timeout ?? WAIT_TIMEOUT }
+  return { ...options, timeout: options.timeout ?? WAIT_TIMEOUT }
+}
+
+// The functions below reject what spreading, JSON or a query string would drop or garble. A wait without its filter
+// would pass for any message.
+
+/**
+ * Reports whether a value is an ordinary object, unlike an array, a RegExp, a Map or a Promise.
+ * @param {unknown} value
+ * @returns {value is Record<string, unknown>}
+ */
+function isObject(value) {
+  return Object.prototype.toString.call(value) === '[object Object]'
+}
+
+/**
+ * @param {string} name
+ * @param {unknown} value
+ * @returns {Record<string, any>}
+ */
+function requireObject(name, value) {
+  if (!isObject(value)) throw new TypeError(`${name} must be an object, but got ${inspect(value)}`)
+  return value
+}
+
+/**
+ * @param {string} method
+ * @param {unknown[]} extra
+ * @returns {void}
+ */
+function rejectExtra(method, extra) {
+  if (extra.length > 0) throw new TypeError(`${method} cannot use the extra argument ${inspect(extra[0])}`)
+}
+
+/**
+ * Returns the options from the last arguments of a method.
+ * @param {string} method
+ * @param {unknown[]} args
+ * @returns {Record<string, any>}
+ */
+function optionsOf(method, [options = {}, ...extra]) {
+  rejectExtra(method, extra)
+  return requireObject(`the options of ${method}`, options)
+}
+
+/**
+ * @param {string} name
+ * @param {unknown} value
+ * @returns {string}
+ */
+function textOf(name, value) {
+  if (typeof value === 'string' || typeof value === 'bigint' || Number.isFinite(value)) return String(value)
+  throw new TypeError(`${name} must be a string or a number, but got ${inspect(value)}`)
+}
+
+/**
+ * Returns the fields of a request, with null for each value that JSON would drop. The server rejects null.
+ * @param {Record<string, unknown>} fields
+ * @returns {Record<string, unknown>}
+ */
+function keepUnset(fields) {
+  return JSON.parse(JSON.stringify(fields, (_, value) => (['undefined', 'function', 'symbol'].includes(typeof value) ? null : value)))
 }
 
 async function request(method, url, body, headers) {

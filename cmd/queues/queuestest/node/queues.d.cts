@@ -15,7 +15,10 @@ export interface StartOptions {
 /** A string such as `500ms`, `31s` or `4d`. */
 export type Duration = string
 
-/** A running server. A failed call rejects with an Error that has the server's message, `status` and `code`. */
+/**
+ * A running server. A failed call rejects with an Error that has the server's message, `status` and `code`.
+ * An option that is undefined or empty is an error, except for an undefined `timeout`.
+ */
 export interface Queues extends AsyncDisposable {
   readonly endpoint: string
   /** Serves the console and the routes under /test/. */
@@ -58,7 +61,7 @@ export interface Queues extends AsyncDisposable {
   waitForMessages(queue: string, match?: Match & WaitOptions): Promise<Message[]>
   history(queue: string, options?: Namespace & { event?: HistoryEvent['event']; limit?: number }): Promise<History>
 
-  /** Resolves when the server has exited and removed its temporary data. */
+  /** Resolves when the server has exited and removed its temporary data. It then rejects if a fault has matched no call. */
   stop(): Promise<void>
 }
 
@@ -90,7 +93,7 @@ export interface Clock {
   waiting: number
 }
 
-/** In a condition, `visible`, `inFlight` and `delayed` must match exactly, and the other counts are minimums. */
+/** In a condition, `visible`, `inFlight` and `delayed` must match exactly, and the other counts are minimums unless they are 0. */
 export interface Counts {
   visible: number
   inFlight: number
@@ -111,13 +114,15 @@ export interface Fault extends Namespace {
   count?: number
   delay?: Duration
   seed?: number
+  /** Allows the fault to match no call. Otherwise `stop` rejects for such a fault. */
+  optional?: boolean
 }
 
 export interface Match {
   /** Substrings that the body must contain. */
   body?: string | string[]
-  /** `NAME=VALUE` or `NAME`. */
-  attribute?: string | string[]
+  /** Values by name, or `NAME=VALUE`, or `NAME` for any value. */
+  attribute?: Record<string, string | number> | string | string[]
   groupId?: string
   count?: number
 }

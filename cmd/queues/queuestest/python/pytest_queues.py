@@ -9,6 +9,7 @@ Results are the server's JSON.
 """
 
 import collections
+import collections.abc
 import datetime
 import http.client
 import json
@@ -20,6 +21,7 @@ import sys
 import sysconfig
 import threading
 import urllib.parse
+import uuid
 
 try:
     import pytest
@@ -48,6 +50,7 @@ class Queues:
 
     def __init__(self, args=(), binary=None, token=None):
         self._authorization = {"Authorization": f"Bearer {token}"} if token else {}
+        self._has_faults = False
         self._server = _ServerProcess(_find_binary(binary), args)
         serving = self._server.serving()
         self.endpoint = serving["endpoint"]
@@ -58,12 +61,22 @@ class Queues:
     def __enter__(self):
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, error_type, *_):
+        if error_type:
+            self._has_faults = False  # the error may have come before the faults could trigger
         self.stop()
 
     def stop(self):
-        """Returns when the server has exited and removed its temporary data."""
-        self._server.stop()
+        """Returns when the server has exited and removed its temporary data.
+
+        It then raises QueuesError if a fault has matched no call, unless the fault was set with `optional=True`.
+        """
+        has_faults, self._has_faults = self._has_faults, False
+        try:
+            if has_faults:
+                self.call("POST", "/test/faults/verify")
+        finally:
+            self._server.stop()
 
     @property
     def config(self):
@@ -135,13 +148,18 @@ class Queues:
 
     def inject(self, fault, **rule):
         """Sets a fault, such as `inject("duplicate", queue="orders", count=1)`."""
-        return self.call("POST", "/test/faults", _to_api({"fault": fault, **rule}))
+        added = self.call("POST", "/test/faults", _to_api({"fault": fault, **rule}))
+        self._has_faults = True
+        return added
 
     def clear_faults(self):
         self.call("DELETE", "/test/faults")
 
     def wait(self, queue, **counts):
-        """Waits for exact counts of visible, in_flight or delayed, and minimum counts of sent, received or deleted."""
+        """Waits for exact counts of visible, in_flight or delayed, and minimum counts of sent, received or deleted.
+
+        A count of 0 is always exact.
+        """
         return self._query_queue(queue, "wait", counts)
 
     def wait_empty(self, queue, **options):
@@ -150,8 +168,11 @@ class Queues:
     def wait_for_messages(self, queue, **match):
         """Waits for matching messages without receiving them, and also finds deleted messages.
 
-        It takes body, attribute, group_id, count and timeout.
+        It takes body, attribute, group_id, count and timeout. body is a substring or a list of substrings. attribute
+        is a dictionary of values by name, "NAME=VALUE", "NAME" for any value, or a list of such strings.
         """
+        if isinstance(match.get("attribute"), collections.abc.Mapping):
+            match["attribute"] = [f"{name}={_text_of(f'attribute {name}', value)}" for name, value in match["attribute"].items()]
         return self._query_queue(queue, "messages/wait", match)["messages"]
 
     def history(self, queue, **options):
@@ -159,7 +180,11 @@ class Queues:
 
     def _query_queue(self, queue, route, parameters):
         name = urllib.parse.quote(queue, safe="")
-        query = urllib.parse.urlencode(_to_api(parameters), doseq=True)
+        pairs = []
+        for key, given in _to_api(parameters).items():
+            values = given if isinstance(given, (list, tuple, set)) and given else [given]
+            pairs += [(key, _text_of(key, value)) for value in values]
+        query = urllib.parse.urlencode(pairs)
         return self.call("GET", f"/test/queues/{name}/{route}?{query}")
 
 
@@ -172,14 +197,17 @@ if pytest:
         During the test, the variables of `Queues.env` point new SQS and SNS clients at the server, and hide your AWS
         credentials from them.
         """
-        with Queues() as server:
-            for name, value in server.env.items():
-                monkeypatch.setenv(name, value)
-            # boto3.client shares a session, which keeps the profile and the credentials of its first client.
-            if "boto3" in sys.modules:
-                monkeypatch.setattr("boto3.DEFAULT_SESSION", None)
-            yield server
-        print(server.log)
+        server = Queues()
+        try:
+            with server:
+                for name, value in server.env.items():
+                    monkeypatch.setenv(name, value)
+                # boto3.client shares a session, which keeps the profile and the credentials of its first client.
+                if "boto3" in sys.modules:
+                    monkeypatch.setattr("boto3.DEFAULT_SESSION", None)
+                yield server
+        finally:
+            print(server.log)
 
 
 def _with_defaults(args):
@@ -280,6 +308,17 @@ def _to_api(value):
     if isinstance(value, dict):
         return {re.sub("_(.)", lambda match: match[1].upper(), name): _to_api(item) for name, item in value.items()}
     return value
+
+
+def _text_of(name: str, value: object) -> str:
+    """Returns a value for a query string. The text of any other type, such as None, could match by accident."""
+    if isinstance(value, bytes):
+        return value.decode()
+    if isinstance(value, str):
+        return str.__str__(value)  # the value of an enum, and not its name
+    if isinstance(value, (int, float, uuid.UUID)) and not isinstance(value, bool):
+        return str(value)
+    raise TypeError(f"{name} must be a string or a number, but got {value!r}")
 
 
 def _request(method, base_url, route, body, headers):
