@@ -4,8 +4,6 @@ import { useAction } from '../../api/useAction'
 import { useChanges } from '../../api/useChanges'
 import { useLoad } from '../../api/useLoad'
 import { fieldsOf, previewOf, rankFields } from '../../body/fields'
-import { Send } from '../../dialogs/Send'
-import { draftOf } from '../../dialogs/sending'
 import { Search } from '../../parts/controls'
 import { nameColumn, QueueLink, Time } from '../../parts/values'
 import { PageHeader } from '../../parts/PageHeader'
@@ -20,6 +18,7 @@ import type { Queue } from '../queue/queue'
 import { StateTabs } from '../queue/StateTabs'
 import { Outcome, type Row } from './Outcome'
 import { loadRecentWithBodies, NOT_KEPT } from './load'
+import { openSendAgain } from './SendAgain'
 
 const FIND = 'Search by text or message ID'
 
@@ -68,7 +67,7 @@ function List({ queue, open }: { queue?: Queue; open?: string }) {
         ({ key, messageId }) => key === row.key && messageId === row.messageId,
       )
       if (!whole) return 'That message is no longer among the recent messages.'
-      dialog.set(<Send to={row.queue} draft={draftOf(whole)} />)
+      openSendAgain(row.queue, whole, whole.outcome)
     })
   const offersSend = data?.can.send && !open
   const messages = data?.messages ?? []

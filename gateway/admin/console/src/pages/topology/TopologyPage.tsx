@@ -28,7 +28,7 @@ export function TopologyPage() {
     <>
       <PageHeader
         title="Topology"
-        about="Traffic on this node in the last hour. Thicker lines carry more messages."
+        about="Clients of this node in the last hour. Thicker lines carried more messages in the last minute."
       >
         <Search byTag label="Filter queues" />
       </PageHeader>
