@@ -54,7 +54,7 @@ func Decode(text []byte, into any) error {
 
 	s := scanner{Decoder: json.NewDecoder(bytes.NewReader(text))}
 	s.UseNumber()
-	if err := s.value(0); err != nil {
+	if err := s.value(0, reflect.TypeOf(into)); err != nil {
 		return unreadableBody(err)
 	}
 	if _, err := s.Token(); !errors.Is(err, io.EOF) {
@@ -168,8 +168,8 @@ type scanner struct {
 }
 
 // value consumes the next JSON value, including its nested values. It rejects duplicate keys, too many
-// values and nesting beyond maxDepth.
-func (s *scanner) value(depth int) error {
+// values and nesting beyond maxDepth. into is the type that the value decodes into, or nil if that is unknown.
+func (s *scanner) value(depth int, into reflect.Type) error {
 	s.values++
 	if s.values > MaxValues || depth > maxDepth {
 		return errors.New("it has too many values or is nested too deeply")
@@ -183,24 +183,27 @@ func (s *scanner) value(depth int) error {
 		return nil
 	}
 
-	for seen := map[json.Token]bool{}; s.More(); {
+	fields, element := partsOf(into)
+	for seen := map[string]bool{}; s.More(); {
 		if first == json.Delim('{') {
-			key, err := s.Token()
+			token, err := s.Token()
 			if err != nil {
 				return err
 			}
 
-			// encoding/json matches fields in any case. Nested keys may be tags, which are
+			// encoding/json matches the fields of a struct in any case. The keys of a map, such as tags, are
 			// case-sensitive.
-			if name, ok := key.(string); ok && depth == 0 {
-				key = strings.ToLower(strings.ToUpper(name))
+			key, _ := token.(string)
+			if fields != nil {
+				key = foldCase(key)
+				element = fields[key]
 			}
 			if seen[key] {
 				return errors.New("a field is given twice")
 			}
 			seen[key] = true
 		}
-		if err := s.value(depth + 1); err != nil {
+		if err := s.value(depth+1, element); err != nil {
 			return err
 		}
 	}

@@ -30,6 +30,31 @@ func TestUnpairedSurrogatesAreRejected(t *testing.T) {
 	}
 }
 
+func TestFieldIsNotGivenTwiceInDifferentCase(t *testing.T) {
+	t.Parallel()
+	for text, good := range map[string]bool{
+		`{"messages":[],"Messages":[]}`:                           false,
+		`{"messages":[{"body":"a","Body":"b"}]}`:                  false,
+		`{"one":{"groupId":"a","GROUPID":"b"}}`:                   false,
+		`{"named":{"x":{"body":"a","Body":"b"}}}`:                 false,
+		`{"messages":[{"attributes":{"a":"1","a":"2"}}]}`:         false,
+		`{"messages":[{"body":"a"},{"Body":"b"}]}`:                true,
+		`{"messages":[{"attributes":{"a":"1","A":"2"}}]}`:         true,
+		`{"one":{"attributes":{"a":"1","A":"2"}}}`:                true,
+		`{"named":{"x":{},"X":{}},"filters":[{"a":[1],"A":[2]}]}`: true,
+	} {
+		var into struct {
+			SendRequest
+			One     Optional[NewMessage] `json:"one"`
+			Named   map[string]*NewMessage
+			Filters []json.RawMessage
+		}
+		if err := Decode([]byte(text), &into); (err == nil) != good {
+			t.Errorf("Decode(%s) = %v, want it accepted: %t", text, err, good)
+		}
+	}
+}
+
 func TestTypeErrorNamesTheExpectedType(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

@@ -1,6 +1,7 @@
 package jsonapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/gateway"
+	"queues/protocol"
 )
 
 // translations maps the engine's error codes to API errors. If text is empty, the engine's text is used.
@@ -148,6 +150,11 @@ func Translate(err error) *Error {
 
 	domain, ok := errors.AsType[*engine.Error](err)
 	if !ok {
+		// Package compat checks some input for all APIs, and rejects it with an error of SQS.
+		if rejected, ok := errors.AsType[*protocol.Error](err); ok && rejected.Kind.Status == http.StatusBadRequest {
+			return Invalid("%s", cmp.Or(rejected.Message, rejected.Kind.Message))
+		}
+
 		domain = &engine.Error{}
 		if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 			domain.Code = engine.Unavailable
