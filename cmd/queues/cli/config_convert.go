@@ -51,7 +51,12 @@ func (c configConvertCommand) Run(env Env) error {
 
 	r.File.Account = cmp.Or(r.File.Account, c.Account)
 	r.File.Region = cmp.Or(r.File.Region, c.Region)
-	return writeConfigFile(env.Out, r.File, c.JSON)
+	if err := writeConfigFile(env.Out, r.File, c.JSON); err != nil {
+		return err
+	}
+
+	adviseOnFunctions(env.Err, r.File)
+	return nil
 }
 
 // scopeUnlessTrusted returns which files and environment variables an imported project may read:
