@@ -1,0 +1,237 @@
+package figures
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"queues/cmd/queues/server"
+	"queues/engine/base/envtest"
+	"queues/engine/base/polltest"
+	"queues/engine/store/storetest"
+)
+
+func TestMain(m *testing.M) {
+	envtest.Isolate()
+	os.Exit(m.Run())
+}
+
+const arnPrefix = "arn:aws:sqs:us-east-1:000000000000:"
+
+// cluster is one or more servers on the same data and clock. Its methods make an SQS call, through each node in turn,
+// and enter the expected effect into the ledger.
+type cluster struct {
+	t      *testing.T
+	config server.Config
+	clock  *storetest.ManualClock
+	http   *http.Client
+	// nodes has nil for a stopped node.
+	nodes []*node
+	calls int
+
+	ledger  *ledger
+	handles map[string]*string
+}
+
+type node struct {
+	*server.Server
+	sqs  *sqs.Client
+	stop func()
+}
+
+func newCluster(t *testing.T, config server.Config, nodes int) *cluster {
+	c := &cluster{
+		t:       t,
+		config:  config,
+		clock:   storetest.NewManualClock(start),
+		http:    &http.Client{Transport: &http.Transport{DisableKeepAlives: true}},
+		nodes:   make([]*node, nodes),
+		ledger:  &ledger{now: start, queues: map[string]*queue{}, isUp: map[int]bool{}},
+		handles: map[string]*string{},
+	}
+	c.config.Listen = "127.0.0.1:0"
+	c.config.Admin = "127.0.0.1:0"
+	c.config.Clock = c.clock
+
+	t.Cleanup(c.stop)
+	c.start()
+	return c
+}
+
+func (c *cluster) check(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *cluster) start() {
+	for i := range c.nodes {
+		s, err := server.New(c.config)
+		c.check(err)
+
+		ctx, cancel := context.WithCancel(context.WithoutCancel(c.t.Context()))
+		ended := make(chan error)
+		go func() { ended <- s.Run(ctx) }()
+
+		c.nodes[i] = &node{
+			Server: s,
+			sqs: sqs.New(sqs.Options{
+				BaseEndpoint: new("http://" + s.Addr()),
+				Region:       "us-east-1",
+				Credentials:  credentials.NewStaticCredentialsProvider("test", "test", ""),
+				HTTPClient:   c.http,
+				Retryer:      aws.NopRetryer{},
+			}),
+			stop: func() {
+				cancel()
+				if err := <-ended; err != nil {
+					c.t.Errorf("Run() = %v, want a clean shutdown", err)
+				}
+			},
+		}
+
+		// A node that answers has finished its startup.
+		_, err = c.nodes[i].sqs.ListQueues(c.t.Context(), &sqs.ListQueuesInput{})
+		c.check(err)
+	}
+	c.ledger.isUp[minuteNumber(c.ledger.now)] = true
+}
+
+func (c *cluster) stop() {
+	for i, n := range c.nodes {
+		if n != nil {
+			n.stop()
+			c.nodes[i] = nil
+		}
+	}
+}
+
+// next returns the client of the node whose turn it is.
+func (c *cluster) next() *sqs.Client {
+	c.calls++
+	return c.nodes[c.calls%len(c.nodes)].sqs
+}
+
+func urlOf(q *queue) *string { return new("/000000000000/" + q.name) }
+
+func (c *cluster) observe() { c.ledger.observe(minuteNumber(c.ledger.now)) }
+
+// advanceTo moves the clock to a time such as "1m30s" after the start. It stops at each deadline on the way, and lets
+// the server apply the deadline, so that the effect falls into the right minute.
+func (c *cluster) advanceTo(elapsed string) {
+	d, err := time.ParseDuration(elapsed)
+	c.check(err)
+
+	isUp := c.nodes[0] != nil
+	for c.ledger.now.Before(start.Add(d)) {
+		changed := c.ledger.tick()
+		if isUp {
+			c.ledger.isUp[minuteNumber(c.ledger.now)] = true
+		}
+		if !changed {
+			continue
+		}
+
+		c.clock.Set(c.ledger.now)
+		for _, q := range c.ledger.queues {
+			in := &sqs.GetQueueAttributesInput{QueueUrl: urlOf(q), AttributeNames: []types.QueueAttributeName{"All"}}
+			_, err := c.next().GetQueueAttributes(c.t.Context(), in)
+			c.check(err)
+		}
+	}
+	c.clock.Set(c.ledger.now)
+}
+
+func (c *cluster) create(q queue) *queue {
+	attributes := map[string]string{"MessageRetentionPeriod": strconv.Itoa(int(q.retention / time.Second))}
+	if q.target != nil {
+		attributes["RedrivePolicy"] = fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":%d}`, arnPrefix+q.target.name, q.maxReceives)
+	}
+	_, err := c.next().CreateQueue(c.t.Context(), &sqs.CreateQueueInput{QueueName: &q.name, Attributes: attributes})
+	c.check(err)
+
+	q.messages = map[string]*message{}
+	q.minutes = map[int]*minute{}
+	c.ledger.queues[q.name] = &q
+	return &q
+}
+
+// send sends messages with one attribute each. Their bodies must be unique.
+func (c *cluster) send(q *queue, delay time.Duration, bodies ...string) {
+	for _, body := range bodies {
+		_, err := c.next().SendMessage(c.t.Context(), &sqs.SendMessageInput{
+			QueueUrl:          urlOf(q),
+			MessageBody:       &body,
+			DelaySeconds:      int32(delay / time.Second),
+			MessageAttributes: map[string]types.MessageAttributeValue{"kind": {DataType: new("String"), StringValue: new("order")}},
+		})
+		c.check(err)
+
+		// SQS counts the body, and each attribute's name, type and value.
+		c.ledger.send(q, body, int64(len(body+"kind"+"String"+"order")), delay)
+		c.observe()
+	}
+}
+
+// receive receives all visible messages, of which there must be at most ten.
+func (c *cluster) receive(q *queue, timeout time.Duration) {
+	c.t.Helper()
+	in := &sqs.ReceiveMessageInput{QueueUrl: urlOf(q), MaxNumberOfMessages: 10, VisibilityTimeout: int32(timeout / time.Second)}
+	out, err := c.next().ReceiveMessage(c.t.Context(), in)
+	c.check(err)
+
+	handles := map[string]*string{}
+	for _, m := range out.Messages {
+		handles[*m.Body] = m.ReceiptHandle
+	}
+	maps.Copy(c.handles, handles)
+
+	got := slices.Sorted(maps.Keys(handles))
+	if want := c.ledger.receive(q, timeout); !slices.Equal(got, want) {
+		c.t.Fatalf("ReceiveMessage(%s) = %q, want %q", q.name, got, want)
+	}
+	c.observe()
+}
+
+func (c *cluster) delete(q *queue, bodies ...string) {
+	for _, body := range bodies {
+		_, err := c.next().DeleteMessage(c.t.Context(), &sqs.DeleteMessageInput{QueueUrl: urlOf(q), ReceiptHandle: c.handles[body]})
+		c.check(err)
+		c.ledger.remove(q, body, "deleted")
+		c.observe()
+	}
+}
+
+func (c *cluster) purge(q *queue) {
+	_, err := c.next().PurgeQueue(c.t.Context(), &sqs.PurgeQueueInput{QueueUrl: urlOf(q)})
+	c.check(err)
+	clear(q.messages)
+	c.observe()
+}
+
+// redrive moves the dead letters of q back, and waits until they have arrived.
+func (c *cluster) redrive(q *queue) {
+	source := new(arnPrefix + q.target.name)
+	_, err := c.next().StartMessageMoveTask(c.t.Context(), &sqs.StartMessageMoveTaskInput{SourceArn: source})
+	c.check(err)
+
+	polltest.Until(c.t, "the move task to complete", func() bool {
+		out, err := c.nodes[0].sqs.ListMessageMoveTasks(c.t.Context(), &sqs.ListMessageMoveTasksInput{SourceArn: source})
+		c.check(err)
+		return len(out.Results) > 0 && *out.Results[0].Status == "COMPLETED"
+	})
+	c.ledger.redrive(q)
+	c.observe()
+}

@@ -1,0 +1,196 @@
+package figures
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// start is when the servers first start. It is the beginning of a minute.
+var start = time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)
+
+// The names of the series in a queue's history.
+var (
+	sumNames   = []string{"sent", "received", "deleted", "returned", "deadLettered", "deadArrived", "expired", "sentBytes"}
+	gaugeNames = []string{"visible", "inFlight", "delayed", "oldest"}
+)
+
+// ledger is the test's own account of its traffic. It follows the documented rules of SQS, and reads no figure from a
+// server.
+type ledger struct {
+	now    time.Time
+	queues map[string]*queue
+	// isUp has the numbers of the minutes in which a server ran.
+	isUp map[int]bool
+}
+
+type queue struct {
+	name        string
+	retention   time.Duration
+	maxReceives int
+	// target is the dead-letter queue, or nil.
+	target *queue
+
+	messages    map[string]*message
+	minutes     map[int]*minute
+	lastSend    time.Time
+	lastReceive time.Time
+}
+
+type message struct {
+	size  int64
+	sent  time.Time
+	state string
+	// due is when the message becomes visible, unless it is visible.
+	due      time.Time
+	receives int
+}
+
+// minute has a queue's figures for one minute, by the names of their series.
+type minute struct {
+	sums map[string]int64
+	last map[string]int64
+	peak map[string]int64
+}
+
+func minuteNumber(t time.Time) int { return int(t.Sub(start) / time.Minute) }
+
+func (q *queue) minute(number int) *minute {
+	if q.minutes[number] == nil {
+		q.minutes[number] = &minute{sums: map[string]int64{}, peak: map[string]int64{}}
+	}
+	return q.minutes[number]
+}
+
+// oldest returns the send time of the oldest message, or zero.
+func (q *queue) oldest() (sent time.Time) {
+	for _, m := range q.messages {
+		if sent.IsZero() || m.sent.Before(sent) {
+			sent = m.sent
+		}
+	}
+	return sent
+}
+
+func (q *queue) gauges(now time.Time) map[string]int64 {
+	gauges := map[string]int64{}
+	for _, m := range q.messages {
+		gauges[m.state]++
+		gauges["oldest"] = max(gauges["oldest"], int64(now.Sub(m.sent)/time.Second))
+	}
+	return gauges
+}
+
+// observe enters the current gauges of all queues into a minute.
+func (l *ledger) observe(number int) {
+	for _, q := range l.queues {
+		m := q.minute(number)
+		m.last = q.gauges(l.now)
+		for name, value := range m.last {
+			m.peak[name] = max(m.peak[name], value)
+		}
+	}
+}
+
+func (l *ledger) count(q *queue, series string, n int64) {
+	q.minute(minuteNumber(l.now)).sums[series] += n
+}
+
+func (l *ledger) send(q *queue, body string, size int64, delay time.Duration) {
+	m := &message{size: size, sent: l.now, state: "visible"}
+	if delay > 0 {
+		m.state = "delayed"
+		m.due = l.now.Add(delay)
+	}
+
+	q.messages[body] = m
+	q.lastSend = l.now
+	l.count(q, "sent", 1)
+	l.count(q, "sentBytes", size)
+}
+
+// receive takes all visible messages, and returns their bodies in alphabetical order. It dead-letters the messages
+// that were received too often.
+func (l *ledger) receive(q *queue, timeout time.Duration) (bodies []string) {
+	for _, body := range slices.Sorted(maps.Keys(q.messages)) {
+		m := q.messages[body]
+		if m.state != "visible" {
+			continue
+		}
+
+		if q.target != nil && m.receives >= q.maxReceives {
+			l.remove(q, body, "deadLettered")
+			q.target.messages[body] = m
+			l.count(q.target, "deadArrived", 1)
+			continue
+		}
+
+		m.state = "inFlight"
+		m.due = l.now.Add(timeout)
+		m.receives++
+		q.lastReceive = l.now
+		l.count(q, "received", 1)
+		bodies = append(bodies, body)
+	}
+	return bodies
+}
+
+func (l *ledger) remove(q *queue, body, series string) {
+	delete(q.messages, body)
+	l.count(q, series, 1)
+}
+
+// redrive moves all dead letters of q back, as new messages.
+func (l *ledger) redrive(q *queue) {
+	for body, m := range q.target.messages {
+		l.send(q, body, m.size, 0)
+	}
+	clear(q.target.messages)
+}
+
+// tick advances the time by one second, and reports whether a message has expired or become visible.
+func (l *ledger) tick() (changed bool) {
+	ended := minuteNumber(l.now)
+	l.now = l.now.Add(time.Second)
+	l.observe(ended)
+	l.observe(minuteNumber(l.now))
+
+	for _, q := range l.queues {
+		for body, m := range q.messages {
+			switch {
+			case l.now.Sub(m.sent) >= q.retention:
+				l.remove(q, body, "expired")
+				changed = true
+			case m.state != "visible" && !m.due.After(l.now):
+				if m.state == "inFlight" {
+					l.count(q, "returned", 1)
+				}
+				m.state = "visible"
+				changed = true
+			}
+		}
+	}
+
+	l.observe(minuteNumber(l.now))
+	return changed
+}
+
+// lastHour returns one value for each of the last 60 minutes, including the current minute, or no values if all are zero.
+func (l *ledger) lastHour(q *queue, value func(*minute) int64) []int64 {
+	var values []int64
+	for number := minuteNumber(l.now) - 59; number <= minuteNumber(l.now); number++ {
+		values = append(values, value(q.minute(number)))
+	}
+	if slices.Max(values) == 0 {
+		return nil
+	}
+	return values
+}
+
+// sumOfHour returns the total of a series over the last 60 minutes and the current minute.
+func (l *ledger) sumOfHour(q *queue, series string) (sum int64) {
+	for number := minuteNumber(l.now) - 60; number <= minuteNumber(l.now); number++ {
+		sum += q.minute(number).sums[series]
+	}
+	return sum
+}
