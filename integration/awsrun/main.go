@@ -29,7 +29,7 @@ import (
 
 const migration = "aws/migration"
 
-// durations are estimates, which .ci/RELEASING.md repeats.
+// durations are estimates.
 var durations = map[string]time.Duration{
 	"aws/conformance": 20 * time.Minute,
 	migration:         2 * time.Hour,
