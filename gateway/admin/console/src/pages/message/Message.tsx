@@ -1,18 +1,16 @@
 import { api, type Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
-import { Send } from '../../dialogs/Send'
-import { draftOf } from '../../dialogs/sending'
 import { Body } from '../../parts/Body'
 import { DeleteButton } from '../../parts/controls'
 import { Copy } from '../../parts/Copy'
 import { Icon } from '../../parts/Icon'
 import { ErrorMessage, Loading } from '../../parts/states'
-import { dialog } from '../../state/frame'
 import { navigate, currentHref, queuePath } from '../../state/route'
 import type { Queue } from '../queue/queue'
 import { forgetSends, observedSends } from '../queue/useTail'
 import { Outcome } from '../recent/Outcome'
 import { NOT_KEPT, useRecentMessage } from '../recent/load'
+import { openSendAgain } from '../recent/SendAgain'
 import { Attributes } from './Attributes'
 import { LastError } from './LastError'
 import { Timeline } from './Timeline'
@@ -39,7 +37,7 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
         {content && <Copy label="Copy the message ID" text={() => content.messageId} />}
         <div class="actions">
           {queue.can.send && content?.body !== undefined && (
-            <button onClick={() => dialog.set(<Send to={name} draft={draftOf(content)} />)}>
+            <button onClick={() => openSendAgain(name, content, gone ? (recent?.outcome ?? 'gone') : undefined)}>
               Send again
             </button>
           )}
