@@ -81,10 +81,10 @@ func (s *Store) editTargets(ctx context.Context, edits []engine.Edit) (numbers [
 }
 
 func (t *Transaction) edit(queue *rules.Queue, params *engine.EditParams, targets []rules.Number, size AccountSize) (engine.EditResult, error) {
-	// A task that removes messages frees space, so it may update its record even on a full disk.
+	// A task that removes messages frees space, so it may write its record even on a full disk. The number
+	// and size of these records are limited.
 	addsData := slices.ContainsFunc(params.Edits, func(e engine.Edit) bool { return e.Op >= engine.EditMove })
-	addsRecord := params.Record != nil && params.Record.Version == 0
-	if t.diskFullErr != nil && (addsData || addsRecord) {
+	if t.diskFullErr != nil && addsData {
 		return engine.EditResult{}, t.diskFullErr
 	}
 

@@ -35,6 +35,11 @@ type Plan struct {
 	Ineffective []int `json:",omitempty"`
 	// Skipped counts the bodies that the filter could not read; see [search.Progress].
 	Skipped int64 `json:",omitempty"`
+	// InFlight and Delayed count the messages of Count in those states, and Reordered the messages that can change
+	// the order of their FIFO group.
+	InFlight  int64 `json:",omitempty"`
+	Delayed   int64 `json:",omitempty"`
+	Reordered int64 `json:",omitempty"`
 	// DeletedLate counts the messages of Count that are in [Request].DeletedLate. Only a dry run sets it.
 	DeletedLate int64 `json:",omitempty"`
 }
@@ -103,6 +108,16 @@ func parsePlan(cursor string) (Plan, error) {
 // add adds n to an item's counts: 1 to count it, -1 to undo that.
 func (p *Plan) add(it item, n int64) {
 	p.Count += n
+	switch it.state {
+	case engine.StateInFlight:
+		p.InFlight += n
+	case engine.StateDelayed:
+		p.Delayed += n
+	default:
+	}
+	if it.reorders {
+		p.Reordered += n
+	}
 	if it.Op != engine.EditMove {
 		return
 	}
@@ -182,6 +197,10 @@ func (s *Service) DryRun(ctx context.Context, who engine.Principal, req Request,
 // scan continues to scan the queue for a limited time. It adds each message that would be redriven or
 // deleted to the plan, and passes it to visit.
 func (s *Service) scan(ctx context.Context, selector *selector, plan *Plan, visit func(item)) error {
+	if err := selector.prepareOrder(ctx); err != nil {
+		return err
+	}
+
 	end := s.clock.Now().Add(maxCountTime)
 	for i := 0; i < maxCountSteps && !plan.Complete() && s.clock.Now().Before(end); i++ {
 		done, err := selector.step(ctx, &plan.Progress, 0, func(it item) bool {
@@ -198,6 +217,10 @@ func (s *Service) scan(ctx context.Context, selector *selector, plan *Plan, visi
 		if selector.TryFirst && plan.Count > 0 {
 			plan.After = plan.Until
 		}
+	}
+
+	if plan.Complete() && plan.Count == 0 && plan.LeftOut[HasFollowers] > 0 {
+		return ErrNoTrial
 	}
 	return nil
 }

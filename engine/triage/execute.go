@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/google/uuid"
@@ -14,7 +15,7 @@ import (
 // It requires ActionEdit on the queue and ActionSend on each target. Filtering by content, editing bodies
 // and naming a target also require ActionPeek. No policy may deny the action of SQS that has the same effect.
 //
-// It returns ErrNotConfirmed, ErrTooLong, ErrTooManyTasks,
+// It returns ErrNotConfirmed, ErrTooLong, ErrTooManyTasks, ErrRecreated, ErrNoTrial,
 // ErrStalePreview, MoveInProgress if the queue already has a running task, and NoTarget or TargetKindMismatch
 // if req.To is unusable. It returns NotLocal if the stage of a migrating queue forbids the request.
 func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, approval Approval) (Plan, *Task, error) {
@@ -22,7 +23,10 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, app
 	if err != nil {
 		return Plan{}, nil, err
 	}
-	if req.Kind == Delete && len(req.Filter.Sequences) != 1 && approval.Name != req.Queue.Name {
+	if approval.Queue != (engine.QueueID{}) && approval.Queue != selector.edit.ID {
+		return Plan{}, nil, ErrRecreated
+	}
+	if !approval.Confirms(req) {
 		return Plan{}, nil, ErrNotConfirmed
 	}
 
@@ -169,14 +173,14 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, selector 
 			Request:  selector.Request,
 			Progress: newProgress(plan.Until),
 			State:    Running,
-			Expected: plan.Count,
+			Expected: cmp.Or(expected, plan.Count),
 			Started:  s.clock.Now(),
+			Limit:    expected,
 		},
 		QueueID:        uuid.UUID(selector.edit.ID),
 		Starter:        who.ID,
 		CanReadContent: selector.read.CanReadContent(),
 		Due:            s.clock.Now(),
-		Limit:          expected,
 	}
 
 	if !plan.Complete() {
@@ -185,7 +189,6 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, selector 
 			return nil, err
 		}
 
-		r.Expected = expected
 		if expected == 0 {
 			r.Expected = plan.Count + max(0, stats.Messages()-plan.Scanned)
 		}

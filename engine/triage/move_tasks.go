@@ -2,6 +2,7 @@ package triage
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/google/uuid"
@@ -101,6 +102,33 @@ func (s *Service) findMove(ctx context.Context, who engine.Principal, source eng
 		}
 	}
 	return Task{}, errNoTask
+}
+
+func (s *Service) checkCancelMove(ctx context.Context, who engine.Principal, source engine.QueueName, id engine.MoveID) (Task, error) {
+	g, err := s.engine.Open(ctx, who, engine.ActionCancelMove, source)
+	if err != nil {
+		return Task{}, err
+	}
+
+	// Cancelling returns the task too, so the caller needs no permission to list it.
+	list, err := s.engine.Reopen(ctx, engine.ActionListMoves, source, g.ID)
+	if err != nil {
+		return Task{}, err
+	}
+
+	moves, err := list.Moves(ctx, keptMoves)
+	if err != nil {
+		return Task{}, err
+	}
+
+	i := slices.IndexFunc(moves, func(m engine.MoveTask) bool { return m.ID == id })
+	switch {
+	case i < 0:
+		return Task{}, errNoTask
+	case moves[i].Status != engine.MoveRunning:
+		return Task{}, errEnded
+	}
+	return taskOf(moves[i]), nil
 }
 
 func (s *Service) cancelMove(ctx context.Context, who engine.Principal, source engine.QueueName, id engine.MoveID) (Task, error) {

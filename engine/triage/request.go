@@ -23,7 +23,7 @@ type Request struct {
 	Kind   Kind             `json:"kind"`
 	Queue  engine.QueueName `json:"queue"`
 	Filter search.Filter    `json:"filter"`
-	// InFlight includes messages that are in flight.
+	// InFlight includes messages that are in flight, and makes a redrive include delayed messages.
 	InFlight bool `json:"in_flight,omitempty"`
 	// To is the destination of a redrive. If it is zero, each message returns to its source queue.
 	To engine.QueueName `json:"to,omitzero"`
@@ -33,6 +33,8 @@ type Request struct {
 	Rate int `json:"rate,omitempty"`
 	// TryFirst redrives only the first message as a trial, and tracks its [Outcome].
 	TryFirst bool `json:"try_first,omitempty"`
+	// Reorder moves messages even if that changes the order of their FIFO group.
+	Reorder bool `json:"reorder,omitempty"`
 	// DeletedLate has the messages whose consumer's delete came too late. A dry run counts them, and nothing else reads them.
 	DeletedLate map[engine.MessageID]bool `json:"-"`
 }
@@ -45,9 +47,16 @@ type Approval struct {
 	// Count comes from the dry run, and is the most messages to redrive or delete, or zero for no limit.
 	// Until is not enough, because a message that the dry run left out may since have become available.
 	Count int64
+	// Queue comes from the dry run, and excludes a later queue of the same name. It may be zero.
+	Queue engine.QueueID
 	// Name must match the queue's name, except to delete a single message by
 	// number.
 	Name string
+}
+
+// Confirms reports whether the approval names the queue, if the request needs that.
+func (a Approval) Confirms(req Request) bool {
+	return req.Kind != Delete || len(req.Filter.Sequences) == 1 || a.Name == req.Queue.Name
 }
 
 // Reason is why a selected message is left in its queue.
@@ -56,6 +65,7 @@ type Reason string
 // The reasons.
 const (
 	InFlight      Reason = "in_flight"
+	Delayed       Reason = "delayed"
 	NotJSON       Reason = "no_json"
 	NoField       Reason = "no_field"
 	NotNumber     Reason = "not_number"
@@ -70,11 +80,14 @@ const (
 	NotOpen       Reason = "not_open"
 	TooManyQueues Reason = "too_many_queues"
 	BehindGroup   Reason = "behind_group"
+	TooManyGroups Reason = "too_many_groups"
+	HasFollowers  Reason = "has_followers"
 	Gone          Reason = "gone"
 )
 
 var reasonTexts = map[Reason]string{
 	InFlight:      "in flight: a consumer has received them",
+	Delayed:       "delayed, and a redrive would deliver them early",
 	NotJSON:       "the body is not a JSON object or array",
 	NoField:       "the body lacks the field to copy, has no place for the new field, or has the field twice",
 	NotNumber:     payload.ErrNotNumber.Error(),
@@ -89,8 +102,13 @@ var reasonTexts = map[Reason]string{
 	NotOpen:       "their source queue was deleted, inaccessible or no longer a source when the task started",
 	TooManyQueues: "too many source queues for one redrive",
 	BehindGroup:   "they would overtake a message that stays in their message group",
+	TooManyGroups: "they might overtake a message in their message group, because messages stay in too many groups to check",
+	HasFollowers:  "a failed trial would put them behind the later messages of their message group",
 	Gone:          "no longer in the queue",
 }
+
+// KeepsOrder reports whether [Request].Reorder would include the message.
+func (r Reason) KeepsOrder() bool { return r == BehindGroup || r == TooManyGroups || r == HasFollowers }
 
 // Text describes the reason in a phrase that can follow "3 are left out: ".
 func (r Reason) Text() string { return reasonTexts[r] }

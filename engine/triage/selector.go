@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"hash/fnv"
 	"maps"
 
 	"queues/engine"
@@ -29,8 +28,8 @@ type Progress struct {
 	Until uint64 `json:"until"`
 	// LeftOut counts the selected messages that remain in the queue, by reason.
 	LeftOut map[Reason]int64 `json:"left_out"`
-	// BlockedGroups has the hashes of the FIFO groups in which a selected message was left out. Later
-	// messages in those groups are left out too, to preserve order. Once the map is full, that applies to
+	// BlockedGroups has the hashes of the FIFO groups in which a selected message or a dead letter stays. Later
+	// messages in those groups are left out, to preserve order. Once the map is full, that applies to
 	// every group.
 	BlockedGroups map[uint64]bool `json:"blocked_groups"`
 }
@@ -54,13 +53,10 @@ func (p Progress) clone() Progress {
 // groups.
 func (p *Progress) leaveOut(it item, why Reason) {
 	p.LeftOut[why]++
-	if it.group != 0 && why != Gone && len(p.BlockedGroups) < maxBlockedGroups {
-		p.BlockedGroups[it.group] = true
+	if why != Gone {
+		p.block(it.group)
 	}
 }
-
-// anyGroup stands for the group of a FIFO message whose group cannot be read. Leaving that message out blocks all groups.
-const anyGroup = 1
 
 // item is a selected message and the edit to apply to it.
 type item struct {
@@ -73,6 +69,9 @@ type item struct {
 	change   payload.Change
 	// group is the hash of its group if its order must be kept, else zero.
 	group uint64
+	state engine.State
+	// reorders is true if the move can change the order of the group, which the request allows.
+	reorders bool
 }
 
 // selector applies a request to each message, and decides whether to delete it, move it or leave it out.
@@ -87,6 +86,7 @@ type selector struct {
 	// open opens a queue to send to it.
 	open    func(engine.QueueName) (engine.Grant, error)
 	targets map[engine.QueueName]engine.Grant
+	order   orderCheck
 }
 
 // step runs one search step from p and advances p. It calls take for each message to redrive or delete,
@@ -98,7 +98,7 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 	}
 
 	var failed error
-	done, err := s.search.Step(ctx, s.read, q, func(m *engine.Peeked) bool {
+	visit := s.watchOthers(&q, p, func(m *engine.Peeked) bool {
 		it, why, err := s.classify(m, p.BlockedGroups)
 		if err != nil {
 			failed = err
@@ -110,6 +110,8 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 		}
 		return take(it)
 	})
+
+	done, err := s.search.Step(ctx, s.read, q, visit)
 	if err != nil {
 		return search.Progress{}, err
 	}
@@ -122,18 +124,13 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 }
 
 // classify returns the edit to apply to a message, or the reason why the message is left out.
-func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, why Reason, err error) {
-	it = item{Edit: engine.Edit{Sequence: m.Sequence, Op: engine.EditRemove}, id: m.ID, bytes: m.Bytes}
+func (s *selector) classify(m *engine.Peeked, blocked map[uint64]bool) (it item, why Reason, err error) {
+	it = item{Edit: engine.Edit{Sequence: m.Sequence, Op: engine.EditRemove}, id: m.ID, bytes: m.Bytes, state: m.State}
 	if m.Large != nil {
 		it.inChunks = int(m.Large.Bytes)
 	}
-	if s.Kind == Redrive && s.read.Kind == engine.FIFO {
-		hash := fnv.New64a()
-		_, _ = hash.Write([]byte(m.Source.Name + " " + m.Group)) // never fails
-		it.group = hash.Sum64()
-		if m.Group == "" { // the message is corrupt
-			it.group = anyGroup
-		}
+	if s.hasOrder() {
+		it.group = groupOf(m)
 	}
 
 	if m.State == engine.StateInFlight && !s.InFlight {
@@ -141,6 +138,9 @@ func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, wh
 	}
 	if s.Kind == Delete {
 		return it, "", nil
+	}
+	if m.State == engine.StateDelayed && !s.InFlight {
+		return it, Delayed, nil
 	}
 
 	to := s.To
@@ -171,8 +171,10 @@ func (s *selector) classify(m *engine.Peeked, held map[uint64]bool) (it item, wh
 		why = TooLarge
 	case it.Content != nil && len(it.Content.Body) > engine.ChunkBytes:
 		why = LargeBody
-	case held[it.group] || held[anyGroup] || len(held) >= maxBlockedGroups:
-		why = BehindGroup
+	case s.Reorder:
+		it.reorders = s.orderConflict(m, it.group, blocked) != ""
+	default:
+		why = s.orderConflict(m, it.group, blocked)
 	}
 	return it, why, nil
 }

@@ -31,8 +31,6 @@ type record struct {
 	// read bodies.
 	Starter        string `json:"starter"`
 	CanReadContent bool   `json:"can_read_content"`
-	// Limit is [Approval.Count].
-	Limit int64 `json:"limit,omitempty"`
 	// Due is when the rate allows the next step.
 	Due   time.Time `json:"due"`
 	Trial trial     `json:"trial,omitzero"`
@@ -123,12 +121,12 @@ func (s *Service) find(ctx context.Context, id string) (record, error) {
 }
 
 // put stores a task's record and updates r.version. If the store is unavailable, it writes a canceled task
-// as part of an empty message edit instead, which the store accepts even on a full disk.
+// or a deletion as part of an empty message edit instead, which the store accepts even on a full disk.
 func (s *Service) put(ctx context.Context, r *record) error {
 	stored := engine.Record{Kind: recordKind, Key: r.key, Version: r.version, Value: encode(r)}
 	res, err := s.engine.PutRecord(ctx, stored)
 	r.version = res.Version // zero after an error
-	if !engine.HasCode(err, engine.Unavailable) || r.State != Cancelled {
+	if !engine.HasCode(err, engine.Unavailable) || (r.State != Cancelled && r.Kind != Delete) {
 		return err
 	}
 
@@ -137,7 +135,8 @@ func (s *Service) put(ctx context.Context, r *record) error {
 		return err
 	}
 
-	_, err = g.Edit(ctx, engine.EditParams{Record: &stored, RecordValue: func([]engine.Edited) []byte { return stored.Value }})
+	edited, err := g.Edit(ctx, engine.EditParams{Record: &stored, RecordValue: func([]engine.Edited) []byte { return stored.Value }})
+	r.version = edited.Record.Version // zero after an error
 	return err
 }
 

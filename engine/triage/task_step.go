@@ -33,6 +33,10 @@ func (s *Service) step(ctx context.Context, r record) (record, error) {
 		}
 	}
 
+	if err := selector.prepareOrder(ctx); err != nil {
+		return r, err
+	}
+
 	var b batch
 	limit := r.stepSize()
 	r.Progress = r.Progress.clone()

@@ -40,6 +40,8 @@ type Task struct {
 	Targets []PinnedQueue `json:"targets,omitempty"`
 	// Outcome is empty unless a message was tried first.
 	Outcome Outcome `json:"outcome,omitempty"`
+	// Limit is [Approval.Count].
+	Limit int64 `json:"limit,omitempty"`
 	// Stalled is the error of the last step on this node, which will be tried again.
 	Stalled error `json:"-"`
 }
@@ -112,15 +114,9 @@ func (s *Service) Cancel(ctx context.Context, who engine.Principal, space engine
 
 	defer s.wake()
 	for {
-		r, err := s.find(ctx, id)
+		r, err := s.findToCancel(ctx, who, space, id)
 		if err != nil {
 			return Task{}, err
-		}
-		if err := s.authorize(ctx, who, engine.ActionEdit, space, &r); err != nil {
-			return Task{}, err
-		}
-		if r.State != Running {
-			return Task{}, errEnded
 		}
 
 		r.State = Cancelled
@@ -133,6 +129,33 @@ func (s *Service) Cancel(ctx context.Context, who engine.Principal, space engine
 		}
 		return s.status(ctx, r)
 	}
+}
+
+// CheckCancel returns the task that [Service.Cancel] would stop, or the error that it would return.
+func (s *Service) CheckCancel(ctx context.Context, who engine.Principal, space engine.Namespace, id string) (Task, error) {
+	if source, move, ok := parseMoveID(space, id); ok {
+		return s.checkCancelMove(ctx, who, source, move)
+	}
+
+	r, err := s.findToCancel(ctx, who, space, id)
+	if err != nil {
+		return Task{}, err
+	}
+	return r.redacted(), nil
+}
+
+func (s *Service) findToCancel(ctx context.Context, who engine.Principal, space engine.Namespace, id string) (record, error) {
+	r, err := s.find(ctx, id)
+	if err != nil {
+		return record{}, err
+	}
+	if err := s.authorize(ctx, who, engine.ActionEdit, space, &r); err != nil {
+		return record{}, err
+	}
+	if r.State != Running {
+		return record{}, errEnded
+	}
+	return r, nil
 }
 
 // authorize checks that the principal may perform the action on a task's queue, even if the queue was

@@ -29,6 +29,9 @@ var (
 	ErrBadCursor    = errors.New("the cursor is not from a dry run")
 	ErrTooManyTasks = errors.New("too many tasks are running")
 	ErrStalePreview = errors.New("nothing was changed, because more messages are selected now than in the preview; preview them again")
+	ErrRecreated    = errors.New("nothing was changed, because the queue has been deleted and recreated since the preview")
+	ErrNoTrial      = errors.New("no message can be tried first, because a failed trial would put it behind the later messages of its FIFO group; " +
+		"redrive all messages without a trial, or allow reordering")
 )
 
 // Service runs redrives and bulk deletes on one node. It is safe for concurrent use.

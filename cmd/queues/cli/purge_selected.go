@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,16 +16,16 @@ func (c *purgeCommand) purgeSelected(ctx context.Context, s *session, q *apitype
 	if err != nil {
 		return err
 	}
-	var plan verbatim[apitypes.Plan]
-	if err := s.preview(ctx, queuePath(c.Name)+"/delete", &request, &request, &plan); err != nil {
+
+	request.Confirm = c.Name
+	b := s.newBulk(queuePath(c.Name)+"/delete", &request, &request, c.confirmation)
+	p, err := b.preview(ctx)
+	if err != nil {
 		return err
 	}
 
-	p := &plan.value
-	s.narration().Say(terminal.Bold, "%s of %s in %s on the server at %s would be deleted permanently", number(p.Count), messages(p.Of), q.Name, s.Address())
-	s.printLeftOut(p.LeftOut)
-	s.warnOfSkipped(p.Skipped)
-	s.explainNoMatch(c.Name, p)
+	s.narration().Say(terminal.Bold, "%s of %s in %s on the server at %s would be deleted", number(p.Count), messages(p.Of), q.Name, s.Address())
+	b.printEffects(c.Name, &c.Flags)
 	result := &deletionResult{Queue: q.Name, Messages: p.Count, Purged: new(false)}
 	if s.json {
 		defer s.out.JSON(result)
@@ -48,21 +47,31 @@ func (c *purgeCommand) purgeSelected(ctx context.Context, s *session, q *apitype
 		return err
 	}
 
-	var leftOut []apitypes.LeftOut
-	if result.Messages, leftOut, err = c.deleteMessages(ctx, s, request); err != nil {
+	if err := deleteSelected(ctx, b, result); err != nil {
 		return err
 	}
-	*result.Purged = true
 	s.narration().Say(terminal.Plain, "Deleted %s from %s.", messages(result.Messages), q.Name)
 
 	if kept := result.Saved - result.Messages; kept > 0 {
 		s.narration().Say(terminal.Warn, "%s also contains %s that this command did not delete.", result.File, messages(kept))
 	}
-	if result.Messages < p.Count {
-		s.printLeftOut(leftOut)
-		return fmt.Errorf("%s not deleted, because they were received or left the queue after the preview", count(p.Count-result.Messages, "message was", "messages were"))
+	if kept := p.Matched - p.Count; kept > 0 {
+		return fmt.Errorf("%s in %s, for the reasons above", count(kept, "selected message remains", "selected messages remain"), q.Name)
 	}
 	return errLeftUpstream(q.Name, q.Stage, countLeftUpstream(p))
+}
+
+// deleteSelected deletes the messages of a preview. It records in result what is known to be deleted, even if it fails.
+func deleteSelected(ctx context.Context, b *bulk, result *deletionResult) error {
+	done, err := b.start(ctx)
+	if err == nil {
+		result.Messages, err = b.finish(ctx, done, "deleted")
+		*result.Purged = result.Messages > 0
+	}
+	if b.outcomeUnknown {
+		result.Purged = nil
+	}
+	return err
 }
 
 // countLeftUpstream returns the number of messages that a plan cannot reach, because they are in the queue's upstream.
@@ -83,27 +92,15 @@ func errLeftUpstream(queue string, stage upstream.Stage, n int64) error {
 	return fmt.Errorf("%s is in stage %s, and its upstream still has %s; repeat the command when they have been pulled", queue, stage, messages(n))
 }
 
-// deleteMessages confirms and sends a request, and waits for the deletion to finish.
-// The counts are valid even after an error, because a failed task may have deleted some messages.
+// deleteMessages deletes the messages of a request that the user has confirmed.
 func (c *purgeCommand) deleteMessages(ctx context.Context, s *session, request apitypes.DeleteRequest) (deleted int64, leftOut []apitypes.LeftOut, err error) {
 	request.Confirm = c.Name
-	var done executedPlan
-	if err := s.Post(ctx, queuePath(c.Name)+"/delete", request, &done); err != nil {
-		return 0, nil, fmt.Errorf("cannot delete the messages from %s: %w", c.Name, err)
-	}
-	if done.Task == nil {
-		return done.Count, done.LeftOut, nil
+	b := s.newBulk(queuePath(c.Name)+"/delete", &request, &request, c.confirmation)
+	if _, err := b.preview(ctx); err != nil {
+		return 0, nil, err
 	}
 
-	task := &done.Task.value
-	err = s.followTask(ctx, done.Task, func() bool {
-		s.errOut.Progress(task.Moved, task.ToMove, "%s of %s deleted.", number(task.Moved), number(task.ToMove))
-		return task.Status == "running"
-	})
-	if err != nil {
-		err = fmt.Errorf("task %s may still be deleting the messages, and the console can stop it: %w", task.ID, err)
-	} else if task.Status != "completed" {
-		err = fmt.Errorf("%s after deleting %s of %s. %s", task.Status, number(task.Moved), messages(task.ToMove), cmp.Or(task.Text, "The remaining messages were kept."))
-	}
-	return task.Moved, task.LeftOut, err
+	result := &deletionResult{Purged: new(false)}
+	err = deleteSelected(ctx, b, result)
+	return result.Messages, nil, err
 }

@@ -1,12 +1,10 @@
 package api
 
 import (
-	"cmp"
 	"net/http"
 
 	"queues/compat"
 	"queues/engine"
-	"queues/engine/triage/payload"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
@@ -25,41 +23,82 @@ func (r *request) openToEdit(counterpart engine.Action) (engine.Grant, error) {
 	return g, nil
 }
 
-func deleteMessage(r *request) (any, error) {
+// messageEdit is a change of the message in the request path.
+type messageEdit struct {
+	*request
+	queue    engine.Grant
+	sequence uint64
+	// head is the message without its content, or nil if the queue cannot be read. It must not be shown, because
+	// the caller may have no permission to inspect it.
+	head *engine.Peeked
+}
+
+// findToEdit returns an edit of the message in the request path, or MessageGone.
+func (r *request) findToEdit(queue engine.Grant) (*messageEdit, error) {
+	sequence, err := parseSequence(r.vars["sequence"])
+	if err != nil {
+		return nil, err
+	}
+
+	read, err := r.api.engine.Reopen(r.ctx, engine.ActionInspect, queue.Name, queue.ID)
+	if err != nil {
+		return nil, err
+	}
+
+	// Other errors are left to the edit, so that a damaged message can still be deleted.
+	head, err := peekMessage(r, read, 0)
+	if engine.HasCode(err, engine.MessageGone) {
+		return nil, err
+	}
+	return &messageEdit{request: r, queue: queue, sequence: sequence, head: head}, nil
+}
+
+func (m *messageEdit) is(state engine.State) bool { return m.head != nil && m.head.State == state }
+
+// action returns the action that applies an edit without a response.
+func (m *messageEdit) action(effect apitypes.Effect, op engine.EditOp, to ...engine.Grant) *action {
+	effects := []apitypes.Effect{effect}
+	if m.is(engine.StateInFlight) {
+		effects = append(effects, note("in_flight", "The message is in flight, so a consumer may still be processing it."))
+	}
+
+	apply := func() (any, error) {
+		_, err := m.apply(engine.Edit{Op: op}, to...)
+		return nil, err
+	}
+	return &action{effects: effects, resourceID: m.queue.ID.String(), apply: apply}
+}
+
+func deleteMessage(r *request) (*action, error) {
 	g, err := r.open(engine.ActionEdit)
 	if err != nil {
 		return nil, err
 	}
 
-	_, err = editOne(r, g, engine.Edit{Op: engine.EditRemove})
-	return nil, err
+	m, err := r.findToEdit(g)
+	if err != nil {
+		return nil, err
+	}
+	return m.action(note("message", "The message will be deleted permanently."), engine.EditRemove), nil
 }
 
-func releaseMessage(r *request) (any, error) {
+func releaseMessage(r *request) (*action, error) {
 	g, err := r.openToEdit(engine.ActionChangeVisibility)
 	if err != nil {
 		return nil, err
 	}
 
-	// Read first: the timeline needs to know which receive ends, and the next may start
-	// immediately. A caller without read access can still release the message.
-	m, err := messageHead(r)
-	if err != nil && !engine.HasCode(err, engine.AccessDenied) {
-		return nil, err
-	}
-
-	_, err = editOne(r, g, engine.Edit{Op: engine.EditRelease})
+	m, err := r.findToEdit(g)
 	if err != nil {
 		return nil, err
 	}
-
-	if m != nil {
-		r.api.options.Calls.Release(m.ID, m.Receives)
+	if m.is(engine.StateVisible) || m.is(engine.StateDelayed) {
+		return nil, &engine.Error{Code: engine.MessageNotInFlight, Text: "the message is not in flight"}
 	}
-	return nil, nil
+	return m.action(note("message", "The message will be available to consumers at once."), engine.EditRelease), nil
 }
 
-func deadLetterMessage(r *request) (any, error) {
+func deadLetterMessage(r *request) (*action, error) {
 	// This needs the permission to receive, because the caller may be able to read the dead-letter queue.
 	g, err := r.openToEdit(engine.ActionReceive)
 	if err != nil {
@@ -74,138 +113,36 @@ func deadLetterMessage(r *request) (any, error) {
 		return nil, err
 	}
 
-	_, err = editOne(r, g, engine.Edit{Op: engine.EditDeadLetter}, to)
-	return nil, err
+	m, err := r.findToEdit(g)
+	if err != nil {
+		return nil, err
+	}
+	return m.action(note("message", "The message will move to %s.", to.Name.Name), engine.EditDeadLetter, to), nil
 }
 
-func redriveMessage(r *request) (any, error) {
-	g, err := r.openToEdit(engine.ActionStartMove)
+// apply applies e to the message, with at most one target queue. A redrive fails if the message is in flight,
+// because it would be processed twice. Other edits also apply to in-flight messages.
+func (m *messageEdit) apply(e engine.Edit, to ...engine.Grant) (engine.Sent, error) {
+	e.Sequence = m.sequence
+	m.audit("message %d", e.Sequence)
+	if len(to) > 0 {
+		e.Target = to[0].ID
+		m.audit("message %d to %s", e.Sequence, to[0].Name.Name)
+	}
+
+	res, err := m.queue.EditAndUnblock(m.ctx, engine.EditParams{Edits: []engine.Edit{e}, InFlight: e.Op != engine.EditMove}, to...)
 	if err != nil {
-		return nil, err
+		return engine.Sent{}, err
 	}
 
-	var in struct {
-		Destination string              `json:"destination"`
-		Message     apitypes.NewMessage `json:"message"`
-		IsPayload   bool                `json:"isPayload"`
+	// The timeline needs to know which receives have ended.
+	if e.Op == engine.EditRelease && res.Edits[0].Err == nil && m.head != nil {
+		m.api.options.Calls.Release(m.head.ID, m.head.Receives)
 	}
-	if err := r.decode(&in); err != nil {
-		return nil, err
+	for _, released := range res.Released {
+		m.api.options.Calls.Release(released.ID, released.Receives)
 	}
-
-	name := r.named(in.Destination)
-	if in.Destination == "" {
-		if name, err = messageSource(r); err != nil {
-			return nil, err
-		}
-	}
-
-	to, err := openDestination(r, name)
-	if err != nil {
-		return nil, err
-	}
-
-	if to.Kind == engine.FIFO {
-		in.Message.DedupID = new("new") // validation requires an ID, which the store then replaces
-	}
-	if in.IsPayload {
-		if err := encodePayload(r, &in.Message.Content); err != nil {
-			return nil, err
-		}
-	}
-
-	content, err := in.Message.Check(to.Queue)
-	if err != nil {
-		return nil, err
-	}
-
-	trace, err := messageTrace(r, g)
-	if err != nil {
-		return nil, err
-	}
-	content.Trace = cmp.Or(content.Trace, trace)
-	content.Sender = r.who.ID
-
-	sent, err := editOne(r, g, engine.Edit{Op: engine.EditMove, Content: &content}, to)
-	if err != nil {
-		return nil, err
-	}
-
-	return struct {
-		Queue string `json:"queue"`
-		apitypes.SentMessage
-	}{name.Name, jsonapi.ResultOf(to.Queue, &content, sent)}, nil
-}
-
-// encodePayload puts the body of content inside the envelopes and encodings of the message named in the request
-// path. It requires ActionPeek, because the caller could read the envelope in the destination queue.
-func encodePayload(r *request, content *apitypes.Content) error {
-	g, err := r.open(engine.ActionPeek)
-	if err != nil {
-		return err
-	}
-
-	m, err := wholeMessage(r, g)
-	if err != nil {
-		return err
-	}
-
-	switch {
-	case m.ReadError != nil:
-		return m.ReadError
-	case m.Large != nil:
-		return jsonapi.Invalid("The payload of a large or binary body cannot be replaced.")
-	case content.Body == "" || content.ContentType == engine.ContentBytes:
-		return jsonapi.Invalid("A payload must be text, and cannot be empty.")
-	}
-
-	if content.Body, err = payload.Replace(m.Body, content.Body); err != nil {
-		return jsonapi.Invalid("The payload cannot be replaced, because %v. Edit the raw body instead.", err)
-	}
-	return nil
-}
-
-// messageTrace returns the trace header of the message named in the request path. It returns "" if the
-// caller may not read the message, because copying the header to another queue could leak it. It fails if
-// the message cannot be read.
-func messageTrace(r *request, edit engine.Grant) (string, error) {
-	if !r.api.engine.May(r.ctx, r.who, engine.ActionPeek, edit.Queue) {
-		return "", nil
-	}
-
-	g, err := r.openToPeek(r.queue())
-	if err != nil {
-		return "", err
-	}
-
-	// Only the whole message can be compared with its checksum.
-	m, err := peekMessage(r, g, engine.WholeBody)
-	if err != nil {
-		return "", err
-	}
-	return m.Trace, m.ReadError // an unreadable message must not be replaced
-}
-
-// messageHead returns the message named in the request path without its body, and does not receive it.
-func messageHead(r *request) (*engine.Peeked, error) {
-	g, err := r.openToPeek(r.queue())
-	if err != nil {
-		return nil, err
-	}
-	return peekMessage(r, g, 0)
-}
-
-// messageSource returns the queue from which the message named in the request path was dead-lettered. It
-// returns a 400 error if the message is not a dead letter.
-func messageSource(r *request) (engine.QueueName, error) {
-	m, err := messageHead(r)
-	if err != nil {
-		return engine.QueueName{}, err
-	}
-	if m.Source == (engine.QueueName{}) {
-		return engine.QueueName{}, jsonapi.Invalid("This message is not a dead letter. Name a queue in the field destination.")
-	}
-	return m.Source, nil
+	return res.Edits[0].Sent, res.Edits[0].Err
 }
 
 // openDestination returns a grant for sending to the queue that messages will be moved to. It fails if the
@@ -221,31 +158,4 @@ func openDestination(r *request, name engine.QueueName) (engine.Grant, error) {
 		return engine.Grant{}, errNoTarget(name)
 	}
 	return to, err
-}
-
-// editOne applies e to the message in the request path, with at most one target queue. A redrive fails if
-// the message is in flight, because it would be processed twice. Other edits also apply to in-flight
-// messages.
-func editOne(r *request, g engine.Grant, e engine.Edit, to ...engine.Grant) (engine.Sent, error) {
-	sequence, err := parseSequence(r.vars["sequence"])
-	if err != nil {
-		return engine.Sent{}, err
-	}
-
-	e.Sequence = sequence
-	r.audit("message %d", e.Sequence)
-	if len(to) > 0 {
-		e.Target = to[0].ID
-		r.audit("message %d to %s", e.Sequence, to[0].Name.Name)
-	}
-
-	res, err := g.EditAndUnblock(r.ctx, engine.EditParams{Edits: []engine.Edit{e}, InFlight: e.Op != engine.EditMove}, to...)
-	if err != nil {
-		return engine.Sent{}, err
-	}
-
-	for _, m := range res.Released {
-		r.api.options.Calls.Release(m.ID, m.Receives)
-	}
-	return res.Edits[0].Sent, res.Edits[0].Err
 }

@@ -42,6 +42,10 @@ func (a *API) taskOf(t *triage.Task) apitypes.Task {
 		out.Destination = out.Targets[0]
 	}
 
+	// A limit is the count that the user has confirmed.
+	if t.State == triage.Done && !t.TryFirst && t.Moved < t.Limit {
+		out.Text = "The other messages of the preview were skipped, or left the queue before the task reached them."
+	}
 	if t.Stalled != nil {
 		out.Text = "Its last step failed and will be tried again. " + translate(t.Stalled).Message
 	}
@@ -88,16 +92,27 @@ func getTask(r *request) (any, error) {
 	return r.api.taskOf(&task), nil
 }
 
-func cancelTask(r *request) (any, error) {
+func cancelTask(r *request) (*action, error) {
 	if err := r.acquire(r.api.taskSlots); err != nil {
 		return nil, err
 	}
-	task, err := r.api.options.Triage.Cancel(r.ctx, r.who, r.space, r.vars["task"])
+
+	running, err := r.api.options.Triage.CheckCancel(r.ctx, r.who, r.space, r.vars["task"])
 	if err != nil {
 		return nil, err
 	}
-	r.audit("task %s of %s after %d messages", task.ID, task.Queue.Name, task.Moved)
-	return r.api.taskOf(&task), nil
+
+	apply := func() (any, error) {
+		task, err := r.api.options.Triage.Cancel(r.ctx, r.who, r.space, r.vars["task"])
+		if err != nil {
+			return nil, err
+		}
+		r.audit("task %s of %s after %d messages", task.ID, task.Queue.Name, task.Moved)
+		return r.api.taskOf(&task), nil
+	}
+
+	effect := note("task", "The task stops after %s, which is not undone. The other messages stay in %s.", messagesText(running.Moved), running.Queue.Name)
+	return &action{effects: []apitypes.Effect{effect}, resourceID: running.ID, apply: apply}, nil
 }
 
 // maxMoveSources bounds the queues whose SQS move tasks a list reads, one read each.

@@ -20,21 +20,21 @@ const maxRate = 1_000_000
 // maxAssignments limits the work of a redrive, which decodes each body again for each assignment.
 const maxAssignments = 20
 
-func deleteMessages(r *request) (any, error) {
+func deleteMessages(r *request) (*action, error) {
 	var in apitypes.DeleteRequest
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	return runBulkRequest(r, &in, triage.Request{Kind: triage.Delete})
+	return planBulkRequest(r, &in, triage.Request{Kind: triage.Delete})
 }
 
-func redriveMessages(r *request) (any, error) {
+func redriveMessages(r *request) (*action, error) {
 	var in apitypes.RedriveRequest
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
 
-	o := triage.Request{Kind: triage.Redrive, Rate: in.MaxMessagesPerSecond, TryFirst: in.First}
+	o := triage.Request{Kind: triage.Redrive, Rate: in.MaxMessagesPerSecond, TryFirst: in.First, Reorder: in.Reorder}
 	if in.MaxMessagesPerSecond < 0 || in.MaxMessagesPerSecond > maxRate {
 		return nil, jsonapi.Invalid("maxMessagesPerSecond must be from 1 to %d, or 0 for no limit.", maxRate)
 	}
@@ -56,7 +56,7 @@ func redriveMessages(r *request) (any, error) {
 		o.Set = append(o.Set, assignment)
 	}
 
-	return runBulkRequest(r, &in.DeleteRequest, o)
+	return planBulkRequest(r, &in.DeleteRequest, o)
 }
 
 // approvalOf validates the fields that bulk deletes and redrives share, except the filter, and returns the
@@ -83,13 +83,57 @@ func approvalOf(in *apitypes.DeleteRequest) (triage.Approval, error) {
 	return approval, nil
 }
 
-// runBulkRequest adds the selection from in to the bulk delete or redrive o, executes it or its dry run, and
-// returns the plan.
-func runBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (any, error) {
-	if in.DryRun {
-		r.markUnchanged()
+// bulkRequest is a bulk delete or redrive of one queue.
+type bulkRequest struct {
+	*request
+	triage.Request
+	approval triage.Approval
+	// source is the queue, and size is the number of its messages.
+	source *engine.Queue
+	size   int64
+}
+
+// planBulkRequest adds the selection from in to the bulk delete or redrive o, and plans it. The effects of a real
+// request on a long queue cover only the first part of its dry run, so its approval limits the rest.
+func planBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (*action, error) {
+	b, err := newBulkRequest(r, in, o)
+	if err != nil {
+		return nil, err
 	}
 
+	plan, err := r.api.options.Triage.DryRun(r.ctx, r.who, b.Request, b.approval.Until, in.After)
+	if err != nil {
+		return nil, triageError(o.To, err)
+	}
+	if !in.DryRun && !b.approval.Confirms(b.Request) {
+		return nil, errNotConfirmed("queue")
+	}
+
+	view, err := viewFor(r, 0)
+	if err != nil {
+		return nil, err
+	}
+
+	upstream := leftUpstream(r, b.source, b.Request)
+	out := planOf(&plan, b.size, r.permissions(b.source), view.problemsOfTarget)
+	out.Next = plan.Next()
+	out.LeftOut = append(out.LeftOut, upstream...)
+
+	// Messages that arrive from now on are not part of the effects.
+	b.approval.Until = &plan.Until
+	return &action{
+		effects:    b.effects(&plan, out),
+		resourceID: b.source.ID.String(),
+		details: func(preview apitypes.Preview) (any, error) {
+			out.Preview = preview
+			r.auditExample(out)
+			return out, nil
+		},
+		apply: func() (any, error) { return b.apply(upstream) },
+	}, nil
+}
+
+func newBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (*bulkRequest, error) {
 	filter, err := filterOf(&in.Selection)
 	if err != nil {
 		return nil, err
@@ -100,57 +144,44 @@ func runBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (a
 		return nil, err
 	}
 
-	o.Queue = r.queue()
+	g, err := r.openToPeek(r.queue())
+	if err != nil {
+		return nil, err
+	}
+
+	size, err := countMessages(r, g)
+	if err != nil {
+		return nil, err
+	}
+
+	approval.Queue = g.ID
+	o.Queue = g.Name
 	o.Filter = filter
 	o.InFlight = in.InFlight
+	o.DeletedLate = r.api.options.Calls.MessagesDeletedLate()
+	return &bulkRequest{request: r, Request: o, approval: approval, source: g.Queue, size: size}, nil
+}
 
-	// Do this first: an error after the change would suggest that nothing happened.
-	g, err := r.openToPeek(o.Queue)
+// apply deletes or redrives the messages, or starts a task that does. Upstream counts the messages that it cannot reach.
+func (b *bulkRequest) apply(upstream []apitypes.LeftOut) (any, error) {
+	plan, task, err := b.api.options.Triage.Do(b.ctx, b.who, b.Request, b.approval)
 	if err != nil {
-		return nil, err
+		return nil, triageError(b.To, err)
 	}
 
-	of, err := countMessages(r, g)
-	if err != nil {
-		return nil, err
-	}
-
-	if in.DryRun {
-		o.DeletedLate = r.api.options.Calls.MessagesDeletedLate()
-		plan, err := r.api.options.Triage.DryRun(r.ctx, r.who, o, approval.Until, in.After)
-		if err != nil {
-			return nil, triageError(o.To, err)
-		}
-
-		s, err := viewFor(r, 0)
-		if err != nil {
-			return nil, err
-		}
-
-		out := planOf(&plan, of, r.permissions(g.Queue), s.problemsOfTarget)
-		out.Next = plan.Next()
-		out.LeftOut = append(out.LeftOut, leftUpstream(r, g.Queue, o)...)
-		r.auditExample(out)
-		return out, nil
-	}
-
-	plan, task, err := r.api.options.Triage.Do(r.ctx, r.who, o, approval)
-	if err != nil {
-		return nil, triageError(o.To, err)
-	}
-	out := planOf(&plan, of, r.permissions(g.Queue), noProblems)
-	out.LeftOut = append(out.LeftOut, leftUpstream(r, g.Queue, o)...)
-	r.auditExample(out)
+	out := planOf(&plan, b.size, b.permissions(b.source), noProblems)
+	out.LeftOut = append(out.LeftOut, upstream...)
+	b.auditExample(out)
 
 	what := fmt.Sprintf("%d messages", plan.Count)
 	if task != nil {
-		out.Task = new(r.api.taskOf(task))
+		out.Task = new(b.api.taskOf(task))
 		what = fmt.Sprintf("task %s for %d messages", task.ID, task.Expected)
 	}
-	if o.Kind == triage.Redrive {
-		what += fmt.Sprintf(" to %s, field changed: %t", cmp.Or(o.To.Name, "their sources"), o.Set != nil)
+	if b.Kind == triage.Redrive {
+		what += fmt.Sprintf(" to %s, field changed: %t", cmp.Or(b.To.Name, "their sources"), b.Set != nil)
 	}
-	r.audit("%s", what)
+	b.audit("%s", what)
 	return out, nil
 }
 
@@ -160,9 +191,11 @@ func triageError(to engine.QueueName, err error) error {
 		return errNoTarget(to)
 	case errors.Is(err, triage.ErrNotConfirmed):
 		return errNotConfirmed("queue")
+	case errors.Is(err, triage.ErrRecreated):
+		return errRecreated
 	case errors.Is(err, triage.ErrTooManyTasks):
 		return jsonapi.StatusError(http.StatusTooManyRequests, err.Error())
-	case errors.Is(err, triage.ErrTooLong), errors.Is(err, triage.ErrBadCursor), errors.Is(err, triage.ErrStalePreview):
+	case errors.Is(err, triage.ErrTooLong), errors.Is(err, triage.ErrBadCursor), errors.Is(err, triage.ErrStalePreview), errors.Is(err, triage.ErrNoTrial):
 		return jsonapi.StatusError(http.StatusBadRequest, err.Error())
 	}
 	return err

@@ -15,6 +15,7 @@ import (
 // is still failing.
 func planOf(p *triage.Plan, of int64, can apitypes.Permissions, problemsOf func(engine.QueueName) []*apitypes.Notice) *apitypes.Plan {
 	out := &apitypes.Plan{
+		Preview:     apitypes.Preview{Effects: []apitypes.Effect{}},
 		Matched:     p.Matched(),
 		Count:       p.Count,
 		Changed:     p.Changed,

@@ -1,6 +1,7 @@
 import type { ComponentChildren, InputHTMLAttributes, TextareaHTMLAttributes } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { filterHref, navigate, param } from '../state/route'
+import { asShown, spliceEdit } from './splice'
 
 export const Field = ({
   label,
@@ -29,10 +30,16 @@ export const Input = ({ set, ...props }: InputProps) => (
   />
 )
 
-type TextAreaProps = TextareaHTMLAttributes<HTMLTextAreaElement> & { set(value: string): void }
+type TextAreaProps = TextareaHTMLAttributes<HTMLTextAreaElement> & { value: string; set(value: string): void }
 
-export const TextArea = ({ set, ...props }: TextAreaProps) => (
-  <textarea spellcheck={false} {...props} onInput={event => set(event.currentTarget.value)} />
+/** A text area that changes only what the user edits, and so keeps the value's line endings. */
+export const TextArea = ({ value, set, ...props }: TextAreaProps) => (
+  <textarea
+    spellcheck={false}
+    {...props}
+    value={asShown(value)}
+    onInput={({ currentTarget: area }) => set(spliceEdit(value, area.value, area.selectionEnd))}
+  />
 )
 
 interface Choice<K extends string> {

@@ -20,6 +20,7 @@ function preference(name: string): Store<string | null> {
 export const theme = preference('theme')
 export const queueOrder = preference('order')
 export const singleKeys = preference('keys')
+export const hiddenTasks = preference('tasks')
 
 export function applyTheme() {
   document.documentElement.style.colorScheme = theme.get() ?? ''

@@ -1,5 +1,7 @@
-import { api, type Schema } from '../../api/client'
+import { action, type Action } from '../../api/action'
+import type { Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
+import { actAtOnce } from '../../dialogs/ActionDialog'
 import { Send } from '../../dialogs/Send'
 import { draftOf } from '../../dialogs/sending'
 import { Body } from '../../parts/Body'
@@ -113,31 +115,30 @@ interface MessageActionsProps {
 
 function MessageActions({ queue: { name, deadLetters: target }, message, run, onGone }: MessageActionsProps) {
   const { sequence } = message
+  const at = { name, sequence }
+  const perform = (button: string, request: Action<void>, done: () => string) =>
+    run(() => actAtOnce(`${button}?`, button, request, done))
+  const gone = (text: string) => () => {
+    forgetSends([sequence])
+    onGone()
+    return text
+  }
   const release = () =>
-    run(async () => {
-      await api('post', '/api/queues/{name}/messages/{sequence}/release', { name, sequence })
-      return 'The message is available again.'
-    })
-  const runRemoval = (request: () => Promise<unknown>, done: string) =>
-    run(async () => {
-      await request()
-      forgetSends([sequence])
-      onGone()
-      return done
-    })
+    perform('Make available', action('post', '/api/queues/{name}/messages/{sequence}/release', at), () => 'The message is available again.')
   const deadLetter = () =>
-    api('post', '/api/queues/{name}/messages/{sequence}/dead-letter', { name, sequence })
-  const remove = () => api('delete', '/api/queues/{name}/messages/{sequence}', { name, sequence })
+    perform('Move', action('post', '/api/queues/{name}/messages/{sequence}/dead-letter', at), gone(`Moved to ${target?.queue}.`))
+  const remove = () =>
+    perform('Delete', action('delete', '/api/queues/{name}/messages/{sequence}', at), gone('Deleted the message.'))
 
   return (
     <>
       {message.state === 'in_flight' && <button onClick={release}>Make available now</button>}
       {target && !target.missing && message.receiveCount > 0 && (
-        <button onClick={() => runRemoval(deadLetter, `Moved to ${target.queue}.`)}>
+        <button onClick={deadLetter}>
           Move to dead-letter queue
         </button>
       )}
-      <DeleteButton onDelete={() => runRemoval(remove, 'Deleted the message.')} />
+      <DeleteButton onDelete={remove} />
     </>
   )
 }

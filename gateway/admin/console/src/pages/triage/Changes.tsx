@@ -17,6 +17,9 @@ export function assignmentOf({ path, operator, value }: Change) {
   return path && value && path + operator + value
 }
 
+/** Reports whether a change has a value but no field, so that it cannot be applied. */
+export const lacksField = ({ path, operator, value }: Change) => !path && operator !== '-' && !!value
+
 interface Props {
   changes: Change[]
   /** The paths to suggest. Any other path adds a field. */
@@ -45,6 +48,7 @@ export function Changes({ changes, paths, set }: Props) {
               aria-label={`Field${nth}`}
               placeholder="field"
               list="paths"
+              aria-invalid={lacksField(row)}
               value={row.path}
               set={path => edit({ path })}
             />
@@ -67,6 +71,7 @@ export function Changes({ changes, paths, set }: Props) {
           </div>
         )
       })}
+      {rows.some(lacksField) && <p class="note bad">Name the field that gets the new value.</p>}
     </div>
   )
 }

@@ -1,50 +1,118 @@
 // The dialog that deletes the selected messages of a queue.
 
-import { api } from '../../api/client'
-import { DeleteDialog } from '../../dialogs/Delete'
-import { closeDialog } from '../../dialogs/Dialog'
-import { SearchProgress } from '../../parts/states'
+import { useState } from 'preact/hooks'
+import { action, type Action } from '../../api/action'
+import { api, urlOf, type Schema } from '../../api/client'
+import { downloadBeforeDeleting } from '../../api/download'
+import { sleep, withRetry } from '../../api/retry'
+import { ActionDialog } from '../../dialogs/ActionDialog'
+import { ConfirmName } from '../../dialogs/Delete'
+import { Checkbox } from '../../parts/controls'
+import { Progress } from '../../parts/states'
+import { stoppedText } from '../../parts/Tasks'
 import { formatInteger, pluralize } from '../../text/format'
 import { messageNoun, type Queue } from '../queue/queue'
-import { SkippedMessages } from './DryRun'
-import { selectionRequest, useDryRun, type MessageSelection } from './useDryRun'
+import { forgetSends } from '../queue/useTail'
+import { loadPlan, selectionRequest, type MessageSelection, type Plan } from './useDryRun'
 
-export function DeleteSelected({
-  queue,
-  chosen,
-  onDone,
-}: {
+type Task = Schema['Task']
+
+const POLL_MS = 300
+
+/** Counts the messages that were moved or deleted, and says so if the preview had more. */
+export const countOf = (n: number, expected: number) =>
+  n < expected ? `only ${formatInteger(n)} of ${pluralize(expected, 'message')}` : pluralize(n, 'message')
+
+interface Props {
   queue: Queue
   chosen: MessageSelection
+  /** Identifies the queue in which the messages were selected. */
+  resourceId?: string
   onDone(): void
-}) {
+}
+
+export function DeleteSelected({ queue, chosen, resourceId, onDone }: Props) {
   const { name } = queue
-  const dryRun = useDryRun('delete', name, selectionRequest(chosen))
-  const plan = dryRun.phase === 'done' ? dryRun.data : undefined
-  async function remove(confirm: string) {
-    const body = { ...selectionRequest(chosen), until: plan?.until, expect: plan?.count, confirm }
-    const done = await api('post', '/api/queues/{name}/delete', { name, body })
-    closeDialog()
-    onDone()
-    return done.task
-      ? `Deleting ${pluralize(done.task.toMove, 'message')}.`
-      : `Deleted ${pluralize(done.count, 'message')}.`
+  const [plan, setPlan] = useState<Plan>()
+  const [task, setTask] = useState<Task>()
+  const [save, setSave] = useState(queue.can.bodies)
+  const [typed, setTyped] = useState('')
+  const count = plan && !plan.next ? plan.count : undefined
+
+  const selection = selectionRequest(chosen)
+  const deletion = (more: Schema['Delete']) =>
+    action('post', '/api/queues/{name}/delete', { name, body: { ...selection, resourceId, ...more } })
+  const request: Action<Plan> = {
+    ...deletion({}),
+    async preview(id, signal) {
+      const whole = await loadPlan('delete', name, { ...selection, resourceId: resourceId ?? id }, signal, setPlan)
+      setPlan(whole)
+      return whole
+    },
   }
+
+  async function remove(send: (changed: Action<Plan>) => Promise<Plan>, signal: AbortSignal) {
+    if (save) {
+      const url = urlOf('/api/queues/{name}/messages.jsonl', { name, query: { ...chosen, complete: true } })
+      await downloadBeforeDeleting(url, `${name}.jsonl`, signal)
+    }
+    signal.throwIfAborted()
+
+    // The request ignores the signal, because only its response names the task to stop.
+    const confirmed = deletion({ until: plan?.until, expect: count, confirm: typed })
+    const done = await send({ ...confirmed, send: consent => confirmed.send(consent) })
+    forgetSends(chosen.sequences)
+    return { ...done, task: done.task && (await follow(done.task, signal, setTask)) }
+  }
+
+  function done({ task, count: deleted }: Plan) {
+    if (task?.status === 'cancelled') return stoppedText(task)
+    onDone()
+    return `Deleted ${countOf(task?.moved ?? deleted, count ?? 0)}. ${task?.text ?? ''}`.trim()
+  }
+
   return (
-    <DeleteDialog
-      queue={queue}
-      chosen={chosen}
-      title={`Delete ${plan ? pluralize(plan.count, messageNoun(queue)) : 'the selected messages'}?`}
-      button={plan ? `Delete ${formatInteger(plan.count)}` : 'Delete'}
-      destroy={plan?.count ? remove : undefined}
+    <ActionDialog
+      title={`Delete ${count === undefined ? 'the selected messages' : pluralize(count, messageNoun(queue))}?`}
+      class="slim"
+      button={count === undefined ? 'Delete' : `Delete ${formatInteger(count)}`}
+      destroys
+      disabled={!count || typed !== name}
+      action={request}
+      once
+      around={remove}
+      done={done}
     >
-      This cannot be undone. Messages that arrive later are not deleted.
-      <SearchProgress search={dryRun} found={dryRun.data?.matched} />
-      {plan && (
-        <ul>
-          <SkippedMessages plan={plan} />
-        </ul>
+      {queue.can.bodies && (
+        <Checkbox checked={save} set={setSave}>
+          Download the messages first
+        </Checkbox>
       )}
-    </DeleteDialog>
+      <ConfirmName name={name} value={typed} set={setTyped} />
+      {plan?.next && <Progress done={plan.scanned} of={plan.of} label="Messages searched" />}
+      {task && <Progress done={task.moved} of={task.toMove} label="Messages deleted" tone="flight" />}
+    </ActionDialog>
   )
+}
+
+/** Waits until a task has ended, and stops it when the signal aborts. */
+async function follow(task: Task, signal: AbortSignal, show: (task: Task) => void) {
+  const at = { task: task.id }
+  try {
+    while (task.status === 'running') {
+      show(task)
+      await sleep(signal, POLL_MS)
+      task = await withRetry(signal, () => api('get', '/api/tasks/{task}', { ...at, signal }))
+    }
+    return task
+  } catch (error) {
+    if (!signal.aborted) throw error
+    return action('post', '/api/tasks/{task}/cancel', at)
+      .send({})
+      .catch(async error => {
+        const ended = await api('get', '/api/tasks/{task}', at)
+        if (ended.status === 'running') throw error
+        return ended
+      })
+  }
 }

@@ -1,6 +1,8 @@
 import { useEffect, useRef } from 'preact/hooks'
-import { api, type Schema } from '../../api/client'
+import { action } from '../../api/action'
+import type { Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
+import { actAtOnce } from '../../dialogs/ActionDialog'
 import { Send } from '../../dialogs/Send'
 import { draftOf } from '../../dialogs/sending'
 import { Body } from '../../parts/Body'
@@ -28,16 +30,19 @@ interface Props {
 export function MessagePanel({ queue, id, opened, close, choose }: Props) {
   const { name, can } = queue
   const { message, gone, error } = useMessage(queue, id)
-  const action = useAction()
+  const removal = useAction()
   const top = useRef<HTMLDivElement>(null)
   useEffect(() => void (opened && top.current?.scrollIntoView({ block: 'nearest' })), [id, opened])
 
-  const remove = (id: string) =>
-    action.run(async () => {
-      await api('delete', '/api/queues/{name}/messages/{sequence}', { name, sequence: id })
-      close()
-      return 'Deleted the message.'
-    })
+  function remove(sequence: string) {
+    const request = action('delete', '/api/queues/{name}/messages/{sequence}', { name, sequence })
+    removal.run(() =>
+      actAtOnce('Delete the message?', 'Delete', request, () => {
+        close()
+        return 'Deleted the message.'
+      }),
+    )
+  }
   const edit = (letter: Schema['Message']) =>
     dialog.set(
       <Send
@@ -87,7 +92,7 @@ export function MessagePanel({ queue, id, opened, close, choose }: Props) {
           )}
         </>
       )}
-      <ErrorMessage error={action.error ?? error} />
+      <ErrorMessage error={removal.error ?? error} />
     </>
   )
 }

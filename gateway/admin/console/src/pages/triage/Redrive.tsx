@@ -1,19 +1,22 @@
 import { useEffect, useState } from 'preact/hooks'
-import { api, type Schema } from '../../api/client'
+import { action, warningCodes } from '../../api/action'
+import type { Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { fieldsOf, previewOf } from '../../body/fields'
-import { Field, Select } from '../../parts/controls'
-import { QueuePicker } from '../../parts/QueuePicker'
+import { actAtOnce } from '../../dialogs/ActionDialog'
+import { Checkbox, Field, Select } from '../../parts/controls'
+import { isFifo, QueuePicker } from '../../parts/QueuePicker'
 import { ErrorMessage, SearchProgress } from '../../parts/states'
 import { dialog } from '../../state/frame'
+import { route } from '../../state/route'
 import { formatAge, pluralize, formatInteger, summarizeNames } from '../../text/format'
 import type { Queue } from '../queue/queue'
 import type { Row } from '../queue/useMessages'
-import { DeleteSelected } from './DeleteSelected'
-import { assignmentOf, Changes, NO_CHANGE, type Change } from './Changes'
+import { countOf, DeleteSelected } from './DeleteSelected'
+import { assignmentOf, Changes, lacksField, NO_CHANGE, type Change } from './Changes'
 import { DryRun } from './DryRun'
 import { Trial, useTrial } from './Trial'
-import { selectionRequest, useDryRun, type MessageSelection } from './useDryRun'
+import { selectionRequest, useDryRun, type MessageSelection, type Plan } from './useDryRun'
 
 const RATES = [1, 10, 50, 500]
 const DEFAULT_RATE = 50
@@ -33,11 +36,13 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   const [to, setTo] = useState('')
   const [rate, setRate] = useState(DEFAULT_RATE)
   const [edited, setChanges] = useState<Change[]>()
+  const [reorder, setReorder] = useState(false)
   const { run, error } = useAction()
 
   // Preselect the field that the messages were filtered by, because it most likely needs the change.
   const fields = [...fieldsOf(previewOf(sample))]
-  const [suspect = ''] = fields.find(field => chosen.where?.includes(field.join('='))) ?? []
+  const where = route.get().params.getAll('where')
+  const [suspect = ''] = fields.find(field => where.includes(field.join('='))) ?? []
   const changes = edited ?? [{ ...NO_CHANGE, path: suspect }]
   const assignments = changes.map(assignmentOf).filter(Boolean)
 
@@ -45,12 +50,13 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
     ...selectionRequest(chosen),
     destination: to || undefined,
     set: assignments.length ? assignments : undefined,
+    reorder: reorder || undefined,
   }
   const hasTarget = to || queue.isDeadLetterQueue
-  const dryRun = useDryRun('redrive', name, hasTarget ? request : undefined, queue)
+  const dryRun = useDryRun(name, hasTarget ? request : undefined, queue)
   const plan = hasTarget && dryRun.phase !== 'partial' && dryRun.phase !== 'stopped' ? dryRun.data : undefined
   const n = plan?.count ?? 0
-  const isReady = dryRun.phase === 'done' && n > 0
+  const isReady = dryRun.phase === 'done' && n > 0 && !changes.some(lacksField)
   const trial = useTrial(JSON.stringify(request))
   const wasDeleted = trial.task?.outcome === 'deleted'
   const matched = plan?.matched
@@ -60,28 +66,27 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   }, [matched])
 
   // Only messages that the dry run saw are affected. Later arrivals stay.
-  const post = (how: Schema['Redrive']) =>
-    api('post', '/api/queues/{name}/redrive', { name, body: { ...request, until: plan?.until, ...how } })
-  const tryOne = () =>
-    isReady &&
-    run(async () => {
-      const at = Date.now()
-      const { task } = await post({ first: true })
+  function post(how: Schema['Redrive'], done: (result: Plan) => string) {
+    if (!plan || !isReady) return
+    const { until, resourceId, effects } = plan
+    const body = { ...request, ...how, until, resourceId, accept: warningCodes(effects) }
+    const redrive = action('post', '/api/queues/{name}/redrive', { name, body })
+    run(() => actAtOnce(`Redrive from ${name}?`, 'Redrive', redrive, done))
+  }
+  function tryOne() {
+    const at = Date.now()
+    post({ first: true }, ({ task }) => {
       if (!task) return 'None of the selected messages could be sent.'
       trial.follow(task, at)
+      return ''
     })
+  }
   const redrive = () =>
-    isReady &&
-    run(async () => {
-      const done = await post({ expect: n, maxMessagesPerSecond: rate || undefined })
+    post({ expect: n, maxMessagesPerSecond: rate || undefined }, done => {
       onDone()
-      const where = summarizeNames(
-        plan!.targets.map(target => target.queue),
-        2,
-      )
-      return done.task
-        ? `Redriving ${pluralize(n, 'message')} to ${where}.`
-        : `Redrove ${pluralize(done.count, 'message')} to ${where}.`
+      const names = plan?.targets.map(target => target.queue) ?? []
+      const where = summarizeNames(names, 2)
+      return done.task ? `Redriving ${pluralize(n, 'message')} to ${where}.` : `Redrove ${countOf(done.count, n)} to ${where}.`
     })
   function nextStep() {
     if (wasDeleted && n === 0) return { text: 'Done', act: onDone, enabled: true }
@@ -108,7 +113,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
           />
         </Field>
       )}
-      {(fields.length > 0 || edited) && (
+      {queue.can.bodies && (
         <Changes changes={changes} paths={fields.map(([path]) => path)} set={setChanges} />
       )}
       <Field label="Rate">
@@ -118,9 +123,12 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
           set={rate => setRate(Number(rate))}
         />
       </Field>
+      {isFifo(name) && (
+<Checkbox checked={reorder} set={setReorder}>Allow messages to change their order in a group</Checkbox>
+)}
       {hasTarget && <SearchProgress search={dryRun} found={dryRun.data?.matched} />}
       {plan && (plan.matched > 0 || !trial.task) && (
-        <DryRun plan={plan} back={!to} assignments={assignments} tried={!!trial.task} />
+        <DryRun plan={plan} tried={!!trial.task} />
       )}
       <ul aria-live="polite">{trial.task && <Trial task={trial.task} />}</ul>
       <ErrorMessage error={error ?? trial.error} />
@@ -140,7 +148,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
         )}
         <button
           class="destroy push"
-          onClick={() => dialog.set(<DeleteSelected queue={queue} chosen={chosen} onDone={onDone} />)}
+          onClick={() => dialog.set(<DeleteSelected queue={queue} chosen={chosen} resourceId={dryRun.resourceId} onDone={onDone} />)}
         >
           Delete
         </button>

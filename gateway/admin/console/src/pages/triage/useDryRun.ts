@@ -1,4 +1,5 @@
-import { api, type Schema } from '../../api/client'
+import { useRef } from 'preact/hooks'
+import { buildURL, send, type Schema } from '../../api/client'
 import { useLoad, type LoadContext } from '../../api/useLoad'
 import { DEBOUNCE_MS } from '../../parts/controls'
 import { MAX_REFRESH_SCAN } from '../queue/useMessages'
@@ -15,28 +16,36 @@ export const hasFilter = ({ find, from, where }: MessageSelection) =>
 export const selectionRequest = (chosen: MessageSelection): Schema['Delete'] =>
   chosen.sequences || hasFilter(chosen) ? chosen : { all: true, except: chosen.except }
 
-/** Runs a redrive or delete request as a dry run, and reports progress while a large queue is scanned. */
-export function useDryRun(
+/** Makes the dry run of a redrive or a deletion. A long queue takes several requests, which are reported. */
+export async function loadPlan(
   verb: 'redrive' | 'delete',
   name: string,
-  request: Schema['Redrive'] | undefined,
-  version?: unknown,
+  request: Schema['Redrive'],
+  signal: AbortSignal | undefined,
+  report: (partial: Plan) => unknown,
 ) {
-  async function load(signal: AbortSignal, { report }: LoadContext<Plan>) {
-    for (let after: string | undefined; ;) {
-      const plan = await api('post', `/api/queues/{name}/${verb}`, {
-        name,
-        body: { ...request, dryRun: true, after },
-        signal,
-      })
-      if (!plan.next) return plan
-      after = plan.next
-      await report(plan)
-    }
+  for (let body = { ...request, dryRun: true }; ;) {
+    const plan: Plan = await send('post', urlOfPost(verb, name), { body, signal })
+    if (!plan.next) return plan
+    body = { ...body, after: plan.next, resourceId: plan.resourceId }
+    await report(plan)
   }
-  return useLoad(request && [verb, name, request], load, {
+}
+
+const urlOfPost = (verb: string, name: string) => buildURL(`/api/queues/{name}/${verb}`, { name })
+
+/** Repeats the dry run of a redrive. It fails once the queue is recreated, because sequence numbers then start again. */
+export function useDryRun(name: string, request: Schema['Redrive'] | undefined, version: unknown) {
+  const resourceId = useRef<string>()
+  async function load(signal: AbortSignal, { report }: LoadContext<Plan>) {
+    const plan = await loadPlan('redrive', name, { ...request, resourceId: resourceId.current }, signal, report)
+    resourceId.current = plan.resourceId
+    return plan
+  }
+  const dryRun = useLoad(request && [name, request], load, {
     version,
     delay: DEBOUNCE_MS,
     interval: plan => (plan.scanned > MAX_REFRESH_SCAN ? Infinity : 2000 + plan.scanned),
   })
+  return { ...dryRun, resourceId: resourceId.current }
 }

@@ -1,0 +1,171 @@
+package triage
+
+// A redrive of dead letters changes the order of a FIFO group only if the request allows that. The order changes if
+// a message leaves while an earlier message of its group stays. It also changes if a trial fails, because the
+// trial's message then returns behind the later messages of its group.
+
+import (
+	"context"
+	"hash/fnv"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/triage/search"
+)
+
+// anyGroup stands for the group of a FIFO message whose group cannot be read. Leaving that message out blocks all groups.
+const anyGroup = 1
+
+// maxTrialGroups limits the groups in which a trial looks for its message.
+const maxTrialGroups = 100_000
+
+// groupOf returns the hash of a FIFO message's group. Dead letters from different queues are in different groups.
+func groupOf(m *engine.Peeked) uint64 {
+	if m.Group == "" { // the message is corrupt
+		return anyGroup
+	}
+
+	hash := fnv.New64a()
+	_, _ = hash.Write([]byte(m.Source.Name + " " + m.Group)) // never fails
+	return hash.Sum64()
+}
+
+func isDeadLetter(m *engine.Peeked) bool { return m.Source.Name != "" }
+
+// block records that a message of a group stays in the queue. A zero group has no order.
+func (p *Progress) block(group uint64) {
+	if group != 0 && len(p.BlockedGroups) < maxBlockedGroups {
+		p.BlockedGroups[group] = true
+	}
+}
+
+// orderCheck holds what a selector needs to keep the order of dead letters.
+type orderCheck struct {
+	// watchesOthers is true if dead letters that are not selected can hold back selected messages.
+	watchesOthers bool
+	// named has the groups of the dead letters that the request names by number, and is nil if it names none.
+	named map[uint64]bool
+	// last has the sequence number of each group's last dead letter. It is nil except in a trial.
+	last map[uint64]uint64
+}
+
+func (s *selector) hasOrder() bool { return s.Kind == Redrive && s.read.Kind == engine.FIFO }
+
+// prepareOrder reads what the selector must know about the queue's groups before its first step.
+func (s *selector) prepareOrder(ctx context.Context) error {
+	if !s.hasOrder() {
+		return nil
+	}
+
+	s.order.watchesOthers = true
+	if len(s.Filter.Sequences) > 0 {
+		s.order.named = map[uint64]bool{}
+		err := scanHeads(ctx, s.search, s.read, search.Query{Filter: search.Filter{Sequences: s.Filter.Sequences}}, func(m *engine.Peeked) bool {
+			if isDeadLetter(m) {
+				s.order.named[groupOf(m)] = true
+			}
+			return true
+		})
+		if err != nil {
+			return err
+		}
+		s.order.watchesOthers = len(s.order.named) > 0
+	}
+	if !s.TryFirst || !s.order.watchesOthers {
+		return nil
+	}
+
+	s.order.last = map[uint64]uint64{}
+	return scanHeads(ctx, s.search, s.read, search.Query{}, func(m *engine.Peeked) bool {
+		group := groupOf(m)
+		if isDeadLetter(m) && (s.order.last[group] != 0 || len(s.order.last) < maxTrialGroups) {
+			s.order.last[group] = m.Sequence
+		}
+		return true
+	})
+}
+
+// watchOthers changes a step's query so that each dead letter that is not selected blocks its group in p. It returns
+// the function that the step must call for each message, which calls visit for the selected messages.
+func (s *selector) watchOthers(q *search.Query, p *Progress, visit func(*engine.Peeked) bool) func(*engine.Peeked) bool {
+	if !s.order.watchesOthers {
+		return visit
+	}
+
+	stays := func(m *engine.Peeked) {
+		group := groupOf(m)
+		if isDeadLetter(m) && (s.order.named == nil || s.order.named[group] || group == anyGroup) {
+			p.block(group)
+		}
+	}
+	q.Missed = stays
+
+	// The store would apply these two conditions, and not return the other messages.
+	sequences, state := q.Sequences, q.State
+	if len(sequences) == 0 && state == 0 {
+		return visit
+	}
+	if len(sequences) > 0 {
+		q.Until = min(q.Until, slices.Max(sequences))
+	}
+	q.Sequences, q.State, q.Want = nil, 0, 0
+
+	return func(m *engine.Peeked) bool {
+		isNamed := len(sequences) == 0 || slices.Contains(sequences, m.Sequence)
+		if isNamed && (state == 0 || m.State == state) {
+			return visit(m)
+		}
+		stays(m)
+		return true
+	}
+}
+
+// orderConflict returns the reason why moving a message could change the order of its group, or "".
+func (s *selector) orderConflict(m *engine.Peeked, group uint64, blocked map[uint64]bool) Reason {
+	switch {
+	case blocked[group], blocked[anyGroup]:
+		return BehindGroup
+	case len(blocked) >= maxBlockedGroups:
+		return TooManyGroups
+	case s.order.last != nil && isDeadLetter(m) && s.order.last[group] != m.Sequence:
+		return HasFollowers
+	}
+	return ""
+}
+
+// Overtakes reports whether moving one dead letter out of a FIFO queue would leave an earlier dead letter of its
+// group behind. The caller must have authorized the move.
+func (s *Service) Overtakes(ctx context.Context, g engine.Grant, m *engine.Peeked) (bool, error) {
+	if g.Kind != engine.FIFO || !isDeadLetter(m) {
+		return false, nil
+	}
+
+	read, err := s.engine.Reopen(ctx, engine.ActionInspect, g.Name, g.ID)
+	if err != nil {
+		return false, err
+	}
+
+	overtakes := false
+	err = scanHeads(ctx, s.search, read, search.Query{Until: m.Sequence}, func(other *engine.Peeked) bool {
+		overtakes = other.Sequence < m.Sequence && other.Source == m.Source && other.Group == m.Group
+		return !overtakes
+	})
+	return overtakes, err
+}
+
+// scanHeads calls visit for the messages of a query, without their bodies, until visit returns false.
+func scanHeads(ctx context.Context, searcher *search.Searcher, g engine.Grant, q search.Query, visit func(*engine.Peeked) bool) error {
+	for more := true; more; {
+		done, err := searcher.Step(ctx, g, q, func(m *engine.Peeked) bool {
+			more = visit(m)
+			return more
+		})
+		if err != nil {
+			return err
+		}
+
+		q.After = done.Next
+		more = more && done.Next != 0
+	}
+	return nil
+}

@@ -1,0 +1,110 @@
+package api
+
+import (
+	"fmt"
+
+	"queues/engine"
+	"queues/engine/monitor/diagnose"
+	"queues/engine/triage"
+	"queues/gateway/admin/apitypes"
+)
+
+// effects states what a bulk delete or redrive would do. Out is the API's form of the plan. The texts have no
+// content of messages, because errors repeat them without an entry in the audit log.
+func (b *bulkRequest) effects(plan *triage.Plan, out *apitypes.Plan) []apitypes.Effect {
+	var effects []apitypes.Effect
+	if b.Kind == triage.Redrive {
+		effects = append(effectsOfMoves(plan, out), b.effectsOfChanges(plan)...)
+	} else if plan.Count > 0 {
+		effects = append(effects, warning("messages", "%s will be deleted permanently. Messages that arrive later are kept.", messagesText(plan.Count)))
+	}
+
+	if plan.InFlight > 0 {
+		effects = append(effects, warning("in_flight", "%s in flight, and a consumer may still be processing %s.", messagesAre(plan.InFlight), itOrThem(plan.InFlight)))
+	}
+	for _, left := range out.LeftOut {
+		effects = append(effects, note("left_out:"+string(left.Reason), "%s will be skipped: %s.", messagesText(left.Count), left.Text))
+	}
+	if plan.Skipped > 0 {
+		effects = append(effects, note("left_out:unsearched", "%s", unsearchedText(plan.Skipped)))
+	}
+	return effects
+}
+
+// effectsOfMoves states where a redrive sends messages, and what can go wrong there.
+func effectsOfMoves(plan *triage.Plan, out *apitypes.Plan) (effects []apitypes.Effect) {
+	for _, target := range out.Targets {
+		effects = append(effects, note("target:"+target.Queue, "%s will move to %s, with the receive count reset.", messagesText(target.Count), target.Queue))
+		for _, problem := range target.Problems {
+			code := fmt.Sprintf("problem:%s:%s", target.Queue, problem.Code)
+			text := problem.Text
+			if problem.Code == diagnose.Failing {
+				text += " Unless the cause is fixed, the messages may fail again."
+			}
+			effects = append(effects, warning(code, "%s needs attention. %s", target.Queue, text))
+		}
+	}
+
+	if plan.Reordered > 0 {
+		effects = append(effects, warning("reorder", "%s may be processed out of the order of the FIFO group.", messagesText(plan.Reordered)))
+	}
+	if plan.Delayed > 0 {
+		effects = append(effects, warning("delayed", "%s delayed, and the redrive will make %s available at once.", messagesAre(plan.Delayed), itOrThem(plan.Delayed)))
+	}
+	if plan.DeletedLate > 0 {
+		effects = append(effects, warning("deleted_late", "%s may already have been processed, because a consumer's delete arrived too late.", messagesText(plan.DeletedLate)))
+	}
+	return effects
+}
+
+// effectsOfChanges states what a redrive's assignments do to the bodies.
+func (b *bulkRequest) effectsOfChanges(plan *triage.Plan) (effects []apitypes.Effect) {
+	if plan.Changed > 0 {
+		effects = append(effects, note("changed", "%s will be modified, and the original values are not kept.", messagesText(plan.Changed)), senderEffect(b.who))
+	}
+	if len(b.Set) > 0 && plan.Changed < plan.Count {
+		effects = append(effects, warning("unchanged", "%s will be sent unchanged, because the changes make no difference to %s.",
+			messagesText(plan.Count-plan.Changed), itOrThem(plan.Count-plan.Changed)))
+	}
+
+	// An assignment may still change a message that the plan does not cover.
+	if !plan.Complete() || b.TryFirst {
+		return effects
+	}
+	for _, i := range plan.Ineffective {
+		if i >= 0 && i < len(b.Set) { // the index can come from the caller's cursor
+			effects = append(effects, warning(fmt.Sprintf("ineffective:%d", i), "The change of %s affects none of the messages.", b.Set[i].Path))
+		}
+	}
+	return effects
+}
+
+// senderEffect says who becomes the sender of an edited message.
+func senderEffect(who engine.Principal) apitypes.Effect {
+	return note("sender", "The SenderId of an edited message becomes %q.", who.ID)
+}
+
+func unsearchedText(n int64) string {
+	return messagesText(n) + " could not be searched, because the body is binary, over 1 MiB, too large to decode or unreadable."
+}
+
+func messagesText(n int64) string {
+	if n == 1 {
+		return "1 message"
+	}
+	return diagnose.Number(n) + " messages"
+}
+
+func messagesAre(n int64) string {
+	if n == 1 {
+		return "1 message is"
+	}
+	return messagesText(n) + " are"
+}
+
+func itOrThem(n int64) string {
+	if n == 1 {
+		return "it"
+	}
+	return "them"
+}
