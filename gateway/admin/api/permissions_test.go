@@ -51,6 +51,8 @@ var matrix = map[string]struct {
 	"tailMessages":       {"GET /queues/q/tail", "sqs:GetQueueAttributes@q"},
 	"getMessage":         {"GET /queues/q/messages/ID", "sqs:GetQueueAttributes@q"},
 	"listRecent":         {"GET /recent", "sqs:ListQueues"},
+	"searchQueues":       {"GET /messages?find=private", "sqs:ListQueues"},
+	"exportQueues":       {"GET /messages.jsonl", "sqs:ListQueues"},
 	"listRecentOfQueue":  {"GET /queues/q/recent", "queue:Peek@q"},
 	"getShared":          {"GET /queues/q/shared?find=s", "queue:Peek@q"},
 	"sendBytes":          {"POST /queues/q/messages.bytes m", "sqs:SendMessage@q"},
