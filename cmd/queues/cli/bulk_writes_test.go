@@ -38,7 +38,7 @@ func TestBulkActionsAfterAChange(t *testing.T) {
 			name:       "PurgeByIDWarnsOfANewReceive",
 			given:      withThreeJobs,
 			command:    "purge jobs --id 1 --yes",
-			change:     func(w *fixture) { w.receive("jobs") },
+			change:     runsCommands("receive jobs"),
 			wantOutput: []string{"new warning", "1 message is in flight"},
 			check:      func(w *fixture) { w.run(piped(""), "show jobs 1").wantExit(1) },
 		},

@@ -14,7 +14,7 @@ import (
 func (b *bulkRequest) effects(plan *triage.Plan, out *apitypes.Plan) []apitypes.Effect {
 	var effects []apitypes.Effect
 	if b.Kind == triage.Redrive {
-		effects = append(effectsOfMoves(plan, out), b.effectsOfChanges(plan)...)
+		effects = append(b.effectsOfMoves(plan, out), b.effectsOfChanges(plan)...)
 	} else if plan.Count > 0 {
 		effects = append(effects, warning("messages", "%s will be deleted permanently. Messages that arrive later are kept.", messagesText(plan.Count)))
 	}
@@ -32,9 +32,14 @@ func (b *bulkRequest) effects(plan *triage.Plan, out *apitypes.Plan) []apitypes.
 }
 
 // effectsOfMoves states where a redrive sends messages, and what can go wrong there.
-func effectsOfMoves(plan *triage.Plan, out *apitypes.Plan) (effects []apitypes.Effect) {
+func (b *bulkRequest) effectsOfMoves(plan *triage.Plan, out *apitypes.Plan) (effects []apitypes.Effect) {
+	sent := "sent"
+	if b.To.Name == "" {
+		sent = "sent back"
+	}
+
 	for _, target := range out.Targets {
-		effects = append(effects, note("target:"+target.Queue, "%s will move to %s, with the receive count reset.", messagesText(target.Count), target.Queue))
+		effects = append(effects, note("target:"+target.Queue, "%s will be %s to %s, with the receive count reset.", messagesText(target.Count), sent, target.Queue))
 		for _, problem := range target.Problems {
 			code := fmt.Sprintf("problem:%s:%s", target.Queue, problem.Code)
 			text := problem.Text
@@ -60,7 +65,7 @@ func effectsOfMoves(plan *triage.Plan, out *apitypes.Plan) (effects []apitypes.E
 // effectsOfChanges states what a redrive's assignments do to the bodies.
 func (b *bulkRequest) effectsOfChanges(plan *triage.Plan) (effects []apitypes.Effect) {
 	if plan.Changed > 0 {
-		effects = append(effects, note("changed", "%s will be modified, and the original values are not kept.", messagesText(plan.Changed)), senderEffect(b.who))
+		effects = append(effects, note("changed", "%s will change, and the original values are not kept.", countText(plan.Changed, "body", "bodies")), senderEffect(b.who))
 	}
 	if len(b.Set) > 0 && plan.Changed < plan.Count {
 		effects = append(effects, warning("unchanged", "%s will be sent unchanged, because the changes make no difference to %s.",
@@ -88,18 +93,15 @@ func unsearchedText(n int64) string {
 	return messagesText(n) + " could not be searched, because the body is binary, over 1 MiB, too large to decode or unreadable."
 }
 
-func messagesText(n int64) string {
-	if n == 1 {
-		return "1 message"
-	}
-	return diagnose.Number(n) + " messages"
-}
+func messagesText(n int64) string { return countText(n, "message", "messages") }
 
-func messagesAre(n int64) string {
+func messagesAre(n int64) string { return countText(n, "message is", "messages are") }
+
+func countText(n int64, one, many string) string {
 	if n == 1 {
-		return "1 message is"
+		return "1 " + one
 	}
-	return messagesText(n) + " are"
+	return diagnose.Number(n) + " " + many
 }
 
 func itOrThem(n int64) string {

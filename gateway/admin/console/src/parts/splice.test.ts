@@ -16,5 +16,6 @@ const cases: [name: string, original: string, edited: string, caret: number, wan
 ]
 
 for (const [name, original, edited, caret, want] of cases) {
-  test(`an edit keeps the other line endings: ${name}`, () => equal(spliceEdit(original, edited, caret), want))
+  test(`an edit keeps the other line endings: ${name}`, () =>
+    equal(spliceEdit(original, edited, caret), want))
 }

@@ -13,7 +13,8 @@ export function spliceEdit(original: string, edited: string, caret = 0) {
   while (start < maxStart && shown[start] === edited[start]) start++
 
   const before = original.slice(0, offsetIn(original, start))
-  const after = edited.slice(start, edited.length - end) + original.slice(offsetIn(original, shown.length - end))
+  const after =
+    edited.slice(start, edited.length - end) + original.slice(offsetIn(original, shown.length - end))
   // A lone CR and a following LF would merge into one line break.
   return before + (before.endsWith('\r') && after.startsWith('\n') ? '\n' : '') + after
 }

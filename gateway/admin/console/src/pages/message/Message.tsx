@@ -124,19 +124,29 @@ function MessageActions({ queue: { name, deadLetters: target }, message, run, on
     return text
   }
   const release = () =>
-    perform('Make available', action('post', '/api/queues/{name}/messages/{sequence}/release', at), () => 'The message is available again.')
+    perform(
+      'Make available',
+      action('post', '/api/queues/{name}/messages/{sequence}/release', at),
+      () => 'The message is available again.',
+    )
   const deadLetter = () =>
-    perform('Move', action('post', '/api/queues/{name}/messages/{sequence}/dead-letter', at), gone(`Moved to ${target?.queue}.`))
+    perform(
+      'Move',
+      action('post', '/api/queues/{name}/messages/{sequence}/dead-letter', at),
+      gone(`Moved to ${target?.queue}.`),
+    )
   const remove = () =>
-    perform('Delete', action('delete', '/api/queues/{name}/messages/{sequence}', at), gone('Deleted the message.'))
+    perform(
+      'Delete',
+      action('delete', '/api/queues/{name}/messages/{sequence}', at),
+      gone('Deleted the message.'),
+    )
 
   return (
     <>
       {message.state === 'in_flight' && <button onClick={release}>Make available now</button>}
       {target && !target.missing && message.receiveCount > 0 && (
-        <button onClick={deadLetter}>
-          Move to dead-letter queue
-        </button>
+        <button onClick={deadLetter}>Move to dead-letter queue</button>
       )}
       <DeleteButton onDelete={remove} />
     </>

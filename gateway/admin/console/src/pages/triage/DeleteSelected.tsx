@@ -45,7 +45,13 @@ export function DeleteSelected({ queue, chosen, resourceId, onDone }: Props) {
   const request: Action<Plan> = {
     ...deletion({}),
     async preview(id, signal) {
-      const whole = await loadPlan('delete', name, { ...selection, resourceId: resourceId ?? id }, signal, setPlan)
+      const whole = await loadPlan(
+        'delete',
+        name,
+        { ...selection, resourceId: resourceId ?? id },
+        signal,
+        setPlan,
+      )
       setPlan(whole)
       return whole
     },

@@ -86,7 +86,9 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
       onDone()
       const names = plan?.targets.map(target => target.queue) ?? []
       const where = summarizeNames(names, 2)
-      return done.task ? `Redriving ${pluralize(n, 'message')} to ${where}.` : `Redrove ${countOf(done.count, n)} to ${where}.`
+      return done.task
+        ? `Redriving ${pluralize(n, 'message')} to ${where}.`
+        : `Redrove ${countOf(done.count, n)} to ${where}.`
     })
   function nextStep() {
     if (wasDeleted && n === 0) return { text: 'Done', act: onDone, enabled: true }
@@ -124,12 +126,12 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
         />
       </Field>
       {isFifo(name) && (
-<Checkbox checked={reorder} set={setReorder}>Allow messages to change their order in a group</Checkbox>
-)}
-      {hasTarget && <SearchProgress search={dryRun} found={dryRun.data?.matched} />}
-      {plan && (plan.matched > 0 || !trial.task) && (
-        <DryRun plan={plan} tried={!!trial.task} />
+        <Checkbox checked={reorder} set={setReorder}>
+          Allow messages to change their order in a group
+        </Checkbox>
       )}
+      {hasTarget && <SearchProgress search={dryRun} found={dryRun.data?.matched} />}
+      {plan && (plan.matched > 0 || !trial.task) && <DryRun plan={plan} tried={!!trial.task} />}
       <ul aria-live="polite">{trial.task && <Trial task={trial.task} />}</ul>
       <ErrorMessage error={error ?? trial.error} />
       <div class="bar above-4">
@@ -148,7 +150,11 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
         )}
         <button
           class="destroy push"
-          onClick={() => dialog.set(<DeleteSelected queue={queue} chosen={chosen} resourceId={dryRun.resourceId} onDone={onDone} />)}
+          onClick={() =>
+            dialog.set(
+              <DeleteSelected queue={queue} chosen={chosen} resourceId={dryRun.resourceId} onDone={onDone} />,
+            )
+          }
         >
           Delete
         </button>

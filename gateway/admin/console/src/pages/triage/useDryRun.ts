@@ -38,7 +38,13 @@ const urlOfPost = (verb: string, name: string) => buildURL(`/api/queues/{name}/$
 export function useDryRun(name: string, request: Schema['Redrive'] | undefined, version: unknown) {
   const resourceId = useRef<string>()
   async function load(signal: AbortSignal, { report }: LoadContext<Plan>) {
-    const plan = await loadPlan('redrive', name, { ...request, resourceId: resourceId.current }, signal, report)
+    const plan = await loadPlan(
+      'redrive',
+      name,
+      { ...request, resourceId: resourceId.current },
+      signal,
+      report,
+    )
     resourceId.current = plan.resourceId
     return plan
   }

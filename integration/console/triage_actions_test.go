@@ -1,0 +1,86 @@
+//go:build external
+
+package console
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func TestBulkActionsGiveTheSameResultInBothClients(t *testing.T) {
+	given := []string{"create jobs", "create other", `send jobs {"customer":"c7"}`, `send other {"customer":"c8"}`}
+	holders := func(s *keyedServer) string { return s.holders("c7\\", "jobs", "other") }
+	testSameResults(t, []sameResult{
+		{
+			name:  "Redrive",
+			given: given,
+			path:  "/q/jobs?as=triage&all=1",
+			inConsole: func(p *page) {
+				p.selectByValue("Destination", "other")
+				p.see("1 message will be sent to other")
+				p.click("button", "Redrive 1")
+				p.see("Redrove 1 message to other")
+			},
+			command:  "redrive jobs --to other --yes",
+			fate:     holders,
+			wantFate: "other",
+		},
+		{
+			name:  "DeleteSelected",
+			given: given,
+			path:  "/q/jobs?as=triage&all=1",
+			inConsole: func(p *page) {
+				p.click("button", "Delete")
+				p.see("1 message will be deleted permanently")
+				p.fill("textbox", "Type jobs to confirm", "jobs")
+				p.click("button", "Delete 1")
+				p.see("Deleted 1 message")
+			},
+			command: "purge jobs --where customer=c7 --yes",
+			fate:    holders,
+		},
+	})
+}
+
+func TestEditingADeadLetterKeepsItsLineEndings(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.deadLetter("jobs", "one\r\ntwo\rthree\n")
+	p := open(t, s.console, "/q/jobs-dlq")
+	p.click("button", "Edit and redrive")
+	p.evalOnElement("textbox", ".*[Bb]ody.*", `() => { this.focus(); this.setSelectionRange(4, 7) }`)
+	p.write("2")
+	eval[any](p, `() => document.querySelector('dialog form').requestSubmit()`)
+	p.see("Redrove the message")
+
+	if diff := cmp.Diff([]string{"one\r\n2\rthree\n"}, sortedBodies(s.receive("jobs", 1, 600))); diff != "" {
+		t.Errorf("the redriven body differs (-want +got):\n%s", diff)
+	}
+}
+
+func TestStoppedRedriveIsShownAfterAReload(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.deadLetter("jobs", slices.Repeat([]string{"job"}, 100)...)
+	p := open(t, s.console, "/q/jobs-dlq?all=1")
+	p.see("100 messages will be sent back")
+	p.selectByValue("Rate", "1")
+	p.click("button", "Redrive 100")
+	p.click("button", "Stop")
+	p.see("then stopped")
+
+	p.visit("/q/jobs-dlq")
+	p.see("of 100 redriven.*then stopped")
+	p.click("button", "Hide")
+	p.seeNo("then stopped")
+}
+
+func TestChangeSurvivesDeselectingARow(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.deadLetter("jobs", slices.Repeat([]string{`{"kind":"old"}`}, 3)...)
+	p := open(t, s.console, "/q/jobs-dlq?where=kind%3Dold")
+	p.see("3 messages will be sent back")
+	eval[bool](p, `() => { document.querySelector('tbody input[type=checkbox]').click(); return true }`)
+	p.fill("textbox", "New value", "new")
+	p.see("2 bodies will change")
+}
