@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -23,6 +24,10 @@ type action struct {
 	body interface{ Consented() *apitypes.Consent }
 	// long is true if the server works on the request for a long time. An interrupt then stops it at once.
 	long bool
+	// grace replaces [interruptGrace] if it is not zero.
+	grace time.Duration
+	// agreed is true if the command itself has printed the preview and asked, so that only new warnings are left.
+	agreed bool
 
 	// preview receives the response to the dry run, if the command needs its details.
 	preview interface{ Previewed() *apitypes.Preview }
@@ -67,7 +72,7 @@ func (s *session) actOn(ctx context.Context, a action, preview apitypes.Preview,
 		result = &json.RawMessage{}
 	}
 
-	for effects := preview.Effects; ; {
+	for effects := preview.Effects; ; a.agreed = false {
 		if err := s.agree(a, effects); err != nil {
 			return err
 		}
@@ -90,6 +95,10 @@ func (s *session) actOn(ctx context.Context, a action, preview apitypes.Preview,
 
 // agree prints the effects, and returns nil if the user agrees to them.
 func (s *session) agree(a action, effects []apitypes.Effect) error {
+	if a.agreed {
+		return nil
+	}
+
 	for _, effect := range effects {
 		if effect.Warning && a.refuse != nil {
 			if err := a.refuse(effect); err != nil {
@@ -122,7 +131,7 @@ func printEffect(screen *terminal.Screen, effect apitypes.Effect) {
 func (a action) request(consent apitypes.Consent) adminclient.Request {
 	r := adminclient.Request{Method: a.method, Path: a.path, Query: a.query, Long: a.long}
 	if !a.long {
-		r.Grace = interruptGrace
+		r.Grace = cmp.Or(a.grace, interruptGrace)
 	}
 
 	switch {

@@ -66,7 +66,7 @@ func TestDenyOfPurgeAllowsDeletingOnlyListedMessages(t *testing.T) {
 	e.deny("/api/queues/q", "sqs:PurgeQueue")
 
 	e.do("POST", "/api/queues/q/delete", `{"all":true,"confirm":"q"}`).wantError(403, "access_denied")
-	e.do("POST", "/api/queues/q/delete", fmt.Sprintf(`{"sequences":["%d"]}`, sent[0].Sequence)).wantStatus(200)
+	e.do("POST", "/api/queues/q/delete", fmt.Sprintf(`{"sequences":["%d"],"accept":["messages"]}`, sent[0].Sequence)).wantStatus(200)
 }
 
 func TestDenyOfSubscribeHidesRecentMessages(t *testing.T) {

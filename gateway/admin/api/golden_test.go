@@ -39,7 +39,7 @@ var goldenCalls = []string{
 	`POST /queues/dlq/redrive {"all":true,"first":true}`,
 	`GET /tasks`,
 	`POST /queues/dlq/delete {"all":true}`,
-	`POST /queues/dlq/delete {"all":true,"confirm":"dlq"}`,
+	`POST /queues/dlq/delete {"all":true,"confirm":"dlq","accept":["messages"]}`,
 	`GET /queues/missing`,
 }
 

@@ -63,7 +63,7 @@ var matrix = map[string]struct {
 	"deadLetterMessage":  {"POST /queues/q/messages/ID/dead-letter", "queue:Edit@q sqs:SendMessage@dlq"},
 	"redriveMessage":     {`POST /queues/q/messages/ID/redrive {"destination":"dlq","message":{"body":"m"}}`, "queue:Edit@q sqs:SendMessage@dlq"},
 	"redriveMessages":    {`POST /queues/q/redrive {"sequences":["ID"],"destination":"dlq"}`, "queue:Edit@q queue:Peek@q sqs:SendMessage@dlq"},
-	"deleteMessages":     {`POST /queues/q/delete {"sequences":["ID"],"confirm":"q"}`, "queue:Edit@q sqs:GetQueueAttributes@q"},
+	"deleteMessages":     {`POST /queues/q/delete {"sequences":["ID"],"confirm":"q","accept":["messages"]}`, "queue:Edit@q sqs:GetQueueAttributes@q"},
 	"listConsumers":      {"GET /consumers", "sqs:ListQueues"},
 	"getConsumer":        {"GET /queues/pushed/consumers/subscription", "sqs:GetQueueAttributes@pushed"},
 	"pauseConsumer":      {"POST /queues/pushed/consumers/subscription/pause", "sqs:GetQueueAttributes@pushed queue:Pause@pushed"},

@@ -35,6 +35,13 @@ var actions = map[string]planner{
 	// Queues.
 
 	// Messages and tasks.
+	"redriveMessages":   redriveMessages,
+	"deleteMessages":    deleteMessages,
+	"cancelTask":        cancelTask,
+	"deleteMessage":     deleteMessage,
+	"releaseMessage":    releaseMessage,
+	"deadLetterMessage": deadLetterMessage,
+	"redriveMessage":    redriveMessage,
 
 	// Push subscriptions and functions.
 
@@ -88,17 +95,13 @@ var handlers = map[string]handler{
 	"dismissServerNotice": forOperators(dismissServerNotice),
 
 	// One message, sends and receives.
-	"getMessage":        getMessage,
-	"getMessageBody":    getMessageBody,
-	"deleteMessage":     deleteMessage,
-	"releaseMessage":    releaseMessage,
-	"deadLetterMessage": deadLetterMessage,
-	"redriveMessage":    redriveMessage,
-	"sendMessages":      sendMessages,
-	"sendBytes":         sendBytes,
-	"receiveMessage":    receiveMessage,
-	"acknowledge":       acknowledge,
-	"tailMessages":      tailMessages,
+	"getMessage":     getMessage,
+	"getMessageBody": getMessageBody,
+	"sendMessages":   sendMessages,
+	"sendBytes":      sendBytes,
+	"receiveMessage": receiveMessage,
+	"acknowledge":    acknowledge,
+	"tailMessages":   tailMessages,
 
 	// Push subscriptions and functions.
 	"listConsumers":      listConsumers,
@@ -149,16 +152,13 @@ var handlers = map[string]handler{
 	"answerBatch":  answerBatch,
 
 	// Many messages, and tasks.
-	"listMessages":    listMessages,
-	"exportMessages":  exportMessages,
-	"searchQueues":    searchQueues,
-	"exportQueues":    exportQueues,
-	"getShared":       getShared,
-	"redriveMessages": redriveMessages,
-	"deleteMessages":  deleteMessages,
-	"listTasks":       listTasks,
-	"getTask":         getTask,
-	"cancelTask":      cancelTask,
+	"listMessages":   listMessages,
+	"exportMessages": exportMessages,
+	"searchQueues":   searchQueues,
+	"exportQueues":   exportQueues,
+	"getShared":      getShared,
+	"listTasks":      listTasks,
+	"getTask":        getTask,
 
 	// Recent messages.
 	"listRecent":        listRecent,
