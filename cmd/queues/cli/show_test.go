@@ -231,7 +231,7 @@ func TestTimelineAndRedriveOfDeadLetterShowLateDelete(t *testing.T) {
 	w.run(typed(""), "show dead", job.MessageID).wantExit(0, "delete arrived after the visibility timeout", "may already have been processed")
 
 	w.send("dead", "never received")
-	w.run(typed(""), "redrive dead --to jobs --dry-run").wantExit(0, "2 messages would move", "1 message may already have been processed")
+	w.run(typed(""), "redrive dead --to jobs --dry-run").wantExit(0, "2 messages will be sent", "1 message may already have been processed")
 }
 
 func TestAdviceForBlockedGroupKeepsTheMessage(t *testing.T) {
