@@ -16,9 +16,9 @@ import (
 // senderID is the SenderId of copies, in the form that AWS uses.
 const senderID = "AROAQUEUESTOPICSENDER:AWS-CLOUDCAST"
 
-// maxEnvelopeBytes limits the size of a copy, which is stored in one piece. It fits the envelope of a 1 MiB
+// MaxEnvelopeBytes limits the size of a copy, which is stored in one piece. It fits the envelope of a 1 MiB
 // message in which every character is a quote. As on AWS, a queue's own size limit does not apply to copies.
-const maxEnvelopeBytes = 2*engine.ChunkBytes + 64<<10
+const MaxEnvelopeBytes = 2*engine.ChunkBytes + 64<<10
 
 // maxRawAttributes is how many attributes a queue's message can have.
 const maxRawAttributes = 10
@@ -167,10 +167,10 @@ func isText(m *engine.Message) bool {
 // a dead-letter queue could not hold the copy either, and AWS's behavior is unknown.
 func checkCopy(m *engine.Message, sub *Subscription) error {
 	switch {
-	case m.Size() > maxEnvelopeBytes:
+	case m.Size() > MaxEnvelopeBytes:
 		const text = "with its JSON envelope and escaping, the message has %d bytes, but a subscriber can get at most %d; " +
 			"publish a shorter message, or encode its control characters in base64"
-		return &engine.Error{Code: engine.MessageTooLong, Text: fmt.Sprintf(text, m.Size(), maxEnvelopeBytes)}
+		return &engine.Error{Code: engine.MessageTooLong, Text: fmt.Sprintf(text, m.Size(), MaxEnvelopeBytes)}
 	case sub.Raw && sub.Protocol == SQS && !isText(m):
 		const text = "Message Reason: the message is empty or has characters that SQS does not allow, so the subscription %s cannot deliver it raw; " +
 			"encode the message in base64, or turn off RawMessageDelivery"

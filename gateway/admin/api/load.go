@@ -17,6 +17,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/topic"
 	"queues/gateway"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/admin/saved"
@@ -277,13 +278,13 @@ func (l *load) enqueue(m *saved.Message) error {
 	return nil
 }
 
-// isEnvelope reports whether a body is an SNS notification whose message a topic could have accepted.
+// isEnvelope reports whether a body is an SNS notification that a topic could have delivered.
 func isEnvelope(body string) bool {
-	var envelope struct{ Type, TopicArn, Message string }
-	if json.Unmarshal([]byte(body), &envelope) != nil {
+	var envelope struct{ Type, TopicArn string }
+	if len(body) > topic.MaxEnvelopeBytes || json.Unmarshal([]byte(body), &envelope) != nil {
 		return false
 	}
-	return envelope.Type == "Notification" && envelope.TopicArn != "" && len(envelope.Message) <= maxBatchBytes
+	return envelope.Type == "Notification" && envelope.TopicArn != ""
 }
 
 // sendStream sends a message whose body is streamed. A dry run reads the body in order to measure it.

@@ -1,4 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
+import { action } from '../api/action'
 import { api, type Schema } from '../api/client'
 import { useLoad } from '../api/useLoad'
 import { requestOf } from '../body/content'
@@ -32,6 +33,7 @@ interface Props {
   payload?: string
   /** Creates the queue before sending. The welcome page uses this option. */
   createsQueue?: boolean
+  /** Called when the dead letter has been replaced. */
   onSent?(): void
 }
 
@@ -83,15 +85,6 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
     setIsLoad(!createsQueue && /\.(jsonl|ndjson)$/i.test(file.name))
   }
   async function deliver(signal: AbortSignal) {
-    if (replaces) {
-      await api('post', '/api/queues/{name}/messages/{sequence}/redrive', {
-        ...replaces,
-        body: { destination: to, message: requestOf(message), isPayload },
-      })
-      forgetSends([replaces.sequence])
-      return `Redrove the message from ${replaces.name} to ${to}.`
-    }
-
     if (createsQueue && created !== to) {
       await api('post', '/api/queues', { body: { name: to } })
       setCreated(to)
@@ -101,11 +94,26 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
     const complete = fifo ? { ...message, dedupId: dedupOf(queue ?? (await load())) } : message
     return file ? sendFile(to, complete, file, signal) : sendCopies(to, complete, Number(copies), signal)
   }
-  async function call(signal: AbortSignal) {
+  function call(signal: AbortSignal) {
     setIsSending(true)
-    const summary = await deliver(signal).finally(() => setIsSending(false))
-    if (!signal.aborted) props.onSent?.()
-    return summary
+    return deliver(signal).finally(() => setIsSending(false))
+  }
+
+  // An edit deletes the original, so it is an action whose effects the server states.
+  const repeatsAttribute = new Set(attributes.map(({ name }) => name)).size < attributes.length
+  const isComplete = !!to && verdict.valid && !repeatsAttribute
+  const redrive = replaces && {
+    action:
+      isComplete &&
+      action('post', '/api/queues/{name}/messages/{sequence}/redrive', {
+        ...replaces,
+        body: { destination: to, message: requestOf(message), isPayload },
+      }),
+    done() {
+      forgetSends([replaces.sequence])
+      props.onSent?.()
+      return `Redrove the message from ${replaces.name} to ${to}.`
+    },
   }
 
   if (isLoad) return <Load to={to} file={file} sendWhole={file => (setFile(file), setIsLoad(false))} />
@@ -115,8 +123,8 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
     <ActionDialog
       title={replaces ? 'Edit and redrive' : 'Send message'}
       button={queue?.can.send !== false && (replaces ? 'Redrive' : `Send${count}`)}
-      disabled={!to || !verdict.valid}
-      call={call}
+      disabled={!isComplete}
+      {...(redrive ?? { call })}
       extra={
         queue &&
         !file &&
@@ -202,6 +210,7 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
         </div>
       )}
       <AttributeFields attributes={attributes} set={attributes => edit({ attributes })} />
+      {repeatsAttribute && <p class="dead">Attribute names must be unique.</p>}
       <div class="bar loose">
         {attributes.length < MAX_ATTRIBUTES && (
           <AddAttribute attributes={attributes} set={attributes => edit({ attributes })} />
@@ -220,11 +229,6 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
           <label>
             Copies <Input type="number" required min={1} max={1000} value={copies} set={setCopies} />
           </label>
-        )}
-        {replaces && (
-          <span class="soft">
-            The original is deleted from {replaces.name} when the new message is stored.
-          </span>
         )}
       </div>
       {isSending && <Loading text="Sending…" />}
