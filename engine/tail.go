@@ -189,6 +189,15 @@ func (ts *tails) end(t *tail) {
 	close(t.ended)
 }
 
+// endQueue discards a queue's tail, if it has one, so that its callers notice that the queue was deleted.
+func (ts *tails) endQueue(queue QueueID) {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	if t := ts.queues[queue]; t != nil {
+		ts.end(t)
+	}
+}
+
 // linger waits until the tail has had no caller for TailLinger, and then discards it.
 func (ts *tails) linger(t *tail) {
 	for at := ts.expire(t); !at.IsZero(); at = ts.expire(t) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -74,7 +75,8 @@ func List(dir string) ([]File, error) {
 }
 
 // Newest returns the path of the newest backup in a directory. It fails if the backups come from several data
-// directories, because the newest file may then be the backup of an empty server or of a copy.
+// directories, because the newest file may then be the backup of an empty server or of a copy. It also fails if
+// a manual backup is newer, because its name does not say which data it has.
 func Newest(dir string) (string, error) {
 	files, err := List(dir)
 	if err != nil {
@@ -95,5 +97,53 @@ func Newest(dir string) (string, error) {
 			"specify the file to restore. The newest backups of each are:\n  %s", dir, strings.Join(paths, "\n  "))
 	}
 
+	manual, err := newerManualBackups(dir, paths[0])
+	if err != nil {
+		return "", err
+	}
+	if len(manual) > 0 {
+		return "", fmt.Errorf("%s contains manual backups that are newer than its scheduled backups; "+
+			"specify the file to restore. The manual backups and the newest scheduled backup are:\n  %s", dir, strings.Join(append(manual, paths[0]), "\n  "))
+	}
+
 	return paths[0], nil
+}
+
+// newerManualBackups returns the paths of the other databases in a directory that were written after a scheduled
+// backup. It ignores hidden files, which are incomplete copies.
+func newerManualBackups(dir, scheduled string) (paths []string, err error) {
+	newest, err := os.Stat(scheduled)
+	if err != nil {
+		return nil, err
+	}
+
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, entry := range entries {
+		if !entry.Type().IsRegular() || backupName.MatchString(entry.Name()) || strings.HasPrefix(entry.Name(), ".") {
+			continue
+		}
+
+		path := filepath.Join(dir, entry.Name())
+		if info, err := entry.Info(); err == nil && info.ModTime().After(newest.ModTime()) && isDatabase(path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths, nil
+}
+
+// isDatabase reports whether a file begins as a SQLite database does. A file that cannot be read may be one.
+func isDatabase(path string) bool {
+	const header = "SQLite format 3\x00"
+	file, err := os.Open(path)
+	if err != nil {
+		return true
+	}
+	defer func() { _ = file.Close() }() // it was only read
+
+	start, err := io.ReadAll(io.LimitReader(file, int64(len(header))))
+	return err != nil || string(start) == header
 }

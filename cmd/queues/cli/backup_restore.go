@@ -19,7 +19,7 @@ import (
 // backupRestoreCommand is "queues backup restore".
 type backupRestoreCommand struct {
 	jsonFlag
-	File    string `arg:"" name:"file" help:"Backup file, a directory of backups to restore the newest from, or - for standard input. With --salvage, the damaged data directory."`
+	File    string `arg:"" name:"file" help:"Backup file, a directory of scheduled backups to restore the newest from, or - for standard input. With --salvage, the damaged data directory."`
 	Data    string `env:"QUEUES_DATA" default:"data" placeholder:"DIR" help:"Data directory to restore into. It must not contain data (default: ./${default})."`
 	Resume  bool   `help:"Leave subscriptions, alarm channels and migrations active instead of pausing them."`
 	Salvage bool   `help:"Instead of a backup, copy the intact messages from the damaged data directory of a stopped server, and list what was lost. The damaged directory is not changed."`

@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"time"
 
 	"queues/engine/auth/keyring"
@@ -45,7 +47,7 @@ type keyCreateCommand struct {
 	Queue         []string `group:"Permissions" sep:"none" placeholder:"NAME" help:"Limit the role to this queue, or to a pattern such as 'orders*'. Can be repeated (default: all queues and topics)."`
 	Topic         []string `group:"Permissions" sep:"none" placeholder:"NAME" help:"Limit the role to this topic or pattern. Can be repeated."`
 	Policy        string   `group:"Permissions" placeholder:"FILE" help:"IAM policy for a new principal, in JSON or YAML. To change it later, edit the keys file."`
-	Expires       string   `placeholder:"DATE" help:"Expiration time, such as 2027-01-31 or 2027-01-31T18:00:00Z (default: never)."`
+	Expires       *string  `placeholder:"DATE" help:"Expiration time, such as 2027-01-31 or 2027-01-31T18:00:00Z (default: never)."`
 }
 
 func (keyCreateCommand) Help() string {
@@ -72,12 +74,25 @@ func (c keyCreateCommand) request() (keyring.Request, error) {
 	}
 	o.Roles = keyring.Roles{Names: c.Role, Queues: c.Queue, Topics: c.Topic}
 	var err error
-	if c.Expires != "" {
-		if o.Expires, err = keyring.ParseDate(c.Expires); err != nil {
-			err = fmt.Errorf("--expires: %q: %w", c.Expires, err)
+	if c.Expires != nil {
+		if o.Expires, err = parseExpiry(*c.Expires, o.Now); err != nil {
+			err = fmt.Errorf("--expires: %q: %w", *c.Expires, err)
 		}
 	}
 	return o, errors.Join(o.Validate(), err)
+}
+
+// parseExpiry parses a date after now. An empty text is an error, because an unset shell variable must not create
+// a key that never expires.
+func parseExpiry(text string, now time.Time) (time.Time, error) {
+	expires, err := keyring.ParseDate(text)
+	if err != nil {
+		return time.Time{}, err
+	}
+	if !expires.After(now) {
+		return time.Time{}, errors.New("that time has passed, so the key would never work")
+	}
+	return expires, nil
 }
 
 func (c keyCreateCommand) AfterApply() error {
@@ -135,7 +150,12 @@ type keyID struct {
 	ID string `arg:"" name:"id" help:"ID of the key or token, as listed by \"queues key list\"."`
 }
 
-const revokedWarning = `clients that still use it are refused from now on; "queues status" shows the affected queues and topics`
+// revokedWarning says what a change of the file does. The command cannot know which file a server reads.
+func (f keysFile) revokedWarning() string {
+	path, _ := filepath.Abs(f.File) // the path as given will do otherwise
+	return fmt.Sprintf("only a server that reads %s now refuses the clients that still use it, so also change any copies of that file\n"+
+		`"queues status" shows the affected queues and topics`, cmp.Or(path, f.File))
+}
 
 type keyDisableCommand struct {
 	keysFile
@@ -150,7 +170,7 @@ func (c keyDisableCommand) Run(env Env) error {
 	if err := keyring.SetDisabled(c.File, c.ID, true); err != nil {
 		return err
 	}
-	printLines(env.Err, revokedWarning)
+	printLines(env.Err, c.revokedWarning())
 	return c.report(env.Out, map[string]any{"id": c.ID, "state": "disabled", "file": c.File}, "Disabled %s in %s.\n", c.ID, c.File)
 }
 
@@ -187,6 +207,6 @@ func (c keyDeleteCommand) Run(ctx context.Context, env Env) error {
 	if err := keyring.Remove(c.File, c.What); err != nil {
 		return err
 	}
-	printLines(env.Err, revokedWarning)
+	printLines(env.Err, c.revokedWarning())
 	return c.report(env.Out, map[string]any{"id": c.What, "deleted": true, "file": c.File}, "Deleted %s from %s.\n", c.What, c.File)
 }

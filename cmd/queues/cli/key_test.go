@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -34,7 +35,10 @@ func TestKeys(t *testing.T) {
 	if code != exitOK || !regexp.MustCompile(`^TOKN[A-Z2-7]{16}_[\w-]{43}\n$`).MatchString(token) || !strings.Contains(stderr, "worker has no permissions yet") {
 		t.Fatalf("queues key create --token: exit %d, stdout %q, stderr %q; want 0, only a token, and a warning about permissions", code, token, stderr)
 	}
-	wantExit(t, exitOK, "policy.json:1:1: policy of reader: statement 1: none of its actions applies to queues", keys("create", "reader", "--policy", policy, "--expires", "2020-01-01")...)
+	wantExit(t, exitOK, "policy.json:1:1: policy of reader: statement 1: none of its actions applies to queues", keys("create", "reader", "--policy", policy, "--expires", "2999-01-01")...)
+	keysText, err := os.ReadFile(file)
+	noErrors(t, err)
+	noErrors(t, os.WriteFile(file, bytes.ReplaceAll(keysText, []byte("2999-01-01"), []byte("2020-01-01")), 0o600))
 	wantExit(t, exitOK, "", keys("disable", id)...)
 
 	code, stdout, stderr = execute(t, keys("list")...)
@@ -50,6 +54,8 @@ func TestKeys(t *testing.T) {
 
 	wantExit(t, exitUsage, "cannot be the name of a principal", keys("create", "two words")...)
 	wantExit(t, exitUsage, "--expires: \"soon\": write a date", keys("create", "late", "--expires", "soon")...)
+	wantExit(t, exitUsage, "--expires: \"\": write a date", keys("create", "late", "--expires", "")...)
+	wantExit(t, exitUsage, "that time has passed", keys("create", "late", "--expires", "2020-01-31")...)
 	wantExit(t, exitFailed, "file does not exist", "key", "list", "--keys", filepath.Join(dir, "none.yaml"))
 	wantExit(t, exitOK, "create a second one", "key", "--help")
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"net/url"
 	"strconv"
+	"time"
 
+	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
@@ -53,8 +55,12 @@ func (c *tailCommand) Run(ctx context.Context, s *session) error {
 			query.Set("waitSeconds", "3")
 		}
 
+		queueID := page.QueueID
 		page = tailPage{}
 		err := s.getWithRetry(ctx, path, query, &page)
+		if adminclient.CodeOf(err) == "queue_not_found" {
+			err = c.awaitQueue(ctx, s, path, query, &page)
+		}
 		if ctx.Err() != nil && c.Count == 0 {
 			break // Ctrl-C is the usual end
 		}
@@ -63,6 +69,8 @@ func (c *tailCommand) Run(ctx context.Context, s *session) error {
 		}
 
 		switch {
+		case page.QueueID != queueID:
+			s.errOut.Say(terminal.Warn, "%s was deleted and created again. Messages sent to the new queue before now are not shown.", c.Name)
 		case page.Gap && page.OtherNodes > 0:
 			s.errOut.Say(terminal.Warn, "Connected to a different or restarted node. Messages sent through it earlier are not shown.")
 		case page.Gap:
@@ -81,6 +89,21 @@ func (c *tailCommand) Run(ctx context.Context, s *session) error {
 		}
 	}
 	return nil
+}
+
+// awaitQueue repeats a call for a deleted queue for a short time, because a deployment or a test's reset may create
+// the queue again.
+func (c *tailCommand) awaitQueue(ctx context.Context, s *session, path string, query url.Values, page *tailPage) error {
+	const patience = 10 * time.Second
+	s.errOut.Say(terminal.Warn, "%s was deleted. Waiting %s for it to be created again.", c.Name, patience)
+
+	query.Set("waitSeconds", "0")
+	for end := time.Now().Add(patience); ; {
+		err := s.getWithRetry(ctx, path, query, page)
+		if adminclient.CodeOf(err) != "queue_not_found" || time.Now().After(end) || !sleep(ctx, adminclient.MinBackoff) {
+			return err
+		}
+	}
 }
 
 func (s *session) printSent(m verbatim[apitypes.TailMessage], full bool) {

@@ -48,3 +48,18 @@ func TestTailWarnsAboutOtherNodes(t *testing.T) {
 	p.interrupt()
 	p.wantExit(0)
 }
+
+func TestTailFollowsARecreatedQueue(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	p := w.run(typed(""), "tail jobs --count 2")
+	p.err.Wait(t, "Watching")
+	w.send("jobs", "before")
+	p.out.Wait(t, "before")
+
+	w.sqs("DeleteQueue", `{"QueueUrl":"jobs"}`)
+	w.sqs("CreateQueue", `{"QueueName":"jobs"}`)
+	p.err.Wait(t, "jobs was deleted and created again.")
+	w.send("jobs", "after")
+	p.wantExit(0, "after")
+}

@@ -49,6 +49,7 @@ func tailMessages(r *request) (any, error) {
 	// An interrupted wait returns no messages and the same cursor.
 	page := apitypes.TailPage{
 		Messages: make([]apitypes.TailMessage, len(res.Messages)),
+		QueueID:  g.ID.String(),
 		Missed:   res.Missed,
 		Gap:      res.Gap,
 		Next:     cmp.Or(res.Next, p.After),
