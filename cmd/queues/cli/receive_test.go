@@ -45,3 +45,27 @@ func TestReceiveDeletesABinaryBodyOnlyIfItIsPrinted(t *testing.T) {
 	w.run(piped(""), "receive jobs --delete").wantExit(0, `"contentType":"bytes"`, `"body":"AP8="`)
 	w.wantLeft("jobs", "")
 }
+
+func TestReceivePrintsEachMessageOnce(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{})
+	w.sqs("CreateQueue", `{"QueueName":"jobs","Attributes":{"VisibilityTimeout":"0"}}`)
+	w.send("jobs", "hello")
+
+	if _, err := cli.ParseClientCommand(strings.Fields("receive jobs --count 10 --visibility-timeout 0")); err == nil {
+		t.Error("queues receive accepts --count 10 with --visibility-timeout 0, want an error")
+	}
+
+	p := w.run(piped(""), "receive jobs --count 10").wantExit(0, "Stopped after 1 message")
+	if got := strings.Count(p.out.String(), "\n"); got != 1 {
+		t.Errorf("queues receive printed %d messages, want 1", got)
+	}
+	w.run(piped(""), "show jobs 1 --json").wantExit(0, `"receiveCount":2`)
+}
+
+func TestReceiveRepeatsTheRegionInItsHint(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	w.run(piped(""), "pause jobs").wantExit(0)
+	w.run(piped(""), "receive jobs --region us-east-1").wantExit(0, `"queues resume jobs --region us-east-1"`)
+}
