@@ -21,6 +21,8 @@ const maxLoggedPath = 300
 type auditDetails struct {
 	// messageIDs are the IDs that have not been written to the audit log yet.
 	messageIDs []string
+	// queues are the queues that a request across queues reads.
+	queues []string
 	// space is zero unless the API has called AuditNamespace.
 	space engine.Namespace
 	// subject identifies a user who authenticated with an identity provider but was denied a session.
@@ -45,6 +47,13 @@ func (ex *Exchange) AuditsMessages() bool {
 func (ex *Exchange) AuditMessage(id string) {
 	if ex.audit != nil {
 		ex.audit.messageIDs = append(ex.audit.messageIDs, id)
+	}
+}
+
+// AuditQueue adds a queue to the audit record of a request that reads the messages of several queues.
+func (ex *Exchange) AuditQueue(name string) {
+	if ex.audit != nil {
+		ex.audit.queues = append(ex.audit.queues, name)
 	}
 }
 
@@ -74,6 +83,7 @@ func (ex *Exchange) AuditRead() *Rejection {
 
 	err := ex.server.options.Audit.Confirm("read", ex.auditRequestAttrs()...)
 	ex.audit.messageIDs = nil
+	ex.audit.queues = nil
 	if err != nil {
 		ex.Entry.ReadsBodies = true // so that the rejection is recorded
 		return &Rejection{
@@ -208,6 +218,9 @@ func (ex *Exchange) auditRequestAttrs() []slog.Attr {
 		e.subject(),
 		slog.String("region", truncate(cmp.Or(space.Region, e.region), maxLoggedName)),
 		slog.String("account", truncate(cmp.Or(space.Account, e.account), maxLoggedName)))
+	if len(ex.audit.queues) > 0 {
+		attrs = append(attrs, slog.Any("queues", ex.audit.queues))
+	}
 	if len(ex.audit.messageIDs) > 0 {
 		attrs = append(attrs, slog.Any("message_ids", ex.audit.messageIDs))
 	}

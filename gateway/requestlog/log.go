@@ -14,6 +14,10 @@ import (
 // MaxCalls is the number of recent calls that a log retains.
 const MaxCalls = 2000
 
+// MaxOlderFailures is the number of failed calls that a log retains beyond the last MaxCalls calls. On a busy
+// server, successes would otherwise displace an error within a second.
+const MaxOlderFailures = 500
+
 // Log holds one node's recent calls and their statistics. It is safe for concurrent use.
 type Log struct {
 	clock    engine.Clock
@@ -24,6 +28,8 @@ type Log struct {
 	mu sync.Mutex
 	// ring stores each call at the index ID % Kept.
 	ring []slot
+	// olderFailures has the failed calls that have left the ring, oldest first.
+	olderFailures []Call
 	// merged indexes the slots that hold merged empty receives.
 	merged map[mergeKey]*slot
 	// latest is the newest Rev, zero for none, and last the newest ID. Both count up
@@ -95,6 +101,13 @@ func (l *Log) add(c *Call, f mergeKey) {
 	if s.Folded > 0 {
 		delete(l.merged, s.mergeKey)
 	}
+	if s.Failed() {
+		if len(l.olderFailures) == MaxOlderFailures {
+			l.olderFailures = l.olderFailures[1:]
+		}
+		l.olderFailures = append(l.olderFailures, s.Call)
+	}
+
 	s.Call = *c
 	s.mergeKey = f
 	if c.Folded > 0 {
@@ -104,8 +117,9 @@ func (l *Log) add(c *Call, f mergeKey) {
 
 // Recent returns the calls that are kept, newest first.
 func (l *Log) Recent() []Call {
-	list := make([]Call, 0, MaxCalls)
+	list := make([]Call, 0, MaxCalls+MaxOlderFailures)
 	l.mu.Lock()
+	list = append(list, l.olderFailures...)
 	for i := range l.ring {
 		if c := &l.ring[i].Call; c.ID != 0 {
 			list = append(list, *c)

@@ -11,6 +11,8 @@ func JSONTypes() map[string]reflect.Type {
 	return map[string]reflect.Type{
 		"queues list":            reflect.TypeFor[apitypes.Queue](),
 		"queues show":            reflect.TypeFor[shownQueue](),
+		"queues show PATTERN":    reflect.TypeFor[queuesSearch](),
+		"queues show --save":     reflect.TypeFor[savedMessages](),
 		"Queue details":          reflect.TypeFor[apitypes.QueueDetail](),
 		"queues status":          reflect.TypeFor[serverStatus](),
 		"Messages":               reflect.TypeFor[apitypes.ExportedMessage](),

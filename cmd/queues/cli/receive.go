@@ -133,7 +133,7 @@ func (c *receiveCommand) printLarge(ctx context.Context, s *session, id string) 
 		s.out.Write(string(part))
 		return len(part), s.out.Err()
 	})
-	written, err := s.export(ctx, c.Name, url.Values{"sequences": {id}}, out, func(int64) {})
+	written, err := s.export(ctx, saveRequest{queues: c.Name, filter: url.Values{"sequences": {id}}}, out, func(int64) {})
 	if err != nil {
 		return err
 	}

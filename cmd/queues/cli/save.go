@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
+	"strconv"
 	"time"
 
 	"queues/cmd/queues/cli/internal/adminclient"
@@ -20,12 +22,35 @@ import (
 type exported struct {
 	// lines is the number of messages that were written.
 	lines int64
-	// until is the last sequence number that the export covers. Later messages are not in it.
+	// until is the last sequence number that the export covers. Later messages are not in it. It is empty for a pattern.
 	until string
 }
 
-// save exports the messages that match filter to a new file and syncs it. On failure it removes the file.
-func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, filter url.Values, path string) (saved exported, err error) {
+// saveRequest selects the messages to write to a file.
+type saveRequest struct {
+	// queues is the name of a queue, or a pattern. For a pattern, each line names its queue, and the file omits the
+	// queues that the caller may not read.
+	queues string
+	filter url.Values
+	path   string
+	// expected is the approximate number of messages, for the progress bar.
+	expected int64
+	// searchTime is how long a search with the same filter took, if there was one. The server sends nothing while it
+	// finds no match.
+	searchTime time.Duration
+	// allowsUnreadable saves a line without content for a message that cannot be read, instead of failing. Never set
+	// it before a deletion.
+	allowsUnreadable bool
+}
+
+// save is [session.saveMessages] for one queue.
+func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, filter url.Values, path string) (exported, error) {
+	return s.saveMessages(ctx, saveRequest{queues: q.Name, filter: filter, path: path, expected: q.Messages()})
+}
+
+// saveMessages exports messages to a new file and syncs it. On failure it removes the file.
+func (s *session) saveMessages(ctx context.Context, request saveRequest) (saved exported, err error) {
+	path := request.path
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return exported{}, err
@@ -44,12 +69,12 @@ func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, filter url.
 
 	defer s.errOut.EndProgress()
 	progress := func(lines int64) {
-		s.errOut.Progress(lines, q.Messages(), "%s of %s saved.", number(lines), number(q.Messages()))
+		s.errOut.Progress(lines, request.expected, "%s of %s saved.", number(lines), number(max(lines, request.expected)))
 	}
-	if saved, err = s.export(ctx, q.Name, filter, system.NewSyncingWriter(file), progress); err != nil {
+	if saved, err = s.export(ctx, request, system.NewSyncingWriter(file), progress); err != nil {
 		return exported{}, err
 	}
-	if saved.until == "" {
+	if saved.until == "" && !apitypes.IsPattern(request.queues) {
 		return exported{}, errors.New("the export has no Queues-Until header; check whether a proxy removes it")
 	}
 
@@ -58,15 +83,23 @@ func (s *session) save(ctx context.Context, q *apitypes.QueueDetail, filter url.
 	return saved, errors.Join(fileErr, directoryErr)
 }
 
-// export writes the messages that a filter chooses, and calls progress with the lines so far.
-func (s *session) export(ctx context.Context, queue string, filter url.Values, to io.Writer, progress func(int64)) (exported, error) {
+// export writes the messages that a request selects, and calls progress with the lines so far.
+func (s *session) export(ctx context.Context, request saveRequest, to io.Writer, progress func(int64)) (exported, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stall := time.AfterFunc(adminclient.CallTimeout, func() { cancel(errors.New("the server has stopped sending")) })
+	patience := adminclient.CallTimeout + 2*request.searchTime
+	stall := time.AfterFunc(patience, func() { cancel(errors.New("the server has stopped sending")) })
 	defer stall.Stop()
 
-	filter.Set("complete", "true")
-	body, header, err := s.Open(ctx, http.MethodGet, queuePath(queue)+"/messages.jsonl", filter, nil)
+	path := queuePath(request.queues) + "/messages.jsonl"
+	query := url.Values{"complete": {strconv.FormatBool(!request.allowsUnreadable)}}
+	maps.Copy(query, request.filter)
+	if apitypes.IsPattern(request.queues) {
+		path = "/messages.jsonl"
+		query.Set("queues", request.queues)
+	}
+
+	body, header, err := s.Open(ctx, http.MethodGet, path, query, nil)
 	if err != nil {
 		return exported{}, err
 	}
@@ -75,7 +108,7 @@ func (s *session) export(ctx context.Context, queue string, filter url.Values, t
 	var lines int64
 	whole := true
 	_, err = io.Copy(writerFunc(func(part []byte) (int, error) {
-		stall.Reset(adminclient.CallTimeout)
+		stall.Reset(patience)
 		lines += int64(bytes.Count(part, []byte("\n")))
 		whole = bytes.HasSuffix(part, []byte("\n"))
 		progress(lines)

@@ -12,7 +12,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-// showRecent lists the recent messages of the queue, or shows the one that ID names.
+// showRecent lists the recent messages of the queue or the pattern, or shows the one that ID names.
 func (c *showCommand) showRecent(ctx context.Context, s *session) error {
 	limit := min(max(int(c.Limit), 1), maxPage)
 	query := url.Values{"find": {c.Find}, "where": c.Where, "limit": {strconv.Itoa(limit)}, "full": {strconv.FormatBool(s.json || c.ID != "")}}
@@ -22,10 +22,18 @@ func (c *showCommand) showRecent(ctx context.Context, s *session) error {
 		query.Set("find", c.ID)
 	}
 
+	path := queuePath(c.Name) + "/recent"
+	if apitypes.IsPattern(c.Name) {
+		path = "/recent"
+		query.Set("queues", c.Name)
+	}
+
 	var list verbatim[apitypes.RecentList]
-	if err := s.Get(ctx, queuePath(c.Name)+"/recent", query, &list); err != nil {
+	if err := s.Get(ctx, path, query, &list); err != nil {
 		return err
 	}
+	defer s.warnOfUnsearched("Not searched", list.value.Unsearched)
+	defer s.warnOfSkipped(int64(list.value.Skipped))
 	if list.value.OtherNodes > 0 {
 		defer s.errOut.Say(terminal.Warn, "Messages handled only by other nodes are not shown. Select another node with --server.")
 	}
@@ -47,13 +55,21 @@ func (c *showCommand) showRecent(ctx context.Context, s *session) error {
 }
 
 func (s *session) printRecentTable(queue string, list *apitypes.RecentList) {
+	columns := []terminal.Column{
+		{Title: "Queue"}, {Title: "ID"}, {Title: "Sent", Optional: 1}, {Title: "Outcome"}, {Title: "Receives", Right: true, Optional: 2}, {Title: "Body", FreeText: true},
+	}
+	firstColumn := 1
+	if apitypes.IsPattern(queue) {
+		firstColumn = 0
+		queue = "QUEUE"
+	}
+
 	var rows []terminal.Row
 	for _, m := range list.Messages {
-		rows = append(rows, terminal.Cells(m.Sequence, s.clock(m.SentAt.Time), outcomeText(&m), number(m.ReceiveCount), bodyLine(contentOf(&m), nil)))
+		cells := []string{m.Queue, m.Sequence, s.clock(m.SentAt.Time), outcomeText(&m), number(m.ReceiveCount), bodyLine(contentOf(&m), nil)}
+		rows = append(rows, terminal.Cells(cells[firstColumn:]...))
 	}
-	s.out.Table([]terminal.Column{
-		{Title: "ID"}, {Title: "Sent", Optional: 1}, {Title: "Outcome"}, {Title: "Receives", Right: true, Optional: 2}, {Title: "Body", FreeText: true},
-	}, rows)
+	s.out.Table(columns[firstColumn:], rows)
 
 	s.out.Say(terminal.Dim, `Recent messages on this node, newest first. "queues show %s ID --recent" shows a message.`, queue)
 	if list.More {

@@ -36,6 +36,9 @@ func (r *request) auditResponse(response any) error {
 			r.exchange.AuditMessage(m.MessageID)
 		}
 	case apitypes.QueuesSearch:
+		for _, m := range response.Matches {
+			r.exchange.AuditQueue(m.Queue)
+		}
 		for _, m := range response.Messages {
 			r.exchange.AuditMessage(m.MessageID)
 		}

@@ -96,6 +96,11 @@ func exportQueues(r *request) (any, error) {
 		return nil, err
 	}
 
+	queues = slices.DeleteFunc(queues, func(q *engine.Queue) bool { return !r.may(q, engine.ActionPeek) })
+	for _, q := range queues {
+		r.exchange.AuditQueue(q.Name.Name)
+	}
+
 	var exported []string
 	r.exchange.Entry.ReadsBodies = true
 	err = e.serve(r, "messages", func() error {
@@ -197,12 +202,8 @@ func (e *export) serve(r *request, name string, addMessages func() error) error 
 	return err
 }
 
-// addCovered exports one queue of a pattern, unless the caller may not read the queue or it has been deleted.
+// addCovered exports one queue of a pattern, unless the queue has been deleted.
 func (e *export) addCovered(r *request, q *engine.Queue) error {
-	if !r.may(q, engine.ActionPeek) {
-		return nil
-	}
-
 	g, err := r.api.engine.Open(r.ctx, r.who, engine.ActionPeek, q.Name)
 	if err != nil {
 		return unlessQueueDeleted(err)

@@ -13,6 +13,7 @@ import (
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 	"queues/gateway/requestlog"
+	"queues/protocol/sqs"
 )
 
 const (
@@ -51,7 +52,7 @@ func listCalls(r *request) (any, error) {
 	}
 
 	list := apitypes.CallList{Calls: []apitypes.Call{}, Next: fmt.Sprintf("%d-%d", latest, now.UnixMilli()), Can: r.permissions()}
-	summarizeCalls(&list, recent, r.api.options.Calls.History(now), now)
+	summarizeCalls(&list, recent[:min(len(recent), requestlog.MaxCalls)], r.api.options.Calls.History(now), now)
 
 	s, err := viewFor(r, 0)
 	if err != nil {
@@ -155,12 +156,22 @@ func callMentions(c *requestlog.Call, text string) bool {
 	has := func(field string) bool { return strings.Contains(strings.ToLower(field), text) }
 	fields := []string{c.Queue.Name, c.Topic, c.Action, c.Who.Name, c.Who.Address, c.Who.Client}
 	if c.Failure != nil {
-		fields = append(fields, c.Failure.Code)
+		fields = append(fields, c.Failure.Code, queryCodeOf(c.Failure.Code))
 	}
 	if c.Injected != nil {
 		fields = append(fields, "injected "+c.Injected.String())
 	}
 	return slices.ContainsFunc(fields, has)
+}
+
+// queryCodeOf returns the other name of an SQS error, which boto3 and the AWS CLI print, or "" if there is none.
+func queryCodeOf(shape string) string {
+	for _, kind := range sqs.Service.Kinds() {
+		if kind.Shape == shape {
+			return kind.QueryCode
+		}
+	}
+	return ""
 }
 
 func callRowOf(c *requestlog.Call, places func(string, bool) []engine.Namespace) apitypes.Call {

@@ -1,13 +1,15 @@
-import { urlOf } from '../api/client'
+import { urlOf, type Schema } from '../api/client'
 import { messageNoun, messageCount, type Queue } from '../pages/queue/queue'
 import type { MessageSelection } from '../pages/triage/useDryRun'
 import { pluralize } from '../text/format'
 import { Cancel, closeDialog, Dialog } from './Dialog'
 
-const exportURL = (name: string, chosen?: MessageSelection, format?: 'csv') =>
+type Chosen = MessageSelection & { state?: Schema['State'] }
+
+const exportURL = (name: string, chosen?: Chosen, format?: 'csv') =>
   urlOf('/api/queues/{name}/messages.jsonl', { name, query: { ...chosen, format } })
 
-export function Export({ queue, chosen }: { queue: Queue; chosen?: MessageSelection }) {
+export function Export({ queue, chosen }: { queue: Queue; chosen?: Chosen }) {
   const { name } = queue
   const noun = messageNoun(queue)
   const link = (format?: 'csv') => ({
@@ -21,8 +23,13 @@ export function Export({ queue, chosen }: { queue: Queue; chosen?: MessageSelect
       class="slim"
     >
       <p>
-        The file contains one message per line, with its body and attributes. The messages remain in {name}.
+        The file contains one message per line, with its body and attributes. The messages remain in {name}, and no receive is counted.
       </p>
+      <p>
+        You can load a JSON Lines file again, with “Send” or <code>queues send QUEUE --from FILE</code>. A CSV file is
+        only for spreadsheets, and cannot be loaded.
+      </p>
+      {queue.stage && <p class="note">The file omits any messages that are still in the upstream.</p>}
       <div class="bar">
         <Cancel />
         <a class="button" {...link('csv')}>

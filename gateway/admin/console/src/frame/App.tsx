@@ -86,6 +86,6 @@ function Page({ server }: { server?: Schema['Server'] }) {
   if (path === '/migration') return <MigrationPage />
   if (path === '/recent') return <RecentPage />
   if (path === '/calls') return <CallsPage server={server} />
-  if (path === '/bench') return <BenchPage />
+  if (path === '/bench') return <BenchPage server={server} />
   return <PageHeader title="Page not found" about={<a href={href('/')}>View all queues</a>} />
 }

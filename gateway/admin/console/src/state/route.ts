@@ -43,6 +43,13 @@ export const filterHref = (params: Params) => currentHref({ after: undefined, ..
 export const queuePath = (name: string, id?: string) =>
   `/q/${encodeURIComponent(name)}${id ? `/m/${id}` : ''}`
 
+/**
+ * Reports whether the current URL means this message. The URL of a message ends with its MessageId as the
+ * fragment, because a queue that is created again reuses sequence numbers.
+ */
+export const isLinkedMessage = ({ sequence, messageId }: { sequence: string; messageId: string }) =>
+  sequence !== shownQueue().id || ['', `#${messageId}`].includes(location.hash)
+
 export const topicPath = (name: string) => `/t/${encodeURIComponent(name)}`
 
 /** Returns the topic name in the current path, or undefined on other pages. */

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { api } from '../../api/client'
+import { api, type Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { useChanges } from '../../api/useChanges'
 import { POLL, useLoad } from '../../api/useLoad'
@@ -11,8 +11,18 @@ import { formatTime, formatDate, formatElapsed } from '../../text/format'
 import { Faults } from './Faults'
 
 /** The test bench of "queues dev": controls for the clock, fault injection and reset. */
-export function BenchPage() {
+export function BenchPage({ server }: { server?: Schema['Server'] }) {
   useChanges({ view: 'summary' }) // keeps the top bar and banners up to date
+  if (!server) return <Loading />
+  if (!server.testBench) {
+    return (
+      <PageHeader
+        title="This server has no test bench"
+        about={<>To control the clock and inject faults, start a server with <code>queues dev</code>.</>}
+      />
+    )
+  }
+
   return (
     <div class="bench">
       <PageHeader title="Test bench" about="Applies to all accounts and regions on this server." />

@@ -28,7 +28,8 @@ const KINDS: Record<Fault['fault'], string> = {
 
 /** Describes which calls an injected fault affects, such as "orders, SendMessage, rate 0.5". */
 const scopeOf = ({
-  queue = 'every queue',
+  queue,
+  topic,
   account,
   region,
   action,
@@ -37,12 +38,12 @@ const scopeOf = ({
   delay,
 }: Fault) =>
   [
-    queue,
+    topic ? `topic ${topic}` : (queue ?? 'every queue'),
     account,
     region,
     action,
     rate < 1 && `rate ${rate}`,
-    maxHits && `at most ${pluralize(maxHits, 'hit')} per queue`,
+    maxHits && `at most ${pluralize(maxHits, 'hit')} per ${topic ? 'topic' : 'queue'}`,
     delay && delay !== '0s' && `delay ${delay}`,
   ]
     .filter(Boolean)

@@ -31,8 +31,8 @@ export function CallsPage({ server }: { server?: Schema['Server'] }) {
         </a>
       ) : (
         'No errors'
-      )}
-      . Median {millis(data.p50)}, p99 {millis(data.p99)}.
+      )}{' '}
+      and {pluralize(data.slow, 'slow call')} in the last minute. Median {millis(data.p50)}, p99 {millis(data.p99)}.
     </>
   )
 
@@ -50,11 +50,11 @@ export function CallsPage({ server }: { server?: Schema['Server'] }) {
           name="show"
           options={[
             ['', 'All'],
-            ['errors', `Errors ${formatInteger(errors)}`],
-            ['slow', `Slow (over 10 ms) ${formatInteger(data.slow)}`],
+            ['errors', 'Errors'],
+            ['slow', 'Slow (over 10 ms)'],
           ]}
         />
-        <span class="soft not-phone">This node keeps the last 2,000 calls, without bodies.</span>
+        <span class="soft not-phone">This node keeps the last 2,000 calls and 500 older errors, without bodies.</span>
       </div>
       <LiveTable
         class="calls"

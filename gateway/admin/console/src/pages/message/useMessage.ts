@@ -1,5 +1,7 @@
+import { useLayoutEffect } from 'preact/hooks'
 import { api, isNotFound, type Schema } from '../../api/client'
 import { useLoad } from '../../api/useLoad'
+import { isLinkedMessage, shownQueue } from '../../state/route'
 import type { Queue } from '../queue/queue'
 
 /**
@@ -16,6 +18,14 @@ export function useMessage(queue: Queue, id: string) {
       interval: message => 500 + message.size / 100,
     },
   )
+
+  // Any change of the URL drops the fragment, so this runs after every render.
+  useLayoutEffect(() => {
+    if (data && data.sequence === shownQueue().id && !location.hash)
+      history.replaceState(null, '', `#${data.messageId}`)
+  })
+
+  if (data && !isLinkedMessage(data)) return { gone: true }
   const gone = isNotFound(error)
   return { message: data, gone, error: gone ? undefined : error }
 }

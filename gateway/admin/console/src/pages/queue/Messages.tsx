@@ -1,7 +1,9 @@
 import { useEffect, useMemo } from 'preact/hooks'
 import { openSend } from '../../dialogs/Dialog'
+import { Export } from '../../dialogs/Export'
 import { Input, Search, Select } from '../../parts/controls'
 import { Receives, Time } from '../../parts/values'
+import { dialog } from '../../state/frame'
 import { now } from '../../state/live'
 import { filterHref, navigate, currentHref, oneOf, param, queuePath } from '../../state/route'
 import { formatInteger } from '../../text/format'
@@ -106,6 +108,11 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
           </button>
         )}
         {queue.can.bodies && <Search label="Search bodies and attributes" />}
+        {(find || state) && !sentFrom && queue.can.bodies && !open && rows.length > 0 && (
+          <button class="link" onClick={() => dialog.set(<Export queue={queue} chosen={{ find, state }} />)}>
+            Export matches
+          </button>
+        )}
         {!open && <Order order={order} from={sentFrom} />}
       </div>
       <MessageTable
@@ -116,7 +123,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
         hold={!!open}
         growsAtEnd={order === 'oldest' && list.isWhole}
         empty={empty}
-        link={row => currentHref({}, queuePath(queue.name, row.sequence))}
+        link={row => `${currentHref({}, queuePath(queue.name, row.sequence))}#${row.messageId}`}
         markName="State"
         mark={row =>
           row.gone ? (

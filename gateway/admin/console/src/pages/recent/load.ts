@@ -1,6 +1,7 @@
 import { api, type Schema } from '../../api/client'
 import { useLoad } from '../../api/useLoad'
 import { keepsRecent } from '../../state/frame'
+import { isLinkedMessage } from '../../state/route'
 import { useStore } from '../../state/store'
 
 export const NOT_KEPT =
@@ -19,5 +20,5 @@ export function useRecentMessage({ name, can }: { name: string; can: Schema['Can
   const { data } = useLoad(useShowsRecent(can) && id && [name, id], signal =>
     loadRecentWithBodies(name, id as string, signal),
   )
-  return data?.find(row => row.sequence === id && row.outcome !== 'duplicate')
+  return data?.find(row => row.sequence === id && row.outcome !== 'duplicate' && isLinkedMessage(row))
 }

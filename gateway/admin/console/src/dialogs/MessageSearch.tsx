@@ -1,0 +1,114 @@
+import { urlOf } from '../api/client'
+import type { Loaded } from '../api/useLoad'
+import type { Found, QueuesQuery } from '../api/useQueuesSearch'
+import { STATES } from '../pages/queue/StateTabs'
+import { SearchProgress } from '../parts/states'
+import { keepsRecent } from '../state/frame'
+import { href, queuePath } from '../state/route'
+import { formatInteger, pluralize } from '../text/format'
+import { closeDialog } from './Dialog'
+
+interface Props {
+  query: QueuesQuery
+  search: Loaded<Found>
+  onShowMore(): void
+}
+
+/** The results of a search across queues: its progress, what it could not read, and the matches. */
+export function MessageSearch({ query, search, onShowMore }: Props) {
+  const found = search.phase === 'loading' ? undefined : search.data
+  const isDone = search.phase === 'done'
+  const [condition = ''] = query.where ?? []
+  const sought = query.find ?? condition.slice(condition.indexOf('=') + 1)
+
+  return (
+    <>
+      <SearchProgress search={search} found={found?.matched} />
+      <p class="above-2" role="status">
+        {isDone && found && <Summary query={query} found={found} />}
+      </p>
+      {found && <Unsearched found={found} />}
+      <ul class="hits matches above-2" onClick={closeDialog}>
+        {found?.hits.map(hit => (
+          <li key={`${hit.queue} ${hit.sequence}`}>
+            <a class="cut" href={`${href(queuePath(hit.queue, hit.sequence))}#${hit.messageId}`}>
+              <b>{hit.queue}</b> <span class="soft">{STATES[hit.state].toLowerCase()}</span>{' '}
+              <code>
+                <Excerpt text={hit.summary ?? hit.start ?? hit.messageId} find={sought} />
+              </code>
+            </a>
+          </li>
+        ))}
+      </ul>
+      {isDone && found && found.hits.length < found.matched && (
+        <p class="above-2">
+          The list has the first {formatInteger(found.hits.length)}.{' '}
+          <button type="button" class="link" onClick={onShowMore}>
+            Show more
+          </button>
+        </p>
+      )}
+    </>
+  )
+}
+
+function Summary({ query, found }: { query: QueuesQuery; found: Found }) {
+  const { find, where } = query
+  if (!found.matched) {
+    return (
+      <>
+        No message {find ? `contains “${find}” in its ID, body or attributes` : `has the field ${where}`}.{' '}
+        {find && keepsRecent.get() && (
+          <a href={href('/recent', { find })} onClick={closeDialog}>
+            Search recent messages
+          </a>
+        )}
+      </>
+    )
+  }
+
+  return (
+    <>
+      {pluralize(found.matched, 'match', 'matches')} in {pluralize(found.matches.size, 'queue')}. Export as{' '}
+      <a href={urlOf('/api/messages.jsonl', { query })} download="messages.jsonl">
+        JSON Lines
+      </a>
+      , which can be loaded again, or as{' '}
+      <a href={urlOf('/api/messages.jsonl', { query: { ...query, format: 'csv' } })} download="messages.csv">
+        CSV
+      </a>
+      .
+    </>
+  )
+}
+
+/** Names the queues in which matches may be missing, with one paragraph for each reason. */
+function Unsearched({ found }: { found: Found }) {
+  const describe = ([queue, count]: [string, number]) =>
+    count ? `${pluralize(count, 'message')} of ${queue}` : queue
+  return (
+    <>
+      {[...found.unsearched].map(([reason, queues]) => (
+        <p key={reason} class="note above-2">
+          Not searched: {[...queues].map(describe).join(', ')}. {reason}
+        </p>
+      ))}
+    </>
+  )
+}
+
+/** Shows text from shortly before the first occurrence of `find`, which is underlined. */
+function Excerpt({ text, find }: { text: string; find: string }) {
+  const at = text.toLowerCase().indexOf(find.toLowerCase())
+  if (at < 0) return <>{text}</>
+  const from = Math.max(0, at - 24)
+  const end = at + find.length
+  return (
+    <span class="soft">
+      {from > 0 && '…'}
+      {text.slice(from, at)}
+      <u class="ink">{text.slice(at, end)}</u>
+      {text.slice(end)}
+    </span>
+  )
+}
