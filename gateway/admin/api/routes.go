@@ -149,6 +149,8 @@ var handlers = map[string]handler{
 	// Many messages, and tasks.
 	"listMessages":    listMessages,
 	"exportMessages":  exportMessages,
+	"searchQueues":    searchQueues,
+	"exportQueues":    exportQueues,
 	"getShared":       getShared,
 	"redriveMessages": redriveMessages,
 	"deleteMessages":  deleteMessages,
