@@ -13,6 +13,7 @@ import (
 	"queues/compat"
 	"queues/compat/topics"
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 )
 
 // An argument or flag with the tag "queue" accepts a queue's name, URL or ARN, but the command sees only
@@ -45,7 +46,9 @@ func resolveQueues(line *kong.Context, f *Flags) (others []engine.QueueName, err
 
 			*text = queue.Name
 			if step.Flag == nil {
-				f.argument = queue.Name
+				if !apitypes.IsPattern(queue.Name) { // the advice about a missing queue does not apply to a pattern
+					f.argument = queue.Name
+				}
 				err = errors.Join(err, f.selectNamespace(line, queue.Region, queue.Account))
 			} else if queue.Namespace != (engine.Namespace{}) {
 				others = append(others, queue)

@@ -50,16 +50,16 @@ func TestShowSavesWithoutReceiving(t *testing.T) {
 
 	// The second file would show a receive that the first had counted.
 	for _, name := range []string{"first", "again"} {
-		w.run(typed(""), "show orders --save", filepath.Join(dir, name)).wantExit(0, "Saved 2 messages")
+		w.run(typed(""), "show orders", "--save", filepath.Join(dir, name)).wantExit(0, "Saved 2 messages")
 		wantSavedLines(t, filepath.Join(dir, name), first, second)
 	}
 	w.wantVisible("orders", 2)
 
-	w.run(typed(""), "show orders 2 --save", filepath.Join(dir, "one")).wantExit(0, "Saved 1 message")
+	w.run(typed(""), "show orders 2", "--save", filepath.Join(dir, "one")).wantExit(0, "Saved 1 message")
 	wantSavedLines(t, filepath.Join(dir, "one"), second)
-	w.run(typed(""), "show orders 3 --save", filepath.Join(dir, "none")).wantExit(1)
+	w.run(typed(""), "show orders 3", "--save", filepath.Join(dir, "none")).wantExit(1)
 
-	w.run(typed(""), "show billing --save", filepath.Join(dir, "first")).wantExit(1, "already exists")
+	w.run(typed(""), "show billing", "--save", filepath.Join(dir, "first")).wantExit(1, "already exists")
 	wantSavedLines(t, filepath.Join(dir, "first"), first, second)
 }
 
@@ -68,7 +68,7 @@ func TestSavedPatternNamesEachQueue(t *testing.T) {
 	w := withOrdersInSeveralQueues(t)
 	path := filepath.Join(t.TempDir(), "c7.jsonl")
 
-	w.run(typed(""), "show * --where customer=c7 --save", path).wantExit(0, "Saved 3 messages", "queues send '*' --from")
+	w.run(typed(""), "show * --where customer=c7", "--save", path).wantExit(0, "Saved 3 messages", "queues send '*' --from")
 	wantSavedLines(t, path,
 		savedLine{Queue: "billing", Body: envelopedC7Order},
 		savedLine{Queue: "orders", Body: `{"order":4711,"customer":"c7"}`, Attributes: map[string]string{"shop": "us"}},
@@ -78,16 +78,16 @@ func TestSavedPatternNamesEachQueue(t *testing.T) {
 func TestSaveFailsIfItsFilterCannotSearchABody(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "small")
-	w.run(piped(""), "create large --max-message-bytes 4MiB").wantExit(0)
+	w.run(piped(""), "create large --tag queues:max-size=4MiB").wantExit(0)
 	large := fmt.Sprintf(`{"customer":"c7","note":%q}`, strings.Repeat("x", 2<<20))
 	w.run(piped(large), "send large").wantExit(0)
 	w.send("small", `{"customer":"c7"}`)
 	dir := t.TempDir()
 
 	w.run(typed(""), "show * --where customer=c7").wantExit(0, "Not searched: 1 message of large", "1 match")
-	w.run(typed(""), "show * --where customer=c7 --save", filepath.Join(dir, "some")).wantExit(1, "1 message of large", "may be incomplete")
+	w.run(typed(""), "show * --where customer=c7", "--save", filepath.Join(dir, "some")).wantExit(1, "1 message of large", "may be incomplete")
 	wantSavedLines(t, filepath.Join(dir, "some"), savedLine{Queue: "small", Body: `{"customer":"c7"}`})
 
-	w.run(typed(""), "show l* --save", filepath.Join(dir, "all")).wantExit(0)
+	w.run(typed(""), "show l*", "--save", filepath.Join(dir, "all")).wantExit(0)
 	wantSavedLines(t, filepath.Join(dir, "all"), savedLine{Queue: "large", Body: large})
 }

@@ -22,9 +22,14 @@ const MAX_PAGE = 1000
 const increment = (counts: Map<string, number>, key: string, by: number) =>
   counts.set(key, (counts.get(key) ?? 0) + by)
 
-async function search(query: QueuesQuery, limit: number, signal: AbortSignal, { report }: LoadContext<Found>) {
+async function search(
+  query: QueuesQuery,
+  limit: number,
+  signal: AbortSignal,
+  { report }: LoadContext<Found>,
+) {
   const found: Found = { hits: [], matches: new Map(), matched: 0, unsearched: new Map(), scanned: 0, of: 0 }
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const rows = Math.min(limit - found.hits.length, MAX_PAGE)
     const step = await api('get', '/api/messages', {
       query: { ...query, after, order: 'newest', limit: rows, count: rows === 0 },

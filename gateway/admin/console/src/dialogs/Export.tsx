@@ -23,11 +23,12 @@ export function Export({ queue, chosen }: { queue: Queue; chosen?: Chosen }) {
       class="slim"
     >
       <p>
-        The file contains one message per line, with its body and attributes. The messages remain in {name}, and no receive is counted.
+        The file contains one message per line, with its body and attributes. The messages remain in {name},
+        and no receive is counted.
       </p>
       <p>
-        You can load a JSON Lines file again, with “Send” or <code>queues send QUEUE --from FILE</code>. A CSV file is
-        only for spreadsheets, and cannot be loaded.
+        You can load a JSON Lines file again, with “Send” or <code>queues send QUEUE --from FILE</code>. A CSV
+        file is only for spreadsheets, and cannot be loaded.
       </p>
       {queue.stage && <p class="note">The file omits any messages that are still in the upstream.</p>}
       <div class="bar">

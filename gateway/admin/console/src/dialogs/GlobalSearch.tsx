@@ -36,7 +36,9 @@ function moveFocus(event: KeyboardEvent) {
   const by = { ArrowDown: 1, ArrowUp: -1 }[event.key]
   if (!by) return
   event.preventDefault()
-  const stops = [...(event.currentTarget as Element).querySelectorAll<HTMLElement>('[aria-label=Search], .hits a')]
+  const stops = [
+    ...(event.currentTarget as Element).querySelectorAll<HTMLElement>('[aria-label=Search], .hits a'),
+  ]
   stops[stops.indexOf(event.target as HTMLElement) + by]?.focus()
 }
 
@@ -82,7 +84,12 @@ export function GlobalSearch() {
             set={setTyped}
           />
           {searching && (
-            <Input aria-label="Queues to search" placeholder="In queues, such as orders*" value={pattern} set={setPattern} />
+            <Input
+              aria-label="Queues to search"
+              placeholder="In queues, such as orders*"
+              value={pattern}
+              set={setPattern}
+            />
           )}
         </div>
         {searching ? (
@@ -105,7 +112,9 @@ export function GlobalSearch() {
             </ul>
             <ErrorMessage error={names.error} />
             <p class="soft" role="status">
-              {find && names.data?.length === 0 && 'No queue or topic name matches. Press Enter to search messages.'}
+              {find &&
+                names.data?.length === 0 &&
+                'No queue or topic name matches. Press Enter to search messages.'}
             </p>
           </>
         )}

@@ -18,7 +18,11 @@ export function BenchPage({ server }: { server?: Schema['Server'] }) {
     return (
       <PageHeader
         title="This server has no test bench"
-        about={<>To control the clock and inject faults, start a server with <code>queues dev</code>.</>}
+        about={
+          <>
+            To control the clock and inject faults, start a server with <code>queues dev</code>.
+          </>
+        }
       />
     )
   }

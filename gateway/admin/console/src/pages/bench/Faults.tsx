@@ -27,16 +27,7 @@ const KINDS: Record<Fault['fault'], string> = {
 }
 
 /** Describes which calls an injected fault affects, such as "orders, SendMessage, rate 0.5". */
-const scopeOf = ({
-  queue,
-  topic,
-  account,
-  region,
-  action,
-  rate = 1,
-  count: maxHits,
-  delay,
-}: Fault) =>
+const scopeOf = ({ queue, topic, account, region, action, rate = 1, count: maxHits, delay }: Fault) =>
   [
     topic ? `topic ${topic}` : (queue ?? 'every queue'),
     account,

@@ -32,7 +32,8 @@ export function CallsPage({ server }: { server?: Schema['Server'] }) {
       ) : (
         'No errors'
       )}{' '}
-      and {pluralize(data.slow, 'slow call')} in the last minute. Median {millis(data.p50)}, p99 {millis(data.p99)}.
+      and {pluralize(data.slow, 'slow call')} in the last minute. Median {millis(data.p50)}, p99{' '}
+      {millis(data.p99)}.
     </>
   )
 
@@ -54,7 +55,9 @@ export function CallsPage({ server }: { server?: Schema['Server'] }) {
             ['slow', 'Slow (over 10 ms)'],
           ]}
         />
-        <span class="soft not-phone">This node keeps the last 2,000 calls and 500 older errors, without bodies.</span>
+        <span class="soft not-phone">
+          This node keeps the last 2,000 calls and 500 older errors, without bodies.
+        </span>
       </div>
       <LiveTable
         class="calls"
