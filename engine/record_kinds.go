@@ -16,6 +16,7 @@ const (
 	DeclaredRecord         = "declared"
 	HandleKeysRecord       = "handle-keys"
 	KeyUseRecord           = "key-use"
+	NodeReportRecord       = "node-report"
 	SignedOutRecord        = "signed-out"
 	StoreIdentityRecord    = "store-identity"
 	SubscriptionRecord     = "subscription"
@@ -70,6 +71,7 @@ var recordKinds = map[string]RecordKind{
 	AlarmRecord:            {},
 	DeclaredRecord:         {},
 	KeyUseRecord:           {},
+	NodeReportRecord:       {},
 	SignedOutRecord:        {},
 	StoreIdentityRecord:    {},
 	TopicDropsRecord:       {},

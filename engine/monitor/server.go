@@ -16,6 +16,11 @@ import (
 // the alarms and the metrics all read it, so they report the same problems. The zero value
 // is a healthy node.
 type ServerStatus struct {
+	// Node names this node, and OtherNodes has the [ServerStatus.NodeNotices] of the other nodes. Both are empty
+	// unless the store is shared.
+	Node       string
+	OtherNodes []ServerNotice
+
 	Store engine.StoreStatus
 	// MissingKey is not nil if the store is encrypted and this node lacks the key.
 	MissingKey error
@@ -117,10 +122,14 @@ type ServerNotice struct {
 	Public bool
 	// Informational is true if there is nothing to fix, so no alarm fires.
 	Informational bool
+	// Nodes names the nodes that have the problem, in order. It is empty if the problem belongs to no particular node.
+	Nodes []string
+	// Elsewhere is true if only other nodes have the problem.
+	Elsewhere bool
 }
 
-// Notices returns all notices about the server, most severe first.
-func (s ServerStatus) Notices() []ServerNotice {
+// ownNotices returns the notices that this node has found, most severe first.
+func (s ServerStatus) ownNotices() []ServerNotice {
 	var notices []ServerNotice
 	add := func(n ServerNotice) { notices = append(notices, n) }
 
@@ -281,19 +290,6 @@ func (s ServerStatus) clockAdvice() string {
 		machines = "the database and the nodes"
 	}
 	return "Check the time on " + machines + ". After a jump forward, you have ten minutes to correct it before messages expire by the new time."
-}
-
-// AlarmNotices returns the notices that should fire an alarm, most severe first.
-func (s ServerStatus) AlarmNotices() (notices []diagnose.Notice) {
-	for _, n := range s.Notices() {
-		if n.Detail != "" {
-			n.Text += " See the server log for the cause."
-		}
-		if !n.Informational {
-			notices = append(notices, diagnose.Notice{Code: n.Code, Text: n.Text})
-		}
-	}
-	return notices
 }
 
 func firstLine(err error) string {

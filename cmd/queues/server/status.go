@@ -10,6 +10,8 @@ import (
 // It reads only memory, so it also works while the store is unresponsive.
 func (s *Server) status() monitor.ServerStatus {
 	status := monitor.ServerStatus{
+		Node:             s.cluster.Node(),
+		OtherNodes:       s.cluster.Notices(),
 		Store:            s.store.Status(),
 		MissingKey:       s.encrypted.Status().Missing,
 		Audit:            s.audit.Status(),

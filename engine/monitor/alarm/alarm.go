@@ -2,6 +2,7 @@ package alarm
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
@@ -69,8 +70,8 @@ type Alarm struct {
 	Silence *Silence `json:"silence,omitempty"`
 	// Notified is true if the channels were notified that the alarm is firing.
 	Notified bool `json:"notified,omitempty"`
-	// ServerCauses are the notices about the server that the channels were sent, and that are not resolved.
-	// Only a node that runs alone keeps them up to date.
+	// ServerCauses has the notice about the store if the channels were sent it, and it is not resolved.
+	// Only a node that runs alone keeps it up to date.
 	ServerCauses []Cause `json:"serverCauses,omitempty"`
 	// Log has the last changes, oldest first.
 	Log []Change `json:"log,omitempty"`
@@ -125,6 +126,8 @@ type Cause struct {
 	Text   string        `json:"text,omitempty"`
 	// Consumer names the subscription or function of a queue that the notice is about, if any.
 	Consumer string `json:"consumer,omitempty"`
+	// Nodes names the nodes that had the server's notice when the alarm fired. It is empty unless the store is shared.
+	Nodes []string `json:"nodes,omitempty"`
 	// Silenced is true if a silence has suppressed the notification for this cause.
 	Silenced bool `json:"silenced,omitempty"`
 }
@@ -171,8 +174,21 @@ var alarmRecords = engine.Records[Alarm]{
 		}
 		a.Name = parseKey(r.Key)
 		a.version = r.Version
-		return a
+		return a.upgraded()
 	},
+}
+
+// upgraded turns the notices that format 2 kept in ServerCauses into ordinary causes, so that they are neither
+// notified again nor left unresolved.
+func (a Alarm) upgraded() Alarm {
+	ordinary := slices.DeleteFunc(slices.Clone(a.ServerCauses), func(c Cause) bool { return c.Notice == diagnose.Store })
+	if len(ordinary) == 0 {
+		return a
+	}
+
+	a.ServerCauses = without(a.ServerCauses, ordinary)
+	a.Notified = true
+	return a.withCauses(ordinary)
 }
 
 // Changes returns the wakeup channel that is signaled when an alarm's record may have changed.

@@ -199,11 +199,11 @@ func TestNotificationsOnFullDisk(t *testing.T) {
 func TestServerNoticesAreNotifiedSeparately(t *testing.T) {
 	withFixture(t, nil, func(f *fixture) {
 		f.alarm("trouble", alarm.Rule{Notices: alarm.AllNotices})
-		f.diskFull.Store(true)
+		f.backupFails.Store(true)
 		f.advance(time.Minute)
 		f.wantNotifications("team", "firing +the server")
 
-		f.backupFails.Store(true)
+		f.diskFull.Store(true)
 		f.advance(time.Minute)
 		f.wantNotifications("team", "firing +the server")
 
@@ -220,13 +220,53 @@ func TestServerNoticesAreNotifiedSeparately(t *testing.T) {
 func TestServerNoticeIsResolvedAfterAStopDuringItsDelivery(t *testing.T) {
 	withFixture(t, nil, func(f *fixture) {
 		f.responseDelay.Store(int64(time.Second))
-		f.backupFails.Store(true)
+		f.diskFull.Store(true)
 		f.alarm("trouble", alarm.Rule{Notices: alarm.AllNotices})
 		f.wantNotifications("team", "firing +the server")
 
 		f.stop()
+		f.diskFull.Store(false)
+		f.start()
+		f.advance(time.Minute)
+		f.wantNotifications("team", "ok -the server")
+	})
+}
+
+func TestServerNoticeIsNotifiedOnceByTwoNodesAndResolvedAfterARestart(t *testing.T) {
+	withFixture(t, func() int { return 2 }, func(f *fixture) {
+		first := f.node
+		f.alarm("trouble", alarm.Rule{Notices: alarm.AllNotices})
+		second := f.start()
+		f.backupFails.Store(true)
+		f.advance(time.Minute)
+		f.wantNotifications("team", "firing +the server")
+
+		first.kill()
+		f.advance(time.Minute)
+		f.wantNoNotification("team")
+
+		second.kill()
 		f.backupFails.Store(false)
 		f.start()
+		f.advance(time.Minute)
+		f.wantNotifications("team", "ok -the server")
+	})
+}
+
+func TestServerNoticeThatFormat2StoredIsNotRepeatedAndIsResolved(t *testing.T) {
+	withFixture(t, nil, func(f *fixture) {
+		const stored = `{"rule":{"notices":"all","notify":["team"]},"modified":"2000-01-01T00:00:00Z","since":"2000-01-01T00:00:00Z",` +
+			`"serverCauses":[{"kind":"server","since":"2000-01-01T00:00:00Z","value":0,"notice":"backup"}]}`
+		f.stop()
+		_, err := f.model.PutRecord(f.t.Context(), engine.Record{Kind: "alarm", Key: "000000000000/us-east-1/trouble", Value: []byte(stored)})
+		f.check(err)
+
+		f.backupFails.Store(true)
+		f.start()
+		f.advance(time.Minute)
+		f.wantNoNotification("team")
+
+		f.backupFails.Store(false)
 		f.advance(time.Minute)
 		f.wantNotifications("team", "ok -the server")
 	})
@@ -243,7 +283,7 @@ func TestRecreatedAlarmSendsServerNoticeAgain(t *testing.T) {
 
 		f.check(f.alarms.Remove(f.t.Context(), named("trouble")))
 		f.advance(time.Minute)
-		f.wantNoNotification("team")
+		f.wantNotifications("team", "ok -the server")
 
 		f.alarm("trouble", alarm.Rule{Notices: alarm.AllNotices})
 		f.advance(time.Minute)

@@ -183,12 +183,12 @@ func (s *failingStore) Lease(ctx context.Context, p engine.LeaseParams) (bool, e
 	return s.Store.Lease(ctx, p)
 }
 
-func (f *fixture) serverNotices(context.Context) (notices []diagnose.Notice) {
+func (f *fixture) serverNotices() (notices []monitor.ServerNotice) {
 	if f.diskFull.Load() {
-		notices = append(notices, *diagnose.OfStore(true))
+		notices = append(notices, monitor.ServerNotice{Code: diagnose.Store})
 	}
 	if f.backupFails.Load() {
-		notices = append(notices, diagnose.Notice{Code: diagnose.Backup})
+		notices = append(notices, monitor.ServerNotice{Code: diagnose.Backup})
 	}
 	return notices
 }

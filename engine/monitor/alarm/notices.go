@@ -72,6 +72,15 @@ func causesOf(subject Subject, notices ...*diagnose.Notice) (causes []Cause) {
 	return causes
 }
 
+func causeOfServer(n monitor.ServerNotice) Cause {
+	return Cause{
+		Subject: Subject{Kind: KindServer},
+		Notice:  n.Code,
+		Text:    n.Text,
+		Nodes:   n.Nodes,
+	}
+}
+
 // isIntermittent reports whether the cause is a notice that comes and goes while a consumer fails periodically.
 // Every recurrence would send a notification if such a cause ended with its notice.
 func (c Cause) isIntermittent() bool {
@@ -94,7 +103,7 @@ func hasRecovered(q *monitor.Queue, now time.Time) bool {
 }
 
 // otherNotices returns the causes of an alarm on notices that are not about the state of a queue: failing calls,
-// and the notices of topics, channels and functions without a queue.
+// and the notices of the server, topics, channels and functions without a queue.
 func (s *Service) otherNotices(a Alarm, view *monitor.View) (found []Cause) {
 	for i := range view.FailingCalls {
 		if c := &view.FailingCalls[i]; s.watchesCall(a, c) {
@@ -106,6 +115,12 @@ func (s *Service) otherNotices(a Alarm, view *monitor.View) (found []Cause) {
 
 	if !a.Rule.coversServer() {
 		return found
+	}
+
+	for _, n := range s.options.ServerNotices() {
+		if n.Code != diagnose.Store { // see [Service.watchServer]
+			found = append(found, causeOfServer(n))
+		}
 	}
 
 	add := func(kind Kind, name engine.QueueName, notices ...*diagnose.Notice) {

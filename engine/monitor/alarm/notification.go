@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/monitor/diagnose"
 )
 
 // maxListed is the maximum length of a notification's Fired and Ended lists.
@@ -140,6 +141,9 @@ func joinNames(causes []Cause, more int) string {
 		name := c.String()
 		if c.Notice != "" && c.Kind != KindCall { // a subject can have several notices
 			name += " (" + string(c.Notice) + ")"
+		}
+		if c.Notice == diagnose.Store && len(c.Nodes) > 0 { // each node reports it separately
+			name += " on " + strings.Join(c.Nodes, " and ")
 		}
 		names = append(names, name)
 	}

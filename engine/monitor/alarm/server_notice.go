@@ -3,11 +3,11 @@ package alarm
 import (
 	"context"
 	"log/slog"
-	"maps"
 	"slices"
 	"time"
 
 	"queues/engine"
+	"queues/engine/monitor/diagnose"
 )
 
 // stopGrace is how long a stop waits for the response to a notification about the server.
@@ -16,26 +16,35 @@ const stopGrace = 2 * time.Second
 // route is a pair of an alarm and one of its channels.
 type route struct {
 	alarm   Name
+	alarmID string
 	channel Name
 }
 
-// hasServerRoute reports whether the route's alarm still watches the server and notifies the route's channel.
-func (d *definitions) hasServerRoute(r route) bool {
-	return slices.ContainsFunc(d.alarms, func(a Alarm) bool {
-		return a.Name == r.alarm && a.Rule.coversServer() && a.Notifies(r.channel)
-	})
+func routeOf(a Alarm, channel Name) route {
+	return route{alarm: a.Name, alarmID: a.ID, channel: channel}
 }
 
-// watchServer sends notifications about the server itself, such as a full disk, until ctx is canceled. The
-// store may be unusable in such cases, so it works from memory, runs independently of the evaluator, and
-// uses the system clock instead of the engine's clock, which may come from the database.
+// alarmOf returns the route's alarm, which does not exist if it was deleted.
+func (d *definitions) alarmOf(r route) Alarm {
+	i := slices.IndexFunc(d.alarms, func(a Alarm) bool { return a.Name == r.alarm && a.ID == r.alarmID })
+	if i < 0 {
+		return Alarm{}
+	}
+	return d.alarms[i]
+}
+
+// watchServer sends notifications about the store, such as a full disk, until ctx is canceled. The server's other
+// notices are ordinary causes, but this notice means that nothing can be committed. So watchServer works from memory,
+// runs on every node, and uses the system clock instead of the engine's clock, which may come from the database.
 func (s *Service) watchServer(ctx context.Context) {
 	clock := engine.NewSystemClock()
 	notified := map[route][]Cause{}
 	hasStarted := false
+	defs := s.known.Load()
 	for ctx.Err() == nil {
-		defs := s.known.Load()
-		maps.DeleteFunc(notified, func(r route, _ []Cause) bool { return !defs.hasServerRoute(r) })
+		previous := defs
+		defs = s.known.Load()
+		s.endRoutes(ctx, previous, defs, notified)
 		if !slices.ContainsFunc(defs.alarms, func(a Alarm) bool { return a.Rule.coversServer() }) {
 			s.serverCauses.Store(new([]Cause))
 			engine.Signals{ctx.Done(), s.reloads}.Select()
@@ -50,10 +59,10 @@ func (s *Service) watchServer(ctx context.Context) {
 		hasStarted = true
 
 		now := clock.Skew().Wall(clock.Now()).Add(engine.SkewOf(s.engine.Clock()).Ahead) // comparable with the engine's times
-		s.readServerNotices(ctx, now)
+		isHere := s.readStoreNotice(now)
 		for _, a := range defs.alarms {
 			if a.Rule.coversServer() && !s.paused() {
-				s.notifyOfServer(ctx, a, defs.channelsOf(a), notified, now)
+				s.notifyOfServer(ctx, a, defs.channelsOf(a), notified, isHere, now)
 			}
 		}
 		if isAlone {
@@ -66,12 +75,37 @@ func (s *Service) watchServer(ctx context.Context) {
 	}
 }
 
+// endRoutes forgets the routes that an edit has removed. It makes one attempt to tell each of their channels that
+// still awaits a resolution.
+func (s *Service) endRoutes(ctx context.Context, previous, defs *definitions, notified map[route][]Cause) {
+	for r, causes := range notified {
+		a := defs.alarmOf(r)
+		if a.Rule.coversServer() && a.Notifies(r.channel) {
+			continue
+		}
+		delete(notified, r)
+
+		i := slices.IndexFunc(defs.channels, func(c Channel) bool { return c.Name == r.channel })
+		if len(causes) == 0 || i < 0 || s.paused() {
+			continue
+		}
+
+		before := previous.alarmOf(r).withCauses(causes)
+		before.Notified = true
+		n := s.lastNotification(before, causes, !a.Exists())
+		if a.Notifies(r.channel) { // its rule no longer covers the server
+			n = s.notificationOf(transition{before: before, after: a, at: s.engine.Clock().Now(), ended: causes})
+		}
+		s.sendWithGrace(ctx, defs.channels[i], n)
+	}
+}
+
 // storedServerCauses returns the notices that the channels were sent before this node started.
 func (d *definitions) storedServerCauses() map[route][]Cause {
 	notified := map[route][]Cause{}
 	for _, a := range d.alarms {
 		for _, c := range d.channelsOf(a) {
-			notified[route{alarm: a.Name, channel: c.Name}] = a.ServerCauses
+			notified[routeOf(a, c.Name)] = a.ServerCauses
 		}
 	}
 	return notified
@@ -86,7 +120,7 @@ func (s *Service) storeServerCauses(ctx context.Context, defs *definitions, noti
 	for _, a := range defs.alarms {
 		var causes []Cause
 		for _, channel := range a.Rule.Notify {
-			sent := notified[route{alarm: a.Name, channel: a.Name.sibling(channel)}]
+			sent := notified[routeOf(a, a.Name.sibling(channel))]
 			causes = append(causes, without(sent, causes)...)
 		}
 		added := without(causes, a.ServerCauses)
@@ -113,29 +147,35 @@ func without(causes, others []Cause) []Cause {
 	})
 }
 
-// readServerNotices caches the server's current problems, such as a full disk, in serverCauses. A continuing
-// problem keeps its start time.
-func (s *Service) readServerNotices(ctx context.Context, now time.Time) {
-	old := *s.serverCauses.Load()
+// readStoreNotice caches the notice about the store in serverCauses, and reports whether this node has the problem
+// itself. A continuing problem keeps its start time.
+func (s *Service) readStoreNotice(now time.Time) (isHere bool) {
+	if old := *s.serverCauses.Load(); len(old) > 0 {
+		now = old[0].Since
+	}
+
 	var causes []Cause
-	for _, n := range s.options.ServerNotices(ctx) {
-		c := Cause{Subject: Subject{Kind: KindServer}, Since: now, Notice: n.Code, Text: n.Text}
-		if i := slices.IndexFunc(old, func(o Cause) bool { return o.Notice == n.Code }); i >= 0 {
-			c.Since = old[i].Since
+	for _, n := range s.options.ServerNotices() {
+		if n.Code == diagnose.Store {
+			c := causeOfServer(n)
+			c.Since = now
+			causes = append(causes, c)
+			isHere = !n.Elsewhere
 		}
-		causes = append(causes, c)
 	}
 	s.serverCauses.Store(&causes)
+	return isHere
 }
 
-// notifyOfServer notifies each channel if the server's notices differ from the channel's entry in
-// notified. A failed delivery is retried by the next call.
-func (s *Service) notifyOfServer(ctx context.Context, a Alarm, channels []Channel, notified map[route][]Cause, now time.Time) {
+// notifyOfServer notifies each channel if the notice about the store differs from the channel's entry in notified.
+// A node fires only for its own problem, but resolves it only when it knows of no other node with the problem.
+// A failed delivery is retried by the next call.
+func (s *Service) notifyOfServer(ctx context.Context, a Alarm, channels []Channel, notified map[route][]Cause, isHere bool, now time.Time) {
 	causes := *s.serverCauses.Load()
-	isHeldBack := func(c Cause) bool { return a.SilencedAt(now) || now.Sub(c.Since) < a.Rule.pendingTime() }
+	isHeldBack := func(c Cause) bool { return !isHere || a.SilencedAt(now) || now.Sub(c.Since) < a.Rule.pendingTime() }
 
 	for _, c := range channels {
-		r := route{alarm: a.Name, channel: c.Name}
+		r := routeOf(a, c.Name)
 		last := notified[r]
 		t := transition{
 			before: a,
@@ -154,19 +194,18 @@ func (s *Service) notifyOfServer(ctx context.Context, a Alarm, channels []Channe
 			t.before.Since = last[0].Since
 		}
 
-		if err := s.sendWithGrace(ctx, c, s.notificationOf(t)); err != nil {
-			s.options.Log.Debug("cannot send the server's notice to an alarm channel", slog.String("channel", c.Name.Name), slog.Any("error", err))
-			continue
+		if s.sendWithGrace(ctx, c, s.notificationOf(t)) {
+			notified[r] = firing
 		}
-		notified[r] = firing
 	}
 }
 
-// sendWithGrace is like send, but an attempt that has begun continues for stopGrace after ctx is canceled. The
-// channel may already have the notification, and its problem is only resolved later if the delivery is recorded.
-func (s *Service) sendWithGrace(ctx context.Context, c Channel, n Notification) error {
-	if err := ctx.Err(); err != nil {
-		return err
+// sendWithGrace reports whether one attempt has delivered a notification. An attempt that has begun continues for
+// stopGrace after ctx is canceled. The channel may already have the notification, and its problem is only resolved
+// later if the delivery is recorded.
+func (s *Service) sendWithGrace(ctx context.Context, c Channel, n Notification) bool {
+	if ctx.Err() != nil {
+		return false
 	}
 
 	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -180,7 +219,11 @@ func (s *Service) sendWithGrace(ctx context.Context, c Channel, n Notification) 
 	})
 	defer stop()
 
-	return s.send(sending, c, n)
+	err := s.send(sending, c, n)
+	if err != nil {
+		s.options.Log.Debug("cannot send the server's notice to an alarm channel", slog.String("channel", c.Name.Name), slog.Any("error", err))
+	}
+	return err == nil
 }
 
 // withCauses returns a copy of the alarm with additional causes before its own. It stores nothing.
@@ -192,7 +235,7 @@ func (a Alarm) withCauses(causes []Cause) Alarm {
 	return a
 }
 
-// WithServerCauses returns the alarm as it is shown: if it watches the server, with the causes that are not stored.
+// WithServerCauses returns the alarm as it is shown: if it watches the server, with the notice about the store.
 func (s *Service) WithServerCauses(a Alarm) Alarm {
 	if !a.Rule.coversServer() {
 		return a

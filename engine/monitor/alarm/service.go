@@ -10,7 +10,6 @@ import (
 	"queues/engine/consumer"
 	"queues/engine/internal/background"
 	"queues/engine/monitor"
-	"queues/engine/monitor/diagnose"
 	"queues/engine/topic"
 	"queues/engine/upstream"
 )
@@ -32,8 +31,8 @@ type Options struct {
 	Upstreams *upstream.Service
 	// View is [monitor.Monitor.Read]. It is not called before [Service.Start].
 	View func(context.Context) (*monitor.View, error)
-	// ServerNotices returns the notices of the server itself. It must return within seconds even if the store hangs.
-	ServerNotices func(context.Context) []diagnose.Notice
+	// ServerNotices is [monitor.ServerStatus.AlarmNotices]. It must not wait for the store.
+	ServerNotices func() []monitor.ServerNotice
 	Log           *slog.Logger
 	// ConsoleURL is the base of links in notifications and ends in a slash. If it is empty, there are no
 	// links.
@@ -48,7 +47,7 @@ type Service struct {
 	options Options
 	// known caches the definitions that the evaluator last read.
 	known atomic.Pointer[definitions]
-	// serverCauses has the server's notices as causes. It is never nil.
+	// serverCauses has the notice about the store, if there is one, as a cause. It is never nil.
 	serverCauses atomic.Pointer[[]Cause]
 	// edits is signaled when this node changes an alarm or a channel, or when its lease changes.
 	edits chan struct{}

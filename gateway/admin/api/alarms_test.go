@@ -10,7 +10,6 @@ import (
 	"queues/engine/consumer"
 	"queues/engine/monitor"
 	"queues/engine/monitor/alarm"
-	"queues/engine/monitor/diagnose"
 	"queues/gateway/admin/api"
 )
 
@@ -21,7 +20,7 @@ func newAlarms(t testing.TB, o *api.Options, log *slog.Logger) *alarm.Service {
 		Pusher:        endpoints{},
 		Topics:        o.Topics,
 		Log:           log,
-		ServerNotices: func(context.Context) []diagnose.Notice { return nil },
+		ServerNotices: func() []monitor.ServerNotice { return nil },
 		View:          func(ctx context.Context) (*monitor.View, error) { return o.Monitor.Read(ctx) },
 	})
 	t.Cleanup(s.Close)
