@@ -39,12 +39,27 @@ var actions = map[string]planner{
 	// Push subscriptions and functions.
 
 	// Topics.
+	"createTopic":             createTopic,
+	"updateTopic":             updateTopic,
+	"deleteTopic":             deleteTopic,
+	"dismissTopicNotice":      dismissTopicNotice,
+	"subscribeQueue":          subscribeQueue,
+	"updateTopicSubscription": updateTopicSubscription,
+	"unsubscribeFromTopic":    unsubscribeFromTopic,
 
 	// Configuration files.
 
 	// Migrations.
 
 	// Alarms and their channels.
+	"createAlarm":    forOperators(createAlarm),
+	"updateAlarm":    forOperators(updateAlarm),
+	"deleteAlarm":    forOperators(deleteAlarm),
+	"silenceAlarm":   silenceAlarm,
+	"unsilenceAlarm": unsilenceAlarm,
+	"createChannel":  forOperators(createChannel),
+	"updateChannel":  forOperators(updateChannel),
+	"deleteChannel":  forOperators(deleteChannel),
 }
 
 // handlers has a handler for each other operationId except sessions, createBackup and getPolicy,
@@ -98,22 +113,15 @@ var handlers = map[string]handler{
 	"rotateSecret":       rotateSecret,
 
 	// Topics.
-	"listTopics":           listTopics,
-	"createTopic":          createTopic,
-	"getTopic":             getTopic,
-	"deleteTopic":          deleteTopic,
-	"publish":              publish,
-	"explainMessage":       explainMessage,
-	"listRecentMessages":   listRecentMessages,
-	"dismissTopicNotice":   dismissTopicNotice,
-	"subscribeQueue":       subscribeQueue,
-	"unsubscribeFromTopic": unsubscribeFromTopic,
+	"listTopics":         listTopics,
+	"getTopic":           getTopic,
+	"publish":            publish,
+	"explainMessage":     explainMessage,
+	"listRecentMessages": listRecentMessages,
 
-	// Changes of topics, and policies.
-	"updateTopic":             updateTopic,
-	"updateTopicSubscription": updateTopicSubscription,
-	"explainQueuePolicy":      explainQueuePolicy,
-	"explainTopicPolicy":      explainTopicPolicy,
+	// Policies.
+	"explainQueuePolicy": explainQueuePolicy,
+	"explainTopicPolicy": explainTopicPolicy,
 
 	// Migrations.
 	"getMigration":   getMigration,
@@ -131,14 +139,8 @@ var handlers = map[string]handler{
 	"returnMessages": withDenialRemedy(returnMessages),
 
 	// Alarms and their channels.
-	"listAlarms":     listAlarms,
-	"putAlarm":       forOperators(putAlarm),
-	"deleteAlarm":    forOperators(deleteAlarm),
-	"silenceAlarm":   silenceAlarm,
-	"unsilenceAlarm": unsilenceAlarm,
-	"putChannel":     forOperators(putChannel),
-	"deleteChannel":  forOperators(deleteChannel),
-	"testChannel":    forOperators(testChannel),
+	"listAlarms":  listAlarms,
+	"testChannel": forOperators(testChannel),
 
 	// Workers.
 	"putWorker":    putWorker,
@@ -149,6 +151,8 @@ var handlers = map[string]handler{
 	// Many messages, and tasks.
 	"listMessages":    listMessages,
 	"exportMessages":  exportMessages,
+	"searchQueues":    searchQueues,
+	"exportQueues":    exportQueues,
 	"getShared":       getShared,
 	"redriveMessages": redriveMessages,
 	"deleteMessages":  deleteMessages,
