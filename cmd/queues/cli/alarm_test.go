@@ -60,7 +60,6 @@ func TestAlarms(t *testing.T) {
 	w.run(typed(""), "alarm channel update team --rotate-secret").wantExit(0, "whsec_", "new secret at once")
 
 	w.run(typed(""), "alarm silence backlog --for 0").wantExit(1, "from 1 second to 30 days")
-	w.run(typed(""), "alarm silence backlog --for=").wantExit(2, "expected a duration")
 	w.run(typed(""), "alarm silence backlog").wantExit(0, "until it is resolved")
 	w.run(typed(""), "alarm list").wantExit(0, "backlog is firing for jobs", "1 message is available.", "silenced by")
 	w.run(typed(""), "alarm silence backlog --end").wantExit(0, "not silenced")

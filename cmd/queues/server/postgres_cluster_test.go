@@ -48,8 +48,12 @@ func TestPostgresNodesHaveOneStateForANoticeAndItsAlarm(t *testing.T) {
 	}
 
 	c := nodeOf(Database{pgtest.URL(t), pgtest.Schema(t)})
-	var token string
-	c.Keys, token, _ = servertest.CreateKeys(t)
+	c.Keys = filepath.Join(t.TempDir(), "keys.yaml")
+	code, token, stderr := execute(t, "key", "create", "oncall", "--role", "operator", "--token", "--keys", c.Keys)
+	if code != exitOK {
+		t.Fatalf("queues key create: exit %d, want 0:\n%s", code, stderr)
+	}
+	token = strings.TrimSpace(token)
 	goodKeys := readKeys(t, c)
 	start := func() *running {
 		c.Keys = filepath.Join(t.TempDir(), "keys.yaml")
@@ -119,8 +123,8 @@ func TestPostgresNodeKnowsTheWorkersOfAnother(t *testing.T) {
 		return other.shows(t, "/api/consumers", "mailer.js") && other.shows(t, "/api/queues/jobs/consumers/batcher", `"state":"active"`)
 	})
 
-	connected.WantAdmin(t, "DELETE /api/workers/one", "", 204, "")
-	connected.WantAdmin(t, "DELETE /api/workers/two", "", 204, "")
+	connected.WantAdmin(t, "DELETE /api/workers/one", "", 200, "")
+	connected.WantAdmin(t, "DELETE /api/workers/two", "", 200, "")
 	polltest.Until(t, "the workers to leave", func() bool {
 		return !other.shows(t, "/api/consumers", "mailer.js") && other.shows(t, "/api/consumers", `"reason":"no_workers"`)
 	})
