@@ -185,7 +185,7 @@ func TestFailingQueueOffersTriageOnce(t *testing.T) {
 	p.see("per minute returned")
 	p.click("link", "Triage dead letters")
 	p.click("button", "Redrive…")
-	p.see("detail.order A-29", "jobs is still failing")
+	p.see("detail.order A-29", "jobs needs attention")
 	p.auditAs("Triage")
 }
 

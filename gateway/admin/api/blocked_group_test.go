@@ -16,7 +16,7 @@ func TestRestOfABatchIsNotBlamedForItsFirstMessage(t *testing.T) {
 		"Moved":   {inFlight: true, remove: func(e *env, head uint64) { e.do("POST", pathOf("q.fifo", head)+"/dead-letter", nil).wantStatus(204) }},
 		"Deleted": {inFlight: true, remove: func(e *env, head uint64) { e.do("DELETE", pathOf("q.fifo", head), nil).wantStatus(204) }},
 		"Chosen": {remove: func(e *env, head uint64) {
-			e.do("POST", q+"/delete", fmt.Sprintf(`{"sequences":["%d"]}`, head)).wantStatus(200)
+			e.do("POST", q+"/delete", fmt.Sprintf(`{"sequences":["%d"],"accept":["messages"]}`, head)).wantStatus(200)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
