@@ -19,7 +19,13 @@ type Update struct {
 	// policy.
 	Redrive     *engine.Redrive
 	SetsRedrive bool
-	Paused      *bool
+	// KeepsTarget and KeepsMaxReceives keep that part of a stored redrive policy, so that concurrent updates of the
+	// two parts merge.
+	KeepsTarget      bool
+	KeepsMaxReceives bool
+	// AssumesTarget makes a dry run assume that the dead-letter queue will exist. See [Service.MissingTarget].
+	AssumesTarget bool
+	Paused        *bool
 	// Key replaces the queue's encryption key unless it is nil. Empty means the server's own key.
 	Key *string
 	// AllowTopic is the ARN of a topic that the queue's policy must let send, or empty. The statement is
@@ -54,42 +60,71 @@ func (u *Update) check(kind engine.Kind) error {
 func (u *Update) Apply(s *engine.Settings) {
 	u.Values.Apply(s)
 	if u.SetsRedrive {
-		s.Redrive = u.Redrive
+		s.Redrive = u.redriveOver(s.Redrive)
 	}
 	if u.Key != nil {
 		SetKey(s, *u.Key)
 	}
 }
 
-// Create creates a queue with the Values, Redrive, Key and Tags of u. A name that ends in .fifo creates a
-// FIFO queue. If the queue already exists, Create returns false and changes nothing.
-func (s *Service) Create(ctx context.Context, c Caller, name engine.QueueName, u Update) (created bool, err error) {
-	q := DefaultQueue(name)
-	if err := checkName(&name.Name, q.Kind == engine.FIFO); err != nil {
-		return false, err
-	}
-	if err := u.check(q.Kind); err != nil {
-		return false, err
-	}
-	if err := CheckTags(u.Tags); err != nil {
-		return false, err
-	}
-	if len(u.Tags) > MaxTags {
-		return false, tooManyTags(name.Name)
+// redriveOver returns the redrive policy that replaces the stored policy.
+func (u *Update) redriveOver(stored *engine.Redrive) *engine.Redrive {
+	if u.Redrive == nil || stored == nil {
+		return u.Redrive
 	}
 
-	u.Apply(&q.Settings)
-	result, err := s.engine.CreateQueue(ctx, c.Who(), engine.CreateQueueParams{
-		Name:     name,
-		Kind:     q.Kind,
-		Settings: q.Settings,
-		Tags:     u.Tags,
-	})
+	merged := *u.Redrive
+	if u.KeepsTarget {
+		merged.Target = stored.Target
+	}
+	if u.KeepsMaxReceives {
+		merged.MaxReceives = stored.MaxReceives
+	}
+	return &merged
+}
+
+// Create creates a queue with the Values, Redrive, Key and Tags of u. A name that ends in .fifo creates a
+// FIFO queue. If the queue already exists, Create returns false and changes nothing. A dry run returns
+// whether it would create the queue.
+func (s *Service) Create(ctx context.Context, c Caller, name engine.QueueName, u Update) (created bool, err error) {
+	params, err := u.creationOf(name)
 	if err != nil {
 		return false, err
 	}
 
+	if u.DryRun {
+		if u.AssumesTarget {
+			params.Settings.Redrive = nil
+		}
+		existing, err := s.engine.CheckCreateQueue(ctx, c.Who(), params)
+		return err == nil && existing == nil, err
+	}
+
+	result, err := s.engine.CreateQueue(ctx, c.Who(), params)
+	if err != nil {
+		return false, err
+	}
 	return result.Created, nil
+}
+
+// creationOf validates u as the settings of a new queue.
+func (u *Update) creationOf(name engine.QueueName) (engine.CreateQueueParams, error) {
+	q := DefaultQueue(name)
+	if err := checkName(&name.Name, q.Kind == engine.FIFO); err != nil {
+		return engine.CreateQueueParams{}, err
+	}
+	if err := u.check(q.Kind); err != nil {
+		return engine.CreateQueueParams{}, err
+	}
+	if err := CheckTags(u.Tags); err != nil {
+		return engine.CreateQueueParams{}, err
+	}
+	if len(u.Tags) > MaxTags {
+		return engine.CreateQueueParams{}, tooManyTags(name.Name)
+	}
+
+	u.Apply(&q.Settings)
+	return engine.CreateQueueParams{Name: name, Kind: q.Kind, Settings: q.Settings, Tags: u.Tags}, nil
 }
 
 // Update authorizes every part of u and applies it to a queue atomically. It returns the queue before and
@@ -231,7 +266,7 @@ func (s *Service) checkUpdate(ctx context.Context, q *engine.Queue, u Update) er
 		return err
 	}
 
-	if u.Redrive == nil || !u.DryRun {
+	if u.Redrive == nil || !u.DryRun || u.AssumesTarget {
 		return nil
 	}
 	if q.Redrive != nil && q.Redrive.Target == u.Redrive.Target {

@@ -13,49 +13,12 @@ import (
 // [Engine.CheckNewRedrive] or [Store].CreateQueue. The engine sets params.Cooldown, params.MaxQueues and
 // params.MaxMemory.
 func (e *Engine) CreateQueue(ctx context.Context, who Principal, params CreateQueueParams) (CreateQueueResult, error) {
-	found, err := e.OpenWith(ctx, Access{
-		Who:    who,
-		Action: ActionCreate,
-		Name:   params.Name,
-		Tags:   params.Tags,
-	})
-	if err == nil {
-		err = e.ConfirmCreated(ctx, found.Name) // QueueNotFound from either call means that the queue must be created
-	}
-	switch {
-	case err == nil:
-		return CreateQueueResult{Queue: found.Queue}, nil
-	case ErrorCode(err) != QueueNotFound, params.Name.Hidden():
+	existing, err := e.prepareCreation(ctx, who, &params)
+	if err != nil {
 		return CreateQueueResult{}, err
 	}
-
-	if err := (&Queue{Kind: params.Kind, Settings: params.Settings, Tags: params.Tags}).CheckLimits(nil); err != nil {
-		return CreateQueueResult{}, err
-	}
-	if r := params.Settings.Redrive; r != nil && r.Target != params.Name {
-		if err := e.AuthorizeDeadLetterQueue(ctx, who, params.Name, r.Target); err != nil {
-			return CreateQueueResult{}, err
-		}
-		if params.Requires, err = e.CheckNewRedrive(ctx, params.Name, params.Kind, r.Target); err != nil {
-			return CreateQueueResult{}, err
-		}
-	}
-
-	// Copy the name, so that the queue does not keep the request's buffer alive.
-	params.Name = QueueName{Namespace{strings.Clone(params.Name.Account), strings.Clone(params.Name.Region)}, strings.Clone(params.Name.Name)}
-	params.Cooldown = e.options.NameCooldown
-	params.MaxQueues = e.options.MaxQueues
-	params.MaxMemory = e.options.MaxQueueMemory
-
-	if err := e.CheckSecurity(&Settings{}, &Queue{Name: params.Name, Settings: params.Settings}); err != nil {
-		return CreateQueueResult{}, err
-	}
-	if err := e.CheckCreation(ctx, params.Name.Namespace); err != nil {
-		return CreateQueueResult{}, err
-	}
-	if e.IsAttached(params.Name.Namespace) {
-		params.Settings.HasUpstream = true // from the start, so that no send is stored locally
-		params.Cooldown = 0                // AWS has applied its own
+	if existing != nil {
+		return CreateQueueResult{Queue: existing}, nil
 	}
 
 	made, err := e.store.CreateQueue(ctx, params)
@@ -68,6 +31,69 @@ func (e *Engine) CreateQueue(ctx context.Context, who Principal, params CreateQu
 		e.LogChanges(ctx, "queue", params.Name, nil, settingTexts(made.Queue))
 	}
 	return made, nil
+}
+
+// CheckCreateQueue is the dry run of [Engine.CreateQueue]. It returns the queue that has the name, or nil. It does not
+// check the quotas, or whether the name was deleted a moment ago, because only the store's transaction knows that.
+func (e *Engine) CheckCreateQueue(ctx context.Context, who Principal, params CreateQueueParams) (existing *Queue, _ error) {
+	return e.prepareCreation(ctx, who, &params)
+}
+
+// prepareCreation authorizes and validates a new queue, and completes params. If the name is taken, it returns that queue.
+func (e *Engine) prepareCreation(ctx context.Context, who Principal, params *CreateQueueParams) (existing *Queue, _ error) {
+	found, err := e.OpenWith(ctx, Access{
+		Who:    who,
+		Action: ActionCreate,
+		Name:   params.Name,
+		Tags:   params.Tags,
+	})
+	if err == nil {
+		err = e.ConfirmCreated(ctx, found.Name) // QueueNotFound from either call means that the queue must be created
+	}
+	switch {
+	case err == nil:
+		return found.Queue, nil
+	case ErrorCode(err) != QueueNotFound, params.Name.Hidden():
+		return nil, err
+	}
+
+	if err := (&Queue{Kind: params.Kind, Settings: params.Settings, Tags: params.Tags}).CheckLimits(nil); err != nil {
+		return nil, err
+	}
+	if r := params.Settings.Redrive; r != nil && r.Target != params.Name {
+		if err := e.AuthorizeDeadLetterQueue(ctx, who, params.Name, r.Target); err != nil {
+			return nil, err
+		}
+		if params.Requires, err = e.CheckNewRedrive(ctx, params.Name, params.Kind, r.Target); err != nil {
+			return nil, err
+		}
+	}
+
+	// Copy the name, so that the queue does not keep the request's buffer alive.
+	params.Name = QueueName{Namespace{strings.Clone(params.Name.Account), strings.Clone(params.Name.Region)}, strings.Clone(params.Name.Name)}
+	params.Cooldown = e.options.NameCooldown
+	params.MaxQueues = e.options.MaxQueues
+	params.MaxMemory = e.options.MaxQueueMemory
+
+	if err := e.CheckSecurity(&Settings{}, &Queue{Name: params.Name, Settings: params.Settings}); err != nil {
+		return nil, err
+	}
+	if err := e.CheckCreation(ctx, params.Name.Namespace); err != nil {
+		return nil, err
+	}
+	if e.IsAttached(params.Name.Namespace) {
+		params.Settings.HasUpstream = true // from the start, so that no send is stored locally
+		params.Cooldown = 0                // AWS has applied its own
+	}
+	return nil, nil
+}
+
+// UndoCreation deletes a queue that the caller has just created for a change that then failed, unless the queue has
+// messages or source queues by now. It checks no permissions, and continues if ctx is canceled.
+func (e *Engine) UndoCreation(ctx context.Context, q *Queue) error {
+	ctx, cancel := Detach(ctx)
+	defer cancel()
+	return Grant{Queue: q, engine: e}.delete(ctx, DeleteQueueParams{Queue: q.ID, IfUnused: true, Until: new(uint64)})
 }
 
 // ConfirmCreated returns nil once the creation of a queue is durable, or QueueNotFound if the queue is gone. Call it
@@ -297,28 +323,6 @@ func (g Grant) DeleteUnused(ctx context.Context) (sources []*Queue, err error) {
 			return nil, err
 		}
 	}
-}
-
-// Purge deletes all messages in the queue. It returns NotLocal or an error of [Store].PurgeQueue.
-func (g Grant) Purge(ctx context.Context) error {
-	if err := g.requireAction(ActionPurge); err != nil {
-		return err
-	}
-	if err := g.engine.CheckChange(ctx, g.Name.Namespace); err != nil {
-		return err
-	}
-	if err := g.checkPurge(ctx); err != nil {
-		return err
-	}
-
-	p := PurgeQueueParams{Queue: g.ID, Cooldown: g.engine.options.PurgeCooldown}
-	if g.engine.IsAttached(g.Name.Namespace) {
-		// AWS has already applied its own cooldown to the purge of an attached queue.
-		p.Cooldown = 0
-	}
-	err := g.engine.store.PurgeQueue(ctx, p)
-	g.engine.sweeper.kick()
-	return err
 }
 
 // Counts returns the numbers of visible, in-flight and delayed messages in the queue.

@@ -124,4 +124,7 @@ type PurgeQueueParams struct {
 	Queue QueueID
 	// Cooldown is the minimum time since the previous purge. Zero disables the check.
 	Cooldown time.Duration
+	// KeepMessages only sets [QueueStats].LastPurge, for a caller that has removed the messages itself. Every node then
+	// discards the queue's recent messages. Cooldown is ignored.
+	KeepMessages bool
 }

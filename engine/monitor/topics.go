@@ -49,6 +49,8 @@ func NoticeOf(h topic.Health) *diagnose.Notice {
 		return &diagnose.Notice{Code: diagnose.NotDelivering, Text: h.Notice}
 	case h.Lost:
 		return &diagnose.Notice{Code: diagnose.DeliveriesLost, Text: h.Notice}
+	case h.Misconfigured:
+		return &diagnose.Notice{Code: diagnose.Misconfigured, Text: h.Notice}
 	case h.Dismissible:
 		return &diagnose.Notice{Code: diagnose.DeadLetters, Text: h.Notice}
 	case h.Notice != "":

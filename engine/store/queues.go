@@ -325,6 +325,10 @@ func (s *Store) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 			queue:   e.Number,
 			others:  e.otherPartitions(),
 			run: func(t *Transaction, q *rules.Queue) error {
+				if p.KeepMessages {
+					q.MarkPurged()
+					return nil
+				}
 				return t.purge(rules.AllPartitions(q), p.Cooldown)
 			},
 		})

@@ -59,6 +59,8 @@ type Health struct {
 	Lost        bool
 	// Failing is true if Notice begins with a problem that currently prevents delivery to a subscriber.
 	Failing bool
+	// Misconfigured is true if Notice says that the subscription's dead-letter queue does not exist.
+	Misconfigured bool
 }
 
 // Statuses returns the status of each topic, omitting topics that have been deleted. It checks no
@@ -212,8 +214,32 @@ func (r *statusReader) subscription(ctx context.Context, t *Topic, sub *Subscrip
 
 	status.Notice = notice
 	status.Failing = notice != ""
+	if !status.Failing && status.Drops.Count == 0 {
+		if status.Notice, err = s.missingDeadLetterNotice(ctx, sub); err != nil {
+			return SubscriptionStatus{}, err
+		}
+		status.Misconfigured = status.Notice != ""
+	}
+
 	status.addDrops(status.Drops)
 	return status, nil
+}
+
+// missingDeadLetterNotice returns a notice if a confirmed subscription's dead-letter queue does not exist, and ""
+// otherwise.
+func (s *Service) missingDeadLetterNotice(ctx context.Context, sub *Subscription) (string, error) {
+	if sub.State != Confirmed || sub.DeadLetterQueue.Name == "" {
+		return "", nil
+	}
+
+	_, err := s.engine.LookupName(ctx, sub.DeadLetterQueue)
+	if !engine.HasCode(err, engine.QueueNotFound) {
+		return "", err
+	}
+
+	const text = "Messages that cannot be delivered to %s will be dropped, because the dead-letter queue %s does not exist. " +
+		"Create that queue, or change the subscription's dead-letter queue."
+	return fmt.Sprintf(text, sub.Subscriber(), sub.DeadLetterQueue.Name), nil
 }
 
 // addDrops adds dropped copies to the notice. It mentions dead letters only if there is nothing worse to

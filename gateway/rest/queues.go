@@ -134,10 +134,20 @@ func (api *API) update(r *request, g engine.Grant, u *compat.Update) (*engine.Qu
 	return r.engine.Lookup(r.ctx, engine.QueueKey{ID: g.ID})
 }
 
-func (*API) deleteQueue(r *request) (any, error) {
+func (api *API) deleteQueue(r *request) (any, error) {
 	g, err := r.open(engine.ActionDelete)
 	if err != nil {
 		return nil, err
+	}
+
+	if isUsed := api.options.TakesTopicDeadLetters; isUsed != nil {
+		used, err := isUsed(r.ctx, g.Name)
+		if err != nil {
+			return nil, err
+		}
+		if used {
+			return nil, jsonapi.Errorf(http.StatusConflict, "queue_in_use", "This is the dead-letter queue of a topic subscription. Change that subscription's RedrivePolicy first.")
+		}
 	}
 
 	sources, err := g.DeleteUnused(r.ctx)

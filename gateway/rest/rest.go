@@ -2,6 +2,7 @@ package rest
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"net/http"
 	"strings"
@@ -32,6 +33,8 @@ type Options struct {
 	Engine        *engine.Engine
 	Subscriptions *subscription.Service
 	Limits        Limits
+	// TakesTopicDeadLetters reports whether a queue is the dead-letter queue of a topic subscription. It may be nil.
+	TakesTopicDeadLetters func(context.Context, engine.QueueName) (bool, error)
 }
 
 // API serves the Queues API. Create it with [New].

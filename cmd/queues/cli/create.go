@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"net/http"
 	"strings"
 
 	"queues/cmd/queues/cli/internal/terminal"
@@ -26,21 +27,23 @@ func (c *createCommand) Run(ctx context.Context, s *session) error {
 		c.Name = asFIFO(c.Name)
 	}
 
-	settings, err := c.settings(c.Name, nil)
+	settings, err := c.settings(c.Name, false)
 	if err != nil {
 		return err
 	}
 
+	request := &apitypes.NewQueue{Name: c.Name, Settings: settings, Tags: c.Tag, CreateDeadLetterQueue: c.DeadLetterQueue != ""}
+	var preview apitypes.Preview
 	var made verbatim[apitypes.QueueDetail]
-	err = s.withDeadLetterQueue(ctx, c.Name, settings, func() error {
-		return s.Post(ctx, "/queues", apitypes.NewQueue{Name: c.Name, Settings: settings, Tags: c.Tag}, &made)
-	})
-	if err != nil {
+	if err := s.act(ctx, action{method: http.MethodPost, path: "/queues", body: request, preview: &preview}, &made); err != nil {
 		return err
 	}
 
 	at := s.describe(ctx)
 	s.done(made, "Created %s in %s: %s", made.value.Name, at.Region, made.value.URL)
+	for _, effect := range preview.Effects {
+		printEffect(s.narration(), effect)
+	}
 	s.errOut.Say(terminal.Warn, "%s", otherNamespaces(at))
 	if !s.json && strings.HasSuffix(c.Name, fifoSuffix) {
 		s.out.Say(terminal.Dim, "Sending to a FIFO queue requires --group, and also --dedup unless the queue uses --content-based-dedup.")

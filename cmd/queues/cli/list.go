@@ -26,7 +26,7 @@ const (
 type listCommand struct {
 	Flags
 	Find  string  `arg:"" queue:"read" optional:"" empty:"" name:"text" help:"List only queues whose names contain each word of this text."`
-	Only  string  `enum:"all,problems,fifo,paused,idle" default:"all" placeholder:"WHICH" help:"Which queues to list: all, problems, fifo, paused or idle (default: ${default})."`
+	Only  string  `enum:"all,problems,fifo,paused,idle" default:"all" placeholder:"WHICH" help:"Which queues to list: all, problems, fifo, paused or idle (default: ${default}). An idle queue is empty, and had no message sent or received in the last hour."`
 	Order string  `enum:"worst,name,available,visible,oldest,sent" default:"worst" placeholder:"BY" help:"Sort order: worst, name, available, oldest or sent (default: ${default})."`
 	Limit *uint32 `short:"n" placeholder:"N" help:"Maximum number of queues to list, or 0 for all (default: 40 on a terminal, otherwise all)."`
 }
@@ -95,7 +95,11 @@ func (c *listCommand) Run(ctx context.Context, s *session) error {
 	}
 
 	s.out.BlankLine()
-	s.printQueueTable(list.Queues)
+	if c.Only == "idle" {
+		s.printIdleTable(list.Queues)
+	} else {
+		s.printQueueTable(list.Queues)
+	}
 	if more := list.Total - len(list.Queues); more > 0 {
 		s.out.Say(terminal.Dim, "%s more. Use --limit 0 to list all queues.", number(more))
 	}
@@ -123,6 +127,16 @@ func (s *session) printQueueTable(queues []verbatim[apitypes.Queue]) {
 	if hasStages {
 		s.out.Say(terminal.Dim, `These are the local messages. "queues migrate status" also counts the messages in each upstream.`)
 	}
+}
+
+// printIdleTable prints when each queue was last used, because all statistics of an idle queue are zero.
+func (s *session) printIdleTable(queues []verbatim[apitypes.Queue]) {
+	var rows []terminal.Row
+	for _, q := range queues {
+		cells := []string{q.value.Name, s.age(q.value.LastSend.Time), s.age(q.value.LastReceive.Time)}
+		rows = append(rows, terminal.Row{Cells: cells, Warning: s.describeProblems(&q.value)})
+	}
+	s.out.Table([]terminal.Column{{Title: "Queue"}, {Above: "Since", Title: "last send", Right: true}, {Above: "Since", Title: "last receive", Right: true}}, rows)
 }
 
 // fetch pages through up to limit queues. It removes the duplicates that occur if the order changes

@@ -21,11 +21,10 @@ func (*pauseCommand) Help() string {
 }
 
 func (c *pauseCommand) Run(ctx context.Context, s *session) error {
-	if err := s.updateQueue(ctx, c.Name, apitypes.QueueUpdate{Paused: new(true)}); err != nil {
+	if _, err := s.updateQueue(ctx, queueUpdate(c.Name, &apitypes.QueueUpdate{Paused: new(true)})); err != nil {
 		return err
 	}
 	if !s.json {
-		s.warnInProxy(ctx, c.Name, "consumers that call its upstream directly, such as a Lambda trigger, still get messages")
 		s.out.Say(terminal.Dim, `Run "queues resume %s%s" to resume deliveries.`, c.Name, c.namespaceFlags())
 	}
 	return nil
@@ -43,15 +42,14 @@ func (*resumeCommand) Help() string {
 }
 
 func (c *resumeCommand) Run(ctx context.Context, s *session) error {
-	if err := s.updateQueue(ctx, c.Name, apitypes.QueueUpdate{Paused: new(false)}); err != nil {
+	q, err := s.updateQueue(ctx, queueUpdate(c.Name, &apitypes.QueueUpdate{Paused: new(false)}))
+	if err != nil {
 		return err
 	}
 
-	var q apitypes.QueueDetail
-	_ = s.Get(ctx, queuePath(c.Name), nil, &q) // a failure only omits the warnings
 	for _, one := range q.Consumers {
 		if one.State == string(consumer.Paused) {
-			s.errOut.Say(terminal.Warn, `A consumer is still paused. Resume it with "queues consumer resume %s %s%s".`, c.Name, one.Name, c.namespaceFlags())
+			s.errOut.Say(terminal.Dim, `To resume the paused consumer, run "queues consumer resume %s %s%s".`, c.Name, one.Name, c.namespaceFlags())
 		}
 	}
 	return nil

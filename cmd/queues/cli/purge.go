@@ -1,18 +1,17 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 
 	"github.com/alecthomas/kong"
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -32,7 +31,7 @@ type verb struct {
 }
 
 // deletionResult is the JSON output of "queues purge", which sets Purged, and of "queues delete", which sets
-// Deleted. Messages is counted before the deletion.
+// Deleted. Neither is set if the outcome is unknown. Messages is counted before the deletion.
 type deletionResult struct {
 	Queue    string `json:"queue"`
 	Messages int64  `json:"messages"`
@@ -42,6 +41,15 @@ type deletionResult struct {
 	File     string `json:"file,omitempty"`
 	// savedUntil is the last sequence number that File covers; empty if nothing was saved.
 	savedUntil string
+}
+
+// setOutcome records the error of the write. An unknown outcome has neither Purged nor Deleted.
+func (r *deletionResult) setOutcome(err error) {
+	*cmp.Or(r.Purged, r.Deleted) = err == nil
+	if adminclient.IsOutcomeUnknown(err) {
+		r.Purged = nil
+		r.Deleted = nil
+	}
 }
 
 type (
@@ -71,70 +79,25 @@ func (c *purgeCommand) Run(ctx context.Context, s *session) error {
 		return c.purgeSelected(ctx, s, &q)
 	}
 
-	if err := s.rejectAttached(ctx, &q); err != nil {
-		return err
-	}
-	if q.Stage == upstream.Proxy {
-		return fmt.Errorf(`cannot purge %s in stage proxy, because its messages stay in its upstream; purge the upstream, or first run "queues migrate switch %[1]s --to pull"`, q.Name)
-	}
-
-	s.narration().Say(terminal.Plain, "A purge of %s on the server at %s deletes %s", q.Name, s.Address(), describeLosses(&q))
-	var u apitypes.Upstream
-	if q.Stage != "" {
-		if err := s.Get(ctx, upstreamPath(c.Name), nil, &u); err != nil {
-			return err
-		}
-	}
-	upstreamMessages := valueOf(u.UpstreamMessages)
-	if upstreamMessages > 0 {
-		s.narration().Say(terminal.Warn, "It is in stage %s, and a purge does not reach its upstream, which has %s.", q.Stage, messages(upstreamMessages))
-	}
-
-	result := &deletionResult{Queue: q.Name, Messages: q.Messages(), Purged: new(false)}
-	if s.json {
-		defer s.out.JSON(result)
-	}
-	if c.DryRun {
-		return nil
-	}
-
-	if !q.Can.Purge {
-		return denied("sqs:PurgeQueue", &q)
-	}
-	if err := c.prepare(ctx, s, &q, verb{"purge it", "purged"}, url.Values{}, result); err != nil {
-		return err
-	}
-
+	request := &apitypes.Purge{Confirm: c.Name}
 	if c.Save != "" {
-		if err := c.deleteSaved(ctx, s, result); err != nil {
-			return err
-		}
-		return errLeftUpstream(q.Name, q.Stage, upstreamMessages)
+		request.Until = new("0") // for the dry run
 	}
+	a := action{method: http.MethodPost, path: queuePath(c.Name) + "/purge", body: request, long: true}
 
-	if err := s.Post(ctx, queuePath(c.Name)+"/purge", map[string]string{"confirm": c.Name}, &q); err != nil {
+	s.narration().Say(terminal.Plain, "This purges the queue %s on the server at %s.", q.Name, s.Address())
+	result := &deletionResult{Queue: q.Name, Messages: q.Messages(), Purged: new(false)}
+	var purged apitypes.Purged
+	err := c.destroy(ctx, s, a, verb{"purge it", "purged"}, func(until string) { request.Until = &until }, result, &purged)
+	switch {
+	case err != nil || c.DryRun:
 		return err
+	case c.Save == "":
+		s.narration().Say(terminal.Plain, "Purged %s.", q.Name)
+	default:
+		s.narration().Say(terminal.Plain, "Purged %s. Any messages that arrived after saving began were kept.", q.Name)
 	}
-	*result.Purged = true
-	s.narration().Say(terminal.Plain, "Purged %s.", q.Name)
-	return nil
-}
-
-// deleteSaved deletes the messages that were just saved to a file, and marks result as purged. Unlike a purge,
-// it keeps the messages that arrived while the file was written.
-func (c *purgeCommand) deleteSaved(ctx context.Context, s *session, result *deletionResult) error {
-	request := apitypes.DeleteRequest{
-		All:      true,
-		InFlight: true,
-		Until:    &result.savedUntil,
-		Expect:   result.Saved,
-	}
-	if _, _, err := c.deleteMessages(ctx, s, request); err != nil {
-		return err
-	}
-	*result.Purged = true
-	s.narration().Say(terminal.Plain, "Purged %s. Any messages that arrived after saving began were kept.", result.Queue)
-	return nil
+	return errLeftUpstream(q.Name, q.Stage, purged.LeftUpstream)
 }
 
 func (*deleteCommand) Help() string {
@@ -147,58 +110,59 @@ func (c *deleteCommand) Run(ctx context.Context, s *session) error {
 	if err := s.Get(ctx, queuePath(c.Name), nil, &q); err != nil {
 		return err
 	}
-	if err := s.rejectAttached(ctx, &q); err != nil {
-		return err
-	}
 
-	s.narration().Say(terminal.Plain, "This deletes the queue %s on the server at %s with its settings, and %s", q.Name, s.Address(), describeLosses(&q))
-	if len(q.Sources) > 0 {
-		s.narration().Say(terminal.Warn, "It is the dead-letter queue of %s.", strings.Join(q.Sources, ", "))
-	}
-	if q.Stage != "" {
-		s.narration().Say(terminal.Warn, "It has an upstream, in stage %s. Messages in the upstream queue are kept, but this server will no longer receive them.", q.Stage)
-	}
-	for _, consumer := range q.Consumers {
-		s.narration().Say(terminal.Warn, "Its messages go to %s.", titleOf(&consumer.Consumer))
-	}
+	query := url.Values{"confirm": {c.Name}}
+	a := action{method: http.MethodDelete, path: queuePath(c.Name), query: query}
 
+	s.narration().Say(terminal.Plain, "This deletes the queue %s on the server at %s.", q.Name, s.Address())
 	result := &deletionResult{Queue: q.Name, Messages: q.Messages(), Deleted: new(false)}
-	if s.json {
-		defer s.out.JSON(result)
-	}
-	if c.DryRun {
-		return nil
-	}
-
-	if !q.Can.Delete {
-		return denied("sqs:DeleteQueue", &q)
-	}
-	if err := c.prepare(ctx, s, &q, verb{"delete it", "deleted"}, url.Values{}, result); err != nil {
+	err := c.destroy(ctx, s, a, verb{"delete it", "deleted"}, func(until string) { query.Set("until", until) }, result, nil)
+	if err != nil || c.DryRun {
 		return err
 	}
 
-	query := url.Values{"confirm": {c.Name}, "until": {result.savedUntil}}
-	if err := s.Call(ctx, http.MethodDelete, queuePath(c.Name), query, nil, &struct{}{}); err != nil {
-		return err
-	}
-	*result.Deleted = true
 	s.narration().Say(terminal.Plain, "Deleted %s.", q.Name)
 	return nil
 }
 
-// describeLosses returns the end of the warning before a deletion, as in "3 messages permanently: 0 delayed, ...".
-func describeLosses(q *apitypes.QueueDetail) string {
-	return fmt.Sprintf("%s permanently: %s delayed, %s available, %s in flight.", messages(q.Messages()), number(q.Delayed), number(q.Visible), number(q.InFlight))
-}
-
-// denied returns the server's error for a missing permission, so that the command can fail before it
-// prompts the user or saves messages.
-func denied(permission string, q *apitypes.QueueDetail) error {
-	return &adminclient.Error{
-		Code:   "access_denied",
-		Text:   "This command requires a token that allows " + permission + " on " + q.ARN + ".",
-		Status: http.StatusForbidden,
+// destroy runs the action that purges or deletes a queue, and prints result in JSON mode. If the messages are saved
+// first, limit receives the last saved sequence number.
+func (d *deletion) destroy(ctx context.Context, s *session, a action, v verb, limit func(until string), result *deletionResult, response any) error {
+	preview, err := s.dryRun(ctx, a)
+	if err != nil {
+		return err
 	}
+
+	if s.json {
+		defer s.out.JSON(result)
+	}
+	if d.DryRun {
+		for _, effect := range preview.Effects {
+			printEffect(s.narration(), effect)
+		}
+		return nil
+	}
+
+	a.confirm = func() error {
+		// The user is asked again after a new warning, so the queue may have changed.
+		var q apitypes.QueueDetail
+		if err := s.Get(ctx, queuePath(d.Name), nil, &q); err != nil {
+			return err
+		}
+		result.Messages = q.Messages()
+
+		if err := d.prepare(ctx, s, &q, v, url.Values{}, result); err != nil {
+			return err
+		}
+		if result.File != "" {
+			limit(result.savedUntil)
+		}
+		return nil
+	}
+
+	err = s.actOn(ctx, a, preview, response)
+	result.setOutcome(err)
+	return err
 }
 
 // prepare asks the user to confirm purging or deleting q. If requested, it then saves the messages that match
@@ -207,7 +171,7 @@ func (d *deletion) prepare(ctx context.Context, s *session, q *apitypes.QueueDet
 	if err := d.confirmByName(s, q, v); err != nil {
 		return err
 	}
-	if d.Save == "" {
+	if d.Save == "" || result.File != "" {
 		return nil
 	}
 

@@ -1,25 +1,17 @@
 package cli
 
 import (
-	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"reflect"
 	"strings"
 
-	"queues/cmd/queues/cli/internal/adminclient"
-	"queues/cmd/queues/cli/internal/terminal"
 	"queues/cmd/queues/server"
 	"queues/compat"
 	"queues/gateway/admin/apitypes"
 )
 
-const (
-	fifoSuffix         = ".fifo"
-	defaultMaxReceives = 5
-)
+const fifoSuffix = ".fifo"
 
 // settingFlags are the flags that "queues create" and "queues update" share.
 type settingFlags struct {
@@ -63,8 +55,8 @@ func newValueFlags() any {
 	return reflect.New(reflect.StructOf(fields)).Interface()
 }
 
-// settings converts the flags to queue settings. now is the queue's current redrive policy, or nil.
-func (f *settingFlags) settings(queue string, now *apitypes.Redrive) (settings apitypes.Settings, err error) {
+// settings converts the flags to queue settings. hasTarget is true if the queue already has a dead-letter queue.
+func (f *settingFlags) settings(queue string, hasTarget bool) (settings apitypes.Settings, err error) {
 	text, err := json.Marshal(f.Values)
 	if err != nil {
 		return settings, err
@@ -77,14 +69,17 @@ func (f *settingFlags) settings(queue string, now *apitypes.Redrive) (settings a
 		return settings, nil
 	}
 
-	redrive := *cmp.Or(now, &apitypes.Redrive{MaxReceiveCount: defaultMaxReceives})
-	redrive.DeadLetterQueue = cmp.Or(f.DeadLetterQueue, redrive.DeadLetterQueue)
-	redrive.MaxReceiveCount = *cmp.Or(f.MaxReceiveCount, &redrive.MaxReceiveCount)
-	if redrive.DeadLetterQueue == "" {
+	redrive := apitypes.Redrive{MaxReceiveCount: f.MaxReceiveCount}
+	switch target := f.DeadLetterQueue; {
+	case target == "" && !hasTarget:
 		return settings, usage("--max-receive-count requires --dead-letter-queue")
-	}
-	if strings.HasSuffix(queue, fifoSuffix) {
-		redrive.DeadLetterQueue = asFIFO(redrive.DeadLetterQueue)
+	case target == "":
+	case strings.HasSuffix(queue, fifoSuffix):
+		redrive.DeadLetterQueue = new(asFIFO(target))
+	case strings.HasSuffix(target, fifoSuffix):
+		return settings, usage("--dead-letter-queue must have the same type as its source queue: both FIFO or both standard")
+	default:
+		redrive.DeadLetterQueue = &target
 	}
 
 	settings.Redrive.Given = true
@@ -94,31 +89,3 @@ func (f *settingFlags) settings(queue string, now *apitypes.Redrive) (settings a
 
 // asFIFO adds the .fifo suffix to name unless it is present.
 func asFIFO(name string) string { return strings.TrimSuffix(name, fifoSuffix) + fifoSuffix }
-
-// withDeadLetterQueue runs call, which creates or updates a queue. If call fails because the dead-letter
-// queue is missing, it creates that queue and runs call again. Trying first ensures that invalid settings
-// leave no queue behind.
-func (s *session) withDeadLetterQueue(ctx context.Context, queue string, settings apitypes.Settings, call func() error) error {
-	rejected := call()
-	redrive := settings.Redrive.Value
-	if redrive == nil || adminclient.CodeOf(rejected) != "invalid_redrive" {
-		return rejected
-	}
-	if strings.HasSuffix(redrive.DeadLetterQueue, fifoSuffix) != strings.HasSuffix(queue, fifoSuffix) {
-		return usage("--dead-letter-queue must have the same type as its source queue: both FIFO or both standard")
-	}
-
-	// A dead letter keeps its age, so it needs a longer retention than its source.
-	target := apitypes.NewQueue{Name: redrive.DeadLetterQueue}
-	target.Settings.RetentionSeconds = new(int(compat.RangeRetention.Max))
-	err := s.Send(ctx, http.MethodPost, "/queues", target, &struct{}{})
-	if adminclient.CodeOf(err) == "queue_name_taken" {
-		return rejected
-	}
-	if err != nil {
-		return fmt.Errorf("cannot create the dead-letter queue: %w", err)
-	}
-
-	s.narration().Say(terminal.Plain, "Created the dead-letter queue %s, which keeps messages for %s.", target.Name, period(*target.Settings.RetentionSeconds))
-	return call()
-}

@@ -70,11 +70,11 @@ func (*statusCommand) Help() string {
 func (c *statusCommand) Run(ctx context.Context, env Env) error {
 	if c.Dismiss != "" {
 		return withSession(ctx, &c.Client, env, func(s *session) error {
-			dismissal := map[string]string{"code": c.Dismiss}
-			if err := s.Post(ctx, "/server/dismiss", dismissal, nil); err != nil {
+			dismissal := &apitypes.Dismissal{Code: diagnose.Code(c.Dismiss)}
+			if err := s.act(ctx, action{method: http.MethodPost, path: "/server/dismiss", body: dismissal}, nil); err != nil {
 				return err
 			}
-			s.done(dismissal, "Dismissed the notice %s.", c.Dismiss)
+			s.done(map[string]string{"code": c.Dismiss}, "Dismissed the notice %s.", c.Dismiss)
 			return nil
 		})
 	}

@@ -3,8 +3,8 @@ package cli
 import (
 	"context"
 	"net/http"
+	"slices"
 
-	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/gateway/admin/apitypes"
 )
@@ -36,30 +36,32 @@ func (c *updateCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 
-	// The retention is tried alone, because the dead-letter queue may not exist yet.
-	if retention := update.Settings.RetentionSeconds; retention != nil && !c.Force && !c.DryRun {
-		if err := s.checkRetention(ctx, c.Name, retention); err != nil {
+	a := queueUpdate(c.Name, &update)
+	if c.DryRun {
+		var preview updatePreview
+		a.preview = &preview
+		if _, err := s.dryRun(ctx, a); err != nil {
 			return err
 		}
+		s.printUpdate(preview.verbatim, "This would change in %s:", preview.value.Effects)
+		return nil
 	}
 
-	change := func() error { return s.updateQueue(ctx, c.Name, update) }
-	if !c.DryRun {
-		return s.withDeadLetterQueue(ctx, c.Name, update.Settings, change)
+	a.refuse = func(warning apitypes.Effect) error {
+		if warning.Field != "retentionSeconds" || c.Force {
+			return nil
+		}
+		return usage("%s\nnothing was changed; pass --force to accept that these messages can be lost", terminal.Escape(warning.Text))
 	}
-
-	err = change()
-	if adminclient.CodeOf(err) == "invalid_redrive" {
-		s.errOut.Say(terminal.Plain, "A dry run does not create a missing dead-letter queue.")
-	}
+	_, err = s.updateQueue(ctx, a)
 	return err
 }
 
 // update converts the flags to a request that updates the settings and tags of q. It returns a usage error
 // if the flags specify no change.
 func (c *updateCommand) update(q *apitypes.QueueDetail) (update apitypes.QueueUpdate, err error) {
-	update = apitypes.QueueUpdate{Tags: tagChanges(c.Tag, c.Untag), DryRun: c.DryRun}
-	if update.Settings, err = c.settings(q.Name, q.Settings.Redrive.Value); err != nil {
+	update = apitypes.QueueUpdate{Tags: tagChanges(c.Tag, c.Untag), CreateDeadLetterQueue: c.DeadLetterQueue != ""}
+	if update.Settings, err = c.settings(q.Name, q.DeadLetters != nil); err != nil {
 		return update, err
 	}
 	if c.NoDeadLetterQueue {
@@ -84,43 +86,43 @@ func tagChanges(set map[string]string, remove []string) map[string]*string {
 	return changes
 }
 
-// checkRetention asks the server whether a new retention period, in seconds, would expire messages in the
-// queue, and returns a usage error if so. It does not change the queue.
-func (s *session) checkRetention(ctx context.Context, queue string, retention *int) error {
-	trial := apitypes.QueueUpdate{DryRun: true}
-	trial.Settings.RetentionSeconds = retention
-	var preview apitypes.QueueUpdated
-	if err := s.Send(ctx, http.MethodPatch, queuePath(queue), trial, &preview); err != nil {
-		return err
-	}
-
-	for _, effect := range preview.Effects {
-		if effect.Warning {
-			return usage("%s\nnothing was changed; pass --force to accept that these messages can be lost", terminal.Escape(effect.Text))
-		}
-	}
-	return nil
+// updatePreview is the response to the dry run of a queue's update.
+type updatePreview struct {
+	verbatim[apitypes.QueueUpdated]
 }
 
-// updateQueue changes a queue, and prints the effects.
-func (s *session) updateQueue(ctx context.Context, queue string, update apitypes.QueueUpdate) error {
+func (p *updatePreview) Previewed() *apitypes.Preview { return &p.value.Preview }
+
+func queueUpdate(queue string, update *apitypes.QueueUpdate) action {
+	return action{method: http.MethodPatch, path: queuePath(queue), body: update}
+}
+
+// updateQueue runs the action of [queueUpdate], prints its effects, and returns the changed queue.
+func (s *session) updateQueue(ctx context.Context, a action) (*apitypes.QueueDetail, error) {
 	var got verbatim[apitypes.QueueUpdated]
-	if err := s.Send(ctx, http.MethodPatch, queuePath(queue), update, &got); err != nil {
-		return err
+	if err := s.act(ctx, a, &got); err != nil {
+		return nil, err
 	}
 
-	switch {
-	case len(got.value.Effects) == 0:
-		s.done(got, "Nothing to change in %s.", queue)
-	case update.DryRun:
-		s.done(got, "This would change in %s:", queue)
-	default:
-		s.done(got, "Changed %s:", queue)
+	// The warnings were printed before the change.
+	notes := slices.DeleteFunc(slices.Clone(got.value.Effects), func(e apitypes.Effect) bool { return e.Warning })
+	heading := "Changed %s:"
+	if len(notes) == 0 {
+		heading = "Changed %s."
 	}
+	s.printUpdate(got, heading, notes)
+	return got.value.Queue, nil
+}
+
+// printUpdate prints the response to an update: a heading, which has %s for the queue's name, and the effects.
+func (s *session) printUpdate(got verbatim[apitypes.QueueUpdated], heading string, effects []apitypes.Effect) {
+	if len(got.value.Effects) == 0 {
+		heading = "Nothing to change in %s."
+	}
+	s.done(got, heading, got.value.Queue.Name)
 	if !s.json {
-		for _, effect := range got.value.Effects {
+		for _, effect := range effects {
 			s.out.Say(terminal.Plain, "  %s", effect.Text)
 		}
 	}
-	return nil
 }

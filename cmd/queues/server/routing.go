@@ -62,5 +62,10 @@ func (s *Server) queuesAPI() gateway.API {
 	if *s.config.APILimits {
 		limits = rest.DefaultLimits()
 	}
-	return rest.New(rest.Options{Engine: s.engine, Subscriptions: s.subscriptions, Limits: limits})
+	return rest.New(rest.Options{
+		Engine:                s.engine,
+		Subscriptions:         s.subscriptions,
+		Limits:                limits,
+		TakesTopicDeadLetters: s.topics.IsDeadLetterQueue,
+	})
 }

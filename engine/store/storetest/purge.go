@@ -12,6 +12,7 @@ func purgeTests() []test {
 	return []test{
 		{"RemovesEveryState", testPurgeRemovesEveryState},
 		{"KeepsWhatIsSentAfterIt", testPurgeKeepsWhatIsSentAfterIt},
+		{"CanKeepMessages", testPurgeCanKeepMessages},
 		{"OldRefs", testPurgeOldRefs},
 		{"Cooldown", testPurgeCooldown},
 		{"CooldownIsOfTheQueue", testPurgeCooldownIsOfTheQueue},
@@ -68,6 +69,25 @@ func testPurgeKeepsWhatIsSentAfterIt(_ testing.TB, e *env) {
 	e.clock.Advance(time.Minute)
 	e.drain()
 	e.wantReceive(q, "x y z")
+}
+
+func testPurgeCanKeepMessages(t testing.TB, e *env) {
+	q := e.create("q")
+	fillStates(e, q)
+	e.clock.Advance(time.Millisecond)
+
+	if err := e.store.PurgeQueue(t.Context(), engine.PurgeQueueParams{Queue: q.ID, KeepMessages: true}); err != nil {
+		t.Fatal(err)
+	}
+	e.wantCounts(q, counts{Visible: 3, InFlight: 3, Delayed: 3})
+
+	stats, err := e.store.Stats(t.Context(), engine.StatsParams{Queue: q.ID})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := stats.Queues[0].LastPurge, e.clock.Now(); !got.Equal(want) {
+		t.Errorf("the last purge was at %v, want %v", got, want)
+	}
 }
 
 func testPurgeOldRefs(_ testing.TB, e *env) {

@@ -4,11 +4,11 @@ import (
 	"net/http"
 
 	"queues/engine"
-	"queues/engine/monitor/diagnose"
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
 
-func dismissNotice(r *request) (any, error) {
+func dismissNotice(r *request) (*action, error) {
 	g, err := r.open(engine.ActionPause)
 	if err != nil {
 		return nil, err
@@ -18,9 +18,7 @@ func dismissNotice(r *request) (any, error) {
 		return nil, err
 	}
 
-	var in struct {
-		Code diagnose.Code `json:"code"`
-	}
+	var in apitypes.Dismissal
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
@@ -40,13 +38,19 @@ func dismissNotice(r *request) (any, error) {
 		return nil, jsonapi.Errorf(http.StatusConflict, "no_notice", "The queue does not have the notice %s now.", in.Code)
 	}
 
-	err = g.Update(r.ctx, engine.KeepModified, func(q *engine.Queue) error {
-		q.Dismissed = seen.Dismiss(in.Code, q.Dismissed, s.view.Now)
-		return nil
-	})
-	if err != nil {
-		return nil, err
+	apply := func() (any, error) {
+		err := g.Update(r.ctx, engine.KeepModified, func(q *engine.Queue) error {
+			q.Dismissed = seen.Dismiss(in.Code, q.Dismissed, s.view.Now)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		return changedQueue(r)
 	}
+	return &action{effects: dismissalEffects(in), resourceID: g.ID.String(), apply: apply}, nil
+}
 
-	return changedQueue(r)
+func dismissalEffects(in apitypes.Dismissal) []apitypes.Effect {
+	return []apitypes.Effect{note("notice", "The notice %s is hidden on all nodes until it has a new cause.", in.Code)}
 }

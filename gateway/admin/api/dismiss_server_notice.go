@@ -6,13 +6,12 @@ import (
 
 	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
 
-func dismissServerNotice(r *request) (any, error) {
-	var in struct {
-		Code diagnose.Code `json:"code"`
-	}
+func dismissServerNotice(r *request) (*action, error) {
+	var in apitypes.Dismissal
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
@@ -24,5 +23,7 @@ func dismissServerNotice(r *request) (any, error) {
 	if !slices.ContainsFunc(r.api.options.Status().Notices(), func(n monitor.ServerNotice) bool { return n.Code == in.Code }) {
 		return nil, jsonapi.Errorf(http.StatusConflict, "no_notice", "The server does not have the notice %s now.", in.Code)
 	}
-	return nil, r.api.options.Dismiss(r.ctx, in.Code)
+
+	apply := func() (any, error) { return nil, r.api.options.Dismiss(r.ctx, in.Code) }
+	return &action{effects: dismissalEffects(in), apply: apply}, nil
 }

@@ -2,13 +2,11 @@ package api
 
 import (
 	"maps"
-	"net/http"
 
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/gateway/admin/apitypes"
-	"queues/gateway/internal/jsonapi"
 )
 
 // detail returns the full API representation of a queue.
@@ -22,8 +20,6 @@ func (v *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 		ARN:            compat.QueueARN(q.Queue.Name),
 		CreatedAt:      wallStamp(q.Queue.CreatedTimestamp()),
 		Bytes:          q.Bytes,
-		LastSend:       stamp(q.LastSend),
-		LastReceive:    stamp(q.LastReceive),
 		FirstExpires:   stamp(q.FirstExpires()),
 		Sources:        v.sources(q),
 		Topics:         v.feeds(q),
@@ -121,71 +117,4 @@ func changedQueue(r *request) (*apitypes.QueueDetail, error) {
 		return nil, errNotShown("queue", nil)
 	}
 	return s.render(func(s *callerView, c *renderedPage) { c.Queue = s.detail(q) }).Queue, nil
-}
-
-func createQueue(r *request) (any, error) {
-	var in apitypes.NewQueue
-	if err := r.decode(&in); err != nil {
-		return nil, err
-	}
-	r.vars["name"] = in.Name
-	r.status = http.StatusCreated
-
-	u := updateOf(in.Settings, r.space)
-	u.Tags = in.Tags
-	created, err := r.api.sqs.Create(r.ctx, r.caller(), engine.QueueName{Namespace: r.space, Name: in.Name}, u)
-	if err != nil {
-		return nil, err
-	}
-	if !created {
-		return nil, jsonapi.Errorf(http.StatusConflict, "queue_name_taken", "A queue named %s already exists.", in.Name)
-	}
-
-	return changedQueue(r)
-}
-
-func purgeQueue(r *request) (any, error) {
-	g, err := r.open(engine.ActionPurge)
-	if err != nil {
-		return nil, err
-	}
-	// The response describes the queue, so the caller must also be allowed to inspect it.
-	if _, err := r.open(engine.ActionInspect); err != nil {
-		return nil, err
-	}
-
-	var in struct {
-		Confirm string `json:"confirm"`
-	}
-	if err := r.decode(&in); err != nil {
-		return nil, err
-	}
-	if err := r.confirm(in.Confirm); err != nil {
-		return nil, err
-	}
-
-	if err := g.Purge(r.ctx); err != nil {
-		return nil, err
-	}
-	return changedQueue(r)
-}
-
-func deleteQueue(r *request) (any, error) {
-	g, err := r.open(engine.ActionDelete)
-	if err != nil {
-		return nil, err
-	}
-
-	if err := r.confirm(r.query.Get("confirm")); err != nil {
-		return nil, err
-	}
-	if !r.query.Has("until") {
-		return nil, g.Delete(r.ctx)
-	}
-
-	until, err := parseSequence(r.query.Get("until"))
-	if err != nil {
-		return nil, err
-	}
-	return nil, g.DeleteExported(r.ctx, until)
 }

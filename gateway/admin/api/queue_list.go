@@ -7,7 +7,6 @@ import (
 
 	"queues/engine"
 	"queues/engine/monitor"
-	"queues/engine/monitor/diagnose"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -16,16 +15,22 @@ var showNames = [...]string{"all", "main", "need_attention", "fifo", "paused", "
 
 // shownBy reports which filters of the queue list, such as "fifo" or "paused", include q. The result is
 // indexed like showNames.
-func shownBy(q *monitor.Queue) [len(showNames)]bool {
+func shownBy(q *monitor.Queue, now time.Time) [len(showNames)]bool {
 	main := len(q.Sources) == 0 || q.Worst() != nil
-	return [...]bool{true, main, q.Worst() != nil, main && q.Queue.Kind == engine.FIFO, q.Queue.Paused, main && q.Trend.State == diagnose.Idle}
+	return [...]bool{true, main, q.Worst() != nil, main && q.Queue.Kind == engine.FIFO, q.Queue.Paused, main && isIdle(q, now)}
+}
+
+// isIdle reports whether a queue holds no messages, and none was sent or received in the last hour. The traffic of
+// a queue in proxy mode is unknown, because it bypasses the store.
+func isIdle(q *monitor.Queue, now time.Time) bool {
+	return q.Messages() == 0 && !q.IsProxy() && now.Sub(engine.Latest(q.LastSend, q.LastReceive)) >= time.Hour
 }
 
 func (v *callerView) summary() apitypes.Summary {
 	var n [len(showNames)]int
 	var dead int64
 	for _, q := range v.queues() {
-		for i, shown := range shownBy(q) {
+		for i, shown := range shownBy(q, v.view.Now) {
 			if shown {
 				n[i]++
 			}
@@ -127,7 +132,7 @@ func queuesPage(r *request) (page, error) {
 		p := pager[*monitor.Queue]{listQuery: query}
 		tab := slices.Index(showNames[:], show)
 		for _, q := range s.queues() {
-			if shownBy(q)[tab] && s.matchesSearch(query.find, q, q.Queue.Name.Name) {
+			if shownBy(q, s.view.Now)[tab] && s.matchesSearch(query.find, q, q.Queue.Name.Name) {
 				p.add(queueSortKey(q, order, s.view.Now), q)
 			}
 		}

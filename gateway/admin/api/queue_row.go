@@ -20,6 +20,8 @@ func (v *callerView) row(q *monitor.Queue) apitypes.Queue {
 		Delayed:           q.Counts.Delayed,
 		InFlight:          q.Counts.InFlight,
 		Oldest:            stamp(q.WaitsSince(v.view.Now)),
+		LastSend:          stamp(q.LastSend),
+		LastReceive:       stamp(q.LastReceive),
 		Sent:              q.Minute.Sent,
 		Received:          q.Minute.Received,
 		Deleted:           q.Minute.Deleted,

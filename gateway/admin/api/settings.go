@@ -1,12 +1,13 @@
 package api
 
 import (
-	"strings"
+	"cmp"
+	"slices"
 	"time"
 
 	"queues/compat"
-	"queues/compat/topics"
 	"queues/engine"
+	"queues/engine/monitor/diagnose"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
@@ -17,18 +18,74 @@ func settingsOf(q *engine.Queue) apitypes.Settings {
 	s := apitypes.Settings{Values: compat.ValuesOf(&q.Settings)}
 	s.Redrive.Given = true
 	if r := q.Redrive; r != nil {
-		s.Redrive.Value = &apitypes.Redrive{DeadLetterQueue: r.Target.Name, MaxReceiveCount: r.MaxReceives}
+		s.Redrive.Value = &apitypes.Redrive{DeadLetterQueue: new(r.Target.Name), MaxReceiveCount: new(r.MaxReceives)}
 	}
 	return s
 }
 
-// updateOf converts API settings to a queue update. The dead-letter queue's name is resolved in space.
-func updateOf(s apitypes.Settings, space engine.Namespace) compat.Update {
-	u := compat.Update{Values: s.Values, SetsRedrive: s.Redrive.Given}
-	if r := s.Redrive.Value; r != nil {
-		u.Redrive = &engine.Redrive{Target: engine.QueueName{Namespace: space, Name: r.DeadLetterQueue}, MaxReceives: r.MaxReceiveCount}
+// defaultMaxReceives applies to a new redrive policy that names only its dead-letter queue.
+const defaultMaxReceives = 5
+
+var errNoDeadLetterQueue = jsonapi.Invalid("The queue has no dead-letter queue, so the maximum receive count cannot be set. Name a dead-letter queue too.")
+
+// updateOf converts API settings to a queue update. The dead-letter queue's name is resolved in space. The stored
+// redrive policy, which may be nil, supplies the part of a new policy that the settings omit.
+func updateOf(s apitypes.Settings, space engine.Namespace, stored *engine.Redrive) (compat.Update, error) {
+	if err := checkRanges(s); err != nil {
+		return compat.Update{}, err
 	}
-	return u
+
+	u := compat.Update{Values: s.Values, SetsRedrive: s.Redrive.Given}
+	given := s.Redrive.Value
+	if given == nil {
+		return u, nil
+	}
+
+	u.KeepsTarget = given.DeadLetterQueue == nil
+	u.KeepsMaxReceives = given.MaxReceiveCount == nil
+	if u.KeepsTarget && stored == nil {
+		return compat.Update{}, errNoDeadLetterQueue
+	}
+
+	u.Redrive = new(*cmp.Or(stored, &engine.Redrive{MaxReceives: defaultMaxReceives}))
+	if !u.KeepsTarget {
+		u.Redrive.Target = engine.QueueName{Namespace: space, Name: *given.DeadLetterQueue}
+	}
+	if !u.KeepsMaxReceives {
+		u.Redrive.MaxReceives = *given.MaxReceiveCount
+	}
+	return u, nil
+}
+
+// checkRanges rejects a setting that is out of range, in the words and units that the console and the commands use.
+func checkRanges(s apitypes.Settings) error {
+	period := func(seconds int64) string { return diagnose.Period(time.Duration(seconds) * time.Second) }
+	bytes := func(n int64) string { return diagnose.Number(n) + " bytes" }
+	redrive := cmp.Or(s.Redrive.Value, &apitypes.Redrive{})
+
+	for _, setting := range []struct {
+		label   string
+		value   *int
+		allowed compat.Range
+		format  func(int64) string
+	}{
+		{label: "visibility timeout", value: s.VisibilityTimeoutSeconds, allowed: settingRange("visibilityTimeoutSeconds"), format: period},
+		{label: "retention period", value: s.RetentionSeconds, allowed: settingRange("retentionSeconds"), format: period},
+		{label: "delay", value: s.DelaySeconds, allowed: settingRange("delaySeconds"), format: period},
+		{label: "receive wait time", value: s.ReceiveWaitSeconds, allowed: settingRange("receiveWaitSeconds"), format: period},
+		{label: "maximum message size", value: s.MaxMessageBytes, allowed: settingRange("maxMessageBytes"), format: bytes},
+		{label: "maximum receive count", value: redrive.MaxReceiveCount, allowed: compat.RangeReceiveCount, format: diagnose.Number},
+	} {
+		if setting.value != nil && !setting.allowed.Contains(int64(*setting.value)) {
+			return jsonapi.Invalid("The %s must be from %s to %s.", setting.label, setting.format(setting.allowed.Min), setting.format(setting.allowed.Max))
+		}
+	}
+	return nil
+}
+
+// settingRange returns the range of the setting that has the JSON name.
+func settingRange(name string) compat.Range {
+	return compat.Settings[slices.IndexFunc(compat.Settings, func(s compat.Setting) bool { return s.JSONName == name })].Range
 }
 
 func extendedLimitsOf(q *engine.Queue) (l apitypes.ExtendedLimits) {
@@ -42,61 +99,4 @@ func extendedLimitsOf(q *engine.Queue) (l apitypes.ExtendedLimits) {
 		l.DedupWindowSeconds = *inSeconds(q.DedupWindow())
 	}
 	return l
-}
-
-func updateQueue(r *request) (any, error) {
-	g, err := r.open(engine.ActionInspect)
-	if err != nil {
-		return nil, err
-	}
-
-	var in apitypes.QueueUpdate
-	if err := r.decode(&in); err != nil {
-		return nil, err
-	}
-
-	u := updateOf(in.Settings, r.space)
-	u.Paused = in.Paused
-	u.DryRun = in.DryRun
-	u.Attributes = in.Attributes
-	u.AllowTopic = in.AllowTopic
-	if _, ok := topics.ParseTopicARN(in.AllowTopic); !ok && in.AllowTopic != "" {
-		return nil, jsonapi.Invalid("The field allowTopic must be the ARN of a topic.")
-	}
-	u.Tags, u.Untag = splitTags(in.Tags)
-
-	stats, err := g.Stats(r.ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	before, after, err := r.api.sqs.Update(r.ctx, r.caller(), g.Name, u)
-	if err != nil {
-		return nil, err
-	}
-
-	out := apitypes.QueueUpdated{Effects: settingEffects(before, after, stats.Counts, r.api.engine.Clock().Now())}
-	out.Effects = append(out.Effects, attributeEffects(r.api.engine, before, after)...)
-	out.Effects = append(out.Effects, tagEffects(in.Tags)...)
-	if in.DryRun {
-		r.markUnchanged()
-		out.Queue, err = queueDetail(r)
-		if err != nil {
-			return nil, err
-		}
-		return out, nil
-	}
-
-	var texts []string
-	for _, e := range out.Effects {
-		texts = append(texts, e.Text)
-	}
-	r.audit("%s", strings.Join(texts, " "))
-
-	out.Queue, err = changedQueue(r)
-	if err != nil {
-		return nil, err
-	}
-
-	return out, nil
 }

@@ -9,9 +9,75 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/consumer"
 	"queues/engine/monitor/diagnose"
+	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 )
+
+// updateEffects describes how a queue differs after an update, except for its tags. The grant is for ActionInspect.
+func (r *request) updateEffects(g engine.Grant, was, is *engine.Queue) ([]apitypes.Effect, error) {
+	stats, err := g.Stats(r.ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	effects := settingEffects(was, is, stats.Counts, r.api.engine.Clock().Now())
+	effects = append(effects, attributeEffects(r.api.engine, was, is)...)
+
+	// A policy can also depend on the queue's tags.
+	changesAccess := compat.PolicyOf(was) != compat.PolicyOf(is) || !maps.Equal(was.Tags, is.Tags)
+	if !changesAccess && was.Paused == is.Paused {
+		return effects, nil
+	}
+
+	v, err := viewFor(r, 0)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat(effects, v.pauseEffects(was, is), v.lockedOutTopics(was, is)), nil
+}
+
+// pauseEffects describes the consumers that pausing or resuming a queue does not reach.
+func (v *callerView) pauseEffects(was, is *engine.Queue) (effects []apitypes.Effect) {
+	q := v.view.Find(is.Name)
+	if q == nil || was.Paused == is.Paused {
+		return nil
+	}
+
+	if is.Paused && q.IsProxy() {
+		effects = append(effects, warning("upstream",
+			"%s is in stage proxy, so consumers that call its upstream directly, such as a Lambda trigger, still get messages.", is.Name.Name))
+	}
+	for _, c := range q.Consumers {
+		if !is.Paused && c.State == consumer.Paused {
+			effects = append(effects, note("consumer:"+c.Label(), "The consumer %s is still paused, and must be resumed separately.", c.Label()))
+		}
+	}
+	return effects
+}
+
+// lockedOutTopics describes the confirmed subscriptions that may send to a queue before an update, but not after it.
+func (v *callerView) lockedOutTopics(was, is *engine.Queue) (effects []apitypes.Effect) {
+	topics := v.api.options.Topics
+	for _, f := range v.view.Feeds(is.Name) {
+		if f.Subscription.State != topic.Confirmed || !v.seesTopic(f.Topic.Topic) {
+			continue
+		}
+		if !topics.QueueAllows(v.ctx, f.Topic.Name, was) || topics.QueueAllows(v.ctx, f.Topic.Name, is) {
+			continue
+		}
+
+		from := v.topicLabel(f.Topic.Name)
+		if f.DeadLetters {
+			effects = append(effects, warning("topic-dead-letters:"+from,
+				"The policy no longer allows the topic %s, so the dead letters of its subscription will be dropped.", from))
+		} else {
+			effects = append(effects, warning("topic:"+from, "The policy no longer allows the topic %s, so its messages will not reach this queue.", from))
+		}
+	}
+	return condense(effects)
+}
 
 // settingEffects describes each changed setting in a sentence. It uses the queue's message counts to warn
 // if a shorter retention period would delete messages.
@@ -83,7 +149,7 @@ func attributeEffects(e *engine.Engine, was, is *engine.Queue) (effects []apityp
 		} else if setting.Unit == compat.Document {
 			text = name + " is replaced."
 		}
-		effects = append(effects, apitypes.Effect{Field: "attributes", Text: text})
+		effects = append(effects, apitypes.Effect{Code: "attribute:" + name, Field: "attributes", Text: text})
 	}
 
 	if newKey {
@@ -95,7 +161,7 @@ func attributeEffects(e *engine.Engine, was, is *engine.Queue) (effects []apityp
 // encryptionEffect describes whether new messages will really be encrypted, which depends on the server's
 // keys as well as the queue's attributes.
 func encryptionEffect(e *engine.Engine, q *engine.Queue) apitypes.Effect {
-	effect := apitypes.Effect{Field: "attributes", Warning: true}
+	effect := apitypes.Effect{Code: "encryption", Field: "attributes", Warning: true}
 	encrypts, unusable := e.Encrypts(q)
 	switch {
 	case unusable != nil:
@@ -119,7 +185,7 @@ func tagEffects(tags map[string]*string) (effects []apitypes.Effect) {
 		if tags[key] == nil {
 			what = "removed"
 		}
-		effects = append(effects, apitypes.Effect{Field: "tags", Text: fmt.Sprintf("The tag %.128s is %s.", key, what)})
+		effects = append(effects, apitypes.Effect{Code: "tag:" + key, Field: "tags", Text: fmt.Sprintf("The tag %.128s is %s.", key, what)})
 	}
 	return effects
 }

@@ -17,6 +17,8 @@ type Queue struct {
 	Delayed           int64   `json:"delayed"`
 	InFlight          int64   `json:"inFlight"`
 	Oldest            Time    `json:"oldest,omitzero"`
+	LastSend          Time    `json:"lastSend,omitzero"`
+	LastReceive       Time    `json:"lastReceive,omitzero"`
 	Sent              int64   `json:"sent"`
 	Received          int64   `json:"received"`
 	Deleted           int64   `json:"deleted"`
@@ -77,8 +79,6 @@ type QueueDetail struct {
 	ARN            string              `json:"arn"`
 	CreatedAt      Time                `json:"createdAt"`
 	Bytes          int64               `json:"bytes"`
-	LastSend       Time                `json:"lastSend,omitzero"`
-	LastReceive    Time                `json:"lastReceive,omitzero"`
 	FirstExpires   Time                `json:"firstExpires,omitzero"`
 	Sources        []string            `json:"sources"`
 	Topics         []Feed              `json:"topics,omitempty"`
@@ -107,25 +107,52 @@ type Caller struct {
 
 // NewQueue is the request to create a queue. A name that ends in .fifo creates a FIFO queue.
 type NewQueue struct {
+	Consent
 	Name     string            `json:"name"`
 	Settings Settings          `json:"settings,omitzero"`
 	Tags     map[string]string `json:"tags,omitempty"`
+	// CreateDeadLetterQueue also creates the dead-letter queue in Settings, unless it exists.
+	CreateDeadLetterQueue bool `json:"createDeadLetterQueue,omitempty"`
 }
 
 // QueueUpdate changes a queue. A nil tag is removed.
 type QueueUpdate struct {
+	Consent
 	Settings Settings `json:"settings,omitzero"`
 	// Attributes are SQS attributes, as in SetQueueAttributes. Settings take precedence over them.
 	Attributes map[string]string  `json:"attributes,omitempty"`
 	Tags       map[string]*string `json:"tags,omitempty"`
 	Paused     *bool              `json:"paused,omitempty"`
-	DryRun     bool               `json:"dryRun,omitempty"`
+	// CreateDeadLetterQueue also creates the dead-letter queue in Settings, unless it exists.
+	CreateDeadLetterQueue bool `json:"createDeadLetterQueue,omitempty"`
 	// AllowTopic is the ARN of a topic. The queue's policy gets a statement that lets the topic send, unless it has that statement.
 	AllowTopic string `json:"allowTopic,omitempty"`
 }
 
 // QueueUpdated says what an update has changed, or would change.
 type QueueUpdated struct {
-	Queue   *QueueDetail `json:"queue"`
-	Effects []Effect     `json:"effects"`
+	Queue *QueueDetail `json:"queue"`
+	Preview
+}
+
+// Purge is the request to delete all messages of a queue.
+type Purge struct {
+	Consent
+	// Confirm is the queue's name.
+	Confirm string `json:"confirm"`
+	// Until is the last sequence number that an export has covered. Later messages are kept.
+	Until *string `json:"until,omitempty"`
+}
+
+// Purged is the response to a purge.
+type Purged struct {
+	Queue *QueueDetail `json:"queue"`
+	// LeftUpstream counts the messages in the queue's upstream, which a purge with Until does not reach.
+	LeftUpstream int64 `json:"leftUpstream,omitempty"`
+}
+
+// Dismissal is the request to dismiss a notice of a queue or of the server.
+type Dismissal struct {
+	Consent
+	Code diagnose.Code `json:"code"`
 }

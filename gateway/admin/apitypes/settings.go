@@ -13,11 +13,11 @@ type Settings struct {
 	Redrive jsonapi.Optional[Redrive] `json:"redrive,omitzero"`
 }
 
-// Redrive is a queue's redrive policy.
+// Redrive is a queue's redrive policy. A request may omit a field to keep its value.
 type Redrive struct {
 	// DeadLetterQueue is the name of a queue in the same account and region.
-	DeadLetterQueue string `json:"deadLetterQueue"`
-	MaxReceiveCount int    `json:"maxReceiveCount"`
+	DeadLetterQueue *string `json:"deadLetterQueue,omitempty"`
+	MaxReceiveCount *int    `json:"maxReceiveCount,omitempty"`
 }
 
 // ExtendedLimits holds the limits that a queue's tags have changed, in seconds and bytes.

@@ -62,6 +62,12 @@ func (q *Queue) Purge(epoch Epoch, cooldown time.Duration) error {
 	return nil
 }
 
+// MarkPurged records a purge whose messages were removed one by one.
+func (q *Queue) MarkPurged() {
+	q.State.Purged = q.now
+	q.marks |= engine.Purged
+}
+
 // rollbackShift converts a time into a message ID that is higher than any ID used so far. To overtake that
 // ID, a queue would need 16 million messages for each second since 1970.
 const rollbackShift = 14

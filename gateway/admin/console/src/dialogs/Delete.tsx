@@ -2,31 +2,16 @@
 // messages first.
 
 import type { ComponentChildren } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
-import { api, ApiError, fetchAndRead, urlOf } from '../api/client'
-import { useAction } from '../api/useAction'
-import { messageCount, type Queue } from '../pages/queue/queue'
+import { useState } from 'preact/hooks'
+import { action, type Action } from '../api/action'
+import { ApiError, fetchAndRead, urlOf } from '../api/client'
+import type { Queue } from '../pages/queue/queue'
 import { forgetSends } from '../pages/queue/useTail'
 import type { MessageSelection } from '../pages/triage/useDryRun'
 import { Checkbox, Field, Input } from '../parts/controls'
 import { saveFile } from '../parts/Copy'
-import { ErrorMessage, Loading } from '../parts/states'
 import { navigate, href } from '../state/route'
-import { pluralize, summarizeNames } from '../text/format'
-import { Cancel, closeDialog, Dialog } from './Dialog'
-
-interface Props {
-  queue: Queue
-  title: string
-  button: string
-  chosen?: MessageSelection
-  /**
-   * Performs the deletion. It is undefined while there is nothing to delete. `savedUntil` is the last
-   * sequence number that the download covered, if there was a download.
-   */
-  destroy?(confirm: string, savedUntil?: string): Promise<string>
-  children: ComponentChildren
-}
+import { ActionDialog } from './ActionDialog'
 
 /**
  * Reads a message export and throws if it is incomplete. A proxy can hide an aborted response, so
@@ -67,99 +52,90 @@ export const ConfirmName = ({
   </Field>
 )
 
-export function DeleteDialog({ queue, title, button, chosen, destroy, children }: Props) {
+/** Downloads a queue's messages, and returns the last sequence number that the file covers. */
+async function download(name: string, chosen: MessageSelection | undefined, signal: AbortSignal) {
+  const url = urlOf('/api/queues/{name}/messages.jsonl', { name, query: { ...chosen, complete: true } })
+  const { file, until } = await fetchAndRead(url, { signal }, readCompleteExport)
+  if (file.size) saveFile(`${name}.jsonl`, file)
+  return until
+}
+
+interface Props<T> {
+  queue: Queue
+  title: string
+  button: string
+  chosen?: MessageSelection
+  /**
+   * Returns the deletion, or false while there is nothing to delete. If the messages are downloaded first,
+   * `savedUntil` is the last sequence number that the download covered, or 0 before the download.
+   */
+  deletion(savedUntil?: string): Action<T> | false
+  done(result: T): string
+  /** Set if the dry run is too costly to repeat. */
+  once?: boolean
+  children?: ComponentChildren
+}
+
+export function DeleteDialog<T>({ queue, chosen, deletion, done, children, ...props }: Props<T>) {
+  const { name } = queue
   const [save, setSave] = useState(queue.can.bodies)
   const [typed, setTyped] = useState('')
-  const [closing] = useState(() => new AbortController())
-  useEffect(() => () => closing.abort(), [])
-  const { run, busy, error } = useAction()
-  const confirmed = typed === queue.name && destroy
 
-  const submit = () =>
-    confirmed &&
-    run(async () => {
-      let savedUntil: string | undefined
-      if (save) {
-        // Nothing is deleted until the download is complete. Closing the dialog cancels both steps.
-        const query = { ...chosen, complete: true }
-        const url = urlOf('/api/queues/{name}/messages.jsonl', { name: queue.name, query })
-        const { file, until } = await fetchAndRead(url, { signal: closing.signal }, readCompleteExport)
-        if (file.size) saveFile(`${queue.name}.jsonl`, file)
-        savedUntil = until
-      }
-      const done = await confirmed(typed, savedUntil)
-      forgetSends(chosen?.sequences)
-      closeDialog()
-      return done
-    })
+  async function downloadFirst(send: (changed?: Action<T>) => Promise<T>, signal: AbortSignal) {
+    const until = save ? await download(name, chosen, signal) : undefined
+    const result = await send(deletion(until) || undefined)
+    forgetSends(chosen?.sequences)
+    return result
+  }
 
+  const planned = deletion(save ? '0' : undefined)
   return (
-    <Dialog title={title} class="slim" onSubmit={submit}>
-      <div>{children}</div>
+    <ActionDialog
+      {...props}
+      class="slim"
+      destroys
+      disabled={typed !== name || !planned}
+      action={planned}
+      around={downloadFirst}
+      done={done}
+    >
+      {children && <div>{children}</div>}
       {queue.can.bodies && (
         <Checkbox checked={save} set={setSave}>
           Download the messages first
         </Checkbox>
       )}
-      {save && !chosen && <p class="note">Messages that arrive during the download are not deleted.</p>}
-      <ConfirmName name={queue.name} value={typed} set={setTyped} />
-      {busy && <Loading text={save ? 'Downloading and deleting messages…' : 'Deleting…'} />}
-      <ErrorMessage error={error} />
-      <div class="bar">
-        <Cancel />
-        <button type="submit" class="destroy" disabled={!confirmed}>
-          {button}
-        </button>
-      </div>
-    </Dialog>
+      <ConfirmName name={name} value={typed} set={setTyped} />
+    </ActionDialog>
   )
 }
 
 export function Purge({ queue }: { queue: Queue }) {
   const { name } = queue
-  const n = messageCount(queue)
-  async function purge(confirm: string, until?: string) {
-    if (until) {
-      // A purge would also delete the messages that arrived during the download.
-      const body = { all: true, inFlight: true, until, confirm }
-      const { task } = await api('post', '/api/queues/{name}/delete', { name, body })
-      return task ? `Deleting ${pluralize(task.toMove, 'message')}.` : `Purged ${name}.`
-    }
-    await api('post', '/api/queues/{name}/purge', { name, body: { confirm } })
-    return `Purged ${name}.`
-  }
   return (
     <DeleteDialog
       queue={queue}
       title={`Purge ${name}?`}
-      button={`Purge ${n ? pluralize(n, 'message') : 'queue'}`}
-      destroy={purge}
-    >
-      Purging permanently deletes all messages in the queue, including messages in flight.
-    </DeleteDialog>
+      button="Purge queue"
+      deletion={until => action('post', '/api/queues/{name}/purge', { name, body: { confirm: name, until } })}
+      done={() => `Purged ${name}.`}
+    />
   )
 }
 
 export function DeleteQueue({ queue }: { queue: Queue }) {
-  const { name, sources, topics = [] } = queue
-  const fedBy = [...new Set(topics.map(feed => feed.topic))]
-  const n = messageCount(queue)
-  async function remove(confirm: string, until?: string) {
-    await api('delete', '/api/queues/{name}', { name, query: { confirm, until } })
+  const { name } = queue
+  function showOverview() {
     navigate(href('/'))
     return `Deleted ${name}.`
   }
   return (
     <DeleteDialog
       queue={queue}
-      title={`Delete ${name}${n ? ` and its ${pluralize(n, 'message')}` : ''}?`}
+      title={`Delete ${name}?`}
       button="Delete queue"
-      destroy={remove}
-    >
-      This cannot be undone. Producers and consumers will receive QueueDoesNotExist errors.
-      {sources.length > 0 && ` ${summarizeNames(sources, 3)} will no longer have a dead-letter queue.`}
-      {fedBy.length > 0 &&
-        ` The queue is still subscribed to ${summarizeNames(fedBy, 3)}, so those deliveries will fail.`}
-    </DeleteDialog>
+      deletion={until => action('delete', '/api/queues/{name}', { name, query: { confirm: name, until } })}
+      done={showOverview}
+    />
   )
 }

@@ -6,7 +6,7 @@ import type { Queue } from '../pages/queue/queue'
 import type { Topic } from '../pages/topics/parts'
 import { Field, Input, Select } from '../parts/controls'
 import { ActionDialog } from './ActionDialog'
-import { changedEntries, updateResource, type StringMap } from './resource'
+import { changedEntries, editResource, type StringMap } from './resource'
 
 /**
  * Describes a form field. `usual` is a text field's placeholder, or a list of options with the default
@@ -54,13 +54,10 @@ export function changedAttributes(before: StringMap, after: StringMap): StringMa
   return attributes
 }
 
-const KEY: FieldSpec[] = [
-  ['KmsMasterKeyId', 'Encryption key', 'Key name, alias or ARN'],
-  [
-    'KmsDataKeyReusePeriodSeconds',
-    'Data key reuse period (seconds)',
-    NUMERIC_DEFAULTS.KmsDataKeyReusePeriodSeconds,
-  ],
+const KEY_REUSE: FieldSpec = [
+  'KmsDataKeyReusePeriodSeconds',
+  'Data key reuse period (seconds)',
+  NUMERIC_DEFAULTS.KmsDataKeyReusePeriodSeconds,
 ]
 const FIFO: FieldSpec[] = [
   ['DeduplicationScope', 'Deduplication scope', ['queue', 'messageGroup']],
@@ -80,7 +77,9 @@ const PARTITIONS: FieldSpec = ['queues:partitions', 'Minimum partitions (Postgre
 
 const ENCRYPTIONS = { server: 'Server key (SSE-SQS)', named: 'Named key (SSE-KMS)', none: 'Disabled' }
 
-function encryptionOf({ KmsMasterKeyId, SqsManagedSseEnabled }: StringMap): keyof typeof ENCRYPTIONS {
+type Encryption = keyof typeof ENCRYPTIONS
+
+export function encryptionOf({ KmsMasterKeyId, SqsManagedSseEnabled }: StringMap): Encryption {
   if (KmsMasterKeyId) return 'named'
   return SqsManagedSseEnabled === 'false' ? 'none' : 'server'
 }
@@ -89,16 +88,18 @@ interface MoreProps {
   queue: Queue
   attributes: StringMap
   setAttributes(attributes: StringMap): void
+  encryption: Encryption
+  setEncryption(encryption: Encryption): void
   tags: StringMap
   setTags(tags: StringMap): void
 }
 
 /** The collapsed section of the queue configuration dialog, with the rarely used settings. */
-export function MoreSettings({ queue, attributes, setAttributes, tags, setTags }: MoreProps) {
-  const [encryption, setEncryption] = useState(encryptionOf(attributes))
+export function MoreSettings(props: MoreProps) {
+  const { queue, attributes, setAttributes, encryption, setEncryption, tags, setTags } = props
   const fifo = queue.type === 'fifo'
   const lacksKeys = encryptionOf(queue.attributes) !== 'none' && !queue.encryptedBy
-  function choose(choice: typeof encryption) {
+  function choose(choice: Encryption) {
     setEncryption(choice)
     setAttributes({ ...attributes, KmsMasterKeyId: '', SqsManagedSseEnabled: String(choice === 'server') })
   }
@@ -112,12 +113,25 @@ export function MoreSettings({ queue, attributes, setAttributes, tags, setTags }
         >
           <Select
             value={encryption}
-            options={Object.entries(ENCRYPTIONS) as [typeof encryption, string][]}
+            options={Object.entries(ENCRYPTIONS) as [Encryption, string][]}
             set={choose}
           />
         </Field>
+        {encryption === 'named' && (
+          <Field label="Encryption key" hint={'KmsMasterKeyId' + managedSuffix(queue, 'KmsMasterKeyId')}>
+            <Input
+              required
+              pattern=".*\S.*"
+              placeholder="Key name, alias or ARN"
+              value={attributes.KmsMasterKeyId ?? ''}
+              set={KmsMasterKeyId => setAttributes({ ...attributes, KmsMasterKeyId })}
+              // The browser cannot point to an invalid field that is hidden.
+              onInvalid={event => (event.currentTarget.closest('details')!.open = true)}
+            />
+          </Field>
+        )}
         <Fields
-          rows={[...(encryption === 'named' ? KEY : []), REDRIVE_ALLOW, ...(fifo ? FIFO : [])]}
+          rows={[...(encryption === 'named' ? [KEY_REUSE] : []), REDRIVE_ALLOW, ...(fifo ? FIFO : [])]}
           values={attributes}
           set={setAttributes}
           mark={name => managedSuffix(queue, name)}
@@ -157,16 +171,14 @@ export function TopicSettings({ topic, canEdit }: { topic: Topic; canEdit: boole
   const before = topic.attributes ?? {}
   const [values, setValues] = useState(before)
   const attributes = changedAttributes(before, values)
-  async function save() {
-    await updateResource(topic, { attributes })
-    return `Updated the configuration of ${topic.name}.`
-  }
+  const isChanged = Object.keys(attributes).length > 0
   return (
     <ActionDialog
       title={`Configuration of ${topic.name}`}
       button={canEdit && 'Save'}
-      disabled={!Object.keys(attributes).length}
-      call={save}
+      disabled={!isChanged}
+      action={isChanged && editResource(topic, { attributes })}
+      done={() => `Updated the configuration of ${topic.name}.`}
     >
       <div class="columns">
         <Fields

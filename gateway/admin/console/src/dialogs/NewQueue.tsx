@@ -1,33 +1,25 @@
 import { useState } from 'preact/hooks'
-import { api } from '../api/client'
+import { action } from '../api/action'
 import { Checkbox, Field, Input, Select } from '../parts/controls'
 import { isFifo } from '../parts/QueuePicker'
 import { navigate, href, queuePath } from '../state/route'
 import { ActionDialog } from './ActionDialog'
 import { closeDialog } from './Dialog'
-import { DEFAULT_MAX_RECEIVES, MAX_RETENTION } from '../pages/queue/queue'
+import { DEFAULT_MAX_RECEIVES } from '../pages/queue/queue'
 
 export function NewQueue({ name: suggested = '' }: { name?: string }) {
   const [typed, setTyped] = useState(suggested)
   const [kind, setKind] = useState('standard')
   const [withDeadLetters, setWithDeadLetters] = useState(false)
-  const [createdDLQ, setCreatedDLQ] = useState('')
   const suffix = kind === 'fifo' || isFifo(typed) ? '.fifo' : ''
   const stem = typed.trim().replace(/\.fifo$/, '')
   const name = stem + suffix
   const dlqName = `${stem}-dlq${suffix}`
 
-  async function create() {
-    if (withDeadLetters && createdDLQ !== dlqName) {
-      await api('post', '/api/queues', {
-        body: { name: dlqName, settings: { retentionSeconds: MAX_RETENTION } },
-      })
-      setCreatedDLQ(dlqName)
-    }
-    const settings = withDeadLetters
-      ? { redrive: { deadLetterQueue: dlqName, maxReceiveCount: DEFAULT_MAX_RECEIVES } }
-      : {}
-    await api('post', '/api/queues', { body: { name, settings } })
+  const redrive = { deadLetterQueue: dlqName, maxReceiveCount: DEFAULT_MAX_RECEIVES }
+  const body = withDeadLetters ? { name, settings: { redrive }, createDeadLetterQueue: true } : { name }
+
+  function showQueue() {
     closeDialog()
     navigate(href(queuePath(name)))
     return `Created ${name}.`
@@ -38,7 +30,7 @@ export function NewQueue({ name: suggested = '' }: { name?: string }) {
   }
 
   return (
-    <ActionDialog title="Create queue" class="slim" button={`Create ${stem ? name : 'queue'}`} call={create}>
+    <ActionDialog title="Create queue" class="slim" button={`Create ${stem ? name : 'queue'}`} action={!!stem && action('post', '/api/queues', { body })} done={showQueue}>
       <Field label="Name">
         <Input
           required
@@ -62,7 +54,6 @@ export function NewQueue({ name: suggested = '' }: { name?: string }) {
         Also create {stem ? dlqName : 'a dead-letter queue'} for messages that are not deleted after{' '}
         {DEFAULT_MAX_RECEIVES} receives
       </Checkbox>
-      {createdDLQ && <p>{createdDLQ} was created.</p>}
     </ActionDialog>
   )
 }

@@ -8,7 +8,7 @@ import { Pairs, type Pair } from '../parts/Pairs'
 import { ErrorMessage, Finding } from '../parts/states'
 import { useOwnsConfiguration } from '../state/frame'
 import { ActionDialog } from './ActionDialog'
-import { isQueue, updateResource, type Resource } from './resource'
+import { editResource, isQueue, type Resource } from './resource'
 
 /** The example policy admits this principal, and the simulator starts with it. */
 const EXAMPLE_ARN = 'arn:aws:iam::111111111111:root'
@@ -26,17 +26,14 @@ export function Policy({ of }: { of: Resource }) {
   }
   const canExplain = server?.can.operate && (server.who || !server.keys)
 
-  async function save() {
-    await updateResource(of, { attributes: { Policy: policy } })
-    return `${policy ? 'Updated' : 'Removed'} the access policy of ${of.name}.`
-  }
   return (
     <ActionDialog
       title={`Access policy of ${of.name}`}
       class="wide high"
       button={canEdit && (policy || !stored ? 'Save' : 'Remove policy')}
       disabled={text === stored}
-      call={save}
+      action={text !== stored && editResource(of, { attributes: { Policy: policy } })}
+      done={() => `${policy ? 'Updated' : 'Removed'} the access policy of ${of.name}.`}
     >
       <div class="halves">
         <div class="fields">

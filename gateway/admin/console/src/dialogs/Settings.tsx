@@ -1,20 +1,19 @@
 import { useState } from 'preact/hooks'
+import { action } from '../api/action'
 import { api, type Schema } from '../api/client'
-import { useAction } from '../api/useAction'
 import { useLoad } from '../api/useLoad'
 import { Declared, managedSuffix } from '../pages/queue/Declared'
 import { DURATIONS, DEFAULT_MAX_RECEIVES, type Queue } from '../pages/queue/queue'
-import { Checkbox, Field, Input, DEBOUNCE_MS } from '../parts/controls'
+import { Checkbox, Field, Input } from '../parts/controls'
 import { DurationInput } from '../parts/DurationInput'
-import { ServerText } from '../parts/values'
 import { QueuePicker } from '../parts/QueuePicker'
 import { SizeField } from '../parts/SizeField'
-import { ErrorMessage, Finding } from '../parts/states'
+import { ErrorMessage } from '../parts/states'
 import { dialog } from '../state/frame'
-import { pluralize } from '../text/format'
+import { ActionDialog } from './ActionDialog'
 import { DeleteQueue } from './Delete'
-import { Cancel, Close, closeDialog, Dialog } from './Dialog'
-import { changedAttributes, MoreSettings } from './MoreSettings'
+import { Close, Dialog } from './Dialog'
+import { changedAttributes, encryptionOf, MoreSettings } from './MoreSettings'
 import { changedEntries } from './resource'
 
 type Values = Schema['Settings']
@@ -39,36 +38,42 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
   const [values, setValues] = useState<Values>({ ...queue.settings, ...proposed })
   const { redrive } = values
   const set = (change: Values) => setValues(old => ({ ...old, ...change }))
-  const settings = changedEntries(queue.settings, values)
   const [attributes, setAttributes] = useState(queue.attributes)
+  const [encryption, setEncryption] = useState(encryptionOf(attributes))
   const [tags, setTags] = useState(queue.tags)
+
+  const settings = changedEntries(queue.settings, values)
+  if (settings.redrive) settings.redrive = changedEntries(queue.settings.redrive ?? {}, settings.redrive)
   const limits = Object.entries(changedEntries(queue.tags, tags)).map(([key, value]) => [key, value || null])
-  const body = {
+  const changes = {
     settings,
     attributes: changedAttributes(queue.attributes, attributes),
     tags: Object.fromEntries(limits),
   }
+  const was = { settings: queue.settings, attributes: queue.attributes, tags: queue.tags }
+  const body = { ...changes, was, createDeadLetterQueue: !!settings.redrive?.deadLetterQueue }
+
   const lacksNumber = [...Object.values(settings), redrive?.maxReceiveCount].some(Number.isNaN)
-  const isComplete = Object.values(body).some(part => Object.keys(part).length) && !lacksNumber
+  const lacksKey = encryption === 'named' && !attributes.KmsMasterKeyId?.trim()
+  const isComplete = Object.values(changes).some(part => Object.keys(part).length) && !lacksNumber && !lacksKey
   const maxReceiveCount =
     redrive?.maxReceiveCount ?? queue.settings.redrive?.maxReceiveCount ?? DEFAULT_MAX_RECEIVES
-  const dryRun = useLoad(
-    isComplete && body,
-    signal => api('patch', '/api/queues/{name}', { name, body: { ...body, dryRun: true }, signal }),
-    { delay: DEBOUNCE_MS },
-  )
-  const effects = (isComplete && dryRun.data?.effects) || []
-  const { run, error } = useAction()
-
-  const save = () =>
-    run(async () => {
-      await api('patch', '/api/queues/{name}', { name, body })
-      closeDialog()
-      return `Updated the configuration of ${name}.`
-    })
 
   return (
-    <Dialog title={`Configuration of ${name}`} class="high" onSubmit={save}>
+    <ActionDialog
+      title={`Configuration of ${name}`}
+      class="high"
+      button={queue.can.configure && 'Save'}
+      action={isComplete && action('patch', '/api/queues/{name}', { name, body })}
+      done={() => `Updated the configuration of ${name}.`}
+      extra={
+        queue.can.delete && (
+          <button type="button" class="destroy" onClick={() => dialog.set(<DeleteQueue queue={queue} />)}>
+            Delete queue
+          </button>
+        )
+      }
+    >
       <div class="columns">
         {DURATIONS.map(({ key, label, aws }) => (
           <Field label={label} hint={aws + managedSuffix(queue, aws)}>
@@ -114,36 +119,12 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
         queue={queue}
         attributes={attributes}
         setAttributes={setAttributes}
+        encryption={encryption}
+        setEncryption={setEncryption}
         tags={tags}
         setTags={setTags}
       />
       <Declared queue={queue} />
-      {effects.length > 0 && (
-        <div class="explanation">
-          <h3>Preview of changes</h3>
-          <ul>
-            {effects.map(effect => (
-              <Finding warning={effect.warning}>
-                <ServerText text={effect.text} />
-              </Finding>
-            ))}
-          </ul>
-        </div>
-      )}
-      <ErrorMessage error={dryRun.error ?? error} />
-      <div class="bar">
-        {queue.can.delete && (
-          <button type="button" class="destroy" onClick={() => dialog.set(<DeleteQueue queue={queue} />)}>
-            Delete queue
-          </button>
-        )}
-        <Cancel />
-        {queue.can.configure && (
-          <button type="submit" class="main" disabled={dryRun.phase !== 'done'}>
-            Save {effects.length > 0 && pluralize(effects.length, 'change')}
-          </button>
-        )}
-      </div>
-    </Dialog>
+    </ActionDialog>
   )
 }

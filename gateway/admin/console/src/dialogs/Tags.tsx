@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import { Declared } from '../pages/queue/Declared'
 import { Pairs, type Pair } from '../parts/Pairs'
 import { ActionDialog } from './ActionDialog'
-import { isQueue, updateResource, type Resource } from './resource'
+import { editResource, isQueue, type Resource } from './resource'
 
 export function Tags({ of }: { of: Resource }) {
   const before = of.tags ?? {}
@@ -13,12 +13,9 @@ export function Tags({ of }: { of: Resource }) {
   const edited = pairs.filter(([key, value]) => key && before[key] !== value)
   const changes = [...removed.map(key => [key, null]), ...edited]
 
-  async function save() {
-    await updateResource(of, { tags: Object.fromEntries(changes) })
-    return `Updated the tags of ${of.name}.`
-  }
   return (
-    <ActionDialog title={`Tags of ${of.name}`} button="Save" disabled={!changes.length} call={save}>
+    <ActionDialog title={`Tags of ${of.name}`} button="Save" disabled={!changes.length}
+ action={changes.length > 0 && editResource(of, { tags: Object.fromEntries(changes) })} done={() => `Updated the tags of ${of.name}.`}>
       <Pairs noun="tag" pairs={pairs} set={setPairs} />
       {isQueue(of) && <Declared queue={of} />}
     </ActionDialog>

@@ -1,16 +1,19 @@
 // Helpers for editing the attributes, tags and policies of both queues and topics.
 
-import { api, type Schema } from '../api/client'
+import { action, type Action } from '../api/action'
+import type { Schema } from '../api/client'
 
 export type Resource = Schema['QueueDetail'] | Schema['TopicDetail']
 export type StringMap = Record<string, string>
 
 export const isQueue = (resource: Resource) => 'settings' in resource
 
-export function updateResource(resource: Resource, body: Schema['TopicUpdate']): Promise<unknown> {
-  const { name } = resource
-  if (isQueue(resource)) return api('patch', '/api/queues/{name}', { name, body })
-  return api('patch', '/api/topics/{topic}', { topic: name, body })
+/** The edit of a resource. The server refuses it if a field that it changes differs from the shown resource. */
+export function editResource(resource: Resource, change: Schema['TopicUpdate']): Action<unknown> {
+  const { name, attributes, tags } = resource
+  const body = { ...change, was: { attributes, tags } }
+  if (isQueue(resource)) return action('patch', '/api/queues/{name}', { name, body })
+  return action('patch', '/api/topics/{topic}', { topic: name, body })
 }
 
 /**

@@ -18,14 +18,15 @@ export function DurationInput({ initial, set, ...rest }: Props) {
     setText(text)
     set(wholeSeconds(text))
   }
-  // No text matches the pattern (?!), so the browser stops the form and shows the title.
-  const pattern = Number.isNaN(wholeSeconds(text)) ? '(?!)' : '.*'
+  const isInvalid = Number.isNaN(wholeSeconds(text))
   return (
     <Input
       {...rest}
       class="duration"
       title="Whole seconds, such as 30s, 10m or 3d"
-      pattern={pattern}
+      // No text matches the pattern (?!), so the browser stops the form and shows the title.
+      pattern={isInvalid ? '(?!)' : '.*'}
+      aria-invalid={isInvalid}
       value={text}
       set={change}
     />

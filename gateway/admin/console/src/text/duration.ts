@@ -11,9 +11,15 @@ const NUMBER = String.raw`(\d*\.?\d+)`
 const PLAIN = new RegExp(`^${NUMBER}$`)
 const WITH_UNITS = new RegExp(`^${UNITS.map(([unit]) => `(?:${NUMBER}${unit})?`).join('')}$`)
 
-/** Parses 30s, 10m, 1h30m, 3d or a number without a unit into seconds. Returns NaN for invalid text. */
+/**
+ * Parses 30s, 10m, 1h30m, 3d or a number without a unit into seconds. It also accepts what formatPeriod writes, such
+ * as "2 min" and "4 days". Returns NaN for invalid text.
+ */
 export function parseDuration(text: string): number {
-  const trimmed = text.trim()
+  const trimmed = text
+    .trim()
+    .replace(/(?<=\d),(?=\d{3}\b)/g, '')
+    .replace(/\s*(days?|min|[dhms])\s*/g, (_, unit: string) => unit[0]!)
   if (PLAIN.test(trimmed)) return Number(trimmed)
   const parts = trimmed && WITH_UNITS.exec(trimmed)
   if (!parts) return NaN

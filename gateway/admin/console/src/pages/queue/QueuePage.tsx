@@ -1,4 +1,4 @@
-import { api, isNotFound, type Schema } from '../../api/client'
+import { isNotFound, type Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { useChanges } from '../../api/useChanges'
 import { Purge } from '../../dialogs/Delete'
@@ -23,6 +23,7 @@ import { Messages } from './Messages'
 import { Problems } from './Problems'
 import { stagePrefix, type Queue } from './queue'
 import { ViewTabs } from './ViewTabs'
+import { setPaused } from './remedy'
 
 interface Props {
   name: string
@@ -82,11 +83,7 @@ function QueueHeader({ queue, server }: { queue: Queue; server?: Schema['Server'
   const { name, can, paused } = queue
   const canPurge = useOwnsConfiguration() && can.purge && queue.stage !== 'proxy'
   const { run, error } = useAction()
-  const togglePause = () =>
-    run(async () => {
-      await api('patch', '/api/queues/{name}', { name, body: { paused: !paused } })
-      return paused ? `Resumed ${name}.` : `Paused ${name}.`
-    })
+  const togglePause = () => run(() => setPaused(name, !paused))
   // The header has its own note and button for the queue's pause.
   const problems = queue.problems?.filter(({ code, link }) => code !== 'paused' || link !== queuePath(name))
   return (

@@ -1,5 +1,7 @@
-import { api, type Schema } from '../../api/client'
+import { action } from '../../api/action'
+import type { Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
+import { actAtOnce } from '../../dialogs/ActionDialog'
 import { ErrorMessage } from '../../parts/states'
 import { useOwnsConfiguration } from '../../state/frame'
 import { applyFix } from '../topology/Misconfigurations'
@@ -7,7 +9,7 @@ import { applyFix } from '../topology/Misconfigurations'
 interface Remedy {
   label: string
   /** Returns the confirmation to show. */
-  apply(): Promise<string>
+  apply(): Promise<string | void>
 }
 
 /** Returns the one request that ends a queue's notice, if there is such a request and the user may make it. */
@@ -20,12 +22,15 @@ export function useRemedy(
   if (fix && mayFix) return { label: fix.label, apply: () => applyFix(fix) }
   if (code !== 'paused' || !can.pause) return
   const consumer = link?.split('/c/')[1]
-  async function apply() {
-    if (consumer) await api('post', '/api/queues/{name}/consumers/{consumer}/resume', { name, consumer })
-    else await api('patch', '/api/queues/{name}', { name, body: { paused: false } })
-    return `Resumed ${name}.`
-  }
-  return { label: 'Resume', apply }
+  if (!consumer) return { label: 'Resume', apply: () => setPaused(name, false) }
+  const resume = action('post', '/api/queues/{name}/consumers/{consumer}/resume', { name, consumer })
+  return { label: 'Resume', apply: () => actAtOnce(`Resume ${consumer}?`, 'Resume', resume, () => `Resumed ${name}.`) }
+}
+
+export function setPaused(name: string, paused: boolean) {
+  const verb = paused ? 'Pause' : 'Resume'
+  const change = action('patch', '/api/queues/{name}', { name, body: { paused } })
+  return actAtOnce(`${verb} ${name}?`, verb, change, () => `${verb}d ${name}.`)
 }
 
 /** Removes the sentence that quotes a command from the text of a notice, if a button replaces the command. */

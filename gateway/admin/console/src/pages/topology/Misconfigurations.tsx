@@ -1,6 +1,8 @@
 import { useState } from 'preact/hooks'
-import { api, type Schema } from '../../api/client'
+import { action, type Action } from '../../api/action'
+import type { Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
+import { actAtOnce } from '../../dialogs/ActionDialog'
 import { ServerText } from '../../parts/values'
 import { Icon } from '../../parts/Icon'
 import { ErrorMessage } from '../../parts/states'
@@ -47,16 +49,18 @@ export function Misconfigurations({ faults, can }: Props) {
   )
 }
 
-export async function applyFix({ queue: name, create, update = {} }: Schema['Fix']) {
-  if (create) return `Created ${(await api('post', '/api/queues', { body: create })).name}.`
-  await api('patch', '/api/queues/{name}', { name, body: update })
-  return `Updated the configuration of ${name}.`
+const actionOf = ({ queue: name, create, update = {} }: Schema['Fix']): Action<unknown> =>
+  create ? action('post', '/api/queues', { body: create }) : action('patch', '/api/queues/{name}', { name, body: update })
+
+export function applyFix(fix: Schema['Fix']) {
+  const done = () => `${fix.create ? 'Created' : 'Updated the configuration of'} ${fix.queue}.`
+  return actAtOnce(`${fix.label}?`, fix.label, actionOf(fix), done)
 }
 
-/** Applies all fixes, continuing after failures. Returns a summary, or throws the first error at the end. */
+/** Applies all fixes that have no warning, continuing after failures. Returns a summary, or throws the first error at the end. */
 async function applyAll(fixes: Schema['Fix'][]) {
   const failures: Error[] = []
-  for (const fix of fixes) await applyFix(fix).catch(error => failures.push(error))
+  for (const fix of fixes) await actionOf(fix).send({}).catch(error => failures.push(error))
   const [first] = failures
   const done = `Fixed ${formatInteger(fixes.length - failures.length)} of ${pluralize(fixes.length, 'queue')}.`
   if (!first) return done

@@ -1,0 +1,50 @@
+package api
+
+import (
+	"net/http"
+
+	"queues/compat"
+	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
+)
+
+func createQueue(r *request) (*action, error) {
+	var in apitypes.NewQueue
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	r.vars["name"] = in.Name
+
+	u, err := updateOf(in.Settings, r.space, nil)
+	if err != nil {
+		return nil, err
+	}
+	u.Tags = in.Tags
+
+	create := func(u compat.Update) error {
+		created, err := r.api.sqs.Create(r.ctx, r.caller(), r.queue(), u)
+		if err == nil && !created {
+			return jsonapi.Errorf(http.StatusConflict, "queue_name_taken", "A queue named %s already exists.", in.Name)
+		}
+		return err
+	}
+
+	change, err := r.planQueueChange(u, in.CreateDeadLetterQueue, create)
+	if err != nil {
+		return nil, err
+	}
+
+	effects := change.effects
+	if to := u.Redrive; to != nil {
+		effects = append(effects, note("redrive", "A message moves to %s when its receive count exceeds %d.", to.Target.Name, to.MaxReceives))
+	}
+
+	apply := func() (any, error) {
+		if err := change.apply(); err != nil {
+			return nil, err
+		}
+		r.status = http.StatusCreated
+		return changedQueue(r)
+	}
+	return &action{effects: effects, apply: apply}, nil
+}
