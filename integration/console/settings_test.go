@@ -35,7 +35,7 @@ func TestTopologyDoesNotTruncateNames(t *testing.T) {
 	s.deadLetter(long, "m")
 	s.create("jobs", "RedrivePolicy", redrivePolicy(long+"-dlq", 1))
 	p := open(t, s.console, "/topology")
-	p.see("Traffic on this node", "keeps messages for 4 days.*Retain for 14 days")
+	p.see("Clients of this node", "keeps messages for 4 days.*Retain for 14 days")
 	for name, width := range map[string]int{"wide": 1440, "narrow": 320} {
 		p.resize(width, 900, 1)
 		p.runAuditScript(name, overflowScript)
