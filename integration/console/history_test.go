@@ -13,7 +13,7 @@ func TestHistoryShowsAndZooms(t *testing.T) {
 	s := start(t, t.TempDir())
 	s.create("jobs")
 	s.send("jobs", "first", "second", "third")
-	s.admin("POST", "/queues/jobs/purge", `{"confirm": "jobs"}`, &struct{}{})
+	s.admin("POST", "/queues/jobs/purge", `{"confirm": "jobs", "accept": ["messages"]}`, &struct{}{})
 
 	p := open(t, s.console, "/q/jobs")
 	p.click("link", "Monitoring")

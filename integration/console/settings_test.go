@@ -16,11 +16,11 @@ func TestSettingsHaveUnits(t *testing.T) {
 
 	p.fill("textbox", "Message retention period", "1.5d")
 	p.see("kept for 36 h instead of 4 days")
-	p.fill("textbox", "Message retention period", "90m")
+	p.fill("textbox", "Message retention period", "90 min")
 	p.see("kept for 90 min instead of 4 days")
 	p.picture("typed")
 
-	p.click("button", "Save 1 change")
+	p.click("button", "Save")
 	p.see("Updated the configuration")
 	const name = "MessageRetentionPeriod"
 	if got := s.call("GetQueueAttributes", "jobs", demo.Args{"AttributeNames": []string{name}}).Attributes[name]; got != "5400" {

@@ -33,7 +33,7 @@ func TestCreate(t *testing.T) {
 	w := newFixture(t, server.Config{})
 	w.run(typed(""), "create jobs").wantExit(0, "Created jobs in us-east-1: http://sqs.example.com/000000000000/jobs")
 	w.run(typed(""), "create jobs --dead-letter-queue dead").wantExit(1, "queue_name_taken", `"queues update"`)
-	w.run(typed(""), "create other --dead-letter-queue dead --visibility-timeout 13h").wantExit(1, "from 0 to 43200")
+	w.run(typed(""), "create other --dead-letter-queue dead --visibility-timeout 13h").wantExit(1, "The visibility timeout must be from 0 s to 12 h")
 	w.run(typed(""), "create other --dead-letter-queue dead.fifo").wantExit(2, "both FIFO or both standard")
 	w.run(typed(""), "create other --max-receive-count 2").wantExit(2, "requires --dead-letter-queue")
 	w.wantQueues("jobs")
@@ -42,7 +42,7 @@ func TestCreate(t *testing.T) {
 		"--delay 3 --receive-wait 4s --max-message-bytes 2KiB --content-based-dedup").wantExit(0,
 		`"settings":{"visibilityTimeoutSeconds":120,"retentionSeconds":86400,"delaySeconds":3,"receiveWaitSeconds":4,"maxMessageBytes":2048,`+
 			`"contentBasedDedup":true,"redrive":{"deadLetterQueue":"dead.fifo","maxReceiveCount":5}},"tags":{"team":"a=b"}`,
-		"Created the dead-letter queue dead.fifo")
+		"The dead-letter queue dead.fifo is created")
 	w.wantQueues("dead.fifo jobs orders.fifo")
 	if got := *w.detail("dead.fifo").Settings.RetentionSeconds; got != 14*24*3600 {
 		t.Errorf("dead letters are kept for %d s, want 14 days", got)
@@ -55,7 +55,7 @@ func TestUpdate(t *testing.T) {
 	w := newFixture(t, server.Config{}, "jobs")
 	w.run(typed(""), "update jobs").wantExit(2, "no settings to change")
 	w.run(typed(""), "update jobs --delay 5 --dry-run").wantExit(0, "would change", "delayed for 5")
-	w.run(typed(""), "update jobs --dead-letter-queue dead --dry-run").wantExit(1, "A dry run does not create")
+	w.run(typed(""), "update jobs --dead-letter-queue dead --dry-run").wantExit(0, "The dead-letter queue dead is created")
 	w.run(typed(""), "update jobs --delay 0").wantExit(0, "Nothing to change")
 	w.wantQueues("jobs")
 
@@ -90,7 +90,7 @@ func TestDelete(t *testing.T) {
 	t.Parallel()
 	w := withDeadLetters(t, 1)
 	file := t.TempDir() + "/saved"
-	w.run(piped("dead\n"), "delete dead").wantExit(2, "2 messages permanently", "is the dead-letter queue of jobs", "--yes")
+	w.run(piped("dead\n"), "delete dead").wantExit(2, "2 messages permanently", "The queue jobs sends its dead letters to dead", "--yes")
 	w.run(typed("n\nyes\n"), "delete dead").wantExit(1, "nothing was deleted")
 	w.run(piped(""), "delete dead --yes --dry-run").wantExit(0, `{"queue":"dead","messages":2,"deleted":false,"saved":0}`)
 	w.wantQueues("dead jobs")

@@ -31,7 +31,8 @@ func TestPurgeInPullFailsWhileMessagesAreDelayedUpstream(t *testing.T) {
 
 	m.run(piped(""), "purge jobs --yes").wantExit(1, "in the stage pull")
 	m.run(piped(""), "purge jobs --where kind=bad --yes").wantExit(1, "in stage pull")
-	m.run(typed(""), "purge jobs --dry-run").wantExit(0, "its upstream, which has 1 message")
+	m.run(typed(""), "purge jobs --dry-run").wantExit(1, "in the stage pull")
+	m.run(piped(""), "purge jobs --yes", "--save", t.TempDir()+"/saved").wantExit(1, "does not reach 1 message", `"purged":true`)
 }
 
 func TestAlarmsOfAQueueInProxy(t *testing.T) {

@@ -66,7 +66,7 @@ func TestSaveKeepsMessagesThatArriveMeanwhile(t *testing.T) {
 	}{
 		"purge":                    {"purge", 2, 0, `"purged":true,"saved":2`, 1},
 		"purge of an empty queue":  {"purge", 0, 0, `"purged":true,"saved":0`, 1},
-		"purge that needs a task":  {"purge", engine.MaxEdits + 1, 0, `"purged":true`, 1},
+		"purge of several commits": {"purge", engine.MaxEdits + 1, 0, `"purged":true`, 1},
 		"delete":                   {"delete", 2, 1, "new messages arrived", 3},
 		"delete of an empty queue": {"delete", 0, 1, "new messages arrived", 1},
 	} {

@@ -35,7 +35,7 @@ func TestRestOfABatchIsNotBlamedForItsFirstMessage(t *testing.T) {
 			e.get(q).wantFields("notice.link", fmt.Sprint("/q/q.fifo/m/", sent[0].Sequence))
 
 			test.remove(e, sent[0].Sequence)
-			e.do("POST", "/api/queues/dlq.fifo/purge", `{"confirm":"dlq.fifo"}`).wantStatus(200) // a dead letter has its own notice
+			e.do("POST", "/api/queues/dlq.fifo/purge", `{"confirm":"dlq.fifo","accept":["messages"]}`).wantStatus(200) // a dead letter has its own notice
 			e.get(q).wantFields("notice", nil, "inFlight", 0, "visible", 3)
 
 			e.receive("q.fifo", 3)

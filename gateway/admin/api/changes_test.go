@@ -69,7 +69,7 @@ func TestChangesComeOnceASecondWithChangedRowsOnly(t *testing.T) {
 		f.wantAnswerAfter(1).wantFields("queues.*.visible", "[3]")
 
 		f.ask()
-		e.do("DELETE", "/api/queues/b?confirm=b", nil).wantStatus(204)
+		e.do("DELETE", "/api/queues/b?confirm=b&accept=messages", nil).wantStatus(204)
 		f.wantAnswerAfter(1).wantFields("names", "[a]", "queues", "[]", "total", 1)
 	})
 }
@@ -90,7 +90,7 @@ func TestChangesOfOneQueue(t *testing.T) {
 		f.wantAnswerAfter(0).wantFields("queue.visible", 1)
 
 		f.ask()
-		e.do("DELETE", "/api/queues/q?confirm=q", nil).wantStatus(204)
+		e.do("DELETE", "/api/queues/q?confirm=q&accept=messages", nil).wantStatus(204)
 		f.wantAnswerAfter(1).wantFields("gone", true)
 	})
 }

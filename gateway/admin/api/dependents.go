@@ -190,7 +190,9 @@ func (v *callerView) topicDependents(name topic.Name) ([]apitypes.Effect, error)
 				effects = append(effects, warning("subscription:"+sub.ID, "The subscription of %s is deleted.", sub.Subscriber()))
 			}
 		}
-		slices.SortFunc(effects, func(a, b apitypes.Effect) int { return cmp.Or(cmp.Compare(a.Text, b.Text), cmp.Compare(a.Code, b.Code)) })
+		slices.SortFunc(effects, func(a, b apitypes.Effect) int {
+			return cmp.Or(cmp.Compare(a.Text, b.Text), cmp.Compare(a.Code, b.Code))
+		})
 
 		declared, err := v.declaringFile(t.ID, "topic")
 		if err != nil {

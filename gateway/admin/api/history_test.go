@@ -15,7 +15,7 @@ func TestHistory(t *testing.T) {
 	e.sendMany("q", 3)
 	e.consume("q", 1)
 	e.advance(2 * time.Minute)
-	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).wantStatus(200)
+	e.do("POST", "/api/queues/q/purge", `{"confirm":"q","accept":["messages"]}`).wantStatus(200)
 
 	e.get("/api/queues/q/history?from=3m").wantFields("from", "2026-03-04T02:59:00.000Z", "stepSeconds", 60,
 		"sums.sent", "[<nil> 3 0 0]", "sums.deleted", "[<nil> 1 0 0]", "peak.visible", "[<nil> 3 2 2]", "last.visible", "[<nil> 2 2 0]",
@@ -43,7 +43,7 @@ func TestHistoryHasNoAlarmsOfAnEarlierQueue(t *testing.T) {
 	e.alarms.Close()
 	e.get("/api/queues/q/history").wantFields("marks.#", 1)
 
-	e.do("DELETE", "/api/queues/q?confirm=q", nil).wantStatus(204)
+	e.do("DELETE", "/api/queues/q?confirm=q&accept=alarm:empty", nil).wantStatus(204)
 	e.advance(2 * time.Minute)
 	e.create("q")
 	e.get("/api/queues/q/history").wantFields("marks", "[]")

@@ -107,8 +107,9 @@ func purgeQueue(r *request) (*action, error) {
 // lostMessages describes the messages that a purge or a deletion destroys. An empty queue has no warning, so that a
 // confirmation about no messages does not cover messages that arrive later.
 func (r *request) lostMessages(q *engine.Queue) (apitypes.Effect, error) {
+	uncounted := warning("messages", "Any messages in the queue are deleted permanently.")
 	if !r.may(q, engine.ActionInspect) {
-		return warning("messages", "Any messages in the queue are deleted permanently."), nil
+		return uncounted, nil
 	}
 
 	g, err := r.open(engine.ActionInspect)
@@ -117,7 +118,7 @@ func (r *request) lostMessages(q *engine.Queue) (apitypes.Effect, error) {
 	}
 	counts, err := g.Counts(r.ctx)
 	if err != nil {
-		return apitypes.Effect{}, err
+		return uncounted, nil //nolint:nilerr // a corrupt queue cannot be counted, and purging or deleting it is the repair
 	}
 
 	total := counts.Delayed + counts.Visible + counts.InFlight

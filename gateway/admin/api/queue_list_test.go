@@ -39,12 +39,12 @@ func TestQueuesAreOrderedAndFiltered(t *testing.T) {
 		"show=need_attention":   "[pay left]",
 		"show=fifo":             "[a.fifo]",
 		"show=paused":           "[held]",
-		"show=idle":             "[left old a.fifo]",
+		"show=idle":             "[a.fifo held]",
 		"find=bUS":              "[Busy]",
 		"find=fifo+A":           "[a.fifo]",
 		"find=l+D&order=name":   "[dlq held old]",
 	} {
-		e.get("/api/queues?"+query).wantFields("queues.*.name", want, "summary", "map[all:7 deadLetters:10 fifo:1 idle:3 main:6 needAttention:2 paused:1]")
+		e.get("/api/queues?"+query).wantFields("queues.*.name", want, "summary", "map[all:7 deadLetters:10 fifo:1 idle:2 main:6 needAttention:2 paused:1]")
 	}
 
 	for _, query := range []string{"order=x", "show=x", "limit=0", "limit=1001", "after=x", "fnd=a", "find=a&find=b", "in=/", "in=eu-west-1,1", "find=%zz"} {

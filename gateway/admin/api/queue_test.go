@@ -45,7 +45,7 @@ func TestUpdateAfterItsDryRun(t *testing.T) {
 	e.create("dlq")
 	e.send("q", "old")
 	e.advance(time.Hour)
-	const update = `{"dryRun":%t,"paused":true,"tags":{"team":"a"},"settings":{"retentionSeconds":60,"visibilityTimeoutSeconds":5,"delaySeconds":0,
+	const update = `{"dryRun":%t,"accept":["retentionSeconds"],"paused":true,"tags":{"team":"a"},"settings":{"retentionSeconds":60,"visibilityTimeoutSeconds":5,"delaySeconds":0,
 		"receiveWaitSeconds":2,"maxMessageBytes":1024,"redrive":{"deadLetterQueue":"dlq","maxReceiveCount":5}}}`
 
 	before := e.get("/api/queues/q").Body.String()
@@ -122,10 +122,10 @@ func TestInvalidUpdateChangesNothing(t *testing.T) {
 		code string
 		text string
 	}{
-		{`"settings":{"retentionSeconds":59}`, "invalid_request", "retentionSeconds"},
+		{`"settings":{"retentionSeconds":59}`, "invalid_request", "The retention period must be from 1 min to 14 days."},
 		{`"settings":{"contentBasedDedup":true}`, "unsupported_for_queue_type", "FIFO"},
-		{`"settings":{"redrive":{"deadLetterQueue":"q"}}`, "invalid_request", "maxReceiveCount"},
-		{`"settings":{"redrive":{"maxReceiveCount":3}}`, "invalid_redrive", "does not exist"},
+		{`"settings":{"redrive":{"deadLetterQueue":"q","maxReceiveCount":0}}`, "invalid_request", "maximum receive count"},
+		{`"settings":{"redrive":{"maxReceiveCount":3}}`, "invalid_request", "has no dead-letter queue"},
 		{`"settings":{"redrive":{"deadLetterQueue":"none","maxReceiveCount":3}}`, "invalid_redrive", "does not exist"},
 		{`"settings":{"redrive":{"deadLetterQueue":"q.fifo","maxReceiveCount":3}}`, "invalid_redrive", "FIFO"},
 		{`"tags":{"":"a"}`, "invalid_request", "Tag keys"},
@@ -151,7 +151,9 @@ func TestPurgeAndDeleteRequireConfirmation(t *testing.T) {
 	e.do("DELETE", "/api/queues/q?confirm=q", `{"dryRun":true}`).wantError(400, "unknown_field")
 	e.get("/api/queues/q").wantFields("visible", 1)
 
-	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).wantStatus(200).wantFields("visible", 0)
+	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).wantError(409, "not_accepted")
+	e.do("POST", "/api/queues/q/purge", `{"confirm":"q","accept":["messages"]}`).wantStatus(200).wantFields("queue.visible", 0)
+	e.do("POST", "/api/queues/q/purge", `{"confirm":"q","dryRun":true}`).wantError(429, "purge_too_soon")
 	e.do("POST", "/api/queues/q/purge", `{"confirm":"q"}`).wantError(429, "purge_too_soon")
 
 	e.do("DELETE", "/api/queues/q?confirm=q", nil).wantStatus(204)

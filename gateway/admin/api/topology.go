@@ -97,6 +97,7 @@ func (v *callerView) fault(q *monitor.Queue, code monitor.Misconfiguration) apit
 		f.Fix = apitypes.Fix{Label: "Create " + target, Queue: target, Create: &apitypes.NewQueue{Name: target, Settings: longest}}
 	case monitor.RedriveLoop:
 		f.Fix = apitypes.Fix{Label: "Keep them in " + f.Queue, Queue: f.Queue, Update: &apitypes.QueueUpdate{Settings: noRedrive}}
+		f.Fix.Update.Was = map[string]any{"settings": map[string]any{"redrive": settingsOf(q.Queue).Redrive}}
 	case monitor.ShortRetention:
 		f.Fix = apitypes.Fix{Label: "Retain for 14 days", Queue: target, Update: &apitypes.QueueUpdate{Settings: longest}}
 	}

@@ -44,7 +44,7 @@ func TestWorkerCanCompleteOnlyItsOwnBatch(t *testing.T) {
 	answer("w", "").wantStatus(200).wantFields("acked", 1)
 	answer("w", "").wantError(404, "batch_not_found")
 
-	e.do("DELETE", "/api/queues/q?confirm=q", nil).wantStatus(204)
+	e.must(e.open("q", engine.ActionDelete).Delete(t.Context()))
 	e.do("PUT", "/api/workers/w", joinQ).wantError(404, "queue_deleted")
 }
 

@@ -30,7 +30,13 @@ export function NewQueue({ name: suggested = '' }: { name?: string }) {
   }
 
   return (
-    <ActionDialog title="Create queue" class="slim" button={`Create ${stem ? name : 'queue'}`} action={!!stem && action('post', '/api/queues', { body })} done={showQueue}>
+    <ActionDialog
+      title="Create queue"
+      class="slim"
+      button={`Create ${stem ? name : 'queue'}`}
+      action={!!stem && action('post', '/api/queues', { body })}
+      done={showQueue}
+    >
       <Field label="Name">
         <Input
           required

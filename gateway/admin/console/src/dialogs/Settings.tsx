@@ -55,7 +55,8 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
 
   const lacksNumber = [...Object.values(settings), redrive?.maxReceiveCount].some(Number.isNaN)
   const lacksKey = encryption === 'named' && !attributes.KmsMasterKeyId?.trim()
-  const isComplete = Object.values(changes).some(part => Object.keys(part).length) && !lacksNumber && !lacksKey
+  const isComplete =
+    Object.values(changes).some(part => Object.keys(part).length) && !lacksNumber && !lacksKey
   const maxReceiveCount =
     redrive?.maxReceiveCount ?? queue.settings.redrive?.maxReceiveCount ?? DEFAULT_MAX_RECEIVES
 

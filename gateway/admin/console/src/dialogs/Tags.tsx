@@ -14,8 +14,13 @@ export function Tags({ of }: { of: Resource }) {
   const changes = [...removed.map(key => [key, null]), ...edited]
 
   return (
-    <ActionDialog title={`Tags of ${of.name}`} button="Save" disabled={!changes.length}
- action={changes.length > 0 && editResource(of, { tags: Object.fromEntries(changes) })} done={() => `Updated the tags of ${of.name}.`}>
+    <ActionDialog
+      title={`Tags of ${of.name}`}
+      button="Save"
+      disabled={!changes.length}
+      action={changes.length > 0 && editResource(of, { tags: Object.fromEntries(changes) })}
+      done={() => `Updated the tags of ${of.name}.`}
+    >
       <Pairs noun="tag" pairs={pairs} set={setPairs} />
       {isQueue(of) && <Declared queue={of} />}
     </ActionDialog>

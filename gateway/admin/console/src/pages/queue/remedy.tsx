@@ -24,7 +24,10 @@ export function useRemedy(
   const consumer = link?.split('/c/')[1]
   if (!consumer) return { label: 'Resume', apply: () => setPaused(name, false) }
   const resume = action('post', '/api/queues/{name}/consumers/{consumer}/resume', { name, consumer })
-  return { label: 'Resume', apply: () => actAtOnce(`Resume ${consumer}?`, 'Resume', resume, () => `Resumed ${name}.`) }
+  return {
+    label: 'Resume',
+    apply: () => actAtOnce(`Resume ${consumer}?`, 'Resume', resume, () => `Resumed ${name}.`),
+  }
 }
 
 export function setPaused(name: string, paused: boolean) {

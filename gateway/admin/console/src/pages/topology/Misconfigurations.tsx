@@ -50,7 +50,9 @@ export function Misconfigurations({ faults, can }: Props) {
 }
 
 const actionOf = ({ queue: name, create, update = {} }: Schema['Fix']): Action<unknown> =>
-  create ? action('post', '/api/queues', { body: create }) : action('patch', '/api/queues/{name}', { name, body: update })
+  create
+    ? action('post', '/api/queues', { body: create })
+    : action('patch', '/api/queues/{name}', { name, body: update })
 
 export function applyFix(fix: Schema['Fix']) {
   const done = () => `${fix.create ? 'Created' : 'Updated the configuration of'} ${fix.queue}.`
@@ -60,7 +62,10 @@ export function applyFix(fix: Schema['Fix']) {
 /** Applies all fixes that have no warning, continuing after failures. Returns a summary, or throws the first error at the end. */
 async function applyAll(fixes: Schema['Fix'][]) {
   const failures: Error[] = []
-  for (const fix of fixes) await actionOf(fix).send({}).catch(error => failures.push(error))
+  for (const fix of fixes)
+    await actionOf(fix)
+      .send({})
+      .catch(error => failures.push(error))
   const [first] = failures
   const done = `Fixed ${formatInteger(fixes.length - failures.length)} of ${pluralize(fixes.length, 'queue')}.`
   if (!first) return done

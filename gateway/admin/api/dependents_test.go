@@ -1,0 +1,104 @@
+package api_test
+
+import (
+	"fmt"
+	"testing"
+
+	"queues/engine/consumer"
+)
+
+func (e *env) previewDeletion(queue string) response {
+	e.t.Helper()
+	return e.do("DELETE", "/api/queues/"+queue+"?dryRun=true&confirm="+queue, nil).wantStatus(202)
+}
+
+func TestDeletionNamesWhatDependsOnTheQueue(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name      string
+		given     func(e *env)
+		wantCodes string
+	}{
+		{name: "Nothing", given: func(*env) {}, wantCodes: ""},
+		{name: "SourceQueue", given: func(e *env) { e.create("jobs", redrive("q", 1)) }, wantCodes: " source:jobs"},
+		{name: "Topic", given: func(e *env) { e.topic("orders", `"queue":"q"`) }, wantCodes: " topic:orders"},
+		{
+			name: "DeadLettersOfTopic",
+			given: func(e *env) {
+				e.create("billing")
+				e.topic("orders", `"queue":"billing","deadLetterQueue":"q"`)
+			},
+			wantCodes: " topic-dead-letters:orders",
+		},
+		{name: "PushSubscription", given: func(e *env) { e.subscribe("q", consumer.Answered) }, wantCodes: " push"},
+		{name: "Upstream", given: func(e *env) { e.do("PUT", "/api/queues/q/upstream", e.aws.Create("q", nil)).wantStatus(200) }, wantCodes: " upstream"},
+		{
+			name: "OnlyTheAlarmThatWatchesNoOtherQueue",
+			given: func(e *env) {
+				e.create("q2")
+				for name, queues := range map[string]string{"own": "q", "shared": "q*", "all": "*"} {
+					e.do("PUT", "/api/alarms/"+name, `{"queues":"`+queues+`","metric":"ApproximateNumberOfMessagesVisible","above":1}`).wantStatus(200)
+				}
+			},
+			wantCodes: " alarm:own",
+		},
+		{name: "File", given: func(e *env) { e.apply("queues: {q: }").wantStatus(200) }, wantCodes: " file"},
+		{
+			name: "ManySources",
+			given: func(e *env) {
+				for i := range 12 {
+					e.create(fmt.Sprintf("%c", 'a'+i), redrive("q", 1))
+				}
+			},
+			wantCodes: " source:a source:b source:c source:d source:e source:f source:g source:h source:i source:j source:*",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			e := setup{api: withFiles}.start(t)
+			e.create("q")
+			c.given(e)
+			e.previewDeletion("q").wantFields("effects.*.code", "[queue empty"+c.wantCodes+"]")
+		})
+	}
+}
+
+func TestDeletionNamesARunningRedrive(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("from")
+	e.create("to")
+	e.sendMany("from", 101)
+	task := e.do("POST", "/api/queues/from/redrive", `{"all":true,"destination":"to","maxMessagesPerSecond":1}`).wantStatus(200).at("task.id")
+
+	for _, queue := range []string{"from", "to"} {
+		e.previewDeletion(queue).wantFields("effects.2.code", "task:"+task)
+	}
+}
+
+func TestDeletionRevealsOnlyWhatTheCallerMaySee(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.start(t)
+	e.create("q")
+	e.create("secret", redrive("q", 1))
+	e.asOperator().topic("hidden", `"queue":"q"`)
+
+	e.asOperator().previewDeletion("q").wantFields("effects.*.code", "[queue empty source:secret topic:hidden]")
+	e.as("sqs:*@q").previewDeletion("q").wantFields("effects.*.code", "[queue empty]")
+	e.as("sqs:DeleteQueue@q").previewDeletion("q").wantFields("effects.*.code", "[queue messages]")
+}
+
+func TestSubscriptionReportsItsDeletedDeadLetterQueue(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("billing")
+	e.create("dead")
+	e.topic("orders", `"queue":"billing","deadLetterQueue":"dead"`)
+
+	e.do("DELETE", "/api/queues/dead?confirm=dead", nil).wantError(409, "not_accepted")
+	e.do("DELETE", "/api/queues/dead?confirm=dead&accept=topic-dead-letters:orders", nil).wantStatus(204)
+	e.get("/api/queues").wantFields("topicNotices.*.code", "[misconfigured]").wantText("the dead-letter queue dead does not exist")
+
+	e.create("dead")
+	e.get("/api/queues").wantFields("topicNotices", nil)
+}
