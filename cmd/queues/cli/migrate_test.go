@@ -142,8 +142,8 @@ func TestUpstreamIsAddedShownAndRemoved(t *testing.T) {
 	}
 
 	m.run(typed(""), "send jobs new").wantExit(0, "Sent to the upstream of jobs")
-	m.run(typed(""), "purge jobs --dry-run").wantExit(1, "cannot purge jobs")
-	m.run(typed(""), "delete jobs --dry-run").wantExit(0, "It has an upstream")
+	m.run(typed(""), "purge jobs --dry-run").wantExit(1, "in the stage proxy")
+	m.run(typed(""), "delete jobs --dry-run").wantExit(0, "The queue has an upstream")
 
 	m.poll("jobs")
 	m.run(typed(""), "migrate switch jobs --to pull --yes").wantExit(0)

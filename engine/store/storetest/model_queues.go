@@ -251,6 +251,14 @@ func (m *Model) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 	if err != nil {
 		return err
 	}
+	if p.KeepMessages {
+		q.purged = now
+		q.stats.LastPurge = now
+		q.marks |= engine.Purged
+		m.data.change(q.ID)
+		m.data.commit(engine.Report{Queue: q.ID})
+		return nil
+	}
 	if !q.purged.IsZero() && now.Sub(q.purged) < p.Cooldown {
 		return &engine.Error{
 			Code:       engine.PurgeInProgress,

@@ -44,7 +44,7 @@ func TestRecentReportsOutcomes(t *testing.T) {
 		"messages.*.outcome", outcomes, "messages.*.receiveCount", "[0 0 0 1 1 2 2]", "messages.1.target", "dlq", "messages.0.body", nil,
 		"messages.5.by", "billing", "messages.5.sentAt", "2026-03-04T03:01:30.000Z", "messages.5.leftAt", "2026-03-04T03:02:00.000Z",
 		"messages.6.target", "dlq", "messages.6.leftAt", "2026-03-04T03:01:00.000Z", "more", false)
-	e.do("POST", "/api/queues/dlq/purge", `{"confirm":"dlq"}`)
+	e.do("POST", "/api/queues/dlq/purge", `{"confirm":"dlq","accept":["messages"]}`)
 	e.get("/api/queues/q/recent").wantFields("messages.*.outcome", outcomes)
 
 	e.advance(96 * time.Hour)
