@@ -33,6 +33,8 @@ type Options struct {
 	Consumers *consumer.Registry
 	Pusher    Pusher
 	Functions Functions
+	// HasWorkersElsewhere reports whether a consumer has a worker on another node. It may be nil.
+	HasWorkersElsewhere func(consumerID string) bool
 	// IsOperator reports whether a principal may operate the server.
 	IsOperator func(context.Context, engine.Principal) bool
 	Log        *slog.Logger
