@@ -177,6 +177,9 @@ func (s *sender) sendLines(ctx context.Context) error {
 		}
 
 		body := bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r"))
+		if isOnlyLine := n == 1 && readErr != nil; isOnlyLine && bytes.Contains(body, []byte("\r")) {
+			return errors.New("the input has carriage returns but no line feeds; save it with Unix or Windows line endings")
+		}
 		if len(body) > 0 {
 			if err := s.add(ctx, body, n); err != nil {
 				return err

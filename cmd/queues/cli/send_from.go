@@ -192,7 +192,7 @@ func (p *loadPass) stoppedBy(err error) error {
 		return fmt.Errorf("nothing was sent: %w", withFlagAdvice(err))
 	}
 
-	resume := fmt.Sprintf("to continue, repeat the command with the same input and --skip %d", p.next())
+	resume := fmt.Sprintf("to continue, fix the cause, and then send the whole input again with --skip %d", p.next())
 	if adminclient.IsOutcomeUnknown(err) {
 		resume = "some of the following messages may have been sent too, so check the queue, and add their number to --skip\n" + resume
 	}

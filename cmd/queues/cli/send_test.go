@@ -121,3 +121,10 @@ func TestBodyThatNamesAFileIsNotSent(t *testing.T) {
 	w.run(piped(""), "send jobs @here").wantExit(0, `is the text "@here"`)
 	w.wantVisible("jobs", 1)
 }
+
+func TestSendLinesRefusesCarriageReturnsAsLineEndings(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	w.run(piped("a\rb\r"), "send jobs --lines").wantExit(1, "Unix or Windows line endings")
+	w.wantVisible("jobs", 0)
+}

@@ -201,7 +201,10 @@ func (r *Reader) Scalar(n *yaml.Node, form Form) string {
 	return n.Value
 }
 
-var boolForm = Form{Matches: func(value string) bool { return value == "true" || value == "false" }, Hint: "true or false"}
+var boolForm = Form{
+	Matches: func(value string) bool { return strings.EqualFold(value, "true") || strings.EqualFold(value, "false") },
+	Hint:    "true or false",
+}
 
-// Bool reads true or false.
-func (r *Reader) Bool(n *yaml.Node) bool { return r.Scalar(n, boolForm) == "true" }
+// Bool reads true or false, which YAML also writes with capitals.
+func (r *Reader) Bool(n *yaml.Node) bool { return strings.EqualFold(r.Scalar(n, boolForm), "true") }
