@@ -22,6 +22,7 @@ import (
 	"queues/engine/auth/keyring"
 	"queues/engine/auth/policy"
 	"queues/engine/base/arn"
+	"queues/engine/base/textfile"
 	"queues/gateway/admin"
 )
 
@@ -157,7 +158,7 @@ func (c keyExplainCommand) resourceName(service policy.ServiceID, home engine.Na
 // resourcePolicy reads the file of --resource-policy, or else asks the server for the policy and the tags.
 func (c keyExplainCommand) resourcePolicy(ctx context.Context, queueARN string) (q admin.QueuePolicy, _ error) {
 	if c.ResourcePolicy != "" {
-		data, err := os.ReadFile(c.ResourcePolicy)
+		data, err := textfile.Read(c.ResourcePolicy, textfile.MaxBytes)
 		if err != nil {
 			return q, err
 		}

@@ -3,7 +3,6 @@ package reconcile
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -123,11 +122,8 @@ func endingOf(text string) ending {
 	return midLine
 }
 
-// text returns the file's raw content, or "" if the path is a directory, too large or unreadable.
+// text returns the file's content, or "" if the path is a directory, too large or unreadable.
 func (s Source) text() string {
-	if info, err := os.Stat(s.Path); err != nil || !info.Mode().IsRegular() || info.Size() > queuefile.MaxBytes {
-		return ""
-	}
-	data, _ := os.ReadFile(s.Path) // load reports the error
+	data, _ := queuefile.ReadFile(s.Path, queuefile.MaxBytes) // load reports the error
 	return string(data)
 }

@@ -7,12 +7,12 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"go.yaml.in/yaml/v4"
 
 	"queues/engine/base/configfile"
+	"queues/engine/base/textfile"
 )
 
 // newKeyID, newPrincipalID and newTokenID return random IDs in AWS's format.
@@ -173,7 +173,7 @@ func (r *Request) readPolicy(keysFile string) (policy *yaml.Node, warnings []str
 		return nil, nil, nil
 	}
 
-	data, err := os.ReadFile(r.PolicyFile)
+	data, err := textfile.Read(r.PolicyFile, textfile.MaxBytes)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -56,6 +56,7 @@ var matrix = map[string]struct {
 	"listRecentOfQueue":  {"GET /queues/q/recent", "queue:Peek@q"},
 	"getShared":          {"GET /queues/q/shared?find=s", "queue:Peek@q"},
 	"sendBytes":          {"POST /queues/q/messages.bytes m", "sqs:SendMessage@q"},
+	"loadMessages":       {`POST /load?queue=q {"body":"private"}`, "sqs:SendMessage@q"},
 	"getMessageBody":     {"GET /queues/q/messages/ID/body", "queue:Peek@q"},
 	"exportMessages":     {"GET /queues/q/messages.jsonl", "queue:Peek@q"},
 	"deleteMessage":      {"DELETE /queues/q/messages/ID", "queue:Edit@q"},

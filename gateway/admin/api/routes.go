@@ -97,6 +97,7 @@ var handlers = map[string]handler{
 	"getMessageBody": getMessageBody,
 	"sendMessages":   sendMessages,
 	"sendBytes":      sendBytes,
+	"loadMessages":   loadMessages,
 	"receiveMessage": receiveMessage,
 	"acknowledge":    acknowledge,
 	"tailMessages":   tailMessages,
