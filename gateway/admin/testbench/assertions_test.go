@@ -74,6 +74,7 @@ func TestUnreachableEndpointReceivesNothing(t *testing.T) {
 	}
 	e.call("GET /test/queues/q/wait?received=1&timeout=0s", "").want(417, "inFlight=1 delayed=0 sent=1 received=0")
 
+	listener.Close()
 	conn.Close()
 	e.awaitCounts("q", "visible=1&received=0")
 }

@@ -5,7 +5,11 @@ import { dialog } from '../../state/frame'
 import type { Row } from './Outcome'
 
 /** Opens the send dialog with a copy of a message. It first warns if the message's outcome is not known. */
-export function openSendAgain(queue: string, message: Parameters<typeof draftOf>[0], outcome?: Row['outcome']): void {
+export function openSendAgain(
+  queue: string,
+  message: Parameters<typeof draftOf>[0],
+  outcome?: Row['outcome'],
+): void {
   const send = (): void => dialog.set(<Send to={queue} draft={draftOf(message)} />)
   if (outcome !== 'gone' && outcome !== 'unknown') return send()
 
