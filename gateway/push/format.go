@@ -70,7 +70,7 @@ func (d *queueDialect) encodeBatch(kind string, b *consumer.Batch, messages []en
 		if i > 0 {
 			out = append(out, ',')
 		}
-		out = wire.AppendMessage(out, &messages[i], nil)
+		out = wire.AppendMessage(out, &messages[i], b.Sources[messages[i].Source])
 	}
 	return append(out, "]}"...)
 }

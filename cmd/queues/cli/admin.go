@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"net/http"
 
 	"queues/gateway/admin/apitypes"
 )
@@ -26,10 +27,16 @@ func (*adminResumeCommand) Help() string {
 }
 
 func (*adminResumeCommand) Run(ctx context.Context, s *session) error {
-	var got verbatim[apitypes.ResumedSubscriptions]
-	if err := s.postForWholeServer(ctx, "/consumers/resume-restored", &got); err != nil {
+	// The server rejects a region or an account for a server-wide operation.
+	if err := s.UseNamespace(ctx, "", ""); err != nil {
 		return err
 	}
+
+	var got verbatim[apitypes.ResumedSubscriptions]
+	if err := s.act(ctx, action{method: http.MethodPost, path: "/consumers/resume-restored"}, &got); err != nil {
+		return err
+	}
+
 	s.done(got, "Resumed any alarm channels that a restore had paused, and %s.", count(got.value.Resumed, "subscription", "subscriptions"))
 	if got.value.Left > 0 {
 		return errors.New("the server cannot read " + number(got.value.Left) + " more subscriptions, which remain paused; restart it with --encryption-keys, then run this command again")

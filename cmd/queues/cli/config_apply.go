@@ -5,8 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"github.com/alecthomas/kong"
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
@@ -23,7 +27,37 @@ type fileFlags struct {
 	File      string            `arg:"" default:"queues.yaml" help:"Configuration file, or a project directory or file (see \"queues help projects\") (default: ${default})."`
 	Parameter map[string]string `mapsep:"none" placeholder:"NAME=VALUE" help:"Parameter for a template or serverless.yml. Can be repeated."`
 	Prune     bool              `help:"Delete resources and settings that were removed from the file since it was last applied. The file must have an owner."`
-	Force     bool              `help:"Allow changes that delete messages, such as pruning a non-empty queue or shortening its retention period."`
+	Force     bool              `help:"Allow changes that lose messages, such as pruning a non-empty queue, shortening its retention period, or a policy that shuts out a subscribed topic."`
+
+	// named has the values of --account and --region, if they are on the command line.
+	named engine.Namespace
+}
+
+// AfterApply notes which namespace the command line names. The environment only sets defaults, which a file overrides.
+func (ff *fileFlags) AfterApply(line *kong.Context) error {
+	for _, step := range line.Path {
+		switch {
+		case step.Flag == nil:
+			continue
+		case step.Flag.Name == "account":
+			ff.named.Account = ff.Account
+		case step.Flag.Name == "region":
+			ff.named.Region = ff.Region
+		}
+	}
+	return nil
+}
+
+// checkNamespace returns an error if the file would be applied to another account or region than the flags name.
+func (ff *fileFlags) checkNamespace(f *queuefile.File, at apitypes.Server) error {
+	const text = "nothing was changed, because %s names the %s %s, but --%[2]s is %[4]s; remove one of them"
+	switch {
+	case ff.named.Account != "" && cmp.Or(f.Account, at.Account) != at.Account:
+		return usage(text, ff.File, "account", f.Account, ff.named.Account)
+	case ff.named.Region != "" && cmp.Or(f.Region, at.Region) != at.Region && f.Region != ff.named.Region:
+		return usage(text, ff.File, "region", f.Region, ff.named.Region)
+	}
+	return nil
 }
 
 // configPlanCommand is "queues config plan".
@@ -99,21 +133,22 @@ func (ff *fileFlags) submit(ctx context.Context, s *session, how submission) (ch
 	if unreached != nil {
 		return 0, unreached
 	}
+	if err := ff.checkNamespace(f, at); err != nil {
+		return 0, err
+	}
 
 	mayDelete := ff.Prune || ff.Force
 	if mayDelete && !how.dryRun {
 		s.errOut.Say(terminal.Plain, "Applying %s to the server at %s.", ff.File, s.Address())
 	}
 
-	var plan verbatim[reconcile.Plan]
-	err = s.Post(ctx, "/file", reconcile.Request{
+	plan, err := s.sendFile(ctx, how.dryRun, reconcile.Request{
 		Name:           filepath.Base(ff.File),
 		Text:           string(text),
-		DryRun:         how.dryRun,
 		Prune:          ff.Prune,
 		DeleteMessages: ff.Force,
 		Imported:       f.Imported,
-	}, &plan)
+	})
 	rejected, ok := errors.AsType[*adminclient.Error](err)
 	switch {
 	case ok && strings.Contains(rejected.Text, "\n"):
@@ -135,6 +170,31 @@ func (ff *fileFlags) submit(ctx context.Context, s *session, how submission) (ch
 		s.printAlarmWarnings(ctx, plan.value)
 	}
 	return len(plan.value.Changes), nil
+}
+
+// sendFile returns the plan of a file, and applies it unless dryRun is set.
+func (s *session) sendFile(ctx context.Context, dryRun bool, file reconcile.Request) (plan verbatim[reconcile.Plan], _ error) {
+	a := action{method: http.MethodPost, path: "/file", body: &apitypes.FileRequest{Request: file}, long: true}
+	if dryRun {
+		err := s.Read(ctx, a.request(apitypes.Consent{DryRun: true}), &plan)
+		return plan, err
+	}
+
+	preview, err := s.dryRun(ctx, a)
+	if err != nil {
+		return plan, err
+	}
+
+	err = s.actOn(ctx, a, preview, &plan)
+	if adminclient.IsOutcomeUnknown(err) {
+		s.errOut.Say(terminal.Warn, `The server stops when the connection ends, so the file may be partly applied. "queues config plan" shows what is left.`)
+	}
+
+	// The warnings have been printed already.
+	plan.value.Notes = slices.DeleteFunc(plan.value.Notes, func(note string) bool {
+		return slices.ContainsFunc(preview.Effects, func(effect apitypes.Effect) bool { return effect.Text == note })
+	})
+	return plan, err
 }
 
 // printAlarmWarnings warns about the alarms in the session's region that a plan has created or
@@ -231,10 +291,8 @@ func (s *session) printFilePlan(p reconcile.Plan, dryRun bool) {
 		switch {
 		case c.Action != "delete":
 			s.out.Say(terminal.Bold, "%s %s", c.Action, c.Subject())
-		case c.Queue != "":
+		case c.Queue != "" || c.Messages > 0:
 			s.out.Say(terminal.Alert, "delete %s, with %s", c.Subject(), messages(c.Messages))
-		case c.Messages > 0:
-			s.out.Say(terminal.Alert, "delete %s, but keep trying to deliver %s", c.Subject(), messages(c.Messages))
 		default:
 			s.out.Say(terminal.Alert, "delete %s", c.Subject())
 		}

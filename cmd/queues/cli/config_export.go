@@ -2,9 +2,11 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -90,11 +92,11 @@ func (e *serverExport) print(ctx context.Context, s *session) error {
 // printConfig prints the YAML text of a configuration file, optionally converted to JSON.
 func printConfig(out *terminal.Screen, text string, asJSON bool) error {
 	if asJSON {
-		var document map[string]any
+		var document yaml.Node
 		if err := yaml.Unmarshal([]byte(text), &document); err != nil {
 			return err
 		}
-		out.JSON(document)
+		out.JSON(jsonValueOf(&document))
 		return out.Err()
 	}
 
@@ -105,4 +107,31 @@ func printConfig(out *terminal.Screen, text string, asJSON bool) error {
 		out.Write(line)
 	}
 	return out.Err()
+}
+
+// jsonValueOf converts YAML that [queuefile.Marshal] wrote. Numbers keep their digits, because a filter policy
+// that says 1.10 would otherwise differ from the server's.
+func jsonValueOf(n *yaml.Node) any {
+	switch n.Kind {
+	case yaml.DocumentNode:
+		return jsonValueOf(n.Content[0])
+	case yaml.MappingNode:
+		object := map[string]any{}
+		for pair := range slices.Chunk(n.Content, 2) {
+			object[pair[0].Value] = jsonValueOf(pair[1])
+		}
+		return object
+	case yaml.SequenceNode:
+		list := []any{}
+		for _, item := range n.Content {
+			list = append(list, jsonValueOf(item))
+		}
+		return list
+	}
+
+	// Marshal quotes every string that is valid JSON.
+	if n.Style == 0 && json.Valid([]byte(n.Value)) {
+		return json.RawMessage(n.Value)
+	}
+	return n.Value
 }

@@ -51,7 +51,7 @@ func (c *consumerChoice) act(ctx context.Context, s *session, verb string, respo
 	if err != nil {
 		return err
 	}
-	return s.Send(ctx, http.MethodPost, consumerPath(found)+"/"+verb, struct{}{}, response)
+	return s.act(ctx, action{method: http.MethodPost, path: consumerPath(found) + "/" + verb}, response)
 }
 
 // warnIfPaused says that a consumer is paused, because a successful change or test suggests that it delivers messages.
@@ -89,6 +89,12 @@ func (c *consumerResumeCommand) Run(ctx context.Context, s *session) error {
 	var got verbatim[apitypes.ConsumerDetail]
 	if err := c.act(ctx, s, "resume", &got); err != nil {
 		return err
+	}
+
+	if got.value.Reason == apitypes.ReasonQueuePaused {
+		s.done(got, `The pause of %s has ended. To deliver messages, also run "queues resume %s%s".`,
+			titleOf(&got.value.Consumer), got.value.Queue, c.namespaceFlags())
+		return nil
 	}
 	s.done(got, "Resumed %s.", titleOf(&got.value.Consumer))
 	return nil

@@ -27,7 +27,7 @@ func (p *planner) authorizeQueue(ctx context.Context, s *queueStep) error {
 	}
 
 	var actions []engine.Action
-	if s.setsRedrive || s.setsSubscription || s.setsUpstream || s.extendsPolicy {
+	if s.setsRedrive || s.setsSubscription || s.setsUpstream || len(s.newGrants) > 0 {
 		actions = append(actions, engine.ActionConfigure)
 	}
 	if s.seeds {
@@ -89,6 +89,8 @@ func (p *planner) putQueue(ctx context.Context, s *queueStep) error {
 		// Another caller created it first, perhaps with other settings.
 		s.seeds = false
 	}
+
+	s.update.Precondition = s.requirePlannedPolicy
 	return p.updateQueue(ctx, s, s.update)
 }
 

@@ -137,11 +137,17 @@ func (p *planner) principalARN(account string) string {
 	return arn.Root(account).String()
 }
 
-// configureSubscription atomically replaces the subscription attributes that a configuration file can set
-// with the given attributes. It does nothing if they already match.
+// configureSubscription atomically writes the attributes in which sub differs from the given attributes, so that
+// a concurrent change of another attribute stays.
 func (p *planner) configureSubscription(ctx context.Context, sub *topic.Subscription, attributes map[string]string) error {
-	owned := queuefile.SubscriberAttributes()
-	if differences(owned, topicSettings(sub.Attributes, nil), topicSettings(attributes, nil)) == nil {
+	var changed []string
+	for _, d := range differences(queuefile.SubscriberAttributes(), topicSettings(sub.Attributes, nil), topicSettings(attributes, nil)) {
+		changed = append(changed, d.Setting)
+		if d.Setting == topic.FilterPolicy || d.Setting == topic.FilterPolicyScope { // they only work as a pair
+			changed = append(changed, topic.FilterPolicy, topic.FilterPolicyScope)
+		}
+	}
+	if changed == nil {
 		return nil
 	}
 
@@ -150,10 +156,10 @@ func (p *planner) configureSubscription(ctx context.Context, sub *topic.Subscrip
 		return err
 	}
 	return g.Configure(ctx, func(sub *topic.Subscription) error {
-		for _, name := range owned {
-			delete(sub.Attributes, name)
+		for _, name := range changed {
+			sub.Attributes[name] = attributes[name]
 		}
-		maps.Copy(sub.Attributes, attributes)
+		maps.DeleteFunc(sub.Attributes, func(_, value string) bool { return value == "" })
 		return nil
 	})
 }

@@ -26,7 +26,6 @@ func ServerCaller(home engine.Namespace) Caller {
 type Request struct {
 	Name           string `json:"name"`
 	Text           string `json:"text"`
-	DryRun         bool   `json:"dryRun,omitempty"`
 	Prune          bool   `json:"prune,omitempty"`
 	DeleteMessages bool   `json:"deleteMessages,omitempty"`
 	// Imported is the file's Imported field, which Text cannot express.
@@ -45,6 +44,14 @@ type Request struct {
 type Plan struct {
 	Changes []Change `json:"changes"`
 	Notes   []string `json:"notes,omitempty"`
+	// Warnings are the notes about changes that lose messages, or take them from others.
+	Warnings []Warning `json:"-"`
+}
+
+// Warning is a note that a caller of the admin API must accept. Its Code does not depend on counts.
+type Warning struct {
+	Code string
+	Text string
 }
 
 // Change creates, updates or deletes one queue, topic, subscriber of a topic, alarm or channel.

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"queues/compat/queuefile"
@@ -81,6 +82,7 @@ func (p *planner) plan(ctx context.Context, f *queuefile.File) (err error) {
 		return err
 	}
 	p.checkUnused()
+	p.checkPolicies(ctx)
 	if p.problems != nil {
 		return invalid("%s", strings.Join(p.problems, "\n"))
 	}
@@ -132,6 +134,22 @@ func (p *planner) note(r *resource, format string, args ...any) {
 	p.result.Notes = append(p.result.Notes, r.label()+": "+fmt.Sprintf(format, args...))
 }
 
+// warn adds a note that a caller of the admin API must accept. Kind begins the warning's code.
+func (p *planner) warn(r *resource, kind, format string, args ...any) {
+	p.note(r, format, args...)
+	w := Warning{Code: kind + ":" + r.label(), Text: p.result.Notes[len(p.result.Notes)-1]}
+	p.result.Warnings = append(p.result.Warnings, w)
+}
+
+// requireForce rejects a change that loses messages, with advice. If the request allows the loss, it warns instead.
+func (p *planner) requireForce(r *resource, kind, consequence, advice string) {
+	if p.request.DeleteMessages {
+		p.warn(r, kind, "%s.", consequence)
+	} else {
+		p.reject(r, "%s: %s", consequence, advice)
+	}
+}
+
 // reject makes the plan fail. Planning continues, so that the caller sees all problems at once.
 func (p *planner) reject(r *resource, format string, args ...any) {
 	p.problems = append(p.problems, r.label()+": "+fmt.Sprintf(format, args...))
@@ -150,21 +168,22 @@ func (p *planner) apply(ctx context.Context) error {
 		}
 	}
 
-	for _, w := range p.writes {
-		if err := w.run(ctx); err != nil {
-			return &PartlyAppliedError{Subject: w.resource.label(), Err: err}
-		}
-	}
-
+	writes := slices.Clone(p.writes)
 	for _, d := range dependentsFirst(p.pruned) {
-		if err := p.prune(ctx, d); err != nil {
-			return &PartlyAppliedError{Subject: d.label(), Err: err}
-		}
+		writes = append(writes, write{resource: d.resource, run: func(ctx context.Context) error { return p.prune(ctx, d) }})
+	}
+	for _, r := range p.released {
+		writes = append(writes, write{resource: r, run: func(ctx context.Context) error { return p.release(ctx, r) }})
 	}
 
-	for _, r := range p.released {
-		if err := p.release(ctx, r); err != nil {
-			return &PartlyAppliedError{Subject: r.label(), Err: err}
+	for _, w := range writes {
+		// Some writes finish even if their context ends.
+		err := ctx.Err()
+		if err == nil {
+			err = w.run(ctx)
+		}
+		if err != nil {
+			return &PartlyAppliedError{Subject: w.resource.label(), Err: err}
 		}
 	}
 

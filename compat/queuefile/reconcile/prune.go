@@ -124,12 +124,16 @@ func (p *planner) planPrune(ctx context.Context, d *droppedResource) (err error)
 		}
 	}
 
-	if change.Messages > 0 && !p.request.DeleteMessages {
-		if d.kind == ofSubscriber {
-			p.reject(d.resource, "it still has undelivered messages (%d): wait for their delivery, or add --force", change.Messages)
-		} else {
-			p.reject(d.resource, "the queue still has messages (%d): empty it, or add --force", change.Messages)
-		}
+	switch n := change.Messages; {
+	case n == 0: // nothing is lost
+	case d.kind == ofSubscriber && p.request.DeleteMessages:
+		p.warn(d.resource, "messages", "its undelivered messages (%d) go to its dead-letter queue, or are dropped if it has none.", n)
+	case d.kind == ofSubscriber:
+		p.reject(d.resource, "it still has undelivered messages (%d): wait for their delivery, or add --force", n)
+	case p.request.DeleteMessages:
+		p.warn(d.resource, "messages", "its messages (%d) are deleted.", n)
+	default:
+		p.reject(d.resource, "the queue still has messages (%d): empty it, or add --force", n)
 	}
 
 	p.result.Changes = append(p.result.Changes, change)

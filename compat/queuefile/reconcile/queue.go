@@ -1,8 +1,8 @@
 package reconcile
 
 import (
-	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -10,7 +10,6 @@ import (
 
 	"queues/compat"
 	"queues/compat/queuefile"
-	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/engine/topic"
@@ -31,10 +30,10 @@ type queueStep struct {
 	skipsUpstream bool
 	// seeds is true if the file's messages are to be sent.
 	seeds bool
-	// grants are the topics that the queue must allow although the file gives it no policy. extendsPolicy is
-	// true if that takes a new statement.
-	grants        []topic.Name
-	extendsPolicy bool
+	// grants are the topics that the queue must allow although the file gives it no policy. newGrants
+	// are the topics for which that takes a new statement.
+	grants    []topic.Name
+	newGrants []topic.Name
 	// granted is the new value of [record].Granted.
 	granted []string
 }
@@ -79,7 +78,7 @@ func (p *planner) planQueues(ctx context.Context, f *queuefile.File) error {
 		p.addPermissionCheck(func(ctx context.Context) error { return p.authorizeQueue(ctx, s) })
 	}
 
-	p.addQueueWrites(p.steps, p.putQueue, p.putMessages, p.putRedrive)
+	p.addQueueWrites(p.steps, p.putQueue, p.putGrants, p.putMessages, p.putRedrive)
 	p.addQueueWrites(p.deadLetterQueuesFirst(), p.putUpstream)
 	p.addQueueWrites(p.steps, p.putSubscription, p.putRecord)
 	return nil
@@ -190,12 +189,15 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 		diffs = slices.DeleteFunc(diffs, func(d Difference) bool { return d.Setting == keyRetention })
 		p.note(s.resource, `its stored settings are corrupt, so its retention is not set. "queues status" says how to repair it.`)
 	}
-	if p.allowTopics(ctx, s) {
-		attributes[keyPolicy] = compat.PolicyOf(s.after)
+	p.allowTopics(ctx, s)
+	s.setUpdate(diffs, attributes)
+	if len(s.newGrants) > 0 {
+		if s.replacesPolicy() { // a pruned policy must not leave the topics without access in between
+			s.update.Attributes[keyPolicy] = compat.PolicyOf(s.after)
+		}
 		diffs = slices.DeleteFunc(diffs, func(d Difference) bool { return d.Setting == keyPolicy })
 		diffs = append(diffs, Difference{Setting: keyPolicy, Server: have[keyPolicy], File: settingsOf(s.after, nil)[keyPolicy]})
 	}
-	s.setUpdate(diffs, attributes)
 
 	s.seeds = len(s.Messages) > 0 && !s.exists && p.Seeds && !p.request.repeated
 	if s.seeds {
@@ -216,48 +218,6 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 	return p.checkRetention(ctx, s, owned)
 }
 
-// allowTopics adds a statement to the policy of s.after for each topic of s.grants that the policy does not
-// allow yet, and reports whether it added any. The file does not own the policy, so other statements stay.
-// It leaves alone a queue that mirrors a queue on AWS, and a policy that another file declares. If the
-// server applies its own file, it also does not restore access that was revoked by hand.
-func (p *planner) allowTopics(ctx context.Context, s *queueStep) bool {
-	record := p.records[s.id]
-	_, isDeclared := record.Settings[keyPolicy]
-	belongsToOther := isDeclared && record.Owner != p.owner && !record.Dropped
-	if len(s.grants) == 0 || !p.Topics.NeedsPermissions() || belongsToOther || s.before.HasUpstream || p.Engine.IsAttached(s.Name.Namespace) {
-		return false
-	}
-
-	for _, from := range s.grants {
-		if p.Topics.QueueAllowsWithKeys(ctx, from, s.after) {
-			s.granted = append(s.granted, from.ARN())
-			continue
-		}
-		if p.request.manualChanges == keepManual && !record.Dropped && slices.Contains(record.Granted, from.ARN()) {
-			s.granted = append(s.granted, from.ARN())
-			p.noteManualChange(s.resource, "the policy for the topic "+from.Name)
-			continue
-		}
-
-		// If the policy is full or denies the topic explicitly, noteRejections reports the drop.
-		if extended, ok := topics.WithPermission(ctx, p.Topics, from, s.after); ok {
-			s.after = extended
-			s.extendsPolicy = true
-			s.granted = append(s.granted, from.ARN())
-		}
-	}
-	return s.extendsPolicy
-}
-
-// recordGrants plans to store s.granted if the server applies its own file, even if another file owns the queue.
-func (p *planner) recordGrants(s *queueStep) {
-	old := p.records[s.id]
-	if p.request.manualChanges != revertSafely && !slices.Equal(old.Granted, s.granted) {
-		s.newRecord = cmp.Or(s.newRecord, &old)
-		s.newRecord.Granted = s.granted
-	}
-}
-
 // checkRetention rejects a shorter retention period if it would delete messages before their delivery, or if an
 // operator has raised the period and the queue still has messages that the operator may want to save.
 func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared settings) error {
@@ -271,18 +231,16 @@ func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared set
 	if err != nil {
 		return err
 	}
-	if p.request.DeleteMessages {
-		return nil
-	}
 
-	const advice = `write MessageRetentionPeriod: %.0f, or run "queues config apply --force"`
+	advice := fmt.Sprintf(`write MessageRetentionPeriod: %.0f, or run "queues config apply --force"`, s.before.Retention.Seconds())
+	retention := s.after.Retention.String()
 	switch {
 	case !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention:
-		p.reject(s.resource, "a retention of %s would delete messages now: "+advice, s.after.Retention, s.before.Retention.Seconds())
+		p.requireForce(s.resource, "retention", "a retention of "+retention+" would delete messages now", advice)
 	case s.before.MayHaveDelayBeyond(n, s.after.Retention):
-		p.reject(s.resource, "under a retention of %s, delayed messages could expire before they become visible: "+advice, s.after.Retention, s.before.Retention.Seconds())
+		p.requireForce(s.resource, "retention", "under a retention of "+retention+", delayed messages could expire before they become visible", advice)
 	case n.Visible+n.InFlight+n.Delayed > 0 && p.changedByHand(s.resource, keyRetention, declared):
-		p.reject(s.resource, "the retention was raised by hand, and the queue's messages could expire under the file's: "+advice, s.before.Retention.Seconds())
+		p.requireForce(s.resource, "retention", "the retention was raised by hand, and the queue's messages could expire under the file's", advice)
 	}
 	return nil
 }

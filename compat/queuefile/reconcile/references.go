@@ -36,13 +36,18 @@ func (p *planner) addStoredReferences(refs ...reference) {
 	}
 }
 
-// checkUnused rejects the deletion of any resource that a remaining resource refers to.
-func (p *planner) checkUnused() {
+// prunedKeys returns the set of the resources that the plan deletes.
+func (p *planner) prunedKeys() map[resourceKey]bool {
 	isPruned := map[resourceKey]bool{}
 	for _, d := range p.pruned {
 		isPruned[d.resourceKey] = true
 	}
+	return isPruned
+}
 
+// checkUnused rejects the deletion of any resource that a remaining resource refers to.
+func (p *planner) checkUnused() {
+	isPruned := p.prunedKeys()
 	for _, d := range p.pruned {
 		reported := map[string]bool{}
 		for _, ref := range p.references[d.resourceKey] {
@@ -75,10 +80,11 @@ func (p *planner) subscriberReferences(subscriber resourceKey, queues ...engine.
 
 // addSubscriptionReferences records the queues and dead-letter queues of confirmed SNS subscriptions as in
 // use, so that the plan cannot delete them. That means reading every topic, so it does nothing unless the
-// plan deletes a queue. Unless the request may delete messages, that includes the dead-letter queues of
+// plan deletes a queue or replaces its policy. Unless the request may delete messages, that includes the dead-letter queues of
 // removed subscriptions whose messages are still waiting.
 func (p *planner) addSubscriptionReferences(ctx context.Context) error {
-	if !slices.ContainsFunc(p.pruned, func(d *droppedResource) bool { return d.kind == ofQueue }) {
+	prunesQueue := slices.ContainsFunc(p.pruned, func(d *droppedResource) bool { return d.kind == ofQueue })
+	if !prunesQueue && !slices.ContainsFunc(p.steps, (*queueStep).replacesPolicy) {
 		return nil
 	}
 

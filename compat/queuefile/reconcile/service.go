@@ -28,13 +28,31 @@ type Service struct {
 	Seeds bool
 }
 
-// Apply makes the server match a configuration file that was sent to the admin API, and returns the
-// changes. A dry run only computes them. Apply rejects secrets that refer to the server's files or
-// environment variables, and skips new or changed functions with a note.
-func (s *Service) Apply(ctx context.Context, c Caller, in Request) (Plan, error) {
+// Prepared is a file that has been planned, and can be applied once.
+type Prepared struct {
+	Plan
+	planner *planner
+}
+
+// Apply makes the planned changes. It checks all permissions first, and stops between two changes if ctx ends.
+func (p *Prepared) Apply(ctx context.Context) error { return p.planner.apply(ctx) }
+
+// PrunedQueues returns the queues that the plan deletes.
+func (p *Prepared) PrunedQueues() (names []engine.QueueName) {
+	for _, d := range p.planner.pruned {
+		if d.kind == ofQueue {
+			names = append(names, d.name)
+		}
+	}
+	return names
+}
+
+// Prepare plans a configuration file that was sent to the admin API, and changes nothing. It rejects secrets that
+// refer to the server's files or environment variables, and skips new or changed functions with a note.
+func (s *Service) Prepare(ctx context.Context, c Caller, in Request) (*Prepared, error) {
 	f, err := queuefile.ParseUntrusted(in.Name, []byte(in.Text))
 	if err != nil {
-		return Plan{}, invalid("%v", err)
+		return nil, invalid("%v", err)
 	}
 
 	// A caller must not have the server's own secrets sent to an endpoint.
@@ -42,17 +60,17 @@ func (s *Service) Apply(ctx context.Context, c Caller, in Request) (Plan, error)
 		return "", errors.New(`the server does not read environment variables or files for API callers: send the value, as "queues config apply" does`)
 	})
 	if err != nil {
-		return Plan{}, invalid("%v", err)
+		return nil, invalid("%v", err)
 	}
 	if in.Prune && f.Owner == "" {
-		return Plan{}, invalid(`Pruning needs a line such as "owner: shop" in the file, to tell its queues from those of other files. ` +
+		return nil, invalid(`Pruning needs a line such as "owner: shop" in the file, to tell its queues from those of other files. ` +
 			`Convert another tool's file with "queues config convert" first.`)
 	}
 
 	f.Imported = in.Imported
-	out, err := s.run(ctx, c, in, f)
+	out, err := s.prepare(ctx, c, in, f)
 	if err != nil {
-		return out, err // the caller writes the plan to the audit log even after an error
+		return nil, err
 	}
 
 	running := map[string]eventsource.Function{}
@@ -70,8 +88,17 @@ func (s *Service) Apply(ctx context.Context, c Caller, in Request) (Plan, error)
 	return out, nil
 }
 
-// run plans a parsed file, and applies the plan unless the request is a dry run.
+// run plans a parsed file, and applies the plan.
 func (s *Service) run(ctx context.Context, c Caller, in Request, f *queuefile.File) (Plan, error) {
+	prepared, err := s.prepare(ctx, c, in, f)
+	if err != nil {
+		return Plan{}, err
+	}
+	return prepared.Plan, prepared.Apply(ctx)
+}
+
+// prepare plans a parsed file.
+func (s *Service) prepare(ctx context.Context, c Caller, in Request, f *queuefile.File) (*Prepared, error) {
 	p := &planner{
 		Service:    s,
 		caller:     c,
@@ -85,14 +112,9 @@ func (s *Service) run(ctx context.Context, c Caller, in Request, f *queuefile.Fi
 		references: map[resourceKey][]reference{},
 	}
 	if err := p.plan(ctx, f); err != nil {
-		return p.result, err
+		return nil, err
 	}
-	if in.DryRun {
-		return p.result, nil
-	}
-
-	err := p.apply(ctx)
-	return p.result, err
+	return &Prepared{Plan: p.result, planner: p}, nil
 }
 
 func functionsOf(f *queuefile.File, home engine.Namespace) (all []eventsource.Function) {

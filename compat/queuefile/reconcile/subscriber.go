@@ -244,8 +244,9 @@ func (p *planner) projectSubscriber(s *subscriberStep, diffs []Difference, decla
 	for _, d := range diffs {
 		after[d.Setting] = s.wanted.Attributes[d.Setting]
 		removesDeadLetterQueue := d.Setting == topic.RedrivePolicy && d.File == ""
-		if removesDeadLetterQueue && p.changedByHand(s.resource, d.Setting, declared) && !p.request.DeleteMessages {
-			p.reject(s.resource, `its dead-letter queue was added by hand: write deadLetterQueue in the file, or run "queues config apply --force" to remove it`)
+		if removesDeadLetterQueue && p.changedByHand(s.resource, d.Setting, declared) {
+			p.requireForce(s.resource, "dead-letter-queue", "its dead-letter queue was added by hand, and would be removed",
+				`write deadLetterQueue in the file, or run "queues config apply --force"`)
 		}
 	}
 

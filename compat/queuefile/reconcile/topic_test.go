@@ -38,6 +38,8 @@ type server struct {
 	t      *testing.T
 	node   *enginetest.Node
 	caller Caller
+	// dryRun makes Apply stop after the plan.
+	dryRun bool
 }
 
 func newServer(t *testing.T, authorizer engine.Authorizer) server {
@@ -76,6 +78,24 @@ func (s server) must(err error) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
+}
+
+// previewing returns a copy of the server that applies nothing.
+func (s server) previewing() server {
+	s.dryRun = true
+	return s
+}
+
+// Apply plans a file and applies it, as the admin API does.
+func (s server) Apply(ctx context.Context, c Caller, in Request) (Plan, error) {
+	prepared, err := s.Prepare(ctx, c, in)
+	if err != nil {
+		return Plan{}, err
+	}
+	if s.dryRun {
+		return prepared.Plan, nil
+	}
+	return prepared.Plan, prepared.Apply(ctx)
 }
 
 // want applies a file and compares the plan's summary, or "refused" after an error, with outcome. The plan
@@ -153,7 +173,7 @@ func TestTopicsRoundTrip(t *testing.T) {
 			"create " + url + ", create " + url + ", create topic payments.fifo, create subscriber queue ledger.fifo of topic payments.fifo"
 	)
 
-	s.want(Request{Text: text, DryRun: true}, created, "example.com/orders?(hidden)", "far does not exist")
+	s.previewing().want(Request{Text: text}, created, "example.com/orders?(hidden)", "far does not exist")
 	s.want(file(text), created)
 	s.want(file(text), "none", "until it confirms")
 	if n := s.waiting("orders"); n != 2 {
@@ -294,7 +314,7 @@ func TestRejectedTopicsChangeNothing(t *testing.T) {
   Principal: {Service: sns.amazonaws.com}, Resource: "*", Condition: {ArnEquals: {"aws:SourceArn": "arn:aws:sns:us-east-1:000000000000:%s"}}}]}}}}`
 	user := s.as("sqs:*", "sns:*")
 	user.want(file(fmt.Sprintf(admits, "other")), "create a, create topic t, create subscriber queue a of topic t", "the queue a would reject every message from the topic")
-	plan, err := user.Apply(t.Context(), user.caller, Request{Name: "f", Text: fmt.Sprintf(admits, "t"), DryRun: true})
+	plan, err := user.previewing().Apply(t.Context(), user.caller, Request{Name: "f", Text: fmt.Sprintf(admits, "t")})
 	if err != nil || len(plan.Notes) > 0 {
 		t.Errorf("Apply() with a policy that admits the topic returned the notes %v and the error %v, want neither", plan.Notes, err)
 	}

@@ -72,11 +72,24 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 		}
 	}
 
+	if have == nil && first != upstream.Proxy {
+		p.warnOfStage(s, first)
+	}
+
 	// An existing upstream gets the warning too, because the server may have had no access keys when it was added.
 	if p.Engine.HasAuthorizer() {
 		p.note(s.resource, "%s", upstream.PolicyWarning)
 	}
 	return want, p.rejectIfInvalid(s.resource, p.Upstreams.CheckAddress(s.Name, declared.Address))
+}
+
+// warnOfStage describes an upstream that skips the stage proxy, and with it the checks of a switch.
+func (p *planner) warnOfStage(s *queueStep, stage upstream.Stage) {
+	text := "its upstream starts in the stage %s, so this server takes the upstream's messages at once, and consumers that still poll the upstream miss them."
+	if stage == upstream.Local {
+		text += " Messages that are sent to this server no longer reach the upstream."
+	}
+	p.warn(s.resource, "stage", text+` Without "stage" in the file, "queues migrate switch" checks for such consumers first.`, stage)
 }
 
 // planDroppedUpstream rejects the pruning of a queue whose upstream the file may not detach.

@@ -8,7 +8,6 @@ import (
 
 	"queues/engine"
 	"queues/engine/consumer"
-	"queues/engine/consumer/subscription"
 	"queues/engine/monitor"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
@@ -21,12 +20,8 @@ var manageActions = [...]engine.Action{engine.ActionInspect, engine.ActionConfig
 // resumeActions lists the permissions needed to resume a consumer without changing it.
 var resumeActions = [...]engine.Action{engine.ActionInspect, engine.ActionPause, engine.ActionReceive, engine.ActionAcknowledge}
 
-const (
-	// secretOverlap is how long deliveries are signed with both secrets after a rotation.
-	secretOverlap = 24 * time.Hour
-	// testTimeout is the timeout of a test delivery. It is shorter than the admin port's write timeout.
-	testTimeout = 25 * time.Second
-)
+// testTimeout is the timeout of a test delivery. It is shorter than the admin port's write timeout.
+const testTimeout = 25 * time.Second
 
 var errNoConsumer = jsonapi.Errorf(http.StatusNotFound, "consumer_not_found", "The queue has no such consumer.")
 
@@ -84,118 +79,81 @@ func changedConsumer(r *request) (apitypes.ConsumerDetail, error) {
 	return d, nil
 }
 
-// withConsumer checks that the caller may perform the actions, and calls do with the ID of the consumer in
-// the request path.
-func withConsumer(r *request, do func(ctx context.Context, id string) error, actions ...engine.Action) error {
-	r.audit("consumer %.100q", r.vars["consumer"])
-	c, _, err := findConsumer(r, actions...)
-	if err != nil {
-		return err
-	}
-
-	err = do(r.ctx, c.ID)
+// consumerError converts the registry's error about a consumer that was removed meanwhile.
+func consumerError(err error) error {
 	if errors.Is(err, consumer.ErrNotFound) {
 		return errNoConsumer
 	}
 	return err
 }
 
-func pauseConsumer(r *request) (any, error) {
-	if err := withConsumer(r, r.api.options.Consumers.Pause, engine.ActionInspect, engine.ActionPause); err != nil {
-		return nil, err
+// consumerAction returns the action that calls do with the ID of a consumer.
+func consumerAction(r *request, c monitor.Consumer, do func(ctx context.Context, id string) error, effects ...apitypes.Effect) *action {
+	apply := func() (any, error) {
+		r.audit("consumer %.100q", r.vars["consumer"])
+		if err := do(r.ctx, c.ID); err != nil {
+			return nil, consumerError(err)
+		}
+		return changedConsumer(r)
 	}
-	return changedConsumer(r)
+	return &action{effects: effects, resourceID: c.ID, apply: apply}
 }
 
-func resumeConsumer(r *request) (any, error) {
-	if err := withConsumer(r, r.api.options.Consumers.Resume, resumeActions[:]...); err != nil {
-		return nil, err
-	}
-	return changedConsumer(r)
-}
-
-func resumeRestored(r *request) (any, error) {
-	if err := r.decode(&struct{}{}); err != nil {
-		return nil, err
-	}
-	resumed, left, err := r.api.options.Consumers.ResumeRestored(r.ctx)
-	r.audit("%d subscriptions", resumed) // some may have resumed before an error
+func pauseConsumer(r *request) (*action, error) {
+	c, _, err := findConsumer(r, engine.ActionInspect, engine.ActionPause)
 	if err != nil {
 		return nil, err
 	}
 
-	return apitypes.ResumedSubscriptions{Resumed: resumed, Left: left}, nil
+	effect := note("paused", "The consumer takes no more messages from %s, where they can still expire.", c.Queue.Name)
+	return consumerAction(r, c, r.api.options.Consumers.Pause, effect), nil
+}
+
+func resumeConsumer(r *request) (*action, error) {
+	c, _, err := findConsumer(r, resumeActions[:]...)
+	if err != nil {
+		return nil, err
+	}
+
+	q, err := r.open(engine.ActionInspect)
+	if err != nil {
+		return nil, err
+	}
+
+	effect := note("resumed", "The consumer takes messages from %s again.", c.Queue.Name)
+	if q.Paused {
+		effect = warning("queue-paused", "The queue %s is paused, so the consumer gets no messages until you also resume the queue.", c.Queue.Name)
+	}
+	return consumerAction(r, c, r.api.options.Consumers.Resume, effect), nil
+}
+
+func resumeRestored(r *request) (*action, error) {
+	apply := func() (any, error) {
+		resumed, left, err := r.api.options.Consumers.ResumeRestored(r.ctx)
+		r.audit("%d subscriptions", resumed) // some may have resumed before an error
+		if err != nil {
+			return nil, err
+		}
+		return apitypes.ResumedSubscriptions{Resumed: resumed, Left: left}, nil
+	}
+
+	effect := note("restored", "The subscriptions and alarm channels that a restore has paused deliver again, in every account and region. "+
+		"They repeat the deliveries that were made after the backup.")
+	return &action{effects: []apitypes.Effect{effect}, apply: apply}, nil
 }
 
 func testConsumer(r *request) (any, error) {
-	var record consumer.Record
-	err := withConsumer(r, func(_ context.Context, id string) (err error) {
-		ctx, cancel := r.waitContext(r.api.engine.Clock().Now().Add(testTimeout))
-		defer cancel()
-		record, err = r.api.options.Consumers.Test(ctx, id)
-		return err
-	}, manageActions[:]...)
+	r.audit("consumer %.100q", r.vars["consumer"])
+	c, _, err := findConsumer(r, manageActions[:]...)
 	if err != nil {
 		return nil, err
 	}
 
+	ctx, cancel := r.waitContext(r.api.engine.Clock().Now().Add(testTimeout))
+	defer cancel()
+	record, err := r.api.options.Consumers.Test(ctx, c.ID)
+	if err != nil {
+		return nil, consumerError(err)
+	}
 	return deliveryOf(record), nil
-}
-
-func createSubscription(r *request) (any, error) {
-	r.status = http.StatusCreated
-	return subscribe(r, r.api.options.Subscriptions.Create)
-}
-
-func updateSubscription(r *request) (any, error) {
-	return subscribe(r, r.api.options.Subscriptions.Update)
-}
-
-// subscribe authorizes and decodes a change to a push subscription, stores it with save, and returns the
-// result.
-func subscribe(
-	r *request,
-	save func(context.Context, engine.Principal, engine.QueueName, subscription.Change) (subscription.View, error),
-) (any, error) {
-	if err := requireAll(r, manageActions[:]...); err != nil {
-		return nil, err
-	}
-
-	var in subscription.Change
-	if err := r.decode(&in); err != nil {
-		return nil, err
-	}
-
-	saved, err := save(r.ctx, r.who, r.queue(), in)
-	if err != nil {
-		return nil, err
-	}
-	return changedSubscription(r, saved)
-}
-
-func rotateSecret(r *request) (any, error) {
-	if err := requireAll(r, manageActions[:]...); err != nil {
-		return nil, err
-	}
-	saved, err := r.api.options.Subscriptions.RotateSecret(r.ctx, r.who, r.queue(), secretOverlap)
-	if err != nil {
-		return nil, err
-	}
-	return changedSubscription(r, saved)
-}
-
-func deleteSubscription(r *request) (any, error) {
-	return nil, r.api.options.Subscriptions.Delete(r.ctx, r.who, r.queue())
-}
-
-func changedSubscription(r *request, v subscription.View) (any, error) {
-	r.audit("%s pushes to %s", v.Slug, consumer.RedactURL(v.Status.Address))
-	r.vars["consumer"] = string(consumer.KindSubscription)
-	d, err := changedConsumer(r)
-	if err != nil {
-		return nil, err
-	}
-
-	d.SigningSecret = v.SigningSecret
-	return d, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"queues/compat/queuefile/reconcile"
 	"queues/engine"
+	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
 
@@ -17,8 +18,8 @@ func (r *request) fileCaller() reconcile.Caller {
 	return reconcile.Caller{Who: r.who, Home: r.space, Operator: r.operator}
 }
 
-func applyFile(r *request) (any, error) {
-	var in reconcile.Request
+func applyFile(r *request) (*action, error) {
+	var in apitypes.FileRequest
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
@@ -30,25 +31,42 @@ func applyFile(r *request) (any, error) {
 		return nil, err
 	}
 
-	// The plan is audited even after an error, because a part of it may have been applied.
-	plan, err := r.api.options.Files.Apply(r.ctx, r.fileCaller(), in)
-	r.audit("%q: %s", in.Name, plan.Summary())
-	if in.DryRun {
-		r.markUnchanged()
-	}
-
-	if partly, ok := errors.AsType[*reconcile.PartlyAppliedError](err); ok {
-		e := translate(fileError(partly.Err))
-		if e.Status == http.StatusNotFound {
-			e = jsonapi.Errorf(http.StatusConflict, "changed_meanwhile", "It was deleted meanwhile.")
-		}
-		return nil, errors.Join(jsonapi.Errorf(e.Status, e.Code, "%s: %s A part of the file may be applied. Apply it again for the rest.", partly.Subject, e.Message), err)
-	}
+	file, err := r.api.options.Files.Prepare(r.ctx, r.fileCaller(), in.Request)
 	if err != nil {
 		return nil, fileError(err)
 	}
 
-	return plan, nil
+	effects, err := r.fileEffects(file)
+	if err != nil {
+		return nil, err
+	}
+
+	details := func(preview apitypes.Preview) (any, error) {
+		return apitypes.FilePlan{Plan: file.Plan, Preview: preview}, nil
+	}
+	apply := func() (any, error) {
+		// The plan is audited even after an error, because a part of it may have been applied.
+		r.audit("%q: %s", in.Name, file.Summary())
+		if err := file.Apply(r.ctx); err != nil {
+			return nil, applyError(err)
+		}
+		return file.Plan, nil
+	}
+	return &action{effects: effects, details: details, apply: apply}, nil
+}
+
+// applyError converts the error of an apply, and says whether a part of the file may be applied.
+func applyError(err error) error {
+	partly, ok := errors.AsType[*reconcile.PartlyAppliedError](err)
+	if !ok {
+		return fileError(err)
+	}
+
+	e := translate(fileError(partly.Err))
+	if e.Status == http.StatusNotFound {
+		e = jsonapi.Errorf(http.StatusConflict, "changed_meanwhile", "It was deleted meanwhile.")
+	}
+	return errors.Join(jsonapi.Errorf(e.Status, e.Code, "%s: %s A part of the file may be applied. Apply it again for the rest.", partly.Subject, e.Message), err)
 }
 
 func exportFile(r *request) (any, error) {

@@ -114,7 +114,9 @@ queues: {dead: , again: , a: {attributes: {DelaySeconds: 1}, tags: {x: y},
 	e.get("/api/queues/a").wantFields("settings.delaySeconds", 1, "consumers.#", 1)
 
 	e.do("PATCH", "/api/queues/again", `{"settings":{"redrive":null}}`).wantStatus(200)
-	e.apply(file, "prune", "deleteMessages").wantFields("changes.*.queue", "[a dead]", "changes.1.messages", 1)
+	e.apply(file, "prune", "deleteMessages").wantError(409, "not_accepted")
+	e.do("POST", "/api/file", map[string]any{"name": "f", "text": file, "prune": true, "deleteMessages": true, "accept": []string{"messages:dead"}}).
+		wantFields("changes.*.queue", "[a dead]", "changes.1.messages", 1)
 	e.get("/api/file").wantFields("text", "account: \"000000000000\"\nregion: us-east-1\nqueues:\n  a: {}\n  again: {}\n  theirs: {}\n")
 	e.apply(file, "prune").wantFields("changes.#", 0, "notes", nil)
 }

@@ -59,6 +59,7 @@ type message struct {
 	GroupID         string            `json:"groupId,omitempty"`
 	DedupID         string            `json:"dedupId,omitempty"`
 	Source          name              `json:"source,omitzero"`
+	SourceID        uuid.UUID         `json:"sourceId,omitzero"`
 	SentAt          time.Time         `json:"sentAt"`
 	FirstReceivedAt time.Time         `json:"firstReceivedAt"`
 	VisibleAt       time.Time         `json:"visibleAt"`
@@ -106,6 +107,9 @@ func Pack(b consumer.Batch) Batch {
 			Attributes:      map[string][]byte{},
 			AttributeTypes:  map[string]string{},
 		}
+		if source := b.Sources[d.Source]; source != nil {
+			m.SourceID = uuid.UUID(source.ID)
+		}
 		if b.Verbatim {
 			m.ReceiptHandle = "" // no API takes the handle of a hidden queue
 		}
@@ -146,6 +150,7 @@ func (b Batch) Unpack(now time.Time) consumer.Batch {
 		Backlog:  engine.Counts{Visible: b.Visible},
 		Test:     b.Test,
 		Verbatim: b.Verbatim,
+		Sources:  map[engine.QueueName]*engine.Queue{},
 	}
 	if b.FIFO {
 		out.Queue.Kind = engine.FIFO
@@ -155,6 +160,10 @@ func (b Batch) Unpack(now time.Time) consumer.Batch {
 	}
 
 	for _, m := range b.Messages {
+		if m.SourceID != uuid.Nil {
+			out.Sources[m.Source.full()] = &engine.Queue{ID: engine.QueueID(m.SourceID), Name: m.Source.full()}
+		}
+
 		d := engine.Delivery{
 			Message: engine.Message{
 				ID:     engine.MessageID(m.MessageID),

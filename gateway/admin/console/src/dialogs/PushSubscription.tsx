@@ -1,13 +1,14 @@
 import { useState } from 'preact/hooks'
-import { api, type Schema } from '../api/client'
+import { action } from '../api/action'
+import type { Schema } from '../api/client'
 import { consumerHref } from '../pages/consumers/parts'
 import { Field, Input, Select } from '../parts/controls'
 import { Copy } from '../parts/Copy'
 import { DurationInput } from '../parts/DurationInput'
 import { Pairs, type Pair } from '../parts/Pairs'
-import { navigate } from '../state/route'
+import { href, navigate, queuePath } from '../state/route'
 import { ActionDialog } from './ActionDialog'
-import { Dialog } from './Dialog'
+import { closeDialog, Dialog } from './Dialog'
 
 type Settings = Schema['SubscriptionChange']
 
@@ -44,12 +45,14 @@ export function PushSubscriptionDialog({ queue: name, existing, headerNames = []
   const set = (changed: Settings) => setTouched({ ...touched, ...changed })
   const numbers = NUMERIC_FIELDS.filter(([key]) => shown.format !== 'sqsd' || !key.startsWith('batch'))
 
-  async function save() {
-    if (existing) {
-      await api('patch', '/api/queues/{name}/subscription', { name, body })
-      return 'Updated the push subscription.'
-    }
-    const made = await api('post', '/api/queues/{name}/subscription', { name, body })
+  const was = { ...existing, headers: Object.fromEntries(headerNames.map(name => [name, '(hidden)'])) }
+  const request = existing
+    ? Object.values(body).some(value => value !== undefined) &&
+      action('patch', '/api/queues/{name}/subscription', { name, body: { ...body, was } })
+    : !!body.endpoint && action('post', '/api/queues/{name}/subscription', { name, body })
+
+  function done(made: Schema['ConsumerDetail']) {
+    if (existing) return 'Updated the push subscription.'
     navigate(consumerHref(made))
     return <SigningSecretDialog secret={made.signingSecret} />
   }
@@ -58,7 +61,8 @@ export function PushSubscriptionDialog({ queue: name, existing, headerNames = []
     <ActionDialog
       title={existing ? `Push subscription of ${name}` : `Push ${name} to a URL`}
       button={existing ? 'Save' : 'Subscribe'}
-      call={save}
+      action={request}
+      done={done}
     >
       <Field label="URL">
         <Input
@@ -69,9 +73,6 @@ export function PushSubscriptionDialog({ queue: name, existing, headerNames = []
           set={endpoint => set({ endpoint })}
         />
       </Field>
-      {existing && body.endpoint && (
-        <p class="note">If the URL had a query string, enter it again. The console hides query strings.</p>
-      )}
       <Field label="Format">
         <Select
           value={shown.format ?? 'queues'}
@@ -118,28 +119,35 @@ export function PushSubscriptionDialog({ queue: name, existing, headerNames = []
           />
         </Field>
       </div>
-      {!existing && (
-        <p class="soft">
-          The endpoint also gets the messages that are already in the queue. Messages are deleted when the
-          endpoint returns a 2xx status.
-        </p>
-      )}
     </ActionDialog>
   )
 }
 
-export function RotateSecret({ queue }: { queue: string }) {
-  async function rotate() {
-    const changed = await api('post', '/api/queues/{name}/subscription/rotate-secret', { name: queue })
-    return <SigningSecretDialog secret={changed.signingSecret} />
+export const RotateSecret = ({ queue }: { queue: string }) => (
+  <ActionDialog
+    title="Rotate signing secret"
+    class="slim"
+    button="Rotate secret"
+    action={action('post', '/api/queues/{name}/subscription/rotate-secret', { name: queue })}
+    done={changed => <SigningSecretDialog secret={changed.signingSecret} />}
+  />
+)
+
+export function DeletePushSubscription({ queue }: { queue: string }) {
+  function done() {
+    closeDialog()
+    navigate(href(queuePath(queue)))
+    return 'Deleted the push subscription.'
   }
   return (
-    <ActionDialog title="Rotate signing secret" class="slim" button="Rotate secret" call={rotate}>
-      <p>
-        For the next 24 hours, requests are signed with both the old and the new secret. Update your endpoint
-        within that time.
-      </p>
-    </ActionDialog>
+    <ActionDialog
+      title={`Delete the push subscription of ${queue}?`}
+      class="slim"
+      button="Unsubscribe"
+      destroys
+      action={action('delete', '/api/queues/{name}/subscription', { name: queue })}
+      done={done}
+    />
   )
 }
 

@@ -1,7 +1,9 @@
 import { useState } from 'preact/hooks'
+import { action } from '../../api/action'
 import { api, type Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { plainLines } from '../../body/lines'
+import { actAtOnce } from '../../dialogs/ActionDialog'
 import { Code } from '../../parts/Code'
 import { Copy } from '../../parts/Copy'
 import { Count, QueueLink, ServerText, Time } from '../../parts/values'
@@ -59,11 +61,11 @@ function ConsumerHeader({ consumer }: { consumer: Consumer }) {
   const { run, error, busy } = useAction()
   const [tested, setTested] = useState<Schema['Delivery']>()
   const at = { name: queue, consumer: consumer.name }
-  const act = (verb: 'pause' | 'resume', done: string) => () =>
-    run(async () => {
+  const act = (verb: 'pause' | 'resume', button: string) => () =>
+    run(() => {
       setTested(undefined)
-      await api('post', `/api/queues/{name}/consumers/{consumer}/${verb}`, at)
-      return done
+      const request = action('post', `/api/queues/{name}/consumers/{consumer}/${verb}`, at)
+      return actAtOnce(`${button} the consumer?`, button, request, () => `${button}d the consumer.`)
     })
   const test = () =>
     run(async () => {
@@ -84,16 +86,18 @@ function ConsumerHeader({ consumer }: { consumer: Consumer }) {
         )}
         {consumer.canPause &&
           (state === 'paused' ? (
-            <button class="main" onClick={act('resume', 'Resumed the consumer.')}>
+            <button class="main" onClick={act('resume', 'Resume')}>
               Resume
             </button>
           ) : (
-            <button onClick={act('pause', 'Paused the consumer.')}>Pause</button>
+            <button onClick={act('pause', 'Pause')}>Pause</button>
           ))}
       </PageHeader>
       <p class="above-1">
         Delivers from <QueueLink name={queue} /> to {targetOf(consumer)}.{' '}
-        {!notice && `${pluralize(consumer.visible, 'message is available', 'messages are available')}.`}
+        {!notice && `${pluralize(consumer.visible, 'message is available', 'messages are available')}.`}{' '}
+        {!!consumer.inFlight &&
+          `${pluralize(consumer.inFlight, 'message is', 'messages are')} being delivered or waiting for a retry.`}
       </p>
       {notice ? (
         <p class="note above-2">

@@ -1,11 +1,7 @@
-import { api, type Schema } from '../../api/client'
-import { useAction } from '../../api/useAction'
-import { FORMATS, RotateSecret, PushSubscriptionDialog } from '../../dialogs/PushSubscription'
-import { DeleteButton } from '../../parts/controls'
+import type { Schema } from '../../api/client'
+import { DeletePushSubscription, FORMATS, RotateSecret, PushSubscriptionDialog } from '../../dialogs/PushSubscription'
 import { DetailList } from '../../parts/DetailList'
-import { ErrorMessage } from '../../parts/states'
 import { dialog } from '../../state/frame'
-import { navigate, href, queuePath } from '../../state/route'
 import { pluralize, formatInteger, formatCompact, formatPeriod } from '../../text/format'
 
 /** Describes the delay before a failed message is retried. Returns an empty string if there is no delay. */
@@ -19,13 +15,6 @@ export function ConsumerSidebar({ consumer }: { consumer: Schema['ConsumerDetail
   const { queue, settings, totals, connected } = consumer
   const pushes = consumer.kind === 'subscription'
   const canEdit = pushes && consumer.canManage
-  const { run, error } = useAction()
-  const remove = () =>
-    run(async () => {
-      await api('delete', '/api/queues/{name}/subscription', { name: queue })
-      navigate(href(queuePath(queue)))
-      return 'Deleted the push subscription. The messages remain in the queue.'
-    })
 
   return (
     <aside aria-label="Consumer details">
@@ -98,10 +87,9 @@ export function ConsumerSidebar({ consumer }: { consumer: Schema['ConsumerDetail
       {canEdit && (
         <section class="bar">
           <button onClick={() => dialog.set(<RotateSecret queue={queue} />)}>Rotate signing secret</button>
-          <DeleteButton text="Unsubscribe" question="Really unsubscribe?" onDelete={remove} />
+          <button class="destroy" onClick={() => dialog.set(<DeletePushSubscription queue={queue} />)}>Unsubscribe</button>
         </section>
       )}
-      <ErrorMessage error={error} />
     </aside>
   )
 }

@@ -18,6 +18,7 @@ export const targetOf = ({ kind, name, target }: Consumer) =>
 const STANDBY: Record<string, string> = {
   no_workers: 'no workers',
   no_queue: 'waiting for its queue',
+  queue_paused: 'waiting while its queue is paused',
   other_node: 'on another node',
   store_failing: 'waiting for the store',
 }

@@ -1,0 +1,118 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"queues/compat"
+	"queues/compat/topics"
+	"queues/engine"
+	"queues/engine/topic"
+)
+
+// allowTopics adds a statement to the policy of s.after for each topic of s.grants that the policy does not
+// allow yet. The file does not own the policy, so other statements stay.
+// It leaves alone a queue that mirrors a queue on AWS, and a policy that another file declares. If the
+// server applies its own file, it also does not restore access that was revoked by hand.
+func (p *planner) allowTopics(ctx context.Context, s *queueStep) {
+	record := p.records[s.id]
+	_, isDeclared := record.Settings[keyPolicy]
+	belongsToOther := isDeclared && record.Owner != p.owner && !record.Dropped
+	if len(s.grants) == 0 || !p.Topics.NeedsPermissions() || belongsToOther || s.before.HasUpstream || p.Engine.IsAttached(s.Name.Namespace) {
+		return
+	}
+
+	for _, from := range s.grants {
+		if p.Topics.QueueAllowsWithKeys(ctx, from, s.after) {
+			s.granted = append(s.granted, from.ARN())
+			continue
+		}
+		if p.request.manualChanges == keepManual && !record.Dropped && slices.Contains(record.Granted, from.ARN()) {
+			s.granted = append(s.granted, from.ARN())
+			p.noteManualChange(s.resource, "the policy for the topic "+from.Name)
+			continue
+		}
+
+		// If the policy is full or denies the topic explicitly, noteRejections reports the drop.
+		if extended, ok := topics.WithPermission(ctx, p.Topics, from, s.after); ok {
+			s.after = extended
+			s.newGrants = append(s.newGrants, from)
+			s.granted = append(s.granted, from.ARN())
+		}
+	}
+}
+
+// recordGrants plans to store s.granted if the server applies its own file, even if another file owns the queue.
+func (p *planner) recordGrants(s *queueStep) {
+	old := p.records[s.id]
+	if p.request.manualChanges != revertSafely && !slices.Equal(old.Granted, s.granted) {
+		s.newRecord = cmp.Or(s.newRecord, &old)
+		s.newRecord.Granted = s.granted
+	}
+}
+
+// putGrants adds the planned statements to the stored policy, so that statements that others have added since the
+// plan stay.
+func (p *planner) putGrants(ctx context.Context, s *queueStep) error {
+	for _, from := range s.newGrants {
+		if _, _, err := compat.New(p.Engine).Update(ctx, p.callerOf(s), s.Name, compat.Update{AllowTopic: from.ARN()}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replacesPolicy reports whether the step overwrites the whole policy of an existing queue.
+func (s *queueStep) replacesPolicy() bool {
+	_, writesPolicy := s.update.Attributes[keyPolicy]
+	return s.exists && writesPolicy
+}
+
+// requirePlannedPolicy refuses to overwrite a policy that has changed since the plan, because the change may be
+// the statement of a new subscription. Another node may have applied the same file, which is no conflict.
+func (s *queueStep) requirePlannedPolicy(stored *engine.Queue) error {
+	policy := compat.PolicyOf(stored)
+	if !s.replacesPolicy() || policy == compat.PolicyOf(s.before) || policy == compat.PolicyOf(s.after) {
+		return nil
+	}
+	return invalid("Its policy has changed since the plan, so the queue was not updated.")
+}
+
+// checkPolicies makes the plan fail if a new policy shuts out a topic that delivers to the queue, unless the request
+// allows the loss of messages. It needs the references of all subscriptions.
+func (p *planner) checkPolicies(ctx context.Context) {
+	isPruned := p.prunedKeys()
+	for _, s := range p.steps {
+		if !s.replacesPolicy() {
+			continue
+		}
+
+		checked := map[topic.Name]bool{}
+		for _, ref := range p.references[s.resourceKey] {
+			from := topic.Name(ref.from.name)
+			if ref.from.subscriptionID == "" || isPruned[ref.from] || checked[from] {
+				continue
+			}
+			checked[from] = true
+
+			if p.Topics.QueueAllows(ctx, from, s.before) && !p.Topics.QueueAllows(ctx, from, s.after) {
+				p.reportShutOut(ctx, s, from)
+			}
+		}
+	}
+}
+
+func (p *planner) reportShutOut(ctx context.Context, s *queueStep, from topic.Name) {
+	kind := "policy"
+	name := "a topic"
+	source := "that topic"
+	if p.checkTopicAccess(ctx, p.accessTo(from), engine.ActionInspect, engine.ActionListSubscriptions) == nil {
+		kind += ":" + p.topicName(from)
+		name = "the topic " + p.topicName(from)
+		source = from.ARN()
+	}
+
+	p.requireForce(s.resource, kind, "the new policy would reject every message of "+name+", which delivers to this queue",
+		"allow sqs:SendMessage to the service sns.amazonaws.com for "+source+` in the file's policy, or run "queues config apply --force"`)
+}

@@ -1,0 +1,164 @@
+package api
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"queues/engine/consumer"
+	"queues/engine/consumer/subscription"
+	"queues/gateway/admin/apitypes"
+	"queues/gateway/internal/jsonapi"
+)
+
+var (
+	rotationEffect = note("secret",
+		"For the next 24 hours, requests are signed with both the old and the new secret. Update your endpoint within that time.")
+	errRotatesGivenSecret = jsonapi.Invalid("The field rotateSecret applies only to an existing subscription, and cannot be combined with signingSecret.")
+)
+
+func createSubscription(r *request) (*action, error) {
+	in, err := decodePushChange(r)
+	if err != nil {
+		return nil, err
+	}
+	if in.RotateSecret {
+		return nil, errRotatesGivenSecret
+	}
+
+	plan, err := r.api.options.Subscriptions.PlanCreate(r.ctx, r.who, r.queue(), in.Change)
+	if err != nil {
+		return nil, err
+	}
+
+	effects := []apitypes.Effect{note("push",
+		"The endpoint gets the queue's messages, including those that are already there. A message is deleted when the endpoint returns a 2xx status.")}
+	if plan.Queue.Redrive == nil {
+		effects = append(effects, note("retries", "The queue has no dead-letter queue, so a message that fails is retried until it expires."))
+	}
+
+	r.status = http.StatusCreated
+	return &action{effects: effects, resourceID: plan.Queue.ID.String(), apply: func() (any, error) { return savePush(r, plan) }}, nil
+}
+
+func updateSubscription(r *request) (*action, error) {
+	in, err := decodePushChange(r)
+	if err != nil {
+		return nil, err
+	}
+	if in.RotateSecret && in.SigningSecret != nil {
+		return nil, errRotatesGivenSecret
+	}
+
+	plan, err := r.api.options.Subscriptions.PlanEdit(r.ctx, r.who, r.queue(), subscription.Edit{
+		Change:        in.Change,
+		RotatesSecret: in.RotateSecret,
+		Precondition: func(stored *subscription.Subscription) error {
+			return r.requireUnchanged(in.Change, shownPushSettings(stored))
+		},
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	return &action{effects: pushEffects(plan, in), resourceID: plan.Before.ID, apply: func() (any, error) { return savePush(r, plan) }}, nil
+}
+
+func rotateSecret(r *request) (*action, error) {
+	if err := requireAll(r, manageActions[:]...); err != nil {
+		return nil, err
+	}
+
+	plan, err := r.api.options.Subscriptions.PlanEdit(r.ctx, r.who, r.queue(), subscription.Edit{RotatesSecret: true})
+	if err != nil {
+		return nil, err
+	}
+
+	return &action{effects: []apitypes.Effect{rotationEffect}, resourceID: plan.Before.ID, apply: func() (any, error) { return savePush(r, plan) }}, nil
+}
+
+func deleteSubscription(r *request) (*action, error) {
+	plan, err := r.api.options.Subscriptions.PlanDelete(r.ctx, r.who, r.queue())
+	if err != nil {
+		return nil, err
+	}
+
+	apply := func() (any, error) {
+		_, err := plan.Apply(r.ctx)
+		return nil, err
+	}
+
+	effect := note("push", "The endpoint gets no more messages, and the signing secret is lost. The messages stay in the queue until they expire.")
+	return &action{effects: []apitypes.Effect{effect}, resourceID: plan.Before.ID, apply: apply}, nil
+}
+
+// decodePushChange authorizes and decodes a change of a push subscription.
+func decodePushChange(r *request) (*apitypes.PushSubscriptionChange, error) {
+	if err := requireAll(r, manageActions[:]...); err != nil {
+		return nil, err
+	}
+
+	var in apitypes.PushSubscriptionChange
+	if err := r.decode(&in); err != nil {
+		return nil, err
+	}
+	return &in, nil
+}
+
+// shownPushSettings describes a subscription without secrets in the shape of a change, as its details show it.
+func shownPushSettings(sub *subscription.Subscription) any {
+	address, _, _ := strings.Cut(sub.Endpoint, "?")
+	return struct {
+		subscription.Settings
+		Endpoint string              `json:"endpoint"`
+		Format   subscription.Format `json:"format"`
+		Headers  map[string]string   `json:"headers"`
+	}{Settings: sub.Settings, Endpoint: address, Format: sub.Format, Headers: sub.Headers}
+}
+
+// pushEffects describes the edit of a push subscription.
+func pushEffects(plan *subscription.Plan, in *apitypes.PushSubscriptionChange) []apitypes.Effect {
+	before := plan.Before
+	after := plan.After
+	effects := []apitypes.Effect{note("push", "Requests that are in progress finish with the old settings.")}
+
+	if strings.Contains(before.Endpoint, "?") && !strings.Contains(after.Endpoint, "?") {
+		effects = append(effects, warning("query", "The old URL has a query string, which is hidden, and the new URL has none. If the endpoint needs it, enter it again."))
+	}
+	if before.Format != after.Format {
+		effects = append(effects, warning("format",
+			"Requests have the format %s instead of %s. If the endpoint ignores them and returns a 2xx status, their messages are deleted.", after.Format, before.Format))
+	}
+	for _, name := range slices.Sorted(maps.Keys(before.Headers)) {
+		if _, isKept := after.Headers[name]; !isKept {
+			effects = append(effects, warning("header:"+name, "Requests no longer have the header %s.", name))
+		}
+	}
+
+	if in.SigningSecret != nil {
+		effects = append(effects, warning("secret", "The old signing secret stops at once, so the endpoint rejects requests until it has the new secret."))
+	}
+	if in.RotateSecret {
+		effects = append(effects, rotationEffect)
+	}
+	return effects
+}
+
+// savePush applies a plan, and returns the subscription with its signing secret if that is new.
+func savePush(r *request, plan *subscription.Plan) (any, error) {
+	saved, err := plan.Apply(r.ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	r.audit("%s pushes to %s", saved.Slug, consumer.RedactURL(saved.Status.Address))
+	r.vars["consumer"] = string(consumer.KindSubscription)
+	d, err := changedConsumer(r)
+	if err != nil {
+		return nil, err
+	}
+
+	d.SigningSecret = saved.SigningSecret
+	return d, nil
+}
