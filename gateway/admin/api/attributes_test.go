@@ -87,7 +87,7 @@ func TestCreateAndUpdateEachKindOfSubscriber(t *testing.T) {
 	e.do("PATCH", path, `{"raw":true,"filterScope":"MessageAttributes"}`).wantError(400, "invalid_request")
 	e.do("PATCH", path, `{"filterScope":"MessageAttributes","filter":"{\"a\":[1]}"}`).
 		wantFields("subscriptions.0.filter", `{"a":[1]}`, "subscriptions.0.raw", false, "subscriptions.0.deadLetterQueue", "dlq")
-	e.do("PATCH", path, `{"filter":"","deadLetterQueue":""}`).wantFields("subscriptions.0.hasFilter", false, "subscriptions.0.deadLetterQueue", nil)
+	e.do("PATCH", path, `{"filter":"","deadLetterQueue":"","accept":["deadLetterQueue"]}`).wantFields("subscriptions.0.hasFilter", false, "subscriptions.0.deadLetterQueue", nil)
 }
 
 func TestListsFilterByTheTagsThatTheCallerMayRead(t *testing.T) {

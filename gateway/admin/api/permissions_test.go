@@ -97,7 +97,7 @@ var matrix = map[string]struct {
 	"listRecentMessages":   {"GET /topics/t/messages", "queue:Peek@t " + seeing},
 	"dismissServerNotice":  {`POST /server/dismiss {"code":"replication"}`, "queue:Operate"},
 	"dismissTopicNotice":   {"POST /topics/t/dismiss {}", "queue:Pause@t " + seeing},
-	"subscribeQueue":       {`POST /topics/t/subscriptions {"queue":"q"}`, "sns:Subscribe@t " + seeing},
+	"subscribeQueue":       {`POST /topics/t/subscriptions {"queue":"q"}`, "sns:Subscribe@t sqs:SetQueueAttributes@q " + seeing},
 	"unsubscribeFromTopic": {"DELETE /topics/t/subscriptions/SUB", "sns:Unsubscribe@t " + seeing},
 
 	"getHistory":              {"GET /queues/q/history", "sqs:GetQueueAttributes@q"},

@@ -39,6 +39,13 @@ var actions = map[string]planner{
 	// Push subscriptions and functions.
 
 	// Topics.
+	"createTopic":             createTopic,
+	"updateTopic":             updateTopic,
+	"deleteTopic":             deleteTopic,
+	"dismissTopicNotice":      dismissTopicNotice,
+	"subscribeQueue":          subscribeQueue,
+	"updateTopicSubscription": updateTopicSubscription,
+	"unsubscribeFromTopic":    unsubscribeFromTopic,
 
 	// Configuration files.
 
@@ -106,22 +113,15 @@ var handlers = map[string]handler{
 	"rotateSecret":       rotateSecret,
 
 	// Topics.
-	"listTopics":           listTopics,
-	"createTopic":          createTopic,
-	"getTopic":             getTopic,
-	"deleteTopic":          deleteTopic,
-	"publish":              publish,
-	"explainMessage":       explainMessage,
-	"listRecentMessages":   listRecentMessages,
-	"dismissTopicNotice":   dismissTopicNotice,
-	"subscribeQueue":       subscribeQueue,
-	"unsubscribeFromTopic": unsubscribeFromTopic,
+	"listTopics":         listTopics,
+	"getTopic":           getTopic,
+	"publish":            publish,
+	"explainMessage":     explainMessage,
+	"listRecentMessages": listRecentMessages,
 
-	// Changes of topics, and policies.
-	"updateTopic":             updateTopic,
-	"updateTopicSubscription": updateTopicSubscription,
-	"explainQueuePolicy":      explainQueuePolicy,
-	"explainTopicPolicy":      explainTopicPolicy,
+	// Policies.
+	"explainQueuePolicy": explainQueuePolicy,
+	"explainTopicPolicy": explainTopicPolicy,
 
 	// Migrations.
 	"getMigration":   getMigration,
