@@ -22,8 +22,9 @@ func TestLastErrorBelongsToTheCurrentEndpoint(t *testing.T) {
 		r.wantEqual("the last error after a change of the endpoint", r.status().LastError, "")
 
 		// One failure changes no state.
-		r.send("b1")
 		pushTo("https://new.example", fail)
+		r.send("b1")
+		advance(6 * time.Second)
 		r.restart()
 		pushTo("https://new.example", accept)
 		r.wantEqual("the last error after a restart", r.status().LastError, "it broke")

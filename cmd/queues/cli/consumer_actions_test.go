@@ -3,8 +3,6 @@ package cli_test
 import (
 	"encoding/json"
 	"testing"
-
-	"github.com/google/uuid"
 )
 
 // pushedQueue has a push subscription. The queue stays empty, so the endpoint is never called.
@@ -66,7 +64,7 @@ func TestPushNamesTheSourceOfADeadLetter(t *testing.T) {
 	}
 	w.must(json.NewDecoder(call.Body).Decode(&batch))
 	call.answer(204, "")
-	if len(batch.Messages) != 1 || uuid.Validate(batch.Messages[0].DeadLetterSource) != nil {
+	if len(batch.Messages) != 1 || !uuid.MatchString(batch.Messages[0].DeadLetterSource) {
 		t.Errorf("the endpoint got %+v, want one message with the ID of its source", batch.Messages)
 	}
 }

@@ -194,7 +194,9 @@ func TestFileKeepsMessagesFromAShorterRetention(t *testing.T) {
 	e.apply(fmt.Sprintf(file, 6*day)).wantStatus(200)
 	e.apply(fmt.Sprintf(file, day)).wantStatus(400).wantText("would delete messages", "518400")
 	e.apply("{owner: shop, queues: {a: }}", "prune").wantStatus(400).wantText("would delete messages") // the default is 4 days
-	e.apply(fmt.Sprintf(file, day), "deleteMessages").wantFields("changes.#", 1)
+	e.apply(fmt.Sprintf(file, day), "deleteMessages").wantError(409, "not_accepted")
+	e.do("POST", "/api/file", map[string]any{"name": "f", "text": fmt.Sprintf(file, day), "deleteMessages": true, "accept": []string{"retention:a"}}).
+		wantFields("changes.#", 1)
 }
 
 func TestFileKeepsDelayedMessagesFromAShorterRetention(t *testing.T) {

@@ -150,7 +150,6 @@ func (b Batch) Unpack(now time.Time) consumer.Batch {
 		Backlog:  engine.Counts{Visible: b.Visible},
 		Test:     b.Test,
 		Verbatim: b.Verbatim,
-		Sources:  map[engine.QueueName]*engine.Queue{},
 	}
 	if b.FIFO {
 		out.Queue.Kind = engine.FIFO
@@ -161,6 +160,9 @@ func (b Batch) Unpack(now time.Time) consumer.Batch {
 
 	for _, m := range b.Messages {
 		if m.SourceID != uuid.Nil {
+			if out.Sources == nil {
+				out.Sources = map[engine.QueueName]*engine.Queue{}
+			}
 			out.Sources[m.Source.full()] = &engine.Queue{ID: engine.QueueID(m.SourceID), Name: m.Source.full()}
 		}
 

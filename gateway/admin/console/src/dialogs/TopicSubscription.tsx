@@ -44,7 +44,10 @@ export function TopicSubscriptionDialog({
     edit({ raw: false, deliveryPolicy: '' }) // not all endpoint types support these settings
   }
 
-  const body: Schema['TopicSubscriptionSettings'] = changedEntries(before, { ...form, filter: form.filter.trim() })
+  const body: Schema['TopicSubscriptionSettings'] = changedEntries(before, {
+    ...form,
+    filter: form.filter.trim(),
+  })
   if (body.filter) body.filterScope = form.filterScope
   const request = existing
     ? Object.keys(body).length > 0 &&
@@ -134,7 +137,13 @@ export function TopicSubscriptionDialog({
   )
 }
 
-export function Unsubscribe({ topic, subscription }: { topic: string; subscription: Schema['TopicSubscription'] }) {
+export function Unsubscribe({
+  topic,
+  subscription,
+}: {
+  topic: string
+  subscription: Schema['TopicSubscription']
+}) {
   const label = subscriberLabel(subscription)
   function done() {
     closeDialog()
@@ -147,7 +156,10 @@ export function Unsubscribe({ topic, subscription }: { topic: string; subscripti
       class="slim"
       button="Unsubscribe"
       destroys
-      action={action('delete', '/api/topics/{topic}/subscriptions/{subscription}', { topic, subscription: subscription.id })}
+      action={action('delete', '/api/topics/{topic}/subscriptions/{subscription}', {
+        topic,
+        subscription: subscription.id,
+      })}
       done={done}
     />
   )

@@ -1,5 +1,10 @@
 import type { Schema } from '../../api/client'
-import { DeletePushSubscription, FORMATS, RotateSecret, PushSubscriptionDialog } from '../../dialogs/PushSubscription'
+import {
+  DeletePushSubscription,
+  FORMATS,
+  RotateSecret,
+  PushSubscriptionDialog,
+} from '../../dialogs/PushSubscription'
 import { DetailList } from '../../parts/DetailList'
 import { dialog } from '../../state/frame'
 import { pluralize, formatInteger, formatCompact, formatPeriod } from '../../text/format'
@@ -87,7 +92,9 @@ export function ConsumerSidebar({ consumer }: { consumer: Schema['ConsumerDetail
       {canEdit && (
         <section class="bar">
           <button onClick={() => dialog.set(<RotateSecret queue={queue} />)}>Rotate signing secret</button>
-          <button class="destroy" onClick={() => dialog.set(<DeletePushSubscription queue={queue} />)}>Unsubscribe</button>
+          <button class="destroy" onClick={() => dialog.set(<DeletePushSubscription queue={queue} />)}>
+            Unsubscribe
+          </button>
         </section>
       )}
     </aside>

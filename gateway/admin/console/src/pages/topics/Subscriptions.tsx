@@ -119,7 +119,12 @@ function Row({ topic: { name: topic, can }, subscription }: { topic: Topic; subs
               </button>
             )}
             {ownsConfiguration && can.unsubscribe && (
-              <button class="link soft" onClick={() => dialog.set(<Unsubscribe topic={topic} subscription={subscription} />)}>Unsubscribe</button>
+              <button
+                class="link soft"
+                onClick={() => dialog.set(<Unsubscribe topic={topic} subscription={subscription} />)}
+              >
+                Unsubscribe
+              </button>
             )}
             <ErrorMessage error={error} />
           </div>
