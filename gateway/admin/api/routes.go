@@ -50,6 +50,13 @@ var actions = map[string]planner{
 	"redriveMessage":    redriveMessage,
 
 	// Push subscriptions and functions.
+	"pauseConsumer":      pauseConsumer,
+	"resumeConsumer":     resumeConsumer,
+	"resumeRestored":     forOperators(resumeRestored),
+	"createSubscription": createSubscription,
+	"updateSubscription": updateSubscription,
+	"deleteSubscription": deleteSubscription,
+	"rotateSecret":       rotateSecret,
 
 	// Topics.
 	"createTopic":             createTopic,
@@ -61,6 +68,7 @@ var actions = map[string]planner{
 	"unsubscribeFromTopic":    unsubscribeFromTopic,
 
 	// Configuration files.
+	"applyFile": applyFile,
 
 	// Migrations.
 
@@ -87,7 +95,6 @@ var handlers = map[string]handler{
 	"getHistory":      getHistory,
 	"listDeadLetters": listDeadLetters,
 	"getTopology":     getTopology,
-	"applyFile":       applyFile,
 	"exportFile":      exportFile,
 	"rewrap":          forOperators(rewrap),
 	"listKeys":        forOperators(listKeys),
@@ -103,16 +110,9 @@ var handlers = map[string]handler{
 	"tailMessages":   tailMessages,
 
 	// Push subscriptions and functions.
-	"listConsumers":      listConsumers,
-	"getConsumer":        getConsumer,
-	"pauseConsumer":      pauseConsumer,
-	"resumeConsumer":     resumeConsumer,
-	"resumeRestored":     forOperators(resumeRestored),
-	"testConsumer":       testConsumer,
-	"createSubscription": createSubscription,
-	"updateSubscription": updateSubscription,
-	"deleteSubscription": deleteSubscription,
-	"rotateSecret":       rotateSecret,
+	"listConsumers": listConsumers,
+	"getConsumer":   getConsumer,
+	"testConsumer":  testConsumer,
 
 	// Topics.
 	"listTopics":         listTopics,
