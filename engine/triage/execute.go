@@ -19,15 +19,9 @@ import (
 // ErrStalePreview, MoveInProgress if the queue already has a running task, and NoTarget or TargetKindMismatch
 // if req.To is unusable. It returns NotLocal if the stage of a migrating queue forbids the request.
 func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, approval Approval) (Plan, *Task, error) {
-	selector, err := s.selectorFor(ctx, who, req)
+	selector, err := s.approvedSelector(ctx, who, req, approval)
 	if err != nil {
 		return Plan{}, nil, err
-	}
-	if approval.Queue != (engine.QueueID{}) && approval.Queue != selector.edit.ID {
-		return Plan{}, nil, ErrRecreated
-	}
-	if !approval.Confirms(req) {
-		return Plan{}, nil, ErrNotConfirmed
 	}
 
 	plan, err := newPlan(ctx, selector.read, approval.Until)
@@ -78,6 +72,20 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, app
 		}
 	}
 	return plan, nil, nil
+}
+
+// approvedSelector is [Service.selectorFor] for a real run.
+func (s *Service) approvedSelector(ctx context.Context, who engine.Principal, req Request, approval Approval) (*selector, error) {
+	selector, err := s.selectorFor(ctx, who, req)
+	switch {
+	case err != nil:
+		return nil, err
+	case approval.Queue != (engine.QueueID{}) && approval.Queue != selector.edit.ID:
+		return nil, ErrRecreated
+	case !approval.Confirms(req):
+		return nil, ErrNotConfirmed
+	}
+	return selector, nil
 }
 
 // selectorFor authorizes and validates a request, and returns a selector that acts with the principal's

@@ -70,6 +70,7 @@ const (
 	NoField       Reason = "no_field"
 	NotNumber     Reason = "not_number"
 	Envelope      Reason = "envelope"
+	InBoth        Reason = "in_both"
 	Encoding      Reason = "encoding"
 	Unreadable    Reason = "unreadable"
 	LargeBody     Reason = "large_body"
@@ -92,6 +93,7 @@ var reasonTexts = map[Reason]string{
 	NoField:       "the body lacks the field to copy, has no place for the new field, or has the field twice",
 	NotNumber:     payload.ErrNotNumber.Error(),
 	Envelope:      payload.ErrEnvelope.Error(),
+	InBoth:        payload.ErrInBoth.Error(),
 	Encoding:      payload.ErrEncoding.Error(),
 	Unreadable:    "they cannot be read, and so cannot be changed",
 	LargeBody:     "the body is binary or over 1 MiB, or would be, and such a body cannot be changed",

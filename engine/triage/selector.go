@@ -204,6 +204,8 @@ func (s *selector) change(it *item, m *engine.Peeked) Reason {
 		return NotNumber
 	case errors.Is(err, payload.ErrEnvelope):
 		return Envelope
+	case errors.Is(err, payload.ErrInBoth):
+		return InBoth
 	case err != nil:
 		return NoField
 	case change.Body != m.Body:

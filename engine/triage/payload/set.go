@@ -12,8 +12,9 @@ var (
 	ErrNotJSON   = errors.New("the body is not a JSON object or array")
 	ErrNoField   = errors.New("the body has no such field")
 	ErrAmbiguous = errors.New("the body has the field more than once")
+	ErrInBoth    = errors.New("both the SNS envelope and its payload have the field; to change the payload, begin the path with Message, as in Message.Type")
 	ErrNotNumber = errors.New("the value cannot be converted to a number")
-	ErrEnvelope  = errors.New("the field would be added to an envelope; use a path inside the payload, such as Message.id for SNS or body.1.id for Celery")
+	ErrEnvelope  = errors.New("the field would be added to an envelope; use a path inside the payload, such as body.1.id for Celery")
 	ErrTooLarge  = errors.New("the body is too large or nested too deeply to decode")
 	ErrEncoding  = errors.New("the sender's encoding cannot be reproduced, such as base64 with line breaks")
 )
@@ -30,7 +31,8 @@ type Change struct {
 }
 
 // Set applies the assignments in order, applies the encodings around their fields again, and preserves every other
-// decoded byte. It adds a missing field, with any missing objects on its path. It fails if any assignment fails.
+// decoded byte. It adds a missing field, with any missing objects on its path. A path that an SNS envelope lacks
+// starts in its payload. Set fails if any assignment fails.
 func Set(body string, assignments ...Assignment) (Change, error) {
 	payload := Decode(body).payloadPath()
 	var before, after []string
@@ -63,6 +65,11 @@ func Set(body string, assignments ...Assignment) (Change, error) {
 
 // apply edits a body that has its payload at the path payload.
 func (a Assignment) apply(body, payload string) (Change, error) {
+	a, err := a.resolved(body, payload)
+	if err != nil {
+		return Change{}, err
+	}
+
 	value, err := a.valueIn(body)
 	if err != nil {
 		return Change{}, err

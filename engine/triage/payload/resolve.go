@@ -1,0 +1,58 @@
+package payload
+
+import (
+	"errors"
+	"strings"
+)
+
+// snsPayload begins the path of a field in the payload of an SNS envelope.
+const snsPayload = "Message."
+
+// resolved returns the assignment with its paths starting at the root of a body that has its payload at the path
+// payload. That lets one assignment change the raw and the enveloped copies of an event.
+func (a Assignment) resolved(body, payload string) (Assignment, error) {
+	var err error
+	if a.Path, err = resolvePath(body, payload+".", "", a.Path); err != nil {
+		return Assignment{}, err
+	}
+	if a.From == "" {
+		return a, nil
+	}
+
+	if a.From, err = resolvePath(body, payload+".", "", a.From); err != nil {
+		return Assignment{}, err
+	}
+	return a, nil
+}
+
+// resolvePath returns the full path of a field whose path starts at prefix. If there is an SNS envelope at prefix that
+// lacks the field, the path starts in the envelope's payload instead. It returns ErrInBoth if both have the field.
+func resolvePath(body, payload, prefix, path string) (string, error) {
+	isEnvelope := strings.HasPrefix(payload, prefix+snsPayload)
+	namesPayload := strings.HasPrefix(path+".", snsPayload)
+	if !isEnvelope || namesPayload {
+		return prefix + path, nil
+	}
+
+	inner, err := resolvePath(body, payload, prefix+snsPayload, path)
+	if err != nil {
+		return "", err
+	}
+
+	parent, _, _ := strings.Cut(path, ".")
+	inEnvelope, inPayload := hasPath(body, prefix+path), hasPath(body, inner)
+	switch {
+	case inEnvelope && inPayload:
+		return "", ErrInBoth
+	case inEnvelope, !inPayload && hasPath(body, prefix+parent): // such as a new field in MessageAttributes
+		return prefix + path, nil
+	}
+	return inner, nil
+}
+
+// hasPath reports whether a body has a field at path, even if it has the field twice.
+func hasPath(body, path string) bool {
+	var e editor
+	_, err := e.run(body, path)
+	return err == nil || errors.Is(err, ErrAmbiguous)
+}

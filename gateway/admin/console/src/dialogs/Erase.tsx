@@ -1,0 +1,90 @@
+// The dialog that deletes the matching messages of several queues.
+
+import { useState } from 'preact/hooks'
+import { action, type Action } from '../api/action'
+import { urlOf, type Schema } from '../api/client'
+import { downloadBeforeDeleting } from '../api/download'
+import { Checkbox } from '../parts/controls'
+import { Finding, Loading } from '../parts/states'
+import { formatInteger, pluralize } from '../text/format'
+import { ActionDialog } from './ActionDialog'
+import { ConfirmName } from './Delete'
+import { Close, Dialog } from './Dialog'
+
+type Erasure = Schema['Erasure']
+
+export function Erase({ queues, where }: { queues: string; where: string[] }) {
+  const [plan, setPlan] = useState<Erasure>()
+  const [progress, setProgress] = useState('')
+  // The purpose is often that no copy remains, so there is no download by default.
+  const [save, setSave] = useState(false)
+  const [typed, setTyped] = useState('')
+
+  const part = (more: Partial<Schema['Erase']>) => action('post', '/api/erase', { body: { queues, where, ...more } })
+  const erasure: Action<Erasure> = {
+    ...part({}),
+    async preview(_, signal) {
+      for (let after: string | undefined; ; ) {
+        const found = (await part({ after }).preview(undefined, signal)) as Erasure
+        after = found.next
+        setProgress(after ? `Searching. ${formatInteger(found.scanned)} searched…` : '')
+        if (after) continue
+        setPlan(found)
+        return found
+      }
+    },
+    async send(consent, signal) {
+      if (save) {
+const url = urlOf('/api/messages.jsonl', { query: { queues, where, complete: true } })
+await downloadBeforeDeleting(url, 'messages.jsonl', signal)
+}
+      signal?.throwIfAborted()
+
+      // A request is short, and ignores the signal so that its counts are known.
+      let done = await part({ plan: plan?.plan, confirm: typed }).send(consent)
+      while (done.next && !signal?.aborted) {
+        setProgress(`${formatInteger(done.messages)} deleted…`)
+        done = await part({ after: done.next, confirm: typed }).send(consent)
+      }
+      return done
+    },
+  }
+
+  function finish({ messages, recent, remaining, next }: Erasure) {
+    if (next) return `Stopped after deleting ${pluralize(messages, 'message')}.`
+    const text = `Deleted ${pluralize(messages, 'message')}, and removed ${formatInteger(recent)} from Recent.`
+    return remaining.length ? <Remaining text={text} reasons={remaining} /> : text
+  }
+
+  return (
+    <ActionDialog
+      title={`Erase the messages with ${where.join(' and ')}?`}
+      button={plan ? `Erase ${pluralize(plan.messages, 'message')}` : 'Erase'}
+      destroys
+      disabled={!(plan?.messages || plan?.recent) || typed !== queues}
+      action={erasure}
+      once
+      done={finish}
+    >
+      <Checkbox checked={save} set={setSave}>
+        Download the messages first
+      </Checkbox>
+      <ConfirmName name={queues} value={typed} set={setTyped} />
+      {progress && <Loading text={progress} />}
+    </ActionDialog>
+  )
+}
+
+const Remaining = ({ text, reasons }: { text: string; reasons: string[] }) => (
+  <Dialog title="Not everything was erased">
+    <p>{text}</p>
+    <ul>
+      {reasons.map(reason => (
+        <Finding warning>{reason}</Finding>
+      ))}
+    </ul>
+    <div class="bar">
+      <Close />
+    </div>
+  </Dialog>
+)
