@@ -32,6 +32,7 @@ func (s *Server) openTopics() {
 		Consumers:            s.consumers,
 		Pusher:               s.pusher,
 		Functions:            s.functions,
+		HasWorkersElsewhere:  s.cluster.HasWorkers,
 		IsOperator:           s.credentials.isOperator,
 		Log:                  s.log,
 		Region:               config.Region,

@@ -116,13 +116,14 @@ export function Search({ label, name = 'find', byTag }: { label: string; name?: 
   const find = param(name) ?? ''
   const [text, setText] = useState(find)
   const timer = useRef<number>()
-  useLayoutEffect(() => setText(find), [find])
+  useLayoutEffect(() => setText(typed => (typed.trim() === find ? typed : find)), [find])
   useEffect(() => () => clearTimeout(timer.current), [])
 
   function type(value: string) {
     setText(value)
     clearTimeout(timer.current)
-    timer.current = window.setTimeout(() => navigate(filterHref({ [name]: value }), 'replace'), DEBOUNCE_MS)
+    const filter = { [name]: value.trim() } // a pasted text often ends with a space
+    timer.current = window.setTimeout(() => navigate(filterHref(filter), 'replace'), DEBOUNCE_MS)
   }
   const placeholder = byTag ? 'Filter by name or tag:team=shop' : label
   return (
