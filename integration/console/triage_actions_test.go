@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/go-rod/rod/lib/input"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -39,6 +40,24 @@ func TestBulkActionsGiveTheSameResultInBothClients(t *testing.T) {
 				p.see("Deleted 1 message")
 			},
 			command: "purge jobs --where customer=c7 --yes",
+			fate:    holders,
+		},
+		{
+			name:  "Erase",
+			given: given,
+			path:  "/",
+			inConsole: func(p *page) {
+				p.see("other")
+				p.click("button", "Search queues and messages")
+				p.fill("textbox", "Search", "customer=c7")
+				p.press(input.Enter)
+				p.click("button", "Erase…")
+				p.see("1 message in jobs will be deleted permanently", "Backups")
+				p.fill("textbox", `Type \* to confirm`, "*")
+				p.click("button", "Erase 1 message")
+				p.see("Deleted 1 message")
+			},
+			command: "purge * --where customer=c7 --yes",
 			fate:    holders,
 		},
 	})

@@ -1,0 +1,158 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/cmd/queues/cli/internal/terminal"
+	"queues/gateway/admin/apitypes"
+)
+
+// erasureResult is the JSON output of "queues purge PATTERN". It counts what was deleted, or what a dry run would delete.
+type erasureResult struct {
+	deletionResult
+	Queues    []apitypes.QueueMatches `json:"queues"`
+	Recent    int64                   `json:"recent"`
+	Remaining []string                `json:"remaining"`
+}
+
+func (r *erasureResult) count(e *apitypes.Erasure) {
+	r.Messages, r.Queues, r.Recent, r.Remaining = e.Messages, e.Queues, e.Recent, e.Remaining
+}
+
+// erase deletes the messages that match the filter from all queues of a pattern.
+func (c *purgeCommand) erase(ctx context.Context, s *session) error {
+	if len(c.Where) == 0 || c.Find != "" || len(c.IDs) > 0 {
+		return usage("a pattern requires --where, and cannot be combined with --find or --id, which would match unrelated messages")
+	}
+
+	request := &apitypes.EraseRequest{Queues: c.Name, Where: c.Where, From: c.Source}
+	a := action{method: http.MethodPost, path: "/erase", body: request, agreed: true, grace: stopTimeout}
+	began := time.Now()
+	plan, err := s.previewErasure(ctx, a, request)
+	if err != nil {
+		return err
+	}
+	searchTime := time.Since(began)
+
+	out := s.narration()
+	out.Say(terminal.Bold, "%s in %s on the server at %s would be deleted", messages(plan.Messages), count(int64(len(plan.Queues)), "queue", "queues"), s.Address())
+	for _, effect := range plan.Effects {
+		printEffect(out, effect)
+	}
+
+	result := &erasureResult{deletionResult: deletionResult{Queue: c.Name, Purged: new(false)}}
+	result.count(plan)
+	if s.json {
+		defer s.out.JSON(result)
+	}
+	switch {
+	case c.DryRun:
+		return nil
+	case plan.Messages+plan.Recent == 0:
+		return errRemaining(plan.Remaining)
+	}
+
+	if err := c.confirmErasure(s, plan); err != nil {
+		return err
+	}
+	if c.Save != "" {
+		saved, err := s.saveMessages(ctx, saveRequest{queues: c.Name, filter: c.query(), path: c.Save, expected: plan.Messages, searchTime: searchTime})
+		if err != nil {
+			return fmt.Errorf("nothing was deleted, because the messages could not be saved: %w", err)
+		}
+		result.Saved, result.File = saved.lines, c.Save
+		out.Say(terminal.Plain, `Saved %s to %s. Use "queues send '*' --from" to send them again.`, messages(saved.lines), c.Save)
+	}
+
+	request.Plan, request.Confirm = plan.Plan, c.Name
+	if err := s.runErasure(ctx, a, request, plan, result); err != nil {
+		return err
+	}
+
+	out.Say(terminal.Plain, "Deleted %s, and removed %s from Recent.", messages(result.Messages), number(result.Recent))
+	return errRemaining(result.Remaining)
+}
+
+// previewErasure makes the dry run, which takes several requests for many messages.
+func (s *session) previewErasure(ctx context.Context, a action, request *apitypes.EraseRequest) (*apitypes.Erasure, error) {
+	defer s.errOut.EndProgress()
+	for {
+		plan := &apitypes.Erasure{}
+		a.preview = plan
+		if _, err := s.dryRun(ctx, a); err != nil {
+			return nil, err
+		}
+
+		request.After = plan.Next
+		if plan.Next == "" {
+			return plan, nil
+		}
+		s.errOut.Progress(0, 0, "Searching: %s checked, %s found.", number(plan.Scanned), number(plan.Messages))
+	}
+}
+
+// confirmErasure offers to save the messages and makes the user type the pattern, unless --yes is set.
+func (c *purgeCommand) confirmErasure(s *session, plan *apitypes.Erasure) error {
+	switch {
+	case c.Yes:
+		return nil
+	case !s.interactive:
+		return usage("nothing was deleted, because there is no terminal to ask for confirmation; pass --yes to confirm")
+	}
+
+	// The default is no, because the purpose is often that no copy remains.
+	if c.Save == "" && plan.Messages > 0 {
+		answer, err := s.choose("Save them to a file first (y/N)?")
+		if err != nil {
+			return err
+		}
+		if answer == 'y' {
+			c.Save = s.now().UTC().Format("erased-20060102T150405Z.jsonl")
+		}
+	}
+
+	typed, err := s.ask("Type the pattern %s to delete these messages, or press Enter to cancel:", c.Name)
+	if err != nil {
+		return err
+	}
+	return require(typed == c.Name, "nothing was deleted")
+}
+
+// runErasure sends the requests of an erasure, and keeps result true even if it is interrupted.
+func (s *session) runErasure(ctx context.Context, a action, request *apitypes.EraseRequest, plan *apitypes.Erasure, result *erasureResult) error {
+	defer s.errOut.EndProgress()
+	result.count(&apitypes.Erasure{Queues: []apitypes.QueueMatches{}, Remaining: []string{}})
+	for {
+		var done apitypes.Erasure
+		err := s.actOn(ctx, a, plan.Preview, &done)
+		if adminclient.IsOutcomeUnknown(err) {
+			result.Purged = nil
+		}
+		if err != nil {
+			return fmt.Errorf("stopped after at least %s of %s; repeat the command to finish: %w", number(result.Messages), messages(plan.Messages), err)
+		}
+
+		result.count(&done)
+		*result.Purged = done.Messages+done.Recent > 0
+		if done.Next == "" {
+			return nil
+		}
+
+		request.Plan, request.After = "", done.Next
+		s.errOut.Progress(done.Messages, plan.Messages, "%s of %s deleted, %s checked again.", number(done.Messages), number(plan.Messages), number(done.Scanned))
+	}
+}
+
+// errRemaining returns the error of an erasure that has left matches, or nil if it has left none.
+func errRemaining(reasons []string) error {
+	if len(reasons) == 0 {
+		return nil
+	}
+	return errors.New("not everything was erased:\n" + strings.Join(reasons, "\n"))
+}

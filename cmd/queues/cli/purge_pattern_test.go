@@ -1,0 +1,103 @@
+package cli_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"queues/cmd/queues/server"
+	"queues/engine"
+)
+
+const (
+	ofCustomer = `{"customer":"c7"}`
+	ofOther    = `{"customer":"c8"}`
+)
+
+func withCustomers(w *fixture) {
+	w.mustRun("create orders", "create billing", "send orders "+ofCustomer, "send orders "+ofOther, "send billing "+ofCustomer)
+}
+
+func TestPatternErasesRawAndEnvelopedCopies(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "raw", "wrapped", "long")
+	w.mustRun("topic create events", "topic subscribe events raw --raw", "topic subscribe events wrapped",
+		"topic publish events "+ofCustomer, "topic publish events "+ofOther)
+	w.run(piped(strings.Repeat(ofCustomer+"\n", engine.MaxEdits+1)), "send long --lines").wantExit(0)
+
+	for _, flags := range []string{"", " --find c7", " --where customer=c7 --id 1"} {
+		w.run(piped(""), "purge * --yes"+flags).wantExit(2, "requires --where")
+	}
+	w.run(piped(""), "purge * --where customer=c7").wantExit(2, "101 messages in long", "1 message in wrapped", "Backups", "--yes")
+	w.run(typed("\nraw\n"), "purge * --where customer=c7").wantExit(1, "nothing was deleted")
+	w.wantVisible("long", engine.MaxEdits+1)
+
+	file := filepath.Join(t.TempDir(), "c7.jsonl")
+	w.run(piped(""), "purge * --where customer=c7 --yes --save", file).wantExit(0, `"messages":103,"purged":true,"saved":103`, `"recent":104`, `"remaining":[]`)
+	w.wantVisible("long", 0)
+	w.wantVisible("raw", 1)
+	w.wantVisible("wrapped", 1)
+	saved, err := os.ReadFile(file)
+	w.must(err)
+	if n := strings.Count(string(saved), "c7"); n < 103 {
+		t.Errorf("the file names the customer %d times, want at least 103", n)
+	}
+
+	for _, command := range []string{"show raw --recent", "show wrapped --recent", "topic show events --recent"} {
+		if shown := w.run(piped(""), command).wantExit(0).out.String(); strings.Contains(shown, `c7\`) || !strings.Contains(shown, `c8\`) {
+			t.Errorf("%s printed %s, want only the other customer", command, shown)
+		}
+	}
+}
+
+func TestErasureFailsIfAMatchIsInFlight(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{})
+	withCustomers(w)
+	w.receive("billing")
+	w.run(piped(""), "purge * --where customer=c7 --yes").wantExit(1, `"messages":1,"purged":true`, "1 match remains in flight in billing")
+	w.wantVisible("orders", 1)
+}
+
+func TestErasureFailsIfAMatchIsInABacklog(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "orders")
+	w.mustRun("topic create events", "topic subscribe events --function notify", "topic publish events "+ofCustomer)
+	w.run(piped(""), "purge * --where customer=c7 --yes").wantExit(1, "1 match remains in the backlog of the topic events")
+}
+
+func TestErasureAfterAChange(t *testing.T) {
+	t.Parallel()
+	testChangesAfterPreview(t, []changeAfterPreview{
+		{
+			name:       "KeepsAndReportsALaterMatch",
+			given:      withCustomers,
+			command:    "purge * --where customer=c7 --yes",
+			change:     runsCommands("send billing " + ofCustomer),
+			wantExit:   1,
+			wantOutput: []string{`"messages":2`, "1 match remains in billing"},
+			check:      func(w *fixture) { w.wantVisible("billing", 1) },
+		},
+		{
+			name:       "SparesARecreatedQueue",
+			given:      withCustomers,
+			command:    "purge * --where customer=c7 --yes",
+			change:     runsCommands("delete billing --yes", "create billing", "send billing "+ofCustomer),
+			wantExit:   1,
+			wantOutput: []string{`"messages":1`, "recreated"},
+			check:      func(w *fixture) { w.wantVisible("billing", 1) },
+		},
+	})
+}
+
+func TestInterruptedErasure(t *testing.T) {
+	t.Parallel()
+	testInterruptedWrites(t, []interruptedWrite{{
+		name:     "Pattern",
+		given:    withCustomers,
+		command:  "purge * --where customer=c7 --yes",
+		happened: func(w *fixture) bool { return w.visible("billing") == 0 },
+		denial:   `"purged":false`,
+	}})
+}
