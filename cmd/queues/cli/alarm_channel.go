@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine/base/textfile"
 	"queues/engine/monitor/alarm"
 	"queues/gateway/admin/apitypes"
 )
@@ -108,7 +110,7 @@ func (c *channelUpdateCommand) Run(ctx context.Context, s *session) error {
 func (c *channelFlags) save(ctx context.Context, s *session, method string, to apitypes.ChannelEdit) error {
 	to.Destination = alarm.Destination{URL: c.URL, Topic: c.Topic}
 	if c.URL == standardStream {
-		line, err := s.in.ReadSlice('\n')
+		line, err := bufio.NewReaderSize(textfile.NewReader(s.in), s.in.Size()).ReadSlice('\n')
 		if err != nil && err != io.EOF {
 			return fmt.Errorf("cannot read the URL: %w", err)
 		}

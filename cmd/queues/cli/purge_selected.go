@@ -91,16 +91,3 @@ func errLeftUpstream(queue string, stage upstream.Stage, n int64) error {
 	}
 	return fmt.Errorf("%s is in stage %s, and its upstream still has %s; repeat the command when they have been pulled", queue, stage, messages(n))
 }
-
-// deleteMessages deletes the messages of a request that the user has confirmed.
-func (c *purgeCommand) deleteMessages(ctx context.Context, s *session, request apitypes.DeleteRequest) (deleted int64, leftOut []apitypes.LeftOut, err error) {
-	request.Confirm = c.Name
-	b := s.newBulk(queuePath(c.Name)+"/delete", &request, &request, c.confirmation)
-	if _, err := b.preview(ctx); err != nil {
-		return 0, nil, err
-	}
-
-	result := &deletionResult{Purged: new(false)}
-	err = deleteSelected(ctx, b, result)
-	return result.Messages, nil, err
-}

@@ -33,6 +33,12 @@ var actions = map[string]planner{
 	"rotateHandles": forOperators(rotateHandles),
 
 	// Queues.
+	"createQueue":         createQueue,
+	"updateQueue":         updateQueue,
+	"deleteQueue":         deleteQueue,
+	"purgeQueue":          purgeQueue,
+	"dismissNotice":       dismissNotice,
+	"dismissServerNotice": forOperators(dismissServerNotice),
 
 	// Messages and tasks.
 	"redriveMessages":   redriveMessages,
@@ -77,12 +83,7 @@ var handlers = map[string]handler{
 	"getServer":       getServer,
 	"getChanges":      getChanges,
 	"listQueues":      listQueues,
-	"createQueue":     createQueue,
 	"getQueue":        getQueue,
-	"updateQueue":     updateQueue,
-	"deleteQueue":     deleteQueue,
-	"purgeQueue":      purgeQueue,
-	"dismissNotice":   dismissNotice,
 	"getHistory":      getHistory,
 	"listDeadLetters": listDeadLetters,
 	"getTopology":     getTopology,
@@ -91,14 +92,12 @@ var handlers = map[string]handler{
 	"rewrap":          forOperators(rewrap),
 	"listKeys":        forOperators(listKeys),
 
-	// Notices of the server.
-	"dismissServerNotice": forOperators(dismissServerNotice),
-
 	// One message, sends and receives.
 	"getMessage":     getMessage,
 	"getMessageBody": getMessageBody,
 	"sendMessages":   sendMessages,
 	"sendBytes":      sendBytes,
+	"loadMessages":   loadMessages,
 	"receiveMessage": receiveMessage,
 	"acknowledge":    acknowledge,
 	"tailMessages":   tailMessages,

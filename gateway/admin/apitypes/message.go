@@ -117,6 +117,8 @@ type MessageList struct {
 
 // TailPage lists the messages sent since a cursor.
 type TailPage struct {
+	// QueueID changes if the queue is deleted and created again.
+	QueueID    string        `json:"queueId"`
 	Messages   []TailMessage `json:"messages"`
 	Missed     uint64        `json:"missed"`
 	Gap        bool          `json:"gap,omitempty"`

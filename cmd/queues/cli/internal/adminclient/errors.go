@@ -24,6 +24,8 @@ type Error struct {
 	index *int
 	// effects are the effects of an action that was refused because of a warning.
 	effects []apitypes.Effect
+	// loaded is what a failed load has done, or nil.
+	loaded *apitypes.Loaded
 	// isForeign is true if the response did not come from an admin port.
 	isForeign bool
 }
@@ -143,6 +145,8 @@ func (c *Client) errorOf(resp *http.Response) *Error {
 	}
 	var effects []apitypes.Effect
 	body.Error.Details.Effects = &effects
+	var loaded *apitypes.Loaded
+	body.Error.Details.Loaded = &loaded
 	err := json.NewDecoder(io.LimitReader(resp.Body, maxResponseBytes)).Decode(&body)
 
 	e := &Error{
@@ -151,6 +155,7 @@ func (c *Client) errorOf(resp *http.Response) *Error {
 		Status:  resp.StatusCode,
 		index:   body.Error.Details.Index,
 		effects: effects,
+		loaded:  loaded,
 	}
 	if strings.HasPrefix(e.Text, "There is no such path.") { // the code is also used for other things that are missing
 		e.Text = textOtherVersion
