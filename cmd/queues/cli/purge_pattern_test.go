@@ -34,7 +34,7 @@ func TestPatternErasesRawAndEnvelopedCopies(t *testing.T) {
 	w.wantVisible("long", engine.MaxEdits+1)
 
 	file := filepath.Join(t.TempDir(), "c7.jsonl")
-	w.run(piped(""), "purge * --where customer=c7 --yes --save", file).wantExit(0, `"messages":103,"purged":true,"saved":103`, `"recent":104`, `"remaining":[]`)
+	w.run(piped(""), "purge * --where customer=c7 --yes", "--save", file).wantExit(0, `"messages":103,"purged":true,"saved":103`, `"recent":104`, `"remaining":[]`)
 	w.wantVisible("long", 0)
 	w.wantVisible("raw", 1)
 	w.wantVisible("wrapped", 1)

@@ -20,11 +20,12 @@ export function Erase({ queues, where }: { queues: string; where: string[] }) {
   const [save, setSave] = useState(false)
   const [typed, setTyped] = useState('')
 
-  const part = (more: Partial<Schema['Erase']>) => action('post', '/api/erase', { body: { queues, where, ...more } })
+  const part = (more: Partial<Schema['Erase']>) =>
+    action('post', '/api/erase', { body: { queues, where, ...more } })
   const erasure: Action<Erasure> = {
     ...part({}),
     async preview(_, signal) {
-      for (let after: string | undefined; ; ) {
+      for (let after: string | undefined; ;) {
         const found = (await part({ after }).preview(undefined, signal)) as Erasure
         after = found.next
         setProgress(after ? `Searching. ${formatInteger(found.scanned)} searched…` : '')
@@ -35,9 +36,9 @@ export function Erase({ queues, where }: { queues: string; where: string[] }) {
     },
     async send(consent, signal) {
       if (save) {
-const url = urlOf('/api/messages.jsonl', { query: { queues, where, complete: true } })
-await downloadBeforeDeleting(url, 'messages.jsonl', signal)
-}
+        const url = urlOf('/api/messages.jsonl', { query: { queues, where, complete: true } })
+        await downloadBeforeDeleting(url, 'messages.jsonl', signal)
+      }
       signal?.throwIfAborted()
 
       // A request is short, and ignores the signal so that its counts are known.

@@ -42,7 +42,9 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
         {content && <Copy label="Copy the message ID" text={() => content.messageId} />}
         <div class="actions">
           {queue.can.send && content?.body !== undefined && (
-            <button onClick={() => openSendAgain(name, content, gone ? (recent?.outcome ?? 'gone') : undefined)}>
+            <button
+              onClick={() => openSendAgain(name, content, gone ? (recent?.outcome ?? 'gone') : undefined)}
+            >
               Send again
             </button>
           )}
