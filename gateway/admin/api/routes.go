@@ -41,6 +41,7 @@ var actions = map[string]planner{
 	"dismissServerNotice": forOperators(dismissServerNotice),
 
 	// Messages and tasks.
+	"eraseMessages":     eraseMessages,
 	"redriveMessages":   redriveMessages,
 	"deleteMessages":    deleteMessages,
 	"cancelTask":        cancelTask,

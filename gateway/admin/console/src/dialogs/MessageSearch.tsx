@@ -3,10 +3,11 @@ import type { Loaded } from '../api/useLoad'
 import type { Found, QueuesQuery } from '../api/useQueuesSearch'
 import { STATES } from '../pages/queue/StateTabs'
 import { SearchProgress } from '../parts/states'
-import { keepsRecent } from '../state/frame'
+import { dialog, keepsRecent } from '../state/frame'
 import { href, queuePath } from '../state/route'
 import { formatInteger, pluralize } from '../text/format'
 import { closeDialog } from './Dialog'
+import { Erase } from './Erase'
 
 interface Props {
   query: QueuesQuery
@@ -27,6 +28,17 @@ export function MessageSearch({ query, search, onShowMore }: Props) {
       <p class="above-2" role="status">
         {isDone && found && <Summary query={query} found={found} />}
       </p>
+      {isDone && query.where && (
+        <p class="above-2">
+          <button
+            type="button"
+            class="destroy"
+            onClick={() => dialog.set(<Erase queues={query.queues || '*'} where={query.where!} />)}
+          >
+            Erase…
+          </button>
+        </p>
+      )}
       {found && <Unsearched found={found} />}
       <ul class="hits matches above-2" onClick={closeDialog}>
         {found?.hits.map(hit => (
