@@ -10,9 +10,9 @@
 //  1. gateway/admin/api/openapi.yaml: add the path, an operationId and the schemas. The server takes
 //     its routes from this file.
 //  2. gateway/admin/apitypes: add the JSON types. The commands use them too.
-//  3. Write the handler in gateway/admin/api, as purgeQueue in queue.go does. Check the permission
-//     first, with r.open. viewFor gives you the queues' counts and rates.
-//  4. gateway/admin/api/routes.go: add the handler to "handlers", under its operationId. forOperators
+//  3. Write the handler in gateway/admin/api, or for a write a planner, as action.go describes. Check the
+//     permission first, with r.open. viewFor gives you the queues' counts and rates.
+//  4. gateway/admin/api/routes.go: add it to "handlers" or "actions", under its operationId. forOperators
 //     makes it need queue:Operate.
 //  5. gateway/admin/api/permissions_test.go: add a row to "matrix", with the least permissions that the
 //     call needs.
