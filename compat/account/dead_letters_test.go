@@ -312,7 +312,7 @@ func TestDeadLetterQueueWaitsForItsSourcesAfterADetach(t *testing.T) {
 				declare(w, "dead")
 
 				const force = true
-				_, err := w.Detach(w.Context(), operator, force)
+				_, err := w.checkAndDetach(force)
 				w.must(err)
 				w.wantStaysInProxy("dead", "No consumer has polled its source queue thumbs")
 
@@ -331,7 +331,7 @@ func TestDeadLetterQueueWaitsForASourceThatIsRemovedAfterADetach(t *testing.T) {
 				w.attachWithConsumerOfJobs()
 
 				const force = true
-				_, err := w.Detach(w.Context(), operator, force)
+				_, err := w.checkAndDetach(force)
 				w.must(err)
 
 				w.app.must("sqs:DeleteQueue {'QueueUrl':'thumbs'}")

@@ -24,18 +24,15 @@ type Detached struct {
 	Outdated []string
 	// NotImported is [Status].NotImported after the last sync. It does not prevent a detach.
 	NotImported []upstream.Resource
+
+	// isForced is the force argument of [Service.CheckDetach].
+	isForced bool
 }
 
-// Detach syncs the attached AWS account one last time, which can take minutes, and then makes this server the owner of
-// the configuration. It only reads from AWS, and each queue keeps its upstream. Unless force is set, it returns
-// InvalidUpstream instead of removing topics or accepting the SyncFailures of [Detached].
-func (s *Service) Detach(ctx context.Context, who engine.Principal, force bool) (Detached, error) {
+// Detach makes this server the owner of the configuration. plan must come from a call of [Service.CheckDetach] just before.
+// Each queue keeps its upstream. It returns InvalidUpstream if it would remove a topic that the plan does not name.
+func (s *Service) Detach(ctx context.Context, who engine.Principal, plan Detached) (Detached, error) {
 	a, err := s.requireAttached(ctx, who)
-	if err != nil {
-		return Detached{}, err
-	}
-
-	done, err := s.CheckDetach(ctx, who, force)
 	if err != nil {
 		return Detached{}, err
 	}
@@ -49,7 +46,11 @@ func (s *Service) Detach(ctx context.Context, who engine.Principal, force bool) 
 	defer s.importing.Unlock()
 
 	// A topic may have been imported or reverted since the check.
-	done.RemovedTopics, err = s.prepareDetach(ctx, a, force)
+	done := plan
+	done.RemovedTopics, err = s.prepareDetach(ctx, a, plan.isForced)
+	if i := slices.IndexFunc(done.RemovedTopics, func(name string) bool { return !slices.Contains(plan.RemovedTopics, name) }); i >= 0 {
+		err = invalid(`the account stays attached, because the topic %s has just entered the stage proxy. See "queues migrate status"`, done.RemovedTopics[i])
+	}
 	if err != nil {
 		resetErr := s.setDetaching(ctx, false)
 		return Detached{}, errors.Join(err, resetErr)
@@ -73,7 +74,8 @@ func (s *Service) Detach(ctx context.Context, who engine.Principal, force bool) 
 	return done, s.removeAccount(ctx)
 }
 
-// CheckDetach syncs the attached account, and returns what [Service.Detach] would return. The account stays attached.
+// CheckDetach syncs the attached account, which can take minutes, and returns the plan for [Service.Detach]. It only reads
+// from AWS. Unless force is set, it returns InvalidUpstream instead of a plan with RemovedTopics or SyncFailures.
 func (s *Service) CheckDetach(ctx context.Context, who engine.Principal, force bool) (plan Detached, _ error) {
 	a, err := s.requireAttached(ctx, who)
 	if err != nil {
@@ -85,6 +87,7 @@ func (s *Service) CheckDetach(ctx context.Context, who engine.Principal, force b
 		}
 	}
 
+	plan.isForced = force
 	wereLocal := s.localTopicStates()
 	plan.SyncFailures = s.syncForDetach(ctx, who)
 	if ctx.Err() != nil {

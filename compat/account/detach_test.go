@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"queues/compat/account"
 	"queues/engine/upstream"
 	"queues/protocol"
 	"queues/protocol/sns"
@@ -14,7 +15,7 @@ import (
 )
 
 func (w *world) detach(force bool) error {
-	_, err := w.Detach(w.Context(), operator, force)
+	_, err := w.checkAndDetach(force)
 	return err
 }
 
@@ -139,4 +140,13 @@ func TestInterruptedDetachCanBeRepeated(t *testing.T) {
 
 		w.must(w.detach(false))
 	})
+}
+
+// checkAndDetach detaches the account as the admin API does.
+func (w *world) checkAndDetach(force bool) (account.Detached, error) {
+	plan, err := w.CheckDetach(w.Context(), operator, force)
+	if err != nil {
+		return plan, err
+	}
+	return w.Detach(w.Context(), operator, plan)
 }

@@ -254,10 +254,13 @@ func (c *connection) syncAll(ctx context.Context) error {
 	}
 
 	err := c.attachment.Update(ctx, func(a *upstream.Account) error {
+		succeeded := a.LastSuccessfulSync()
 		a.Synced = c.attachment.Now()
 		a.TopicsError = topicsError
 		a.SyncError = ""
+		a.SyncedBefore = time.Time{}
 		if syncErr != nil {
+			a.SyncedBefore = succeeded
 			a.SyncError = textOf(syncErr)
 		}
 		return nil

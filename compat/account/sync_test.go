@@ -133,6 +133,25 @@ func TestFailedSyncRemovesNothing(t *testing.T) {
 	})
 }
 
+func TestFailedAttemptsDoNotCountAsTheLastSync(t *testing.T) {
+	attached(t, func(w *world) {
+		w.awaitSync()
+		want := w.status().Account.LastSuccessfulSync()
+
+		w.fail(errDown)
+		time.Sleep(10 * time.Minute)
+		if got := w.status().Account.LastSuccessfulSync(); !got.Equal(want) {
+			t.Errorf("LastSuccessfulSync() = %v while AWS is down, want %v", got, want)
+		}
+
+		w.aws.SetHook(nil)
+		w.awaitSync()
+		if got := time.Since(w.status().Account.LastSuccessfulSync()); got > 150*time.Second {
+			t.Errorf("the last successful sync was %v ago after AWS has recovered, want at most 150s", got)
+		}
+	})
+}
+
 func TestStaleReadsUndoNoChangeForAMinute(t *testing.T) {
 	attached(t, func(w *world) {
 		time.Sleep(30 * time.Second)

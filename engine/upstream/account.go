@@ -43,10 +43,20 @@ type Account struct {
 	// Synced is when the last full sync ended, and SyncError is why it failed, if it did.
 	Synced    time.Time `json:"synced"`
 	SyncError string    `json:"syncError,omitempty"`
+	// SyncedBefore is when the last successful sync ended. It is set only together with SyncError.
+	SyncedBefore time.Time `json:"syncedBefore,omitzero"`
 	// TopicsError is why topics cannot be listed, for example because the endpoint has no SNS.
 	TopicsError string `json:"topicsError,omitempty"`
 	// Unreadable is true for a record that is corrupt or from a newer version.
 	Unreadable bool `json:"-"`
+}
+
+// LastSuccessfulSync returns when the last sync without an error ended, or else when the account was attached.
+func (a Account) LastSuccessfulSync() time.Time {
+	if a.SyncError == "" {
+		return a.Synced
+	}
+	return engine.Latest(a.SyncedBefore, a.Since)
 }
 
 // Exists reports whether an account is attached.

@@ -214,8 +214,7 @@ func TestAttachAndDetachUpstream(t *testing.T) {
 	p.picture("queue")
 
 	p.click("button", "Detach upstream")
-	p.isDisabled("button", "Force detach")
-	p.click("checkbox", "Leave its messages on AWS")
+	p.see("AWS keeps any messages")
 	p.click("button", "Force detach")
 	p.has("button", "Attach upstream")
 }

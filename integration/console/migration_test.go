@@ -58,7 +58,7 @@ func TestMigrationOfAnAttachedAccount(t *testing.T) {
 	p.click("button", "Publish")
 	p.see("Published to orders on AWS")
 	p.click("link", "migration")
-	s.post("/queues/billing/upstream/switch", map[string]string{"to": "local"})
+	s.post("/queues/billing/upstream/switch", map[string]any{"to": "local", "accept": []string{"consumers"}})
 	p.see("1 of 3 queues", "Next: queues migrate switch .*orders")
 
 	const changes = "Create.*|Purge|Delete.*|Edit.*|Add tags|Unsubscribe|Detach.*|Retain.*|Save.*"

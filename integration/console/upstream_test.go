@@ -40,9 +40,7 @@ func TestSwitchToLocalAndBack(t *testing.T) {
 	p.click("button", "Switch…")
 	p.hasFocus("radio", "proxy: .*")
 	p.click("radio", "local: .*")
-	p.click("checkbox", "Every consumer uses this server")
 	p.see("maxReceiveCount is 1")
-	p.isDisabled("button", "Switch to local")
 	p.picture("stop")
 	p.press(input.Escape)
 	p.hasFocus("button", "Switch…")
@@ -50,11 +48,9 @@ func TestSwitchToLocalAndBack(t *testing.T) {
 	aws.call("SetQueueAttributes", "jobs", demo.Args{"Attributes": map[string]string{"RedrivePolicy": redrivePolicy("jobs-dlq", 5)}})
 	p.click("button", "Switch…")
 	p.click("radio", "local: .*")
-	p.see("jobs will switch from proxy to local.")
-	p.isDisabled("button", "Switch to local")
+	p.see("jobs will switch from proxy to local.", "Every consumer must use this server")
 	p.audit()
 
-	p.click("checkbox", "Every consumer uses this server")
 	p.click("button", "Switch to local")
 	p.see("To roll back, switch to proxy.", "Stage: local. Standard", "Stage local Local messages 2 Upstream messages 0", "first")
 	p.picture("local")
@@ -64,7 +60,7 @@ func TestSwitchToLocalAndBack(t *testing.T) {
 	p.click("button", "Switch…")
 	p.hasFocus("radio", "local: .*")
 	p.press(input.ArrowUp, input.ArrowUp)
-	p.see("jobs will switch from local to proxy. Roll back its dead-letter queue jobs-dlq too.")
+	p.see("jobs will switch from local to proxy.")
 	p.seeNo("Every consumer")
 	p.pressCtrl(input.Enter)
 	p.see("To roll back, switch to local.", "Stage: proxy. Standard", "Stage proxy")
@@ -75,8 +71,9 @@ func TestDetachAfterTheUpstreamIsDeleted(t *testing.T) {
 	s := startWithEnv(t, []string{"AWS_ACCESS_KEY_ID=server", "AWS_SECRET_ACCESS_KEY=any", "QUEUES_TEST_UPSTREAM_POLL=1"}, t.TempDir())
 	aws.create("jobs")
 	s.create("jobs")
-	address := fmt.Sprintf(`{"url": "%s/000000000000/jobs", "region": "us-east-1", "stage": "local"}`, aws.Endpoint)
+	address := fmt.Sprintf(`{"url": "%s/000000000000/jobs", "region": "us-east-1"}`, aws.Endpoint)
 	s.admin("PUT", "/queues/jobs/upstream", address, &struct{}{})
+	s.admin("POST", "/queues/jobs/upstream/switch", `{"to": "local", "force": true, "accept": ["consumers"]}`, &struct{}{})
 
 	p := open(t, s.console, "/migration")
 	p.see("deletes the local queue and its messages", "Last message pulled: never. Senders in its policy: none.")
@@ -87,31 +84,28 @@ func TestDetachAfterTheUpstreamIsDeleted(t *testing.T) {
 	p.click("link", "jobs")
 	p.click("button", "Detach upstream")
 	p.see("the same answer for a deleted queue")
-	p.isDisabled("button", "Detach")
 	p.audit()
 
-	p.click("checkbox", "The queue was deleted on AWS")
 	p.click("button", "Detach")
 	p.see("Detached the upstream of jobs")
 }
 
-func TestAttachWithAccessKeysNeedsConfirmation(t *testing.T) {
-	s, _, tokens := startWithKeys(t, allActions)
-	p := open(t, s.console, "/")
-	p.signIn(tokens[0])
-	p.fetch("POST", "/api/queues", `{"name":"bills"}`)
+func TestMistypedUpstreamIsNotAttached(t *testing.T) {
+	aws := start(t, t.TempDir())
+	s := startWithEnv(t, []string{"AWS_ACCESS_KEY_ID=server", "AWS_SECRET_ACCESS_KEY=any"}, t.TempDir())
+	s.create("bills")
+	p := open(t, s.console, "/q/bills")
 
-	p.visit("/q/bills")
 	p.click("button", "Attach upstream")
-	p.fill("textbox", "Queue URL", "http://127.0.0.1:1/000000000000/bills")
+	p.fill("textbox", "Queue URL", aws.Endpoint+"/000000000000/typo")
 	p.fill("textbox", "Region", "us-east-1")
-	p.see("policy does not apply")
-	p.isDisabled("button", "Attach upstream")
+	p.pressCtrl(input.Enter)
+	p.see("cannot be read: the upstream queue does not exist")
 	p.audit()
 
-	p.click("checkbox", "Attach without the upstream's policy")
-	p.click("button", "Attach upstream")
-	p.see("Attached an upstream to bills")
+	p.press(input.Escape)
+	s.send("bills", "stored here")
+	p.see("stored here")
 }
 
 func (p *page) isDisabled(role, name string) {

@@ -74,7 +74,8 @@ func TestUpstreamsSpreadAndOutliveNodes(t *testing.T) {
 	queues := c.create(origin, "q", 6)
 	first := c.start(built)
 	for _, name := range c.create(first, "q", 6) {
-		c.admin(first, "PUT", "/api/queues/"+name+"/upstream", `{"url":"`+origin.URL()+`/000000000000/`+name+`","region":"us-east-1","stage":"pull"}`)
+		c.admin(first, "PUT", "/api/queues/"+name+"/upstream", `{"url":"`+origin.URL()+`/000000000000/`+name+`","region":"us-east-1"}`)
+		c.admin(first, "POST", "/api/queues/"+name+"/upstream/switch", `{"to":"pull","force":true,"accept":["consumers"]}`)
 	}
 	c.subscribe(first, queues)
 

@@ -3,8 +3,12 @@ package metrics_test
 import (
 	"fmt"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,11 +28,37 @@ func TestMain(m *testing.M) {
 // addUpstream makes a queue's namesake at an address its upstream.
 func (s *testServer) addUpstream(queue, address, stage string) {
 	s.t.Helper()
-	body := fmt.Sprintf(`{"url":"http://%s/000000000000/%s","region":"us-east-1","stage":%q}`, address, queue, stage)
-	status, text := s.request("PUT", s.AdminAddr()+"/api/queues/"+queue+"/upstream", body, http.Header{})
-	if status != http.StatusOK {
-		s.t.Fatalf("adding an upstream returned %d %s, want status 200", status, text)
+	write := func(method, path, body string) {
+		s.t.Helper()
+		status, text := s.request(method, s.AdminAddr()+"/api/queues/"+queue+path, body, http.Header{})
+		if status != http.StatusOK {
+			s.t.Fatalf("%s %s returned %d %s, want status 200", method, path, status, text)
+		}
 	}
+
+	write("PUT", "/upstream", fmt.Sprintf(`{"url":"http://%s/000000000000/%s","region":"us-east-1"}`, address, queue))
+	if stage != "proxy" {
+		write("POST", "/upstream/switch", fmt.Sprintf(`{"to":%q,"force":true,"accept":["consumers"]}`, stage))
+	}
+}
+
+// addFailingUpstream gives a queue an upstream that responds only to the check before the attach.
+func (s *testServer) addFailingUpstream(queue string) {
+	s.t.Helper()
+	aws := start(s.t)
+	aws.create(queue)
+	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: aws.Addr()})
+
+	var hasResponded atomic.Bool
+	failing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if hasResponded.Swap(true) {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	s.t.Cleanup(failing.Close)
+	s.addUpstream(queue, failing.Listener.Addr().String(), "proxy")
 }
 
 // withUpstream makes every metric of upstreams appear, for a queue named moved with two messages.

@@ -44,7 +44,7 @@ func TestNodesAgreeOnTheAttachedAccount(t *testing.T) {
 	}
 	switchTo := func(resource string, to upstream.Stage) {
 		node = 1 - node
-		check(t, c.call(ctx, http.MethodPost, c.nodes[node].Load().AdminURL()+"/api/"+resource+"/upstream/switch", apitypes.Switch{To: to, Force: true, SendersPaused: to == upstream.Local}, nil))
+		check(t, c.postSwitch(c.nodes[node].Load().AdminURL()+"/api/"+resource+"/upstream", apitypes.Switch{To: to, Force: true, SendersPaused: to == upstream.Local}))
 	}
 
 	const policy = `{"Statement":[{"Effect":"Allow","Principal":{"Service":"sns.amazonaws.com"},"Action":"sqs:SendMessage","Resource":"*"}]}`

@@ -207,6 +207,7 @@ func (c *cluster) requestStage(name string, to upstream.Stage) error {
 
 // postSwitch requests a switch. It forces the switch if no consumer has started yet.
 func (c *cluster) postSwitch(upstreamURL string, in apitypes.Switch) error {
+	in.Accept = []string{upstream.CodeConsumers, upstream.CodeSendersPaused}
 	post := func(in apitypes.Switch) error {
 		return c.call(c.t.Context(), http.MethodPost, upstreamURL+"/switch", in, nil)
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"net/http"
 	"strconv"
 	"strings"
 
@@ -20,8 +21,13 @@ func (*encryptionRewrapCommand) Help() string {
 }
 
 func (*encryptionRewrapCommand) Run(ctx context.Context, s *session) error {
+	// The server rejects a region or an account for a server-wide operation.
+	if err := s.UseNamespace(ctx, "", ""); err != nil {
+		return err
+	}
+
 	var got verbatim[encryption.Rewrapped]
-	if err := s.postForWholeServer(ctx, "/rewrap", &got); err != nil {
+	if err := s.act(ctx, action{method: http.MethodPost, path: "/rewrap"}, &got); err != nil {
 		return err
 	}
 

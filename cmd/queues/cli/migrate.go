@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"slices"
@@ -11,16 +9,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
-)
-
-// Values for the dryRun parameter of a switch or detach request.
-const (
-	asDryRun = true
-	forReal  = false
 )
 
 // migrateCommand is "queues migrate".
@@ -91,13 +82,21 @@ func (c *migrateAttachCommand) Run(ctx context.Context, s *session) error {
 		return c.attachAccount(ctx, s)
 	}
 
-	if err := c.confirmPolicy(ctx, s); err != nil {
+	attach := action{
+		method: http.MethodPut,
+		path:   upstreamPath(c.Name),
+		body:   &apitypes.NewUpstream{Address: upstream.Address{URL: c.URL, Profile: c.Profile, Region: c.UpstreamRegion}},
+	}
+	preview, err := s.dryRun(ctx, attach)
+	if err != nil {
 		return err
+	}
+	if len(warningsOf(preview)) > 0 {
+		attach.confirm = func() error { return c.confirm(s.streams, "Attach "+c.Name+"?") }
 	}
 
 	var got verbatim[apitypes.Upstream]
-	in := apitypes.NewUpstream{Address: upstream.Address{URL: c.URL, Profile: c.Profile, Region: c.UpstreamRegion}}
-	if err := s.Send(ctx, http.MethodPut, upstreamPath(c.Name), in, &got); err != nil {
+	if err := s.actOn(ctx, attach, preview, &got); err != nil {
 		return err
 	}
 
@@ -108,38 +107,15 @@ func (c *migrateAttachCommand) Run(ctx context.Context, s *session) error {
 	return nil
 }
 
-// confirmPolicy asks before a queue gets a new upstream, because callers can reach the upstream's messages from then on.
-func (c *migrateAttachCommand) confirmPolicy(ctx context.Context, s *session) error {
-	at, err := s.Server(ctx)
-	if err != nil {
-		return err
-	}
-	if !at.Keys {
-		return nil
-	}
-
-	err = s.Get(ctx, upstreamPath(c.Name), nil, &apitypes.Upstream{})
-	if adminclient.CodeOf(err) != "upstream_not_found" {
-		// If err is nil, the queue is already attached. Only its profile or region can change, which needs no
-		// confirmation.
-		return err
-	}
-
-	s.errOut.Say(terminal.Warn, "%s", upstream.PolicyWarning)
-	return c.confirm(s.streams, "Attach "+c.Name+" without the upstream's policy?")
-}
-
 func (c *migrateAttachCommand) attachAccount(ctx context.Context, s *session) error {
-	body, err := json.Marshal(apitypes.AttachAccount{Profile: c.Profile, Endpoint: c.Endpoint})
-	if err != nil {
-		return err
+	attach := action{
+		method: http.MethodPut,
+		path:   accountPath,
+		body:   &apitypes.AttachAccount{Profile: c.Profile, Endpoint: c.Endpoint},
+		long:   true,
 	}
-
 	var got verbatim[apitypes.Migration]
-	err = s.awaitSync(func() error {
-		return s.CallWithoutTimeout(ctx, http.MethodPut, accountPath, nil, bytes.NewReader(body), &got)
-	})
-	if err != nil {
+	if err := s.awaitSync(func() error { return s.act(ctx, attach, &got) }); err != nil {
 		return err
 	}
 
@@ -211,7 +187,7 @@ func (c *migrateResumeCommand) Run(ctx context.Context, s *session) error {
 		return require(len(m.Queues) > 0, "nothing in this account and region is being migrated")
 	}
 
-	if err := s.Post(ctx, accountPath+"/resume", struct{}{}, &struct{}{}); err != nil {
+	if err := s.act(ctx, action{method: http.MethodPost, path: accountPath + "/resume", long: true}, nil); err != nil {
 		return err
 	}
 	s.done(map[string]any{"resumed": true}, "Resumed the attached AWS account and its queues.")
@@ -220,7 +196,7 @@ func (c *migrateResumeCommand) Run(ctx context.Context, s *session) error {
 
 func (s *session) resumeUpstream(ctx context.Context, queue string) error {
 	var got verbatim[apitypes.Upstream]
-	if err := s.Post(ctx, upstreamPath(queue)+"/resume", struct{}{}, &got); err != nil {
+	if err := s.act(ctx, action{method: http.MethodPost, path: upstreamPath(queue) + "/resume"}, &got); err != nil {
 		return err
 	}
 	s.done(got, "Resumed the upstream of %s, in stage %s.", queue, stageOf(&got.value))

@@ -3,17 +3,15 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/alecthomas/kong"
 
 	"queues/cmd/queues/cli/internal/terminal"
-	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -41,8 +39,14 @@ func (c *migrateDetachCommand) Validate(line *kong.Context) error {
 	return rejectEmptyQueue(line, c.Name)
 }
 
-func (c *migrateDetachCommand) query(dryRun bool) url.Values {
-	return url.Values{"force": {strconv.FormatBool(c.Force)}, "dryRun": {strconv.FormatBool(dryRun)}}
+// detach returns the action that detaches the queue or account at path.
+func (c *migrateDetachCommand) detach(s *session, path, subject string) action {
+	return action{
+		method:  http.MethodDelete,
+		path:    path,
+		query:   url.Values{"force": {strconv.FormatBool(c.Force)}},
+		confirm: func() error { return c.confirm(s.streams, "Detach "+subject+" on the server at "+s.Address()+"?") },
+	}
 }
 
 func (c *migrateDetachCommand) Run(ctx context.Context, s *session) error {
@@ -58,20 +62,33 @@ func (c *migrateDetachCommand) Run(ctx context.Context, s *session) error {
 
 // detachQueues checks the queues, and detaches those that pass after one confirmation.
 func (c *migrateDetachCommand) detachQueues(ctx context.Context, s *session, queues []apitypes.Upstream) error {
-	ready, refusals := s.checkEach(ctx, queueNames(queues), func(name string) error {
-		return s.Call(ctx, http.MethodDelete, upstreamPath(name), c.query(asDryRun), nil, &struct{}{})
+	previews := map[string]apitypes.Preview{}
+	ready, refusals := s.checkEach(ctx, queueNames(queues), func(name string) (err error) {
+		previews[name], err = s.dryRun(ctx, c.detach(s, upstreamPath(name), name))
+		return err
 	})
 	if len(ready) == 0 || ctx.Err() != nil {
 		return refusals
 	}
 
-	queues = slices.DeleteFunc(queues, func(u apitypes.Upstream) bool { return !slices.Contains(ready, u.Queue) })
-	if err := c.confirmQueues(s, queues); err != nil {
+	var rows []terminal.Row
+	for _, u := range queues {
+		if slices.Contains(ready, u.Queue) {
+			rows = append(rows, terminal.Cells(u.Queue, stageOf(&u), upstreamCount(&u)))
+		}
+	}
+	s.narration().Table([]terminal.Column{{Title: "Queue"}, {Title: "Stage"}, {Title: "Upstream", Right: true}}, rows)
+
+	if warnings := warningsOf(slices.Collect(maps.Values(previews))...); len(warnings) == 0 {
+		for _, effect := range previews[ready[0]].Effects {
+			printEffect(s.narration(), effect)
+		}
+	} else if err := s.agree(c.detach(s, "", count(int64(len(ready)), "queue", "queues")), warnings); err != nil {
 		return errors.Join(refusals, err)
 	}
 
 	_, failures := tryEach(ctx, ready, func(name string) error {
-		if err := s.Call(ctx, http.MethodDelete, upstreamPath(name), c.query(forReal), nil, &struct{}{}); err != nil {
+		if err := s.actAsAgreed(ctx, c.detach(s, upstreamPath(name), name), previews[name], &struct{}{}); err != nil {
 			return err
 		}
 		s.done(map[string]any{"queue": name, "removed": true}, "Detached %s on the server at %s.", name, s.Address())
@@ -98,87 +115,30 @@ func (c *migrateDetachCommand) selectQueues(ctx context.Context, s *session) ([]
 	return queues, err
 }
 
-// confirmQueues lists the queues that have passed the server's check, says what detaching them risks, and asks for
-// confirmation.
-func (c *migrateDetachCommand) confirmQueues(s *session, queues []apitypes.Upstream) error {
-	var rows []terminal.Row
-	for _, u := range queues {
-		rows = append(rows, terminal.Cells(u.Queue, stageOf(&u), upstreamCount(&u)))
-	}
-	s.narration().Table([]terminal.Column{{Title: "Queue"}, {Title: "Stage"}, {Title: "Upstream", Right: true}}, rows)
-
-	const leavesMessages = "After a detach, AWS keeps any messages that the upstream has or gets later, and this server no longer pulls them."
-	switch {
-	case c.Force:
-		s.narration().Say(terminal.Warn, leavesMessages)
-	case slices.ContainsFunc(queues, func(u apitypes.Upstream) bool { return u.Stage != upstream.Proxy }):
-		s.narration().Say(terminal.Warn, "AWS reports that no listed upstream exists. %s", upstream.MissingMeanings)
-	default: // only a development server accepts the stage proxy, and it has taken nothing over
-		s.narration().Say(terminal.Plain, leavesMessages)
-		return nil
-	}
-
-	return c.confirm(s.streams, "Detach "+count(int64(len(queues)), "queue", "queues")+" on the server at "+s.Address()+"?")
-}
-
 func (c *migrateDetachCommand) detachAccount(ctx context.Context, s *session) error {
-	// The detach syncs again, because AWS can change while the question is open.
-	var accepted []string
-	if !c.Yes {
-		plan, err := c.syncAndDetach(ctx, s, asDryRun)
-		if err != nil {
-			return err
-		}
+	detach := c.detach(s, accountPath, "the AWS account")
+	detach.long = true
 
-		accepted = detachWarnings(plan.value)
-		for _, warning := range accepted {
-			s.narration().Say(terminal.Warn, "%s", warning)
-		}
-		question := "Detach the AWS account from the server at " + s.Address() + "? It cannot be attached again, and topics can no longer be rolled back."
-		if err := c.confirm(s.streams, question); err != nil {
-			return err
-		}
-	}
-
-	got, err := c.syncAndDetach(ctx, s, forReal)
+	var preview apitypes.Preview
+	err := s.awaitSync(func() (err error) {
+		preview, err = s.dryRun(ctx, detach)
+		return err
+	})
 	if err != nil {
 		return err
 	}
-
-	for _, warning := range detachWarnings(got.value) {
-		if !slices.Contains(accepted, warning) {
-			s.narration().Say(terminal.Warn, "%s", warning)
-		}
+	if err := s.agree(detach, preview.Effects); err != nil {
+		return err
 	}
+
+	s.narration().Say(terminal.Plain, "Syncing once more, which can take minutes.")
+	var got verbatim[apitypes.Detached]
+	if err := s.actAsAgreed(ctx, detach, preview, &got); err != nil {
+		return err
+	}
+
 	s.done(got, "Detached the AWS account. This server now owns the configuration, and nothing was changed on AWS.")
 	s.narration().Say(terminal.Plain, `It keeps pulling from each queue that exists on AWS. "queues migrate status" shows how to finish.`)
 	s.narration().Say(terminal.Warn, `Removing a queue from Terraform or a stack deletes it on AWS, with its messages. Read "Finish" in "queues help from-aws" first.`)
 	return nil
-}
-
-// syncAndDetach makes the request to detach the account.
-func (c *migrateDetachCommand) syncAndDetach(ctx context.Context, s *session, dryRun bool) (got verbatim[apitypes.Detached], _ error) {
-	err := s.awaitSync(func() error {
-		return s.CallWithoutTimeout(ctx, http.MethodDelete, accountPath, c.query(dryRun), nil, &got)
-	})
-	return got, err
-}
-
-// detachWarnings returns sentences about what a detach of the account gives up.
-func detachWarnings(d apitypes.Detached) []string {
-	warnings := slices.Clone(d.SyncFailures)
-	if len(d.SyncFailures) > 0 {
-		warnings = append(warnings, "After the detach, a subscriber that was not imported misses every publish.")
-	}
-
-	for _, r := range d.NotImported {
-		warnings = append(warnings, fmt.Sprintf("The %s has not been imported, so it stays on AWS, and its clients must call AWS: %s.", r.ResourceName, r.Error))
-	}
-	if len(d.RemovedTopics) > 0 {
-		warnings = append(warnings, fmt.Sprintf("After the detach, these topics exist only on AWS: %s.", strings.Join(d.RemovedTopics, ", ")))
-	}
-	for _, text := range d.Outdated {
-		warnings = append(warnings, text+" After the detach, no sync corrects that.")
-	}
-	return warnings
 }

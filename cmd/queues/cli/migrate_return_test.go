@@ -113,6 +113,10 @@ func TestReturnReportsARefusalWhileAnotherQueueWaits(t *testing.T) {
 func returnWith(t *testing.T, responses map[string][]string, args ...string) *process {
 	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
+		if isDryRun(r) {
+			io.WriteString(w, `{"effects": []}`)
+			return
+		}
 		io.WriteString(w, responses[r.URL.Path][0])
 		responses[r.URL.Path] = responses[r.URL.Path][1:]
 	}))

@@ -68,7 +68,7 @@ func (c *migrateStatusCommand) print(s *session, m *apitypes.Migration) {
 		return
 	case m.Account != nil:
 		a := m.Account
-		s.out.Say(terminal.Bold, "Account %s in %s is attached to %s. Last sync: %s ago.", a.ID, a.Region, cmp.Or(a.Endpoint, "AWS"), s.age(a.Synced.Time))
+		s.out.Say(terminal.Bold, "Account %s in %s is attached to %s. Last successful sync: %s ago.", a.ID, a.Region, cmp.Or(a.Endpoint, "AWS"), s.age(a.Synced.Time))
 	}
 
 	if c.Name == "" && size > maxDetailed {

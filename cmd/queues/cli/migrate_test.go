@@ -161,7 +161,7 @@ func TestSwitch(t *testing.T) {
 
 	m.run(typed(""), "migrate switch jobs --to local --dry-run").wantExit(0).wantLastLine("jobs would switch from proxy to local.")
 	m.run(piped(""), "migrate switch jobs --to local").wantExit(2, "pass --yes")
-	m.run(typed("n\n"), "migrate switch jobs --to local").wantExit(1, "nothing was switched")
+	m.run(typed("n\n"), "migrate switch jobs --to local").wantExit(1, "Every consumer must use this server", "nothing was changed")
 	m.wantListed("jobs proxy")
 
 	m.run(typed("y\n"), "migrate switch jobs --to local").wantExit(0).wantLastLine("To undo: queues migrate switch jobs --to proxy")
@@ -396,9 +396,9 @@ func (m move) restore() string {
 
 func TestFailedCheckDoesNotStopTheOtherSwitches(t *testing.T) {
 	m := newMove(t, "jobs", "jobs-lost")
-	m.aws.sqs("DeleteQueue", `{"QueueUrl":"jobs-lost"}`)
 	m.add("jobs")
-	m.add("jobs-lost").wantRow("Attached jobs-lost")
+	m.add("jobs-lost")
+	m.aws.sqs("DeleteQueue", `{"QueueUrl":"jobs-lost"}`)
 	m.poll("jobs")
 
 	m.run(typed(""), "migrate check jobs").wantExit(0).wantRow("jobs ok Messages upstream: 0.")

@@ -39,11 +39,18 @@ func (s *Server) openHandleKeys(ctx context.Context, wakeups *engine.Wakeups) (e
 // rotateHandles replaces the secret that signs receipt handles, and returns the time when the old handles
 // expire.
 func (s *Server) rotateHandles(ctx context.Context) (time.Time, error) {
-	if s.handleKeys == nil {
-		const text = "The server has no file that could protect a new secret. Start it with --keys or --encryption-keys."
-		return time.Time{}, &engine.Error{Code: engine.KeyNotFound, Text: text}
+	if err := s.checkRotateHandles(); err != nil {
+		return time.Time{}, err
 	}
 	return s.handleKeys.Rotate(ctx)
+}
+
+func (s *Server) checkRotateHandles() error {
+	if s.handleKeys == nil {
+		const text = "The server has no file that could protect a new secret. Start it with --keys or --encryption-keys."
+		return &engine.Error{Code: engine.KeyNotFound, Text: text}
+	}
+	return nil
 }
 
 // handleMaterial returns the keys that can encrypt the receipt handle secret. It prefers the encryption

@@ -24,12 +24,20 @@ type RewrappedKey struct {
 	Unneeded []int `json:"unneeded"`
 }
 
+// CheckRewrap returns KeyNotFound if there is no key file for [Store.Rewrap].
+func (s *Store) CheckRewrap() error {
+	if s.options.Keys == nil {
+		return keyError(engine.KeyNotFound, "The server has no key file. Start it with --encryption-keys.")
+	}
+	return nil
+}
+
 // Rewrap reads the key file again, and wraps every data key under the newest version of its
 // key. It touches no message. Each data key changes in a commit of its own, so it is safe to
 // interrupt and to repeat. After an error, the result holds what was found so far, for the audit log.
 func (s *Store) Rewrap(ctx context.Context) (res Rewrapped, _ error) {
-	if s.options.Keys == nil {
-		return res, keyError(engine.KeyNotFound, "The server has no key file. Start it with --encryption-keys.")
+	if err := s.CheckRewrap(); err != nil {
+		return res, err
 	}
 	if err := s.options.Keys.Reload(); err != nil {
 		return res, keyError(engine.KeyInvalid, "The key file cannot be read: %v", err)

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"errors"
 
 	"queues/engine"
@@ -104,7 +103,7 @@ func currentMigration(r *request, refresh string) (any, error) {
 	out.Account = &apitypes.AttachedAccount{
 		AccountAddress: a.AccountAddress,
 		Since:          stamp(a.Since),
-		Synced:         stamp(a.Synced),
+		Synced:         stamp(a.LastSuccessfulSync()),
 		Paused:         a.Paused,
 	}
 	if r.operator {
@@ -137,70 +136,38 @@ func (r *request) noteDenial(advice *apitypes.Advice, maySwitch bool) {
 }
 
 // withDenialRemedy adds denialRemedy to the error that an operator gets if a policy denies the request.
-func withDenialRemedy(handle func(*request) (any, error)) func(*request) (any, error) {
+func withDenialRemedy(handle handler) handler {
 	return func(r *request) (any, error) {
 		out, err := handle(r)
-		if _, isDenied := errors.AsType[*auth.DeniedError](err); isDenied && r.operator {
-			explained := translate(err)
-			explained.Message += " " + denialRemedy
-			return nil, errors.Join(explained, err)
+		return out, r.addDenialRemedy(err)
+	}
+}
+
+// planWithDenialRemedy is [withDenialRemedy] for an action.
+func planWithDenialRemedy(plan planner) planner {
+	return func(r *request) (*action, error) {
+		a, err := plan(r)
+		if err != nil {
+			return nil, r.addDenialRemedy(err)
 		}
-		return out, err
+
+		apply := a.apply
+		a.apply = func() (any, error) {
+			out, err := apply()
+			return out, r.addDenialRemedy(err)
+		}
+		return a, nil
 	}
 }
 
-func attachAccount(r *request) (any, error) {
-	var in apitypes.AttachAccount
-	if err := r.authorizeList(); err != nil {
-		return nil, err
-	}
-	if err := r.decode(&in); err != nil {
-		return nil, err
+func (r *request) addDenialRemedy(err error) error {
+	if _, isDenied := errors.AsType[*auth.DeniedError](err); !isDenied || !r.operator {
+		return err
 	}
 
-	address := upstream.AccountAddress{
-		ID:       r.space.Account,
-		Region:   r.space.Region,
-		Profile:  in.Profile,
-		Endpoint: in.Endpoint,
-	}
-	if err := r.api.options.Account.Attach(r.ctx, r.who, address); err != nil {
-		return nil, err
-	}
-
-	r.audit("%s", cmp.Or(in.Endpoint, "AWS"))
-	return currentMigration(r, "*")
-}
-
-func detachAccount(r *request) (any, error) {
-	force, dryRun, err := decodeDetach(r)
-	if err != nil {
-		return nil, err
-	}
-
-	detach := r.api.options.Account.Detach
-	if dryRun {
-		detach = r.api.options.Account.CheckDetach
-	}
-
-	done, err := detach(r.ctx, r.who, force)
-	if err != nil {
-		return nil, err
-	}
-
-	return apitypes.Detached{
-		RemovedTopics: append([]string{}, done.RemovedTopics...),
-		SyncFailures:  done.SyncFailures,
-		Outdated:      done.Outdated,
-		NotImported:   notImportedOf(done.NotImported),
-	}, nil
-}
-
-func resumeAccount(r *request) (any, error) {
-	if err := r.decode(&struct{}{}); err != nil {
-		return nil, err
-	}
-	return nil, r.api.options.Account.Resume(r.ctx, r.who)
+	explained := translate(err)
+	explained.Message += " " + denialRemedy
+	return errors.Join(explained, err)
 }
 
 func checkAccount(r *request) (any, error) {
@@ -218,27 +185,4 @@ func checkAccount(r *request) (any, error) {
 		out.Findings = append(out.Findings, apitypes.AccountFinding{Type: f.Type, Name: f.Name, Finding: f.Finding})
 	}
 	return out, nil
-}
-
-func switchTopic(r *request) (any, error) {
-	var in apitypes.Switch
-	if err := r.decode(&in); err != nil {
-		return nil, err
-	}
-	r.audit("to %.20q, force %t, senders paused %t", in.To, in.Force, in.SendersPaused)
-	if in.DryRun {
-		r.markUnchanged()
-	}
-
-	done, err := r.api.options.Account.SwitchTopic(r.ctx, r.who, r.topic(), upstream.SwitchParams(in))
-	if err != nil {
-		return nil, err
-	}
-
-	return apitypes.TopicSwitched{
-		Topic:    r.topic().Name,
-		Stage:    in.To,
-		Findings: append([]upstream.Finding{}, done.Findings...),
-		Removed:  done.Removed,
-	}, nil
 }

@@ -3,6 +3,10 @@ package api
 import "queues/gateway/admin/apitypes"
 
 func rotateHandles(r *request) (*action, error) {
+	if err := r.api.options.CheckRotateHandles(); err != nil {
+		return nil, err
+	}
+
 	apply := func() (any, error) {
 		end, err := r.api.options.RotateHandles(r.ctx)
 		if err != nil {

@@ -1,12 +1,14 @@
 package api_test
 
 import (
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"queues/engine"
 	"queues/engine/upstream"
 	"queues/engine/upstream/upstreamtest"
+	"queues/gateway/admin/apitypes"
 )
 
 // upstreamURL lacks the name of a queue.
@@ -16,7 +18,8 @@ const upstreamURL = "https://sqs.eu-west-1.amazonaws.com/111111111111/"
 func (e *env) createWithUpstream(name string) response {
 	e.t.Helper()
 	e.create(name)
-	return e.do("PUT", "/api/queues/"+name+"/upstream", e.aws.Create(name, nil)).wantStatus(200)
+	in := apitypes.NewUpstream{Consent: apitypes.Consent{Accept: []string{"policy"}}, Address: e.aws.Create(name, nil)}
+	return e.do("PUT", "/api/queues/"+name+"/upstream", in).wantStatus(200)
 }
 
 func TestUpstreamIsAddedSwitchedAndRemoved(t *testing.T) {
@@ -31,7 +34,8 @@ func TestUpstreamIsAddedSwitchedAndRemoved(t *testing.T) {
 	e.do("POST", path+"/check", "{}").wantStatus(200).wantFields("findings.0.level", "ok", "findings.0.text", "Messages upstream: 2.")
 
 	e.do("POST", path+"/switch", `{"to":"local","dryRun":true}`).wantStatus(200).wantFields("upstream.stage", "proxy", "findings.0.level", "ok")
-	e.do("POST", path+"/switch", `{"to":"local"}`).wantStatus(200).wantFields("upstream.stage", "local")
+	e.do("POST", path+"/switch", `{"to":"local"}`).wantError(409, "not_accepted")
+	e.do("POST", path+"/switch", `{"to":"local","accept":["consumers"]}`).wantStatus(200).wantFields("upstream.stage", "local")
 	e.wantLogged("force false")
 	e.send("q", "c")
 	e.clock.Advance(time.Minute)
@@ -39,8 +43,8 @@ func TestUpstreamIsAddedSwitchedAndRemoved(t *testing.T) {
 	e.get("/api/queues").wantFields("queues.0.stage", "local")
 
 	e.do("DELETE", path, nil).wantError(400, "invalid_request").wantText("still exists")
-	e.do("DELETE", path+"?force=true&dryRun=true", nil).wantStatus(204)
-	e.do("DELETE", path+"?force=true", nil).wantStatus(204)
+	e.do("DELETE", path+"?force=true&dryRun=true", nil).wantStatus(202)
+	e.do("DELETE", path+"?force=true&accept=upstream_messages", nil).wantStatus(204)
 	e.do("GET", path, nil).wantError(404, "upstream_not_found")
 	e.get("/api/queues").wantFields("queues.0.stage", nil)
 }
@@ -56,10 +60,16 @@ func TestWorkerLearnsThatItsQueueIsInProxy(t *testing.T) {
 func TestFailingUpstreamIsShown(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
-	e.aws.SetHook(func(upstream.Action, bool) error { return upstreamtest.ErrLost })
+	var calls atomic.Int32
+	e.aws.SetHook(func(upstream.Action, bool) error {
+		if calls.Add(1) <= 2 { // the request and the response of the check before the attach
+			return nil
+		}
+		return upstreamtest.ErrLost
+	})
 	e.createWithUpstream("q").wantFields("upstreamMessages", nil, "error", "the upstream cannot be reached")
 	e.do("POST", "/api/queues/q/messages", `{"messages":[{"body":"m"}]}`).wantError(503, "unavailable").wantText("cannot be reached")
-	e.do("POST", "/api/queues/q/upstream/switch", `{"to":"pull"}`).wantError(400, "invalid_request").wantText("cannot leave the stage proxy")
+	e.do("POST", "/api/queues/q/upstream/switch", `{"to":"pull","accept":["consumers"]}`).wantError(400, "invalid_request").wantText("cannot leave the stage proxy")
 	e.get("/api/queues").wantFields("queues.0.notice", nil)
 	e.clock.Advance(time.Minute)
 	e.get("/api/queues").wantFields("queues.0.notice.code", "upstream_failing")
@@ -106,7 +116,7 @@ func TestPublishFailsUntilEachSubscribedQueueIsLocal(t *testing.T) {
 
 	e.do("POST", "/api/queues/moved/upstream/check", "{}").wantText("Publish fails on the local topics that deliver to it: t.")
 	e.do("POST", "/api/topics/t/messages", `{"body":"m"}`).wantError(409, "not_local").wantText("until it is switched to the stage local")
-	e.do("POST", "/api/queues/moved/upstream/switch", `{"to":"local"}`).wantStatus(200)
+	e.do("POST", "/api/queues/moved/upstream/switch", `{"to":"local","accept":["consumers"]}`).wantStatus(200)
 	e.do("POST", "/api/queues/moved/upstream/switch", `{"to":"pull"}`).wantStatus(400).wantText("every publish would fail on the topics that deliver to it: t.")
 	e.publish("t", `"body":"m"`)
 

@@ -77,6 +77,7 @@ type AccountFinding struct {
 
 // AttachAccount is the request to attach an account.
 type AttachAccount struct {
+	Consent
 	Profile  string `json:"profile,omitempty"`
 	Endpoint string `json:"endpoint,omitempty"`
 }
@@ -100,4 +101,10 @@ type TopicSwitched struct {
 	Findings []upstream.Finding `json:"findings"`
 	// Removed is true if the switch has accepted a deletion on AWS, so the resource no longer exists.
 	Removed bool `json:"removed,omitempty"`
+}
+
+// TopicSwitchPreview is the response to the dry run of a topic's [Switch].
+type TopicSwitchPreview struct {
+	TopicSwitched
+	Preview
 }

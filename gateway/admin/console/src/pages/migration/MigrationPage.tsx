@@ -110,7 +110,7 @@ const Account = ({ id, region, synced, topicsError, blockers, next }: NonNullabl
       Change its queues and topics through the SQS and SNS APIs.{' '}
       {synced && (
         <span class="soft">
-          Last sync: <Age at={synced} /> ago.
+          Last successful sync: <Age at={synced} /> ago.
         </span>
       )}
     </p>

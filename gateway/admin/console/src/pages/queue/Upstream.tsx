@@ -1,6 +1,8 @@
+import { action } from '../../api/action'
 import { api, type Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { POLL, useLoad } from '../../api/useLoad'
+import { actAtOnce } from '../../dialogs/ActionDialog'
 import { DetachUpstream } from '../../dialogs/DetachUpstream'
 import { SetUpstream } from '../../dialogs/SetUpstream'
 import { SwitchStage } from '../../dialogs/SwitchStage'
@@ -18,13 +20,17 @@ export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
     signal => api('get', '/api/queues/{name}/upstream', { name, signal }),
     POLL,
   )
-  const action = useAction()
+  const { run, error: actionError } = useAction()
   const canChange = can.operate && can.configure
   const resume = () =>
-    action.run(async () => {
-      await api('post', '/api/queues/{name}/upstream/resume', { name })
-      return `Resumed the upstream of ${name}.`
-    })
+    run(() =>
+      actAtOnce(
+        `Resume the upstream of ${name}`,
+        'Resume',
+        action('post', '/api/queues/{name}/upstream/resume', { name, body: {} }),
+        () => `Resumed the upstream of ${name}.`,
+      ),
+    )
 
   return (
     <section class="upstream">
@@ -39,10 +45,7 @@ export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
       {upstream && <UpstreamStatus upstream={upstream} />}
       {upstream?.paused && (
         <div class="note above-2 remedies">
-          <p>
-            The upstream was paused because the data was copied or restored. Resume it only if this server
-            replaces the original.
-          </p>
+          <p>The upstream was paused because the data was copied or restored.</p>
           {canChange && <button onClick={resume}>Resume</button>}
         </div>
       )}
@@ -59,7 +62,7 @@ export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
           </button>
         </p>
       )}
-      <ErrorMessage error={action.error ?? error} />
+      <ErrorMessage error={actionError ?? error} />
     </section>
   )
 }
