@@ -146,7 +146,7 @@ func TestUnusableAccountIsNeverCalled(t *testing.T) {
 				w.wantCalls()
 				w.wantText(w.Problems(), want)
 
-				_, err := w.Detach(w.Context(), operator, true)
+				_, err := w.checkAndDetach(true)
 				w.must(err)
 			})
 		})
@@ -174,10 +174,10 @@ func TestDetachTransfersOwnership(t *testing.T) {
 
 		w.goLocal()
 		w.wantText(w.upstreams.Remove(w.Context(), operator, jobs, true), "belongs to the attached AWS account")
-		_, err := w.Detach(w.Context(), operator, false)
+		_, err := w.checkAndDetach(false)
 		w.wantText(err, "still in the stage proxy: behind.")
 
-		done, err := w.Detach(w.Context(), operator, true)
+		done, err := w.checkAndDetach(true)
 		if err != nil || !slices.Equal(done.RemovedTopics, []string{"behind"}) {
 			w.Fatalf("Detach(force) = %+v, %v; want the removal of behind", done, err)
 		}

@@ -95,7 +95,7 @@ func TestDetachNeedsForceIfALocalTopicIsNotSynced(t *testing.T) {
 					w.Errorf("the status advises %q, want no command", next)
 				}
 
-				done, err := w.Detach(w.Context(), operator, true)
+				done, err := w.checkAndDetach(true)
 				w.must(err)
 				w.wantText(done, "The local topic news is not synced")
 			})
@@ -123,7 +123,7 @@ func TestDetachThatIsCanceledDuringItsSyncKeepsTheAccount(t *testing.T) {
 			return nil
 		})
 
-		_, err := w.Detach(ctx, operator, true)
+		_, err := w.CheckDetach(ctx, operator, true)
 		if isAttached := w.status().Account.Exists(); err == nil || !isAttached {
 			w.Errorf("Detach() = %v, attached: %t; want an error and an attached account", err, isAttached)
 		}

@@ -236,7 +236,7 @@ func TestOnlyOperatorsManageTheAccount(t *testing.T) {
 	attached(t, func(w *world) {
 		who := w.user(`{'Effect':'Allow','Action':'*','Resource':'*'}`).Who()
 		toLocal := upstream.SwitchParams{To: upstream.Local}
-		_, detachErr := w.Detach(w.Context(), who, true)
+		_, detachErr := w.CheckDetach(w.Context(), who, true)
 		_, queueErr := w.SwitchQueue(w.Context(), who, engine.QueueName{Namespace: home, Name: "jobs"}, toLocal)
 		_, topicErr := w.SwitchTopic(w.Context(), who, topic.Name{Namespace: home, Name: "news"}, toLocal)
 		for _, err := range []error{w.Attach(w.Context(), who, address), w.Resume(w.Context(), who), detachErr, queueErr, topicErr} {

@@ -107,8 +107,3 @@ func TestMistypedUpstreamIsNotAttached(t *testing.T) {
 	s.send("bills", "stored here")
 	p.see("stored here")
 }
-
-func (p *page) isDisabled(role, name string) {
-	p.t.Helper()
-	p.evalOnElement(role, name, `() => { if (!this.disabled) throw 'it is enabled' }`)
-}

@@ -87,6 +87,17 @@ func TestSwitchAsksAboutConsumersIfTheQueueWasRolledBackAfterItsPreview(t *testi
 	m.wantListed("jobs proxy")
 }
 
+func TestMistypedUpstreamIsRefusedByTheCommandAndInAFile(t *testing.T) {
+	m := newMove(t)
+	m.mustRun("create jobs")
+
+	m.run(typed(""), "migrate attach --profile work --upstream-region us-east-1 jobs", m.urlOf("jobs")).wantExit(1, "cannot be read")
+	m.declareUpstream("jobs").wantExit(1, "its upstream does not exist")
+
+	m.mustRun("send jobs kept")
+	m.wantVisible("jobs", 1)
+}
+
 func TestRepeatedSwitchAppliesARemovalOnlyWithItsFlag(t *testing.T) {
 	m := newMoveWithKeys(t)
 	m.aws.mustRun("create jobs")

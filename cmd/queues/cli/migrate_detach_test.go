@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -52,5 +53,8 @@ func TestDetachNamesWhatWasNeverImportedBeforeItAsks(t *testing.T) {
 
 	const warning = "The queue odd has not been imported"
 	m.run(typed("n\n"), "migrate detach").wantExit(1, warning, "canceled")
-	m.run(typed("y\n"), "migrate detach").wantExit(0).wantOccurrences(warning, 1)
+	said := m.run(typed("y\n"), "migrate detach").wantExit(0).err.String()
+	if got := strings.Count(said, warning); got != 1 {
+		t.Errorf("queues migrate detach printed %q %d times, want once:\n%s", warning, got, said)
+	}
 }
