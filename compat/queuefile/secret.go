@@ -4,17 +4,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/base/textfile"
 	"queues/engine/topic"
 )
 
-// maxSecretBytes limits how much of a secret's file is read. It exceeds the limits for headers and URLs.
+// maxSecretBytes is the size limit of a secret's file. It exceeds the limits for headers and URLs.
 const maxSecretBytes = 16 << 10
 
 // reference is a Secret without its methods.
@@ -52,16 +52,12 @@ func (s Secret) Read(dir string) (string, error) {
 	value := os.Getenv(s.Env)
 	source := "the variable " + s.Env
 	if s.File != "" {
-		f, err := os.Open(s.Path(dir))
+		source = s.Path(dir)
+		data, err := textfile.Read(source, maxSecretBytes)
 		if err != nil {
 			return "", err
 		}
-		data, err := io.ReadAll(io.LimitReader(f, maxSecretBytes))
-		if err := errors.Join(err, f.Close()); err != nil {
-			return "", err
-		}
 		value = strings.TrimSpace(string(data))
-		source = f.Name()
 	}
 
 	if value == "" {

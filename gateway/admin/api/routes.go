@@ -33,10 +33,31 @@ var actions = map[string]planner{
 	"rotateHandles": forOperators(rotateHandles),
 
 	// Queues.
+	"createQueue":         createQueue,
+	"updateQueue":         updateQueue,
+	"deleteQueue":         deleteQueue,
+	"purgeQueue":          purgeQueue,
+	"dismissNotice":       dismissNotice,
+	"dismissServerNotice": forOperators(dismissServerNotice),
 
 	// Messages and tasks.
+	"eraseMessages":     eraseMessages,
+	"redriveMessages":   redriveMessages,
+	"deleteMessages":    deleteMessages,
+	"cancelTask":        cancelTask,
+	"deleteMessage":     deleteMessage,
+	"releaseMessage":    releaseMessage,
+	"deadLetterMessage": deadLetterMessage,
+	"redriveMessage":    redriveMessage,
 
 	// Push subscriptions and functions.
+	"pauseConsumer":      pauseConsumer,
+	"resumeConsumer":     resumeConsumer,
+	"resumeRestored":     forOperators(resumeRestored),
+	"createSubscription": createSubscription,
+	"updateSubscription": updateSubscription,
+	"deleteSubscription": deleteSubscription,
+	"rotateSecret":       rotateSecret,
 
 	// Topics.
 	"createTopic":             createTopic,
@@ -48,6 +69,7 @@ var actions = map[string]planner{
 	"unsubscribeFromTopic":    unsubscribeFromTopic,
 
 	// Configuration files.
+	"applyFile": applyFile,
 
 	// Migrations.
 
@@ -70,47 +92,28 @@ var handlers = map[string]handler{
 	"getServer":       getServer,
 	"getChanges":      getChanges,
 	"listQueues":      listQueues,
-	"createQueue":     createQueue,
 	"getQueue":        getQueue,
-	"updateQueue":     updateQueue,
-	"deleteQueue":     deleteQueue,
-	"purgeQueue":      purgeQueue,
-	"dismissNotice":   dismissNotice,
 	"getHistory":      getHistory,
 	"listDeadLetters": listDeadLetters,
 	"getTopology":     getTopology,
-	"applyFile":       applyFile,
 	"exportFile":      exportFile,
 	"rewrap":          forOperators(rewrap),
 	"listKeys":        forOperators(listKeys),
 
-	// Notices of the server.
-	"dismissServerNotice": forOperators(dismissServerNotice),
-
 	// One message, sends and receives.
-	"getMessage":        getMessage,
-	"getMessageBody":    getMessageBody,
-	"deleteMessage":     deleteMessage,
-	"releaseMessage":    releaseMessage,
-	"deadLetterMessage": deadLetterMessage,
-	"redriveMessage":    redriveMessage,
-	"sendMessages":      sendMessages,
-	"sendBytes":         sendBytes,
-	"receiveMessage":    receiveMessage,
-	"acknowledge":       acknowledge,
-	"tailMessages":      tailMessages,
+	"getMessage":     getMessage,
+	"getMessageBody": getMessageBody,
+	"sendMessages":   sendMessages,
+	"sendBytes":      sendBytes,
+	"loadMessages":   loadMessages,
+	"receiveMessage": receiveMessage,
+	"acknowledge":    acknowledge,
+	"tailMessages":   tailMessages,
 
 	// Push subscriptions and functions.
-	"listConsumers":      listConsumers,
-	"getConsumer":        getConsumer,
-	"pauseConsumer":      pauseConsumer,
-	"resumeConsumer":     resumeConsumer,
-	"resumeRestored":     forOperators(resumeRestored),
-	"testConsumer":       testConsumer,
-	"createSubscription": createSubscription,
-	"updateSubscription": updateSubscription,
-	"deleteSubscription": deleteSubscription,
-	"rotateSecret":       rotateSecret,
+	"listConsumers": listConsumers,
+	"getConsumer":   getConsumer,
+	"testConsumer":  testConsumer,
 
 	// Topics.
 	"listTopics":         listTopics,
@@ -149,16 +152,13 @@ var handlers = map[string]handler{
 	"answerBatch":  answerBatch,
 
 	// Many messages, and tasks.
-	"listMessages":    listMessages,
-	"exportMessages":  exportMessages,
-	"searchQueues":    searchQueues,
-	"exportQueues":    exportQueues,
-	"getShared":       getShared,
-	"redriveMessages": redriveMessages,
-	"deleteMessages":  deleteMessages,
-	"listTasks":       listTasks,
-	"getTask":         getTask,
-	"cancelTask":      cancelTask,
+	"listMessages":   listMessages,
+	"exportMessages": exportMessages,
+	"searchQueues":   searchQueues,
+	"exportQueues":   exportQueues,
+	"getShared":      getShared,
+	"listTasks":      listTasks,
+	"getTask":        getTask,
 
 	// Recent messages.
 	"listRecent":        listRecent,

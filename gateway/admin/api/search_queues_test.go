@@ -105,7 +105,7 @@ func TestSearchContinuesAfterItsQueueWasDeleted(t *testing.T) {
 	e := newEnv(t)
 	e.createShop()
 	next := e.get("/api/messages?limit=1").at("next")
-	e.do("DELETE", "/api/queues/billing?confirm=billing", nil).wantStatus(204)
+	e.do("DELETE", "/api/queues/billing?confirm=billing&accept=messages", nil).wantStatus(204)
 	e.get("/api/messages?after="+next).wantFields("messages.*.queue", "[orders orders orders-dlq]")
 }
 
