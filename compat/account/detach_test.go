@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"queues/compat/account"
 	"queues/engine/upstream"
 	"queues/protocol"
 	"queues/protocol/sns"
@@ -14,7 +15,7 @@ import (
 )
 
 func (w *world) detach(force bool) error {
-	_, err := w.Detach(w.Context(), operator, force)
+	_, err := w.checkAndDetach(force)
 	return err
 }
 
@@ -94,7 +95,7 @@ func TestDetachNeedsForceIfALocalTopicIsNotSynced(t *testing.T) {
 					w.Errorf("the status advises %q, want no command", next)
 				}
 
-				done, err := w.Detach(w.Context(), operator, true)
+				done, err := w.checkAndDetach(true)
 				w.must(err)
 				w.wantText(done, "The local topic news is not synced")
 			})
@@ -122,7 +123,7 @@ func TestDetachThatIsCanceledDuringItsSyncKeepsTheAccount(t *testing.T) {
 			return nil
 		})
 
-		_, err := w.Detach(ctx, operator, true)
+		_, err := w.CheckDetach(ctx, operator, true)
 		if isAttached := w.status().Account.Exists(); err == nil || !isAttached {
 			w.Errorf("Detach() = %v, attached: %t; want an error and an attached account", err, isAttached)
 		}
@@ -139,4 +140,13 @@ func TestInterruptedDetachCanBeRepeated(t *testing.T) {
 
 		w.must(w.detach(false))
 	})
+}
+
+// checkAndDetach detaches the account as the admin API does.
+func (w *world) checkAndDetach(force bool) (account.Detached, error) {
+	plan, err := w.CheckDetach(w.Context(), operator, force)
+	if err != nil {
+		return plan, err
+	}
+	return w.Detach(w.Context(), operator, plan)
 }

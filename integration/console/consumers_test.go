@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-rod/rod/lib/input"
+
 	"queues/cmd/queues/dev/demo"
 	"queues/cmd/queues/server"
 	"queues/compat/eventsource"

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"net/http"
 	"net/url"
 	"os"
 	"slices"
@@ -163,15 +162,6 @@ func (s *session) useServerClock(ctx context.Context) (apitypes.Server, error) {
 const tokenVariable = "QUEUES_TOKEN"
 
 func queuePath(name string) string { return "/queues/" + url.PathEscape(name) }
-
-// postForWholeServer sends a POST request for a server-wide operation. It clears the session's region and
-// account, because the server rejects them for such operations.
-func (s *session) postForWholeServer(ctx context.Context, path string, response any) error {
-	if err := s.UseNamespace(ctx, "", ""); err != nil {
-		return err
-	}
-	return s.Send(ctx, http.MethodPost, path, struct{}{}, response)
-}
 
 // getWithRetry is like Get, but retries temporary errors until ctx is done, so it survives a server
 // restart.

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"queues/engine"
@@ -53,6 +54,13 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 	}
 
 	want = jsonOf(declared.Address)
+	if have == nil && p.records[s.id].Settings[keyUpstream] != want {
+		// Other failures are accepted, because a server must start with its file while AWS is down.
+		if _, err := p.Upstreams.DescribeAddress(ctx, p.caller.Who, declared.Address); errors.Is(err, upstream.ErrMissing) {
+			p.reject(s.resource, "its upstream does not exist, or the server's AWS credentials cannot see it: check the URL and the profile")
+		}
+	}
+
 	first := cmp.Or(declared.Stage, upstream.Proxy)
 	switch {
 	case have != nil && declared.Stage != "" && have.Target != first:

@@ -31,6 +31,7 @@ func forOperators[T any](serve func(*request) (T, error)) func(*request) (T, err
 var actions = map[string]planner{
 	// The server.
 	"rotateHandles": forOperators(rotateHandles),
+	"rewrap":        forOperators(rewrap),
 
 	// Queues.
 	"createQueue":         createQueue,
@@ -72,6 +73,15 @@ var actions = map[string]planner{
 	"applyFile": applyFile,
 
 	// Migrations.
+	"attachAccount":  forOperators(attachAccount),
+	"detachAccount":  forOperators(detachAccount),
+	"resumeAccount":  forOperators(planWithDenialRemedy(resumeAccount)),
+	"switchTopic":    forOperators(planWithDenialRemedy(switchTopic)),
+	"putUpstream":    putUpstream,
+	"deleteUpstream": planWithDenialRemedy(deleteUpstream),
+	"switchUpstream": planWithDenialRemedy(switchUpstream),
+	"resumeUpstream": planWithDenialRemedy(resumeUpstream),
+	"returnMessages": planWithDenialRemedy(returnMessages),
 
 	// Alarms and their channels.
 	"createAlarm":    forOperators(createAlarm),
@@ -97,7 +107,6 @@ var handlers = map[string]handler{
 	"listDeadLetters": listDeadLetters,
 	"getTopology":     getTopology,
 	"exportFile":      exportFile,
-	"rewrap":          forOperators(rewrap),
 	"listKeys":        forOperators(listKeys),
 
 	// One message, sends and receives.
@@ -127,19 +136,10 @@ var handlers = map[string]handler{
 	"explainTopicPolicy": explainTopicPolicy,
 
 	// Migrations.
-	"getMigration":   getMigration,
-	"attachAccount":  forOperators(attachAccount),
-	"detachAccount":  forOperators(detachAccount),
-	"resumeAccount":  forOperators(withDenialRemedy(resumeAccount)),
-	"checkAccount":   forOperators(checkAccount),
-	"switchTopic":    forOperators(withDenialRemedy(switchTopic)),
-	"getUpstream":    withDenialRemedy(getUpstream),
-	"putUpstream":    putUpstream,
-	"deleteUpstream": withDenialRemedy(deleteUpstream),
-	"switchUpstream": withDenialRemedy(switchUpstream),
-	"checkUpstream":  withDenialRemedy(checkUpstream),
-	"resumeUpstream": withDenialRemedy(resumeUpstream),
-	"returnMessages": withDenialRemedy(returnMessages),
+	"getMigration":  getMigration,
+	"checkAccount":  forOperators(checkAccount),
+	"getUpstream":   withDenialRemedy(getUpstream),
+	"checkUpstream": withDenialRemedy(checkUpstream),
 
 	// Alarms and their channels.
 	"listAlarms":  listAlarms,
