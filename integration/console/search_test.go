@@ -9,6 +9,9 @@ import (
 	"testing"
 
 	"github.com/go-rod/rod/lib/input"
+
+	"queues/cmd/queues/dev/demo"
+	"queues/integration/internal/harness"
 )
 
 func TestGlobalSearchShowsAndExportsEveryMatch(t *testing.T) {
@@ -64,7 +67,11 @@ func TestQueueSearchIgnoresAPastedSpaceAndExportsItsMatches(t *testing.T) {
 }
 
 func TestMessageLinkDoesNotShowAMessageOfARecreatedQueue(t *testing.T) {
-	s := start(t, t.TempDir(), "--recent")
+	// Only a development server can create a deleted queue again at once.
+	dev := &harness.Process{Args: []string{*binary, "dev", "--log-format=json"}, Env: []string{"QUEUES_LISTEN=" + anyPort, "QUEUES_ADMIN=" + anyPort}}
+	check(t, dev.Serve())
+	t.Cleanup(dev.Kill)
+	s := client{t: t, Caller: demo.Caller{Endpoint: dev.URL(), Name: "worker"}, console: dev.AdminURL()}
 	s.create("jobs")
 	s.send("jobs", "first")
 	p := open(t, s.console, s.messagePath("jobs", "oldest"))
