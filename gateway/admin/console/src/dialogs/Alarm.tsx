@@ -18,6 +18,7 @@ import { showToast } from '../state/frame'
 import { ActionDialog } from './ActionDialog'
 import { Close, Dialog } from './Dialog'
 import { SigningSecretDialog } from './PushSubscription'
+import { changedEntries } from './resource'
 
 interface Props {
   /** A queue's name, in which * stands for any characters. */
@@ -45,8 +46,6 @@ export function AlarmDialog(props: Props) {
   )
 }
 
-type Edit = Schema['AlarmEdit']
-
 /** Returns a rule in the shape of an edit. */
 const editOf = ({ queues = '', metric, notices, above, below, forSeconds = 0, notify = [] }: Rule) => ({
   queues,
@@ -54,15 +53,6 @@ const editOf = ({ queues = '', metric, notices, above, below, forSeconds = 0, no
   forSeconds,
   notify,
 })
-
-/** Returns the edit that turns one rule into another, or false if they are the same. */
-function changes(before: Rule, after: Rule): Edit | false {
-  const was = editOf(before)
-  const changed = Object.entries(editOf(after)).filter(
-    ([field, value]) => JSON.stringify(value) !== JSON.stringify(was[field as keyof typeof was]),
-  )
-  return changed.length > 0 && { ...Object.fromEntries(changed), was }
-}
 
 function saved({ name, condition, warning, channel, test }: Schema['SavedAlarm']) {
   const outcome = warning ?? `Saved the alarm ${name}. Condition: ${labelCondition(condition)}.`
@@ -81,13 +71,8 @@ function Form({ queue, metric, alarm, list }: Props & { list: Schema['AlarmList'
   const [notify, setNotify] = useState(alarm ? (alarm.notify ?? []) : channels.slice(0, 1).map(c => c.name))
   const [url, setURL] = useState('')
   const [typedName, setTypedName] = useState(alarm?.name ?? '')
-  const name =
-    typedName ||
-    suggestAlarmName(
-      queues,
-      rule.metric,
-      alarms.map(other => other.name),
-    )
+  const taken = alarms.map(other => other.name)
+  const name = typedName || suggestAlarmName(queues, rule.metric, taken)
 
   const channel = url ? { name: FIRST_CHANNEL, url } : undefined
   const wanted = {
@@ -95,9 +80,10 @@ function Form({ queue, metric, alarm, list }: Props & { list: Schema['AlarmList'
     queues: queues || (rule.metric && '*'),
     notify: channel ? [channel.name] : notify,
   }
-  const edit = alarm && changes(alarm, wanted)
+  const was = editOf(alarm ?? {})
+  const edit = changedEntries(was, editOf(wanted))
   const request = alarm
-    ? !!edit && action('patch', '/api/alarms/{alarm}', { alarm: name, body: { ...edit, channel } })
+    ? action('patch', '/api/alarms/{alarm}', { alarm: name, body: { ...edit, was, channel } })
     : action('put', '/api/alarms/{alarm}', { alarm: name, body: { ...wanted, channel } })
   const choose = (channel: string, chosen: boolean) =>
     setNotify(chosen ? [...notify, channel] : notify.filter(other => other !== channel))
