@@ -59,6 +59,8 @@ type Health struct {
 	Lost        bool
 	// Failing is true if Notice begins with a problem that currently prevents delivery to a subscriber.
 	Failing bool
+	// Misconfigured is true if Notice says that the subscription's dead-letter queue does not exist.
+	Misconfigured bool
 }
 
 // Statuses returns the status of each topic, omitting topics that have been deleted. It checks no
@@ -212,8 +214,32 @@ func (r *statusReader) subscription(ctx context.Context, t *Topic, sub *Subscrip
 
 	status.Notice = notice
 	status.Failing = notice != ""
+	if !status.Failing && status.Drops.Count == 0 {
+		if status.Notice, err = s.missingDeadLetterNotice(ctx, sub); err != nil {
+			return SubscriptionStatus{}, err
+		}
+		status.Misconfigured = status.Notice != ""
+	}
+
 	status.addDrops(status.Drops)
 	return status, nil
+}
+
+// missingDeadLetterNotice returns a notice if a confirmed subscription's dead-letter queue does not exist, and ""
+// otherwise.
+func (s *Service) missingDeadLetterNotice(ctx context.Context, sub *Subscription) (string, error) {
+	if sub.State != Confirmed || sub.DeadLetterQueue.Name == "" {
+		return "", nil
+	}
+
+	_, err := s.engine.LookupName(ctx, sub.DeadLetterQueue)
+	if !engine.HasCode(err, engine.QueueNotFound) {
+		return "", err
+	}
+
+	const text = "Messages that cannot be delivered to %s will be dropped, because the dead-letter queue %s does not exist. " +
+		"Create that queue, or change the subscription's dead-letter queue."
+	return fmt.Sprintf(text, sub.Subscriber(), sub.DeadLetterQueue.Name), nil
 }
 
 // addDrops adds dropped copies to the notice. It mentions dead letters only if there is nothing worse to
@@ -266,7 +292,7 @@ func (s *Service) noticeOf(ctx context.Context, t *Topic, sub *SubscriptionStatu
 
 	if sub.Protocol.hasBacklog() {
 		publishProblem = cmp.Or(publishProblem, backlogFullNotice(backlog, s.engine.MaxBytes().Queue))
-		deliveryProblem, err = s.backlogNotice(ctx, sub, backlog)
+		deliveryProblem, err = s.backlogNotice(ctx, sub)
 		if err != nil {
 			return "", err
 		}
@@ -335,7 +361,7 @@ func (s *Service) publishNotice(ctx context.Context, t *Topic, sub *Subscription
 }
 
 // backlogNotice explains why the copies in a backlog are not being delivered, or returns "".
-func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, backlog *engine.QueueStats) (string, error) {
+func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus) (string, error) {
 	c := sub.Consumer
 	if c == nil {
 		e, err := endpoints.Get(ctx, s.engine, sub.ID)
@@ -353,14 +379,14 @@ func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, ba
 	}
 
 	failing := c.ConsecutiveFailures > 0 && sub.Waiting > 0
-	servedElsewhere := !s.engine.Embedded() && backlog.Counts.InFlight > 0
+	servedElsewhere := s.options.HasWorkersElsewhere != nil && s.options.HasWorkersElsewhere(c.ID)
 	switch {
 	case c.Reason == consumer.ReasonRestored:
 		return `No messages are delivered because the data was copied or restored from a backup. If this server replaces the original, run "queues admin resume" to resume all consumers.`, nil
 	case c.State == consumer.Paused:
 		return "No messages are delivered because its consumer is paused. Unsubscribe, and subscribe again.", nil
 	case c.Reason == consumer.ReasonNoWorkers && sub.Waiting > 0 && !servedElsewhere:
-		return fmt.Sprintf("Messages are waiting because no worker of %s is connected to this node.", sub.Subscriber()), nil
+		return fmt.Sprintf("Messages are waiting because no worker of %s is connected.", sub.Subscriber()), nil
 	case failing:
 		return fmt.Sprintf("Deliveries to %s are failing and will be retried.", sub.Subscriber()), nil
 	}

@@ -16,11 +16,11 @@ func TestSettingsHaveUnits(t *testing.T) {
 
 	p.fill("textbox", "Message retention period", "1.5d")
 	p.see("kept for 36 h instead of 4 days")
-	p.fill("textbox", "Message retention period", "90m")
+	p.fill("textbox", "Message retention period", "90 min")
 	p.see("kept for 90 min instead of 4 days")
 	p.picture("typed")
 
-	p.click("button", "Save 1 change")
+	p.click("button", "Save")
 	p.see("Updated the configuration")
 	const name = "MessageRetentionPeriod"
 	if got := s.call("GetQueueAttributes", "jobs", demo.Args{"AttributeNames": []string{name}}).Attributes[name]; got != "5400" {
@@ -35,7 +35,7 @@ func TestTopologyDoesNotTruncateNames(t *testing.T) {
 	s.deadLetter(long, "m")
 	s.create("jobs", "RedrivePolicy", redrivePolicy(long+"-dlq", 1))
 	p := open(t, s.console, "/topology")
-	p.see("Traffic on this node", "keeps messages for 4 days.*Retain for 14 days")
+	p.see("Clients of this node", "keeps messages for 4 days.*Retain for 14 days")
 	for name, width := range map[string]int{"wide": 1440, "narrow": 320} {
 		p.resize(width, 900, 1)
 		p.runAuditScript(name, overflowScript)

@@ -38,10 +38,14 @@ func (*receiveCommand) Help() string {
 }
 
 func (c *receiveCommand) AfterApply() error {
-	return require(c.Count > 0, "--count must be at least 1")
+	staysVisible := c.VisibilityTimeout != nil && *c.VisibilityTimeout == 0 && !c.Delete
+	return errors.Join(
+		require(c.Count > 0, "--count must be at least 1"),
+		require(c.Count <= 1 || !staysVisible, `with --visibility-timeout 0, --count would receive the same message repeatedly; use "queues show" to look at messages`))
 }
 
 func (c *receiveCommand) Run(ctx context.Context, s *session) error {
+	printed := map[string]bool{}
 	for received := range c.Count {
 		m, err := c.next(ctx, s)
 		switch {
@@ -52,6 +56,12 @@ func (c *receiveCommand) Run(ctx context.Context, s *session) error {
 			return nil
 		case m.Sequence == "":
 			return nil
+		case printed[m.MessageID]: // each further receive would bring the message closer to its dead-letter queue
+			s.errOut.Say(terminal.Warn, "Stopped after %s, because a message became visible and was received again. "+
+				"To receive more, pass a longer --visibility-timeout.", messages(int64(received)))
+			return nil
+		case !c.Delete:
+			printed[m.MessageID] = true
 		}
 
 		if err := c.handle(ctx, s, &m); err != nil {
@@ -133,7 +143,7 @@ func (c *receiveCommand) printLarge(ctx context.Context, s *session, id string) 
 		s.out.Write(string(part))
 		return len(part), s.out.Err()
 	})
-	written, err := s.export(ctx, c.Name, url.Values{"sequences": {id}}, out, func(int64) {})
+	written, err := s.export(ctx, saveRequest{queues: c.Name, filter: url.Values{"sequences": {id}}}, out, func(int64) {})
 	if err != nil {
 		return err
 	}
@@ -151,7 +161,7 @@ func (c *receiveCommand) whyNone(ctx context.Context, s *session) string {
 	case s.Get(ctx, queuePath(c.Name), nil, &q) != nil:
 		return "No message was received."
 	case q.Paused:
-		return fmt.Sprintf(`%s is paused. Run "queues resume %[1]s" to resume it.`, c.Name)
+		return fmt.Sprintf(`%s is paused. Run "queues resume %[1]s%s" to resume it.`, c.Name, c.namespaceFlags())
 	case q.Messages() == 0:
 		return c.Name + " is empty."
 	}

@@ -56,6 +56,8 @@ type Query struct {
 	BodyBytes int
 	// Want is how many messages the caller expects to take; zero for all.
 	Want int
+	// Missed is called for each message that the filter rejects, unless Sequences or State does. It may be nil.
+	Missed func(*engine.Peeked)
 }
 
 // Progress reports how far a step has scanned.
@@ -128,6 +130,10 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 				if m.ReadError != nil {
 					done.Unreadable++
 				}
+			}
+
+			if !matches && q.Missed != nil {
+				q.Missed(m)
 			}
 
 			hasMore := unread > 0 || res.Next != 0

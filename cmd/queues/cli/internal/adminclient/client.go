@@ -46,6 +46,12 @@ func New(address, token string) (*Client, error) {
 		u.Host = net.JoinHostPort("localhost", u.Port())
 	}
 
+	// A token that was read from a file of Windows ends in a carriage return.
+	token = strings.TrimSpace(token)
+	if strings.ContainsFunc(token, func(c rune) bool { return c < ' ' || c > '~' }) {
+		return nil, errors.New("the token contains a line break, a byte order mark or another character that no token has; set it again")
+	}
+
 	isLocal := u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback()
 	if token != "" && u.Scheme == "http" && !isLocal {
 		return nil, fmt.Errorf("--server: refusing to send the token to %s unencrypted; use an https:// address", address)
