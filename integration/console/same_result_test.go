@@ -68,7 +68,8 @@ func startKeyed(t *testing.T, commands ...string) *keyedServer {
 	token, err := keyring.Issue(keys, keyring.Request{Account: "000000000000", Name: "admin", Token: true, PolicyFile: policy, Now: time.Now()})
 	check(t, err)
 
-	s := &keyedServer{process: start(t, t.TempDir(), "--keys="+keys), token: token}
+	forUpstreams := []string{"AWS_ACCESS_KEY_ID=server", "AWS_SECRET_ACCESS_KEY=any"}
+	s := &keyedServer{process: startWithEnv(t, forUpstreams, t.TempDir(), "--keys="+keys), token: token}
 	for _, command := range commands {
 		s.queues(command)
 	}

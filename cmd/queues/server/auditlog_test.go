@@ -153,8 +153,10 @@ func TestChangesAreAuditedWithOldAndNewValues(t *testing.T) {
 	r.WantAdmin(t, "POST /api/queues/jobs/subscription/rotate-secret", "", 200, "whsec_")
 	r.WantAdmin(t, "DELETE /api/queues/jobs/subscription", "", 204, "")
 
-	r.WantAdmin(t, "PUT /api/queues/jobs/upstream", `{"url":"http://127.0.0.1:1/111122223333/jobs","region":"eu-west-1"}`, 200, "")
-	r.WantAdmin(t, "DELETE /api/queues/jobs/upstream?force=true", "", 204, "")
+	aws := onFreePorts(t)
+	aws.Declare = "queues: {jobs: {}}"
+	r.WantAdmin(t, "PUT /api/queues/jobs/upstream", `{"url":"http://`+run(t, aws).Addr()+`/000000000000/jobs","region":"us-east-1","profile":"upstream"}`, 200, "")
+	r.WantAdmin(t, "DELETE /api/queues/jobs/upstream?force=true&accept=upstream_messages", "", 204, "")
 
 	r.WantAdmin(t, "PUT /api/channels/team", `{"url":"https://example.com/S3CRET4"}`, 200, "")
 	r.WantAdmin(t, "PATCH /api/channels/team", `{"url":"https://example.com/S3CRET5"}`, 200, "")

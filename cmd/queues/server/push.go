@@ -4,8 +4,8 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net"
-	"os"
 
+	"queues/engine/base/textfile"
 	"queues/gateway/push"
 )
 
@@ -51,7 +51,7 @@ func (c Config) pushOptions() (push.Options, error) {
 		return o, nil
 	}
 
-	pem, err := os.ReadFile(c.PushCA)
+	pem, err := textfile.Read(c.PushCA, textfile.MaxBytes)
 	if err != nil {
 		return push.Options{}, fmt.Errorf("--push-ca: %w", err)
 	}

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"queues/engine"
@@ -53,6 +54,13 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 	}
 
 	want = jsonOf(declared.Address)
+	if have == nil && p.records[s.id].Settings[keyUpstream] != want {
+		// Other failures are accepted, because a server must start with its file while AWS is down.
+		if _, err := p.Upstreams.DescribeAddress(ctx, p.caller.Who, declared.Address); errors.Is(err, upstream.ErrMissing) {
+			p.reject(s.resource, "its upstream does not exist, or the server's AWS credentials cannot see it: check the URL and the profile")
+		}
+	}
+
 	first := cmp.Or(declared.Stage, upstream.Proxy)
 	switch {
 	case have != nil && declared.Stage != "" && have.Target != first:
@@ -72,11 +80,24 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 		}
 	}
 
+	if have == nil && first != upstream.Proxy {
+		p.warnOfStage(s, first)
+	}
+
 	// An existing upstream gets the warning too, because the server may have had no access keys when it was added.
 	if p.Engine.HasAuthorizer() {
 		p.note(s.resource, "%s", upstream.PolicyWarning)
 	}
 	return want, p.rejectIfInvalid(s.resource, p.Upstreams.CheckAddress(s.Name, declared.Address))
+}
+
+// warnOfStage describes an upstream that skips the stage proxy, and with it the checks of a switch.
+func (p *planner) warnOfStage(s *queueStep, stage upstream.Stage) {
+	text := "its upstream starts in the stage %s, so this server takes the upstream's messages at once, and consumers that still poll the upstream miss them."
+	if stage == upstream.Local {
+		text += " Messages that are sent to this server no longer reach the upstream."
+	}
+	p.warn(s.resource, "stage", text+` Without "stage" in the file, "queues migrate switch" checks for such consumers first.`, stage)
 }
 
 // planDroppedUpstream rejects the pruning of a queue whose upstream the file may not detach.

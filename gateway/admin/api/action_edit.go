@@ -64,12 +64,23 @@ func (c *comparison) compare(prefix string, edited, was, stored map[string]any) 
 
 		// If somebody has made the same change, this edit overwrites nothing.
 		replaced[name] = stored[name]
-		overwrites := !sameValue(stored[name], was[name]) && !sameValue(stored[name], edited[name])
+		overwrites := !sameField(name, stored, was) && !sameField(name, stored, edited)
 		if overwrites && c.conflict == "" {
 			c.conflict = path
 		}
 	}
 	return replaced
+}
+
+// sameField compares a field of two objects. If both state the field, the number 0 differs from null, which often
+// selects a default.
+func sameField(name string, a, b map[string]any) bool {
+	first, inA := a[name]
+	second, inB := b[name]
+	if inA && inB && (first == 0.0 || second == 0.0) {
+		return first == second
+	}
+	return sameValue(first, second)
 }
 
 // sameValue compares two JSON values. An absent value equals an empty one, because responses omit empty fields.

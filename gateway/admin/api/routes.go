@@ -31,6 +31,7 @@ func forOperators[T any](serve func(*request) (T, error)) func(*request) (T, err
 var actions = map[string]planner{
 	// The server.
 	"rotateHandles": forOperators(rotateHandles),
+	"rewrap":        forOperators(rewrap),
 
 	// Queues.
 	"createQueue":         createQueue,
@@ -41,6 +42,7 @@ var actions = map[string]planner{
 	"dismissServerNotice": forOperators(dismissServerNotice),
 
 	// Messages and tasks.
+	"eraseMessages":     eraseMessages,
 	"redriveMessages":   redriveMessages,
 	"deleteMessages":    deleteMessages,
 	"cancelTask":        cancelTask,
@@ -50,6 +52,13 @@ var actions = map[string]planner{
 	"redriveMessage":    redriveMessage,
 
 	// Push subscriptions and functions.
+	"pauseConsumer":      pauseConsumer,
+	"resumeConsumer":     resumeConsumer,
+	"resumeRestored":     forOperators(resumeRestored),
+	"createSubscription": createSubscription,
+	"updateSubscription": updateSubscription,
+	"deleteSubscription": deleteSubscription,
+	"rotateSecret":       rotateSecret,
 
 	// Topics.
 	"createTopic":             createTopic,
@@ -61,8 +70,18 @@ var actions = map[string]planner{
 	"unsubscribeFromTopic":    unsubscribeFromTopic,
 
 	// Configuration files.
+	"applyFile": applyFile,
 
 	// Migrations.
+	"attachAccount":  forOperators(attachAccount),
+	"detachAccount":  forOperators(detachAccount),
+	"resumeAccount":  forOperators(planWithDenialRemedy(resumeAccount)),
+	"switchTopic":    forOperators(planWithDenialRemedy(switchTopic)),
+	"putUpstream":    putUpstream,
+	"deleteUpstream": planWithDenialRemedy(deleteUpstream),
+	"switchUpstream": planWithDenialRemedy(switchUpstream),
+	"resumeUpstream": planWithDenialRemedy(resumeUpstream),
+	"returnMessages": planWithDenialRemedy(returnMessages),
 
 	// Alarms and their channels.
 	"createAlarm":    forOperators(createAlarm),
@@ -87,9 +106,7 @@ var handlers = map[string]handler{
 	"getHistory":      getHistory,
 	"listDeadLetters": listDeadLetters,
 	"getTopology":     getTopology,
-	"applyFile":       applyFile,
 	"exportFile":      exportFile,
-	"rewrap":          forOperators(rewrap),
 	"listKeys":        forOperators(listKeys),
 
 	// One message, sends and receives.
@@ -97,21 +114,15 @@ var handlers = map[string]handler{
 	"getMessageBody": getMessageBody,
 	"sendMessages":   sendMessages,
 	"sendBytes":      sendBytes,
+	"loadMessages":   loadMessages,
 	"receiveMessage": receiveMessage,
 	"acknowledge":    acknowledge,
 	"tailMessages":   tailMessages,
 
 	// Push subscriptions and functions.
-	"listConsumers":      listConsumers,
-	"getConsumer":        getConsumer,
-	"pauseConsumer":      pauseConsumer,
-	"resumeConsumer":     resumeConsumer,
-	"resumeRestored":     forOperators(resumeRestored),
-	"testConsumer":       testConsumer,
-	"createSubscription": createSubscription,
-	"updateSubscription": updateSubscription,
-	"deleteSubscription": deleteSubscription,
-	"rotateSecret":       rotateSecret,
+	"listConsumers": listConsumers,
+	"getConsumer":   getConsumer,
+	"testConsumer":  testConsumer,
 
 	// Topics.
 	"listTopics":         listTopics,
@@ -125,19 +136,10 @@ var handlers = map[string]handler{
 	"explainTopicPolicy": explainTopicPolicy,
 
 	// Migrations.
-	"getMigration":   getMigration,
-	"attachAccount":  forOperators(attachAccount),
-	"detachAccount":  forOperators(detachAccount),
-	"resumeAccount":  forOperators(withDenialRemedy(resumeAccount)),
-	"checkAccount":   forOperators(checkAccount),
-	"switchTopic":    forOperators(withDenialRemedy(switchTopic)),
-	"getUpstream":    withDenialRemedy(getUpstream),
-	"putUpstream":    putUpstream,
-	"deleteUpstream": withDenialRemedy(deleteUpstream),
-	"switchUpstream": withDenialRemedy(switchUpstream),
-	"checkUpstream":  withDenialRemedy(checkUpstream),
-	"resumeUpstream": withDenialRemedy(resumeUpstream),
-	"returnMessages": withDenialRemedy(returnMessages),
+	"getMigration":  getMigration,
+	"checkAccount":  forOperators(checkAccount),
+	"getUpstream":   withDenialRemedy(getUpstream),
+	"checkUpstream": withDenialRemedy(checkUpstream),
 
 	// Alarms and their channels.
 	"listAlarms":  listAlarms,

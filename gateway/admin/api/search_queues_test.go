@@ -138,7 +138,7 @@ func TestSearchNamesQueuesWithMessagesUpstream(t *testing.T) {
 	e.createWithUpstream("switched")
 	e.send("switched", rawOrder, rawOrder)
 	for _, name := range []string{"drained", "switched"} {
-		e.do("POST", "/api/queues/"+name+"/upstream/switch", `{"to":"local"}`).wantStatus(200)
+		e.do("POST", "/api/queues/"+name+"/upstream/switch", `{"to":"local","accept":["consumers"]}`).wantStatus(200)
 	}
 	e.send("switched", rawOrder)
 	e.clock.Advance(time.Minute)
