@@ -95,7 +95,7 @@ func TestDialogOfAQueue(t *testing.T) {
 		c := s.forTest(t)
 		c.create("guarded")
 		p.visit("/q/guarded")
-		p.click("button", ".*[Pp]olicy")
+		p.click("button", "Access policy.*")
 		p.click("button", "Start with an example")
 		p.see("Policy is replaced")
 
