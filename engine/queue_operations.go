@@ -293,6 +293,7 @@ func (g Grant) delete(ctx context.Context, p DeleteQueueParams) error {
 		return err
 	}
 
+	g.engine.tails.endQueue(g.ID)
 	if g.engine.options.Audit != nil {
 		g.engine.LogChanges(ctx, "queue", g.Name, settingTexts(g.Queue), nil)
 	}

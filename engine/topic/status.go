@@ -292,7 +292,7 @@ func (s *Service) noticeOf(ctx context.Context, t *Topic, sub *SubscriptionStatu
 
 	if sub.Protocol.hasBacklog() {
 		publishProblem = cmp.Or(publishProblem, backlogFullNotice(backlog, s.engine.MaxBytes().Queue))
-		deliveryProblem, err = s.backlogNotice(ctx, sub, backlog)
+		deliveryProblem, err = s.backlogNotice(ctx, sub)
 		if err != nil {
 			return "", err
 		}
@@ -361,7 +361,7 @@ func (s *Service) publishNotice(ctx context.Context, t *Topic, sub *Subscription
 }
 
 // backlogNotice explains why the copies in a backlog are not being delivered, or returns "".
-func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, backlog *engine.QueueStats) (string, error) {
+func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus) (string, error) {
 	c := sub.Consumer
 	if c == nil {
 		e, err := endpoints.Get(ctx, s.engine, sub.ID)
@@ -379,14 +379,14 @@ func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, ba
 	}
 
 	failing := c.ConsecutiveFailures > 0 && sub.Waiting > 0
-	servedElsewhere := !s.engine.Embedded() && backlog.Counts.InFlight > 0
+	servedElsewhere := s.options.HasWorkersElsewhere != nil && s.options.HasWorkersElsewhere(c.ID)
 	switch {
 	case c.Reason == consumer.ReasonRestored:
 		return `No messages are delivered because the data was copied or restored from a backup. If this server replaces the original, run "queues admin resume" to resume all consumers.`, nil
 	case c.State == consumer.Paused:
 		return "No messages are delivered because its consumer is paused. Unsubscribe, and subscribe again.", nil
 	case c.Reason == consumer.ReasonNoWorkers && sub.Waiting > 0 && !servedElsewhere:
-		return fmt.Sprintf("Messages are waiting because no worker of %s is connected to this node.", sub.Subscriber()), nil
+		return fmt.Sprintf("Messages are waiting because no worker of %s is connected.", sub.Subscriber()), nil
 	case failing:
 		return fmt.Sprintf("Deliveries to %s are failing and will be retried.", sub.Subscriber()), nil
 	}

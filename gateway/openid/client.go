@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
 	"queues/engine/auth/keyring"
+	"queues/engine/base/textfile"
 )
 
 const (
@@ -50,7 +50,7 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 	isConfiguredHost := sameOrigin(r.URL, t.issuer.URL) || sameOrigin(r.URL, t.issuer.JWKSURL)
 	if t.tokenFile != "" && isConfiguredHost {
-		token, err := os.ReadFile(t.tokenFile) // Kubernetes replaces it every hour
+		token, err := textfile.Read(t.tokenFile, textfile.MaxBytes) // Kubernetes replaces it every hour
 		if err != nil {
 			return nil, fmt.Errorf("tokenFile: %w", err)
 		}

@@ -79,7 +79,7 @@ func TestEditTagsPolicyAndEncryptionKey(t *testing.T) {
 	p.see("New messages are encrypted with the key billing", "queues:max-delay is set")
 	p.auditAs("Settings")
 
-	p.click("button", "Save 2 changes")
+	p.click("button", "Save")
 	p.see("Maximum delay 3 days", "Encryption key billing")
 	s.wantAttribute("jobs", "KmsMasterKeyId", "billing")
 

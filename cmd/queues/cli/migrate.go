@@ -226,16 +226,3 @@ func (s *session) resumeUpstream(ctx context.Context, queue string) error {
 	s.done(got, "Resumed the upstream of %s, in stage %s.", queue, stageOf(&got.value))
 	return nil
 }
-
-// rejectAttached returns an error if q belongs to an AWS account that is attached for migration. The admin
-// API cannot purge or delete such a queue, so commands check this before they save its messages.
-func (s *session) rejectAttached(ctx context.Context, q *apitypes.QueueDetail) error {
-	if q.Stage == "" {
-		return nil
-	}
-	var u apitypes.Upstream
-	if err := s.Get(ctx, upstreamPath(q.Name), nil, &u); err != nil {
-		return err
-	}
-	return require(!u.Attached, "%s belongs to the attached AWS account, so only the SQS API can purge or delete it, which also does so on AWS", q.Name)
-}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 
+	"queues/engine/base/textfile"
 	"queues/gateway"
 	"queues/gateway/certificate"
 )
@@ -120,7 +121,16 @@ func (e *emulated) certificate() gateway.Certificate {
 		}
 
 		// The file is read on use because an init hook may create it.
-		pair, err := tls.LoadX509KeyPair(e.certificateFile, e.keyFile)
+		certificate, err := textfile.Read(e.certificateFile, textfile.MaxBytes)
+		if err != nil {
+			return nil, fmt.Errorf("cannot read the custom certificate: %w", err)
+		}
+		key, err := textfile.Read(e.keyFile, textfile.MaxBytes)
+		if err != nil {
+			return nil, fmt.Errorf("cannot read the key of the custom certificate: %w", err)
+		}
+
+		pair, err := tls.X509KeyPair(certificate, key)
 		if err != nil {
 			return nil, fmt.Errorf("cannot read the custom certificate: %w", err)
 		}

@@ -7,7 +7,7 @@ import { DeleteButton } from '../../parts/controls'
 import { Copy } from '../../parts/Copy'
 import { Icon } from '../../parts/Icon'
 import { ErrorMessage, Loading } from '../../parts/states'
-import { navigate, currentHref, queuePath } from '../../state/route'
+import { navigate, currentHref, isLinkedMessage, queuePath } from '../../state/route'
 import type { Queue } from '../queue/queue'
 import { forgetSends, observedSends } from '../queue/useTail'
 import { Outcome } from '../recent/Outcome'
@@ -27,7 +27,10 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
   // If the message has already left the queue, fall back to the node's recent messages, and then to the
   // sends that this page has observed.
   const recent = useRecentMessage(queue, gone && id)
-  const observed = gone && !recent ? observedSends.get().rows.find(row => row.sequence === id) : undefined
+  const observed =
+    gone && !recent
+      ? observedSends.get().rows.find(row => row.sequence === id && isLinkedMessage(row))
+      : undefined
   const content = message ?? recent ?? observed
   const present = gone ? undefined : message
   const list = currentHref({}, queuePath(name))
