@@ -173,3 +173,14 @@ func TestQueuesAPIKeepsTheDeadLetterQueueOfASubscription(t *testing.T) {
 	}
 	w.wantQueues("billing dead")
 }
+
+// Deleting a corrupt queue is the documented repair, so its preview must not depend on the queue's data.
+func TestCorruptQueueCanBeDeleted(t *testing.T) {
+	t.Parallel()
+	w := startFixture(t, server.Config{}, "jobs", "other")
+	w.sendAll("jobs", "lost")
+	w.damage("UPDATE states SET data = x'01' WHERE queue = (SELECT number FROM queues WHERE name = 'jobs')")
+
+	w.run(piped(""), "delete jobs --yes").wantExit(0, "Any messages in the queue are deleted", `"deleted":true`)
+	w.wantQueues("other")
+}
