@@ -83,8 +83,7 @@ func TestConsumerLifecycle(t *testing.T) {
 	p.see("Batch size 7 messages")
 
 	p.click("button", "Unsubscribe")
-	p.see("The messages stay in the queue")
-	p.pressCtrl(input.Enter)
+	p.confirmDialog("The messages stay in the queue")
 	p.has("button", "Push to a URL")
 
 	p.visit("/q/images")
