@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-rod/rod/lib/input"
-
 	"queues/cmd/queues/dev/demo"
 	"queues/cmd/queues/server"
 	"queues/compat/eventsource"
