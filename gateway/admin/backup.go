@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"queues/gateway"
+	"queues/gateway/internal/jsonapi"
 )
 
 // The backup protocol. The response to a POST is the copy, with its length in a header
@@ -74,6 +75,11 @@ func (w operatorWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 // client saves the file, because it may run as another user or on another machine. A failed transfer
 // aborts the connection.
 func (p *port) backup(w http.ResponseWriter, r *http.Request) {
+	if err := checkBackupInput(gateway.ExchangeOf(w)); err != nil {
+		errorResponse(http.StatusBadRequest, "No backup was made, because a backup has no dry run, and takes no input except ?verify. "+err.Error()).ServeHTTP(w, r)
+		return
+	}
+
 	rejection := gateway.ExchangeOf(w).AuditRead()
 	if rejection != nil {
 		p.rejectBackup(w, r, errors.New(rejection.Detail))
@@ -119,6 +125,16 @@ func (p *port) backup(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler) // so that the client sees an incomplete copy
 	}
 	log.Info("a backup was made", slog.String("operator", operator), slog.Int64("bytes", made.Size), slog.Duration("took", time.Since(begun)))
+}
+
+// checkBackupInput rejects input that a backup would ignore, such as the dryRun of other writes.
+func checkBackupInput(x *gateway.Exchange) error {
+	for name := range x.Request.URL.Query() {
+		if name != BackupVerify {
+			return jsonapi.Invalid("The parameter %.100q is unknown.", name)
+		}
+	}
+	return jsonapi.ReadBody(x, &struct{}{})
 }
 
 // sendCopy streams a backup to w, verifies its size, and sets the checksum trailer.

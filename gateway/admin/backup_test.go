@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -92,6 +93,23 @@ func TestBackup(t *testing.T) {
 }
 
 // A copy that breaks off is seen to be broken, and one that fails says why.
+func TestBackupRejectsUnknownInput(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ query, body string }{{query: "?dryRun=true"}, {body: `{"dryRun":true}`}} {
+		o := options()
+		o.Backup = func(context.Context) (Copy, error) { return Copy{}, errors.New("asked for a backup") }
+		ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+		r := httptest.NewRequestWithContext(ctx, http.MethodPost, "http://localhost"+BackupPath+c.query, strings.NewReader(c.body))
+		r.RemoteAddr = "127.0.0.1:1234"
+
+		w := httptest.NewRecorder()
+		New(o).ServeHTTP(w, r)
+		if w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "dryRun") {
+			t.Errorf("POST %s with the body %q = %d %s, want 400 that names dryRun", r.URL, c.body, w.Code, w.Body)
+		}
+	}
+}
+
 func TestBackupFails(t *testing.T) {
 	t.Parallel()
 	t.Run("Refused", func(t *testing.T) {
@@ -180,7 +198,7 @@ func TestBackupEndsWithItsToken(t *testing.T) {
 	t.Parallel()
 	t.Run("Removed", func(t *testing.T) { testBackupEnds(t, false, "") })
 	t.Run("NoLongerAnOperator", func(t *testing.T) { testBackupEnds(t, true, "") })
-	t.Run("RequestWithABody", func(t *testing.T) { testBackupEnds(t, false, "x") })
+	t.Run("RequestWithABody", func(t *testing.T) { testBackupEnds(t, false, "{}") })
 }
 
 func testBackupEnds(t *testing.T, keepsToken bool, requestBody string) {
