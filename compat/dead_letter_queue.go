@@ -27,7 +27,7 @@ func (s *Service) MissingTarget(ctx context.Context, c Caller, source, target en
 		return false, &engine.Error{Code: engine.TargetKindMismatch, Text: "the dead-letter queue must have the same type (standard or FIFO) as its source"}
 	}
 
-	params, err := newTarget(target)
+	params, err := newTarget(target, "")
 	if err != nil {
 		return false, err
 	}
@@ -36,9 +36,9 @@ func (s *Service) MissingTarget(ctx context.Context, c Caller, source, target en
 }
 
 // WithTarget creates a dead-letter queue, unless it exists, and then calls change, which creates or updates its source.
-// If change fails, the new dead-letter queue is deleted again.
-func (s *Service) WithTarget(ctx context.Context, c Caller, target engine.QueueName, change func() error) error {
-	params, err := newTarget(target)
+// If change fails, the new dead-letter queue is deleted again. Its policy may be empty.
+func (s *Service) WithTarget(ctx context.Context, c Caller, target engine.QueueName, policy string, change func() error) error {
+	params, err := newTarget(target, policy)
 	if err != nil {
 		return err
 	}
@@ -56,8 +56,8 @@ func (s *Service) WithTarget(ctx context.Context, c Caller, target engine.QueueN
 }
 
 // newTarget describes a new dead-letter queue. It has the longest retention period, because a dead letter keeps its age.
-func newTarget(name engine.QueueName) (engine.CreateQueueParams, error) {
-	u := Update{Values: Values{RetentionSeconds: new(int(RangeRetention.Max))}}
+func newTarget(name engine.QueueName, policy string) (engine.CreateQueueParams, error) {
+	u := Update{Values: Values{RetentionSeconds: new(int(RangeRetention.Max))}, InitialPolicy: policy}
 	params, err := u.creationOf(name)
 	if err != nil {
 		return engine.CreateQueueParams{}, &TargetError{Target: name.Name, Err: err}

@@ -31,6 +31,8 @@ type Update struct {
 	// AllowTopic is the ARN of a topic that the queue's policy must let send, or empty. The statement is
 	// appended inside the transaction, so that concurrent updates keep each other's statements.
 	AllowTopic string
+	// InitialPolicy is the policy of a queue that is created, or empty. An update ignores it.
+	InitialPolicy string
 	// KeepStored applies a shorter retention period only to later messages. In SQS it also applies to stored messages.
 	KeepStored bool
 	// Precondition, unless nil, sees the stored queue inside the transaction, and refuses the update by returning an
@@ -83,7 +85,7 @@ func (u *Update) redriveOver(stored *engine.Redrive) *engine.Redrive {
 	return &merged
 }
 
-// Create creates a queue with the Values, Redrive, Key and Tags of u. A name that ends in .fifo creates a
+// Create creates a queue with the Values, Redrive, Key, InitialPolicy and Tags of u. A name that ends in .fifo creates a
 // FIFO queue. If the queue already exists, Create returns false and changes nothing. A dry run returns
 // whether it would create the queue.
 func (s *Service) Create(ctx context.Context, c Caller, name engine.QueueName, u Update) (created bool, err error) {
@@ -121,6 +123,15 @@ func (u *Update) creationOf(name engine.QueueName) (engine.CreateQueueParams, er
 	}
 	if len(u.Tags) > MaxTags {
 		return engine.CreateQueueParams{}, tooManyTags(name.Name)
+	}
+
+	if u.InitialPolicy != "" {
+		const enforcesPolicies = true
+		withPolicy, rejected := WithAttributes(q, map[string]string{"Policy": u.InitialPolicy}, enforcesPolicies)
+		if rejected != nil {
+			return engine.CreateQueueParams{}, rejected
+		}
+		q = withPolicy
 	}
 
 	u.Apply(&q.Settings)

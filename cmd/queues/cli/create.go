@@ -42,7 +42,9 @@ func (c *createCommand) Run(ctx context.Context, s *session) error {
 	at := s.describe(ctx)
 	s.done(made, "Created %s in %s: %s", made.value.Name, at.Region, made.value.URL)
 	for _, effect := range preview.Effects {
-		printEffect(s.narration(), effect)
+		if !effect.Warning { // the warnings have been printed already
+			printEffect(s.narration(), effect)
+		}
 	}
 	s.errOut.Say(terminal.Warn, "%s", otherNamespaces(at))
 	if !s.json && strings.HasSuffix(c.Name, fifoSuffix) {

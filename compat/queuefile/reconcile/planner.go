@@ -28,6 +28,8 @@ type planner struct {
 	// steps and named hold the file's queues, in order and by name.
 	steps []*queueStep
 	named map[engine.QueueName]*queueStep
+	// topicSteps holds the file's topics.
+	topicSteps []*topicStep
 	// references lists the users of each resource, which keep it from being pruned.
 	references map[resourceKey][]reference
 
@@ -78,6 +80,9 @@ func (p *planner) plan(ctx context.Context, f *queuefile.File) (err error) {
 		return err
 	}
 
+	if err := p.admitTopics(ctx, f.Imported); err != nil {
+		return err
+	}
 	if err := p.addSubscriptionReferences(ctx); err != nil {
 		return err
 	}

@@ -21,6 +21,9 @@ type queueStep struct {
 	*resource
 	before *engine.Queue
 	after  *engine.Queue
+	// pushBefore and pushAfter are the queue's push subscription, or nil.
+	pushBefore *subscription.Subscription
+	pushAfter  *subscription.Subscription
 	// update holds the changes to attributes and tags.
 	update           compat.Update
 	setsRedrive      bool
@@ -155,6 +158,7 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 		return err
 	}
 
+	s.pushBefore = sub
 	have := settingsOf(s.before, sub)
 	have[keyUpstream] = upstreamSetting(source)
 	pruned, left := p.droppedSettings(s.resource, s.keys(), have, settingsOf(compat.DefaultQueue(s.Name), nil))
@@ -165,6 +169,7 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 		return err
 	}
 
+	s.pushAfter = sub
 	want := settingsOf(s.after, sub)
 	if want[keyUpstream], err = p.planUpstream(ctx, s, source, keys); err != nil {
 		return err

@@ -245,7 +245,7 @@ func (p *planner) projectSubscriber(s *subscriberStep, diffs []Difference, decla
 		after[d.Setting] = s.wanted.Attributes[d.Setting]
 		removesDeadLetterQueue := d.Setting == topic.RedrivePolicy && d.File == ""
 		if removesDeadLetterQueue && p.changedByHand(s.resource, d.Setting, declared) {
-			p.requireForce(s.resource, "dead-letter-queue", "its dead-letter queue was added by hand, and would be removed",
+			p.requireForce(s.resource, "deadLetterQueue", "its dead-letter queue was added by hand, and would be removed",
 				`write deadLetterQueue in the file, or run "queues config apply --force"`)
 		}
 	}

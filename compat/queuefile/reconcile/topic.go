@@ -110,6 +110,7 @@ func (p *planner) planTopic(ctx context.Context, e queuefile.TopicEntry) (err er
 	}
 
 	p.compareTopic(s)
+	p.topicSteps = append(p.topicSteps, s)
 	p.addPermissionCheck(func(ctx context.Context) error { return p.authorizeTopic(ctx, s) })
 	p.addWrite(s.resource, func(ctx context.Context) error { return p.putTopic(ctx, s) })
 	return p.planSubscribers(ctx, s)

@@ -12,6 +12,7 @@ import (
 	"queues/engine/base/configfile"
 	"queues/engine/consumer/subscription"
 	"queues/engine/enginetest"
+	"queues/engine/topic"
 )
 
 // The tests of plans are in gateway/admin/api, and those of a whole server in cmd/queues/server.
@@ -38,7 +39,7 @@ func TestUnchangedFileIsAppliedOnlyWhenNeeded(t *testing.T) {
 	e := node.Engine
 	var applies atomic.Int32
 	f := &Watcher{
-		Service: &Service{Engine: e, Subscriptions: subscription.New(e, subscription.Options{})},
+		Service: &Service{Engine: e, Subscriptions: subscription.New(e, subscription.Options{}), Topics: topic.New(e, topic.Options{})},
 		Source:  Source{Path: filepath.Join(t.TempDir(), "queues.yaml"), Home: engine.Namespace{Account: "000000000000", Region: "us-east-1"}},
 		SetFunctions: func([]eventsource.Function) error {
 			applies.Add(1)

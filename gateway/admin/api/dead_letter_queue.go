@@ -41,10 +41,15 @@ func (r *request) planQueueChange(u compat.Update, createsTarget bool, write fun
 	}
 
 	target := u.Redrive.Target
+	policy, admitted, err := r.admitTopics(target, nil)
+	if err != nil {
+		return nil, err
+	}
+
 	created := note("dead-letter-queue", "The dead-letter queue %s is created, and keeps messages for %s.", target.Name, diagnose.Period(monitor.LongestRetention))
 	return &queueChange{
-		effects: []apitypes.Effect{created},
-		apply:   func() error { return namingTarget(r.api.sqs.WithTarget(r.ctx, r.caller(), target, apply)) },
+		effects: append([]apitypes.Effect{created}, admitted...),
+		apply:   func() error { return namingTarget(r.api.sqs.WithTarget(r.ctx, r.caller(), target, policy, apply)) },
 	}, nil
 }
 

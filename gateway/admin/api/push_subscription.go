@@ -119,10 +119,20 @@ func shownPushSettings(sub *subscription.Subscription) any {
 
 // pushEffects describes the edit of a push subscription.
 func pushEffects(plan *subscription.Plan, in *apitypes.PushSubscriptionChange) []apitypes.Effect {
-	before := plan.Before
-	after := plan.After
 	effects := []apitypes.Effect{note("push", "Requests that are in progress finish with the old settings.")}
+	effects = append(effects, pushWarnings(plan.Before, plan.After)...)
 
+	if in.SigningSecret != nil {
+		effects = append(effects, warning("secret", "The old signing secret stops at once, so the endpoint rejects requests until it has the new secret."))
+	}
+	if in.RotateSecret {
+		effects = append(effects, rotationEffect)
+	}
+	return effects
+}
+
+// pushWarnings describes what an endpoint may rely on, and no longer gets after an edit or a file changes its subscription.
+func pushWarnings(before, after *subscription.Subscription) (effects []apitypes.Effect) {
 	if strings.Contains(before.Endpoint, "?") && !strings.Contains(after.Endpoint, "?") {
 		effects = append(effects, warning("query", "The old URL has a query string, which is hidden, and the new URL has none. If the endpoint needs it, enter it again."))
 	}
@@ -134,13 +144,6 @@ func pushEffects(plan *subscription.Plan, in *apitypes.PushSubscriptionChange) [
 		if _, isKept := after.Headers[name]; !isKept {
 			effects = append(effects, warning("header:"+name, "Requests no longer have the header %s.", name))
 		}
-	}
-
-	if in.SigningSecret != nil {
-		effects = append(effects, warning("secret", "The old signing secret stops at once, so the endpoint rejects requests until it has the new secret."))
-	}
-	if in.RotateSecret {
-		effects = append(effects, rotationEffect)
 	}
 	return effects
 }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"slices"
 
 	"queues/compat"
 	"queues/gateway/admin/apitypes"
@@ -21,6 +22,12 @@ func createQueue(r *request) (*action, error) {
 	}
 	u.Tags = in.Tags
 
+	policy, admitted, err := r.admitTopics(r.queue(), in.Tags)
+	if err != nil {
+		return nil, err
+	}
+	u.InitialPolicy = policy
+
 	create := func(u compat.Update) error {
 		created, err := r.api.sqs.Create(r.ctx, r.caller(), r.queue(), u)
 		if err == nil && !created {
@@ -34,7 +41,7 @@ func createQueue(r *request) (*action, error) {
 		return nil, err
 	}
 
-	effects := change.effects
+	effects := slices.Concat(admitted, change.effects)
 	if to := u.Redrive; to != nil {
 		effects = append(effects, note("redrive", "A message moves to %s when its receive count exceeds %d.", to.Target.Name, to.MaxReceives))
 	}

@@ -45,7 +45,7 @@ func TestUpdateAfterItsDryRun(t *testing.T) {
 	e.create("dlq")
 	e.send("q", "old")
 	e.advance(time.Hour)
-	const update = `{"dryRun":%t,"accept":["retentionSeconds"],"paused":true,"tags":{"team":"a"},"settings":{"retentionSeconds":60,"visibilityTimeoutSeconds":5,"delaySeconds":0,
+	const update = `{"dryRun":%t,"accept":["retentionSeconds","maxMessageBytes"],"paused":true,"tags":{"team":"a"},"settings":{"retentionSeconds":60,"visibilityTimeoutSeconds":5,"delaySeconds":0,
 		"receiveWaitSeconds":2,"maxMessageBytes":1024,"redrive":{"deadLetterQueue":"dlq","maxReceiveCount":5}}}`
 
 	before := e.get("/api/queues/q").Body.String()
@@ -87,7 +87,7 @@ func TestEverySettingHasAnEffect(t *testing.T) {
 			e := newEnv(t)
 			e.create(queue)
 			update := func(value any) response {
-				body := fmt.Sprintf(`{"settings":{%q:%v}}`, setting.JSONName, value)
+				body := fmt.Sprintf(`{"settings":{%q:%v},"accept":[%[1]q]}`, setting.JSONName, value)
 				return e.do("PATCH", "/api/queues/"+queue, body).wantStatus(200)
 			}
 

@@ -10,7 +10,7 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-// fileEffects returns the effects of a configuration file. It also adds what depends on the pruned queues to the
+// fileEffects returns the effects of a configuration file. It also adds its own warnings to the
 // plan's notes. A plan that would leave a dependent of a topic or a channel behind has failed already.
 func (r *request) fileEffects(file *reconcile.Prepared) ([]apitypes.Effect, error) {
 	var effects []apitypes.Effect
@@ -19,6 +19,11 @@ func (r *request) fileEffects(file *reconcile.Prepared) ([]apitypes.Effect, erro
 	}
 	for _, w := range file.Warnings {
 		effects = append(effects, warning(w.Code, "%s", w.Text))
+	}
+
+	for _, effect := range r.updateWarnings(file) {
+		file.Notes = append(file.Notes, effect.Text)
+		effects = append(effects, effect)
 	}
 
 	for _, queue := range file.PrunedQueues() {
@@ -33,6 +38,37 @@ func (r *request) fileEffects(file *reconcile.Prepared) ([]apitypes.Effect, erro
 		effects = append(effects, dependents...)
 	}
 	return effects, nil
+}
+
+// updateWarnings returns the warnings that a file's updates would get as separate edits. Each code ends with the
+// resource, as the codes of the plan's warnings do.
+func (r *request) updateWarnings(file *reconcile.Prepared) (warnings []apitypes.Effect) {
+	add := func(subject string, effects []apitypes.Effect) {
+		for _, effect := range effects {
+			code := effect.Code + ":" + subject
+			isInPlan := func(w reconcile.Warning) bool { return w.Code == code }
+			if effect.Warning && !slices.ContainsFunc(file.Warnings, isInPlan) {
+				warnings = append(warnings, warning(code, "%s: %s", subject, effect.Text))
+			}
+		}
+	}
+
+	updates := file.Updates()
+	for _, u := range updates.Queues {
+		// The counts are omitted, because the plan has checked the retention period against them.
+		add(u.Subject, settingEffects(u.Before, u.After, engine.Counts{}, r.api.engine.Clock().Now()))
+		add(u.Subject, attributeEffects(r.api.engine, u.Before, u.After))
+	}
+	for _, u := range updates.Pushes {
+		add(u.Subject, pushWarnings(u.Before, u.After))
+	}
+	for _, u := range updates.Topics {
+		add(u.Subject, topicEffects(u.Before, u.After))
+	}
+	for _, u := range updates.Subscribers {
+		add(u.Subject, subscriptionWarnings(u.Before, u.After))
+	}
+	return warnings
 }
 
 // settledByPlan lists the kinds of a queue's dependents that a valid plan has removed or changed.

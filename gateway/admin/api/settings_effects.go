@@ -58,13 +58,19 @@ func (v *callerView) pauseEffects(was, is *engine.Queue) (effects []apitypes.Eff
 }
 
 // lockedOutTopics describes the confirmed subscriptions that may send to a queue before an update, but not after it.
+// It does not name the topics that the caller may not see.
 func (v *callerView) lockedOutTopics(was, is *engine.Queue) (effects []apitypes.Effect) {
 	topics := v.api.options.Topics
 	for _, f := range v.view.Feeds(is.Name) {
-		if f.Subscription.State != topic.Confirmed || !v.seesTopic(f.Topic.Topic) {
+		if f.Subscription.State != topic.Confirmed {
 			continue
 		}
 		if !topics.QueueAllows(v.ctx, f.Topic.Name, was) || topics.QueueAllows(v.ctx, f.Topic.Name, is) {
+			continue
+		}
+
+		if !v.seesTopic(f.Topic.Topic) {
+			effects = append(effects, warning("policy", "The new policy would reject every message of a topic, which delivers to this queue."))
 			continue
 		}
 
@@ -80,12 +86,17 @@ func (v *callerView) lockedOutTopics(was, is *engine.Queue) (effects []apitypes.
 }
 
 // settingEffects describes each changed setting in a sentence. It uses the queue's message counts to warn
-// if a shorter retention period would delete messages.
+// if a shorter retention period would delete messages. A change that makes sends fail is a warning too.
 func settingEffects(was, is *engine.Queue, counts engine.Counts, now time.Time) []apitypes.Effect {
 	effects := []apitypes.Effect{}
 	add := func(changes bool, field, format string, args ...any) {
 		if changes {
 			effects = append(effects, apitypes.Effect{Code: field, Field: field, Text: fmt.Sprintf(format, args...)})
+		}
+	}
+	warn := func(changes bool, field, format string, args ...any) {
+		if changes {
+			effects = append(effects, apitypes.Effect{Code: field, Field: field, Text: fmt.Sprintf(format, args...), Warning: true})
 		}
 	}
 	span := func(field, text string, from, to time.Duration) {
@@ -111,12 +122,14 @@ func settingEffects(was, is *engine.Queue, counts engine.Counts, now time.Time) 
 	span("visibilityTimeoutSeconds", "A received message stays in flight for", was.VisibilityTimeout, is.VisibilityTimeout)
 	span("delaySeconds", "Messages are delayed for", was.Delay, is.Delay)
 	span("receiveWaitSeconds", "A receive waits for up to", was.ReceiveWait, is.ReceiveWait)
-	add(was.MaxSize() != is.MaxSize(), "maxMessageBytes", "A new message may have %s bytes instead of %s.",
+	warn(is.MaxSize() < was.MaxSize(), "maxMessageBytes", "A new message may have %s bytes instead of %s. A larger message is rejected.",
+		diagnose.Number(is.MaxSize()), diagnose.Number(was.MaxSize()))
+	add(is.MaxSize() > was.MaxSize(), "maxMessageBytes", "A new message may have %s bytes instead of %s.",
 		diagnose.Number(is.MaxSize()), diagnose.Number(was.MaxSize()))
 	add(was.MaxSize() == is.MaxSize() && was.MaxMessageBytes != is.MaxMessageBytes, "maxMessageBytes",
 		"The maximum message size stays at %s bytes, because the tag %s overrides this setting.", diagnose.Number(is.MaxSize()), engine.TagMaxSize)
 	add(!was.ContentDedup && is.ContentDedup, "contentBasedDedup", "A send without a deduplication id is deduplicated by its body.")
-	add(was.ContentDedup && !is.ContentDedup, "contentBasedDedup", "A send without a deduplication id is rejected.")
+	warn(was.ContentDedup && !is.ContentDedup, "contentBasedDedup", "A send without a deduplication id is rejected.")
 	if r := is.Redrive; r != nil {
 		add(was.Redrive == nil || *was.Redrive != *r, "redrive",
 			"A message moves to %s when its receive count exceeds %d. This also applies to messages already in the queue.", r.Target.Name, r.MaxReceives)

@@ -162,11 +162,16 @@ func subscriptionEffects(before, after *topic.Subscription) (effects []apitypes.
 
 	if queue := after.DeadLetterQueue.Name; queue != "" {
 		add(changes(topic.RedrivePolicy), note("deadLetterQueue", "Messages that cannot be delivered go to %s.", queue))
-	} else {
-		add(changes(topic.RedrivePolicy), warning("deadLetterQueue",
-			"Messages that cannot be delivered are dropped instead of going to %s.", before.DeadLetterQueue.Name))
 	}
-	return effects
+	return append(effects, subscriptionWarnings(before, after.Attributes)...)
+}
+
+// subscriptionWarnings returns the warnings for giving a subscription other attributes, by an edit or by a file.
+func subscriptionWarnings(before *topic.Subscription, attributes map[string]string) []apitypes.Effect {
+	if before.Attributes[topic.RedrivePolicy] == "" || attributes[topic.RedrivePolicy] != "" {
+		return nil
+	}
+	return []apitypes.Effect{warning("deadLetterQueue", "Messages that cannot be delivered are dropped instead of going to %s.", before.DeadLetterQueue.Name)}
 }
 
 // protocolAndEndpoint converts the request's queue, URL or function to the Protocol and Endpoint of SNS's

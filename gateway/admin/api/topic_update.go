@@ -3,6 +3,7 @@ package api
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"queues/compat/topics"
@@ -52,29 +53,44 @@ func updateTopic(r *request) (*action, error) {
 		return changedTopic(r)
 	}
 
-	var effects []apitypes.Effect
-	for _, name := range slices.Sorted(maps.Keys(in.Attributes)) {
-		if plan.Before.Attributes[name] != plan.After.Attributes[name] {
-			effects = append(effects, topicAttributeEffect(name, plan.Before, plan.After))
-		}
-	}
-	effects = append(effects, tagEffects(in.Tags)...)
+	effects := append(topicEffects(plan.Before.Attributes, plan.After.Attributes), tagEffects(in.Tags)...)
 	return &action{effects: effects, resourceID: plan.Before.ID.String(), apply: apply}, nil
 }
 
+// topicEffects describes how a topic's attributes differ after an update.
+func topicEffects(before, after map[string]string) (effects []apitypes.Effect) {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		if before[name] != after[name] {
+			effects = append(effects, topicAttributeEffect(name, before, after))
+		}
+	}
+	return effects
+}
+
+// maxTopicMessageBytes returns the size limit of a topic that has the attributes, which must be valid.
+func maxTopicMessageBytes(attributes map[string]string) int64 {
+	n, err := strconv.ParseInt(attributes[topic.MaximumMessageSize], 10, 64)
+	if err != nil { // the attribute is not set
+		return topic.DefaultMessageBytes
+	}
+	return n
+}
+
 // topicAttributeEffect describes the change of one attribute of a topic.
-func topicAttributeEffect(name string, before, after *topic.Topic) apitypes.Effect {
+func topicAttributeEffect(name string, before, after map[string]string) apitypes.Effect {
 	code := "attribute:" + name
-	value := after.Attributes[name]
+	value := after[name]
 
 	var effect apitypes.Effect
 	switch {
-	case name == topic.MaximumMessageSize && after.MaxMessageBytes < before.MaxMessageBytes:
-		effect = warning(code, "A message of more than %s bytes is rejected.", diagnose.Number(int64(after.MaxMessageBytes)))
+	case name == topic.MaximumMessageSize && maxTopicMessageBytes(after) < maxTopicMessageBytes(before):
+		effect = warning(code, "A message of more than %s bytes is rejected.", diagnose.Number(maxTopicMessageBytes(after)))
 	case name == topic.ContentBasedDeduplication && value == "":
 		effect = warning(code, "A message without a deduplication ID is rejected.")
 	case name == topic.KMSMasterKeyID && value == "":
-		effect = warning(code, "New messages that wait for an endpoint or a function are no longer encrypted with the key %.200s.", before.Attributes[name])
+		effect = warning(code, "New messages that wait for an endpoint or a function are no longer encrypted with the key %.200s.", before[name])
 	case value == "":
 		effect = note(code, "%s is removed.", name)
 	case strings.HasSuffix(name, "Policy"):
