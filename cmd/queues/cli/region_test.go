@@ -78,7 +78,7 @@ func TestCreateWarnsAboutQueuesInOtherRegions(t *testing.T) {
 	w.must(os.WriteFile(file, []byte("queues: {jobs: {}}"), 0o600))
 	w.run(piped(""), "config plan --region eu-west-1", file).wantExit(0, hint)
 	w.must(os.WriteFile(file, []byte("region: eu-west-2\nqueues: {jobs: {}}"), 0o600))
-	w.run(piped(""), "config plan --region eu-west-1", file).wantExit(0, "You are using eu-west-2", hint)
+	w.run(piped(""), "config plan", file).wantExit(0, "You are using eu-west-2", hint)
 
 	w.function(h, "jobs --region eu-west-1").awaitOutput("There is no queue jobs in eu-west-1").stop(hint)
 	w.function(h, "jobs --region eu-west-1 --create").awaitOutput("Region eu-west-1.").stop("Created the queue jobs in eu-west-1.", hint)

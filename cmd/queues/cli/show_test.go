@@ -174,11 +174,10 @@ func TestHostileBodies(t *testing.T) {
 
 func TestSearchSaysWhatItSkipped(t *testing.T) {
 	t.Parallel()
-	const warning = "1 body was not searched"
 	w := newFixture(t, server.Config{}, "jobs", "other")
 	w.run(piped("\xff needle"), "send jobs --binary").wantExit(0)
-	w.run(typed(""), "show jobs --find needle").wantExit(0, "No message matches.", warning)
-	w.run(typed(""), "redrive jobs --to other --find needle --dry-run").wantExit(0, warning)
+	w.run(typed(""), "show jobs --find needle").wantExit(0, "No message matches.", "1 body was not searched")
+	w.run(typed(""), "redrive jobs --to other --find needle --dry-run").wantExit(0, "1 message could not be searched")
 }
 
 func TestShowSince(t *testing.T) {

@@ -101,8 +101,8 @@ func TestDevLogsOnlyCreationsAndFailures(t *testing.T) {
 				queues = append(queues, match[1])
 			}
 			slices.Sort(queues)
-			if !slices.Equal(queues, []string{"dead", "jobs", "missing"}) {
-				t.Errorf("want two creations and a failure, got:\n%s", r.Output.String())
+			if !slices.Equal(queues, []string{"jobs", "missing"}) {
+				t.Errorf("want one creation and a failure, got:\n%s", r.Output.String())
 			}
 		})
 	}

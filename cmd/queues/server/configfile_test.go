@@ -122,7 +122,7 @@ func startOnRing(t *testing.T, nodes ...Config) {
 	}
 
 	for _, r := range servers {
-		wantExit(t, 0, `{"changes":[]}`, "config", "plan", file, "--server", r.AdminAddr())
+		wantExit(t, 0, `{"changes":[],`, "config", "plan", file, "--server", r.AdminAddr())
 		wantExit(t, 0, `"settings":["RedrivePolicy","consumer"],"differences":[]`, "show", "q9", "--server", r.AdminAddr())
 		r.WantSQS(t, "GetQueueAttributes", `{"QueueUrl":"q9","AttributeNames":["RedrivePolicy"]}`, 200, ":q0")
 	}

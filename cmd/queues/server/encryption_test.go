@@ -77,7 +77,7 @@ func TestOperatorsSeeAMissingKey(t *testing.T) {
 	r.WantAdmin(t, "GET "+q+"/messages/1/body", "", 403, "encryption_key_unavailable")
 	r.WantAdmin(t, "POST "+q+"/messages/1/redrive", `{"destination":"q","message":{"body":"other"}}`, 403, why)
 	r.WantAdmin(t, "POST "+q+"/redrive", `{"all":true,"destination":"q","set":["a=other"]}`, 200, `"reason":"unreadable"`)
-	r.WantAdmin(t, "POST "+q+"/redrive", `{"all":true,"destination":"q"}`, 200, `"count":1`)
+	r.WantAdmin(t, "POST "+q+"/redrive", `{"all":true,"destination":"q","accept":["problem:q:key_unavailable"]}`, 200, `"count":1`)
 
 	r.changeKeys(t, "enable", "own")
 	if got := r.WantAdmin(t, "GET "+q, "", 200, ""); strings.Contains(got, "key_unavailable") {

@@ -251,8 +251,8 @@ func TestTopicReportsPresentFailuresFirst(t *testing.T) {
 	s := newShop(t, nil)
 	for _, queue := range []string{"a", "b"} {
 		s.command("create " + queue)
-		// SNS's Subscribe changes no policy.
-		s.signed("APP", s.secret, "", "Action=Subscribe&TopicArn=arn:aws:sns:us-east-1:000000000000:news&Protocol=sqs&Endpoint=arn:aws:sqs:us-east-1:000000000000:"+queue)
+		s.command("topic subscribe news " + queue)
+		s.denyOn(queue, "TagQueue")
 	}
 	fired := s.playUntil((*shop).publish, false, func(n alarm.Notification) []alarm.Cause { return n.Fired })
 	if !strings.Contains(fired.Text, "queue a") || !strings.Contains(fired.Text, "queue b") {

@@ -335,11 +335,14 @@ func (s *shop) endpoint() string {
 }
 
 // deny gives jobs a policy that denies an action to everyone.
-func (s *shop) deny(action string) {
+func (s *shop) deny(action string) { s.denyOn("jobs", action) }
+
+// denyOn replaces a queue's policy, which then no longer allows the topic that feeds the queue.
+func (s *shop) denyOn(queue, action string) {
 	policy := `{"Statement":{"Effect":"Deny","Principal":"*","Resource":"*","Action":"sqs:` + action + `"}}`
 	path := filepath.Join(s.t.TempDir(), "queues.yaml")
-	noErrors(s.t, servertest.SaveText(path, "queues: {jobs: {policy: "+policy+"}}"))
-	s.command("config apply " + path)
+	noErrors(s.t, servertest.SaveText(path, "queues: {"+queue+": {policy: "+policy+"}}"))
+	s.command("config apply --force " + path)
 }
 
 // advance moves the clock once no request is running. The server records a call only after its response, so it
