@@ -40,6 +40,9 @@ type Plan struct {
 	InFlight  int64 `json:",omitempty"`
 	Delayed   int64 `json:",omitempty"`
 	Reordered int64 `json:",omitempty"`
+	// PassedGroups has the hashes of the FIFO groups in which an unselected message without a source stays. Once the
+	// map is full, that is assumed of every group.
+	PassedGroups map[uint64]bool
 	// DeletedLate counts the messages of Count that are in [Request].DeletedLate. Only a dry run sets it.
 	DeletedLate int64 `json:",omitempty"`
 }
@@ -67,7 +70,7 @@ func newPlan(ctx context.Context, g engine.Grant, until *uint64) (Plan, error) {
 	if until != nil {
 		last = min(last, *until)
 	}
-	return Plan{Progress: newProgress(last)}, nil
+	return Plan{Progress: newProgress(last), PassedGroups: map[uint64]bool{}}, nil
 }
 
 // Matched returns the number of messages that match the filter, including those that are left out.
@@ -99,7 +102,7 @@ func parsePlan(cursor string) (Plan, error) {
 	if err := json.Unmarshal(text, &p); err != nil {
 		return Plan{}, ErrBadCursor
 	}
-	if p.LeftOut == nil || p.BlockedGroups == nil || len(p.Targets) > maxTargets {
+	if p.LeftOut == nil || p.BlockedGroups == nil || p.PassedGroups == nil || len(p.Targets) > maxTargets {
 		return Plan{}, ErrBadCursor
 	}
 	return p, nil
@@ -197,6 +200,7 @@ func (s *Service) DryRun(ctx context.Context, who engine.Principal, req Request,
 // scan continues to scan the queue for a limited time. It adds each message that would be redriven or
 // deleted to the plan, and passes it to visit.
 func (s *Service) scan(ctx context.Context, selector *selector, plan *Plan, visit func(item)) error {
+	selector.order.passed = plan.PassedGroups
 	if err := selector.prepareOrder(ctx); err != nil {
 		return err
 	}

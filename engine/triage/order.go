@@ -3,6 +3,9 @@ package triage
 // A redrive of dead letters changes the order of a FIFO group only if the request allows that. The order changes if
 // a message leaves while an earlier message of its group stays. It also changes if a trial fails, because the
 // trial's message then returns behind the later messages of its group.
+//
+// Messages without a source are moved in those cases too, because users move them to get them out of the way. The
+// plan counts them as reordered, so that the caller can warn.
 
 import (
 	"context"
@@ -41,13 +44,18 @@ func (p *Progress) block(group uint64) {
 
 // orderCheck holds what a selector needs to keep the order of dead letters.
 type orderCheck struct {
-	// watchesOthers is true if dead letters that are not selected can hold back selected messages.
+	// watchesOthers is true if messages that are not selected matter to the order of the selected messages.
 	watchesOthers bool
-	// named has the groups of the dead letters that the request names by number, and is nil if it names none.
+	// named has the groups of the watched messages that the request names by number, and is nil if it names none.
 	named map[uint64]bool
-	// last has the sequence number of each group's last dead letter. It is nil except in a trial.
+	// last has the sequence number of each group's last watched message. It is nil except in a trial.
 	last map[uint64]uint64
+	// passed is the PassedGroups of the plan. It is nil in a task, which warns of nothing.
+	passed map[uint64]bool
 }
+
+// watches reports whether the order of a message's group is checked.
+func (o *orderCheck) watches(m *engine.Peeked) bool { return isDeadLetter(m) || o.passed != nil }
 
 func (s *selector) hasOrder() bool { return s.Kind == Redrive && s.read.Kind == engine.FIFO }
 
@@ -61,7 +69,7 @@ func (s *selector) prepareOrder(ctx context.Context) error {
 	if len(s.Filter.Sequences) > 0 {
 		s.order.named = map[uint64]bool{}
 		err := scanHeads(ctx, s.search, s.read, search.Query{Filter: search.Filter{Sequences: s.Filter.Sequences}}, func(m *engine.Peeked) bool {
-			if isDeadLetter(m) {
+			if s.order.watches(m) {
 				s.order.named[groupOf(m)] = true
 			}
 			return true
@@ -78,7 +86,7 @@ func (s *selector) prepareOrder(ctx context.Context) error {
 	s.order.last = map[uint64]uint64{}
 	return scanHeads(ctx, s.search, s.read, search.Query{}, func(m *engine.Peeked) bool {
 		group := groupOf(m)
-		if isDeadLetter(m) && (s.order.last[group] != 0 || len(s.order.last) < maxTrialGroups) {
+		if s.order.watches(m) && (s.order.last[group] != 0 || len(s.order.last) < maxTrialGroups) {
 			s.order.last[group] = m.Sequence
 		}
 		return true
@@ -94,8 +102,14 @@ func (s *selector) watchOthers(q *search.Query, p *Progress, visit func(*engine.
 
 	stays := func(m *engine.Peeked) {
 		group := groupOf(m)
-		if isDeadLetter(m) && (s.order.named == nil || s.order.named[group] || group == anyGroup) {
+		if s.order.named != nil && !s.order.named[group] && group != anyGroup {
+			return
+		}
+
+		if isDeadLetter(m) {
 			p.block(group)
+		} else if s.order.passed != nil && len(s.order.passed) < maxBlockedGroups {
+			s.order.passed[group] = true
 		}
 	}
 	q.Missed = stays
@@ -133,10 +147,26 @@ func (s *selector) orderConflict(m *engine.Peeked, group uint64, blocked map[uin
 	return ""
 }
 
-// Overtakes reports whether moving one dead letter out of a FIFO queue would leave an earlier dead letter of its
+// reordersAnyway reports whether a move can change the order of a group in a way that holds no message back.
+func (s *selector) reordersAnyway(m *engine.Peeked, it item) bool {
+	switch o := &s.order; {
+	case !s.hasOrder():
+		return false
+	case it.target.ID == s.read.ID: // the message goes behind the rest of its group
+		return true
+	case isDeadLetter(m):
+		return false
+	case o.passed[it.group], o.passed[anyGroup], len(o.passed) >= maxBlockedGroups:
+		return true
+	default:
+		return o.last != nil && o.last[it.group] != m.Sequence
+	}
+}
+
+// Overtakes reports whether moving one message out of a FIFO queue would leave an earlier message of its
 // group behind. The caller must have authorized the move.
 func (s *Service) Overtakes(ctx context.Context, g engine.Grant, m *engine.Peeked) (bool, error) {
-	if g.Kind != engine.FIFO || !isDeadLetter(m) {
+	if g.Kind != engine.FIFO {
 		return false, nil
 	}
 

@@ -75,8 +75,9 @@ func TestMessageWithoutSourceCanBeMovedPastOthers(t *testing.T) {
 		f.create("from.fifo", "")
 		f.create("to.fifo", "")
 		f.send("from.fifo", "a1", "a2")
-		_, _, err := f.do(Request{Kind: Redrive, Queue: named("from.fifo"), To: named("to.fifo"), Filter: search.Filter{Text: "a2"}})
+		plan, _, err := f.do(Request{Kind: Redrive, Queue: named("from.fifo"), To: named("to.fifo"), Filter: search.Filter{Text: "a2"}})
 		f.check(err)
+		f.wantEqual("the reordered messages", plan.Reordered, int64(1))
 		f.wantEqual("the bodies in to.fifo", f.bodies("to.fifo"), []string{"a2"})
 	})
 }

@@ -70,7 +70,7 @@ type item struct {
 	// group is the hash of its group if its order must be kept, else zero.
 	group uint64
 	state engine.State
-	// reorders is true if the move can change the order of the group, which the request allows.
+	// reorders is true if the move can change the order of the group.
 	reorders bool
 }
 
@@ -176,6 +176,8 @@ func (s *selector) classify(m *engine.Peeked, blocked map[uint64]bool) (it item,
 	default:
 		why = s.orderConflict(m, it.group, blocked)
 	}
+
+	it.reorders = it.reorders || s.reordersAnyway(m, it)
 	return it, why, nil
 }
 

@@ -104,11 +104,17 @@ func (m *messageEdit) effectsOfRedrive(to engine.Grant) ([]apitypes.Effect, erro
 		note("message", "The edited message will be sent to %s with a new MessageId, and the original will be deleted.", to.Name.Name),
 		senderEffect(m.who),
 	}
-	if m.head == nil {
-		return effects, nil
-	}
 	if m.is(engine.StateDelayed) {
 		effects = append(effects, note("delayed", "The message is delayed, and its delay ends with the redrive."))
+	}
+	if to.Kind == engine.FIFO {
+		effects = append(effects, endOfGroupEffect)
+	}
+	if to.Kind == engine.FIFO && to.ID == m.queue.ID {
+		return append(effects, warning("reorder", "The message may be processed out of the order of its FIFO group.")), nil
+	}
+	if m.head == nil {
+		return effects, nil
 	}
 
 	overtakes, err := m.api.options.Triage.Overtakes(m.ctx, m.queue, m.head)

@@ -50,6 +50,9 @@ func (b *bulkRequest) effectsOfMoves(plan *triage.Plan, out *apitypes.Plan) (eff
 		}
 	}
 
+	if b.source.Kind == engine.FIFO && plan.Count > 0 {
+		effects = append(effects, endOfGroupEffect)
+	}
 	if plan.Reordered > 0 {
 		effects = append(effects, warning("reorder", "%s may be processed out of the order of the FIFO group.", messagesText(plan.Reordered)))
 	}
@@ -83,6 +86,10 @@ func (b *bulkRequest) effectsOfChanges(plan *triage.Plan) (effects []apitypes.Ef
 	}
 	return effects
 }
+
+// endOfGroupEffect states the change of order that no redrive of a FIFO queue can avoid.
+var endOfGroupEffect = note("end_of_group",
+	"A redriven message goes to the end of its FIFO group, so newer messages that are already in the destination come before it.")
 
 // senderEffect says who becomes the sender of an edited message.
 func senderEffect(who engine.Principal) apitypes.Effect {
