@@ -20,15 +20,22 @@ export const Field = ({
 
 type InputProps = InputHTMLAttributes<HTMLInputElement> & { set(value: string): void }
 
-export const Input = ({ set, ...props }: InputProps) => (
-  <input
-    autocomplete="off"
-    autocapitalize="off"
-    spellcheck={false}
-    {...props}
-    onInput={event => set(event.currentTarget.value)}
-  />
-)
+/** A text field. It becomes a text area if its value has a line break, which an input element would remove. */
+export function Input({ set, ...props }: InputProps) {
+  // It stays a text area, so that deleting the last line break does not lose the focus.
+  const isMultiline = useRef(false)
+  isMultiline.current ||= /[\r\n]/.test(String(props.value))
+  if (isMultiline.current) return <TextArea {...(props as TextAreaProps)} set={set} />
+  return (
+    <input
+      autocomplete="off"
+      autocapitalize="off"
+      spellcheck={false}
+      {...props}
+      onInput={event => set(event.currentTarget.value)}
+    />
+  )
+}
 
 type TextAreaProps = TextareaHTMLAttributes<HTMLTextAreaElement> & { value: string; set(value: string): void }
 
