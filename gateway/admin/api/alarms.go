@@ -23,6 +23,7 @@ func alarmOf(s *callerView, a alarm.Alarm) apitypes.Alarm {
 	view := s.view
 	state, unmeasured := a.ShownState(view, func(q *monitor.Queue) bool { return s.operator || s.sees(q) })
 	out := apitypes.Alarm{
+		ResourceID: alarmID(a),
 		Name:       a.Name.Name,
 		Rule:       a.Rule,
 		Condition:  a.Rule.Condition(),
@@ -57,12 +58,13 @@ func viewForAlarms(r *request, alarms ...alarm.Alarm) (*callerView, error) {
 func channelOf(v *callerView, c alarm.Channel) apitypes.Channel {
 	state, notice := v.api.options.Alarms.StatusOf(c, v.view)
 	out := apitypes.Channel{
-		Name:     c.Name.Name,
-		Address:  c.Address(),
-		Topic:    c.Topic,
-		State:    state,
-		Owner:    c.Owner.Name,
-		Revision: c.Revision,
+		ResourceID: c.ID,
+		Name:       c.Name.Name,
+		Address:    c.Address(),
+		Topic:      c.Topic,
+		State:      state,
+		Owner:      c.Owner.Name,
+		Revision:   c.Revision,
 	}
 	if notice != nil {
 		out.Notice = &apitypes.Notice{

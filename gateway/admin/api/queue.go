@@ -13,6 +13,7 @@ import (
 func (v *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 	d := &apitypes.QueueDetail{
 		Queue:          v.row(q),
+		ResourceID:     q.Queue.ID.String(),
 		Settings:       settingsOf(q.Queue),
 		ExtendedLimits: extendedLimitsOf(q.Queue),
 		Tags:           map[string]string{},

@@ -44,6 +44,7 @@ func (r *request) topicCaller() topics.Caller {
 func (v *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
 	d := &apitypes.TopicDetail{
 		Topic:             v.topicRow(t),
+		ResourceID:        t.ID.String(),
 		ARN:               t.ARN,
 		CreatedAt:         wallStamp(t.Created),
 		MaxMessageBytes:   t.MaxMessageBytes,

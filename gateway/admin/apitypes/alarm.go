@@ -26,7 +26,8 @@ type Incident struct {
 
 // Alarm is a rule with its state.
 type Alarm struct {
-	Name string `json:"name"`
+	Name       string `json:"name"`
+	ResourceID string `json:"resourceId"`
 	alarm.Rule
 	// Condition is the rule in words.
 	Condition string      `json:"condition"`
@@ -123,12 +124,13 @@ type ChannelEdit struct {
 
 // Channel is a destination for alarm notifications. Address omits the URL's path, which may be secret.
 type Channel struct {
-	Name    string             `json:"name"`
-	Address string             `json:"address"`
-	Topic   string             `json:"topic,omitempty"`
-	State   alarm.ChannelState `json:"state"`
-	Notice  *Notice            `json:"notice,omitempty"`
-	Owner   string             `json:"owner,omitempty"`
+	ResourceID string             `json:"resourceId"`
+	Name       string             `json:"name"`
+	Address    string             `json:"address"`
+	Topic      string             `json:"topic,omitempty"`
+	State      alarm.ChannelState `json:"state"`
+	Notice     *Notice            `json:"notice,omitempty"`
+	Owner      string             `json:"owner,omitempty"`
 	// Revision changes with the URL or topic. An edit names it as "destination" in Was, because the URL is secret.
 	Revision int64 `json:"revision"`
 	// SigningSecret is returned only by the call that generated it.

@@ -68,6 +68,7 @@ type Target struct {
 // QueueDetail is a queue with its settings, callers and consumers.
 type QueueDetail struct {
 	Queue
+	ResourceID     string              `json:"resourceId"`
 	Settings       Settings            `json:"settings"`
 	Tags           map[string]string   `json:"tags"`
 	Attributes     map[string]string   `json:"attributes"`

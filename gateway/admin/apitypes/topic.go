@@ -81,6 +81,7 @@ type Drops struct {
 // TopicDetail is a topic with its attributes and subscriptions.
 type TopicDetail struct {
 	Topic
+	ResourceID        string `json:"resourceId"`
 	ARN               string `json:"arn"`
 	CreatedAt         Time   `json:"createdAt"`
 	MaxMessageBytes   int    `json:"maxMessageBytes"`

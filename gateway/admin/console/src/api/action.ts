@@ -19,17 +19,26 @@ export interface Action<T> {
   send(consent: Consent, signal?: AbortSignal): Promise<T>
 }
 
+/**
+ * An action on an existing resource must name the resource that the user saw, because another may have taken its name.
+ * Use undefined only if the path has a unique ID, the action creates the resource, or the page does not know the ID.
+ */
+type Seen<P> = P extends `${string}{${string}` ? { resourceId: string | undefined } : unknown
+
 /** Describes an action with the arguments of `api`, but does not send it. An edit's body should have `was`. */
 export function action<M extends Exclude<Method, 'get'>, P extends PathOf<M>>(
   method: M,
   path: P,
-  options: Options<paths[P][M]>,
+  options: Options<paths[P][M]> & Seen<P>,
 ): Action<Result<paths[P][M]>> {
-  const { query, body } = options as { query?: Consent; body?: Consent }
-  const ownId = (query ?? body)?.resourceId
+  const {
+    query,
+    body,
+    resourceId: seenId,
+  } = options as { query?: object; body?: object; resourceId?: string }
 
   function request(consent: Consent, signal?: AbortSignal): Parameters<typeof send> {
-    consent = { ...consent, resourceId: ownId ?? consent.resourceId }
+    consent = { ...consent, resourceId: seenId ?? consent.resourceId }
     return method === 'delete'
       ? [method, buildURL(path, { ...options, query: { ...query, ...consent } }), { signal }]
       : [method, buildURL(path, options), { signal, body: { ...body, ...consent } }]

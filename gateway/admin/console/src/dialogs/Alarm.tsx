@@ -83,8 +83,16 @@ function Form({ queue, metric, alarm, list }: Props & { list: Schema['AlarmList'
   const was = editOf(alarm ?? {})
   const edit = changedEntries(was, editOf(wanted))
   const request = alarm
-    ? action('patch', '/api/alarms/{alarm}', { alarm: name, body: { ...edit, was, channel } })
-    : action('put', '/api/alarms/{alarm}', { alarm: name, body: { ...wanted, channel } })
+    ? action('patch', '/api/alarms/{alarm}', {
+        alarm: name,
+        resourceId: alarm.resourceId,
+        body: { ...edit, was, channel },
+      })
+    : action('put', '/api/alarms/{alarm}', {
+        alarm: name,
+        resourceId: undefined,
+        body: { ...wanted, channel },
+      })
   const choose = (channel: string, chosen: boolean) =>
     setNotify(chosen ? [...notify, channel] : notify.filter(other => other !== channel))
 

@@ -81,20 +81,22 @@ function DeleteDialog<T>({ queue, deletion, ...props }: Props<T>) {
 }
 
 export function Purge({ queue }: { queue: Queue }) {
-  const { name } = queue
+  const { name, resourceId } = queue
   return (
     <DeleteDialog
       queue={queue}
       title={`Purge ${name}?`}
       button="Purge queue"
-      deletion={until => action('post', '/api/queues/{name}/purge', { name, body: { confirm: name, until } })}
+      deletion={until =>
+        action('post', '/api/queues/{name}/purge', { name, resourceId, body: { confirm: name, until } })
+      }
       done={() => `Purged ${name}.`}
     />
   )
 }
 
 export function DeleteQueue({ queue }: { queue: Queue }) {
-  const { name } = queue
+  const { name, resourceId } = queue
   function showOverview() {
     navigate(href('/'))
     return `Deleted ${name}.`
@@ -104,7 +106,9 @@ export function DeleteQueue({ queue }: { queue: Queue }) {
       queue={queue}
       title={`Delete ${name}?`}
       button="Delete queue"
-      deletion={until => action('delete', '/api/queues/{name}', { name, query: { confirm: name, until } })}
+      deletion={until =>
+        action('delete', '/api/queues/{name}', { name, resourceId, query: { confirm: name, until } })
+      }
       done={showOverview}
     />
   )

@@ -3,7 +3,13 @@ import type { Schema } from '../api/client'
 import { ActionDialog } from './ActionDialog'
 
 /** Detaches a local queue whose upstream was deleted, or any other queue if the user forces it. */
-export function DetachUpstream({ upstream }: { upstream: Schema['Upstream'] }) {
+export function DetachUpstream({
+  upstream,
+  resourceId,
+}: {
+  upstream: Schema['Upstream']
+  resourceId: string
+}) {
   const { queue: name, stage, missing } = upstream
   const force = stage !== 'local' || !missing
 
@@ -13,7 +19,7 @@ export function DetachUpstream({ upstream }: { upstream: Schema['Upstream'] }) {
       button={force ? 'Force detach' : 'Detach'}
       destroys
       once
-      action={action('delete', '/api/queues/{name}/upstream', { name, query: { force } })}
+      action={action('delete', '/api/queues/{name}/upstream', { name, resourceId, query: { force } })}
       done={() => `Detached the upstream of ${name}.`}
     >
       {force && <p>The Migration page shows how to finish without force.</p>}

@@ -32,12 +32,14 @@ const NULLABLE: readonly string[] = ['maxRetries', 'retryDelaySeconds']
 
 interface Props {
   queue: string
+  /** Identifies the existing subscription, or else the queue. */
+  resourceId: string
   existing?: Settings
   headerNames?: string[]
 }
 
 /** Creates or edits a queue's push subscription. Only the fields that the user changed are sent. */
-export function PushSubscriptionDialog({ queue: name, existing, headerNames = [] }: Props) {
+export function PushSubscriptionDialog({ queue: name, resourceId, existing, headerNames = [] }: Props) {
   const [touched, setTouched] = useState<Settings>({})
   const [headers, setHeaders] = useState<Pair[]>()
   const body = { ...touched, headers: headers && Object.fromEntries(headers) }
@@ -48,8 +50,8 @@ export function PushSubscriptionDialog({ queue: name, existing, headerNames = []
   const was = { ...existing, headers: Object.fromEntries(headerNames.map(name => [name, '(hidden)'])) }
   const request = existing
     ? Object.values(body).some(value => value !== undefined) &&
-      action('patch', '/api/queues/{name}/subscription', { name, body: { ...body, was } })
-    : !!body.endpoint && action('post', '/api/queues/{name}/subscription', { name, body })
+      action('patch', '/api/queues/{name}/subscription', { name, resourceId, body: { ...body, was } })
+    : !!body.endpoint && action('post', '/api/queues/{name}/subscription', { name, resourceId, body })
 
   function done(made: Schema['ConsumerDetail']) {
     if (existing) return 'Updated the push subscription.'
@@ -123,17 +125,17 @@ export function PushSubscriptionDialog({ queue: name, existing, headerNames = []
   )
 }
 
-export const RotateSecret = ({ queue }: { queue: string }) => (
+export const RotateSecret = ({ queue, resourceId }: Props) => (
   <ActionDialog
     title="Rotate signing secret"
     class="slim"
     button="Rotate secret"
-    action={action('post', '/api/queues/{name}/subscription/rotate-secret', { name: queue })}
+    action={action('post', '/api/queues/{name}/subscription/rotate-secret', { name: queue, resourceId })}
     done={changed => <SigningSecretDialog secret={changed.signingSecret} />}
   />
 )
 
-export function DeletePushSubscription({ queue }: { queue: string }) {
+export function DeletePushSubscription({ queue, resourceId }: Props) {
   function done() {
     closeDialog()
     navigate(href(queuePath(queue)))
@@ -145,7 +147,7 @@ export function DeletePushSubscription({ queue }: { queue: string }) {
       class="slim"
       button="Unsubscribe"
       destroys
-      action={action('delete', '/api/queues/{name}/subscription', { name: queue })}
+      action={action('delete', '/api/queues/{name}/subscription', { name: queue, resourceId })}
       done={done}
     />
   )

@@ -28,7 +28,7 @@ interface Props {
   /** The initial message. The default is empty, so that a real message is not sent again by accident. */
   draft?: Draft
   /** The dead letter to delete when the new message is stored. */
-  replaces?: { name: string; sequence: string }
+  replaces?: { name: string; resourceId: string; sequence: string }
   /** The decoded payload of the dead letter, which can be edited instead of its raw body. */
   payload?: string
   /** Creates the queue before sending. The welcome page uses this option. */

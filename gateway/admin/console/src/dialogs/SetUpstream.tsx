@@ -5,7 +5,15 @@ import { Field, Input } from '../parts/controls'
 import { ActionDialog } from './ActionDialog'
 
 /** Attaches an upstream SQS queue to a local queue, or edits the profile and region of an existing upstream. */
-export function SetUpstream({ queue: name, existing }: { queue: string; existing?: Schema['Upstream'] }) {
+export function SetUpstream({
+  queue: name,
+  resourceId,
+  existing,
+}: {
+  queue: string
+  resourceId: string
+  existing?: Schema['Upstream']
+}) {
   const was = { profile: existing?.profile ?? '', region: existing?.region ?? '' }
   const [form, setForm] = useState({ url: existing?.url ?? '', ...was })
   const edit = (change: Partial<typeof form>) => setForm({ ...form, ...change })
@@ -15,7 +23,10 @@ export function SetUpstream({ queue: name, existing }: { queue: string; existing
       title={`Upstream of ${name}`}
       button={existing ? 'Save' : 'Attach upstream'}
       once
-      action={!!form.url && action('put', '/api/queues/{name}/upstream', { name, body: { ...form, was } })}
+      action={
+        !!form.url &&
+        action('put', '/api/queues/{name}/upstream', { name, resourceId, body: { ...form, was } })
+      }
       done={() => (existing ? `Updated the upstream of ${name}.` : `Attached an upstream to ${name}.`)}
     >
       <p>

@@ -34,7 +34,7 @@ export function Settings({ name, proposed }: { name: string; proposed?: Values }
 }
 
 function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
-  const { name } = queue
+  const { name, resourceId } = queue
   const [values, setValues] = useState<Values>({ ...queue.settings, ...proposed })
   const { redrive } = values
   const set = (change: Values) => setValues(old => ({ ...old, ...change }))
@@ -65,7 +65,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
       title={`Configuration of ${name}`}
       class="high"
       button={queue.can.configure && 'Save'}
-      action={isComplete && action('patch', '/api/queues/{name}', { name, body })}
+      action={isComplete && action('patch', '/api/queues/{name}', { name, resourceId, body })}
       done={() => `Updated the configuration of ${name}.`}
       extra={
         queue.can.delete && (

@@ -10,7 +10,13 @@ const STAGES = [
 ] as const
 
 /** Switches a queue to another migration stage. */
-export function SwitchStage({ upstream: { queue: name, target } }: { upstream: Schema['Upstream'] }) {
+export function SwitchStage({
+  upstream: { queue: name, target },
+  resourceId,
+}: {
+  upstream: Schema['Upstream']
+  resourceId: string
+}) {
   const [to, setTo] = useState(target)
 
   return (
@@ -19,7 +25,10 @@ export function SwitchStage({ upstream: { queue: name, target } }: { upstream: S
       class="high"
       button={`Switch to ${to}`}
       once
-      action={to !== target && action('post', '/api/queues/{name}/upstream/switch', { name, body: { to } })}
+      action={
+        to !== target &&
+        action('post', '/api/queues/{name}/upstream/switch', { name, resourceId, body: { to } })
+      }
       done={() => `${name} is switching to ${to}. To roll back, switch to ${target}.`}
     >
       <fieldset>

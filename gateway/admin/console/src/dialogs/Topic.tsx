@@ -50,7 +50,7 @@ export function NewTopic() {
   )
 }
 
-export function DeleteTopic({ name }: { name: string }) {
+export function DeleteTopic({ name, resourceId }: { name: string; resourceId: string }) {
   const [typed, setTyped] = useState('')
   function done() {
     closeDialog()
@@ -64,7 +64,7 @@ export function DeleteTopic({ name }: { name: string }) {
       button="Delete topic"
       destroys
       disabled={typed !== name}
-      action={action('delete', '/api/topics/{topic}', { topic: name, query: { confirm: name } })}
+      action={action('delete', '/api/topics/{topic}', { topic: name, resourceId, query: { confirm: name } })}
       done={done}
     >
       <ConfirmName name={name} value={typed} set={setTyped} />

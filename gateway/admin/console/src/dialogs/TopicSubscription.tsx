@@ -19,10 +19,10 @@ function kindOf(protocol = 'sqs'): Kind {
 
 /** Creates or edits a topic subscription. Only the fields that the user changed are sent. */
 export function TopicSubscriptionDialog({
-  topic,
+  topic: { name: topic, resourceId },
   existing,
 }: {
-  topic: string
+  topic: Schema['TopicDetail']
   existing?: Schema['TopicSubscription']
 }) {
   const {
@@ -54,10 +54,12 @@ export function TopicSubscriptionDialog({
       action('patch', '/api/topics/{topic}/subscriptions/{subscription}', {
         topic,
         subscription: existing.id,
+        resourceId: existing.id,
         body: { ...body, was: before },
       })
     : action('post', '/api/topics/{topic}/subscriptions', {
         topic,
+        resourceId,
         body: { ...body, [kind === 'arn' ? 'queue' : kind]: subscriber },
       })
   const done = () =>
@@ -159,6 +161,7 @@ export function Unsubscribe({
       action={action('delete', '/api/topics/{topic}/subscriptions/{subscription}', {
         topic,
         subscription: subscription.id,
+        resourceId: subscription.id,
       })}
       done={done}
     />

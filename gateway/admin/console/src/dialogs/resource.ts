@@ -10,10 +10,10 @@ export const isQueue = (resource: Resource) => 'settings' in resource
 
 /** The edit of a resource. The server refuses it if a field that it changes differs from the shown resource. */
 export function editResource(resource: Resource, change: Schema['TopicUpdate']): Action<unknown> {
-  const { name, attributes, tags } = resource
+  const { name, resourceId, attributes, tags } = resource
   const body = { ...change, was: { attributes, tags } }
-  if (isQueue(resource)) return action('patch', '/api/queues/{name}', { name, body })
-  return action('patch', '/api/topics/{topic}', { topic: name, body })
+  if (isQueue(resource)) return action('patch', '/api/queues/{name}', { name, resourceId, body })
+  return action('patch', '/api/topics/{topic}', { topic: name, resourceId, body })
 }
 
 /**

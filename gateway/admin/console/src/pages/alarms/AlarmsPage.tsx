@@ -72,9 +72,9 @@ export function AlarmsPage() {
 }
 
 function Row({ alarm, canEdit }: { alarm: Alarm; canEdit: boolean }) {
-  const { name, state, since, queues, notify, causes, firing, silence, warning, owner } = alarm
+  const { name, resourceId, state, since, queues, notify, causes, firing, silence, warning, owner } = alarm
   const { run, error } = useAction()
-  const endSilence = action('delete', '/api/alarms/{alarm}/silence', { alarm: name })
+  const endSilence = action('delete', '/api/alarms/{alarm}/silence', { alarm: name, resourceId })
   const unsilence = () =>
     run(() =>
       actAtOnce(
@@ -145,7 +145,7 @@ function Row({ alarm, canEdit }: { alarm: Alarm; canEdit: boolean }) {
             </button>
             <Delete
               what={`alarm ${name}`}
-              action={action('delete', '/api/alarms/{alarm}', { alarm: name })}
+              action={action('delete', '/api/alarms/{alarm}', { alarm: name, resourceId })}
             />
           </>
         )}

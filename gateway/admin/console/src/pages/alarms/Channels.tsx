@@ -34,7 +34,7 @@ export function Channels({ channels }: { channels: Channel[] }) {
 }
 
 function Row({ channel }: { channel: Channel }) {
-  const { name, state, address, notice, owner } = channel
+  const { name, resourceId, state, address, notice, owner } = channel
   const { run, error } = useAction()
   const test = () =>
     run(async () => {
@@ -64,7 +64,7 @@ function Row({ channel }: { channel: Channel }) {
         </button>
         <Delete
           what={`channel ${name}`}
-          action={action('delete', '/api/channels/{channel}', { channel: name })}
+          action={action('delete', '/api/channels/{channel}', { channel: name, resourceId })}
         />
       </div>
     </li>
@@ -84,9 +84,10 @@ function ChannelDialog({ channel }: { channel?: Channel }) {
   const request = channel
     ? action('patch', '/api/channels/{channel}', {
         channel: name,
+        resourceId: channel.resourceId,
         body: { ...body, rotateSecret, was: { destination: channel.revision } },
       })
-    : action('put', '/api/channels/{channel}', { channel: name, body })
+    : action('put', '/api/channels/{channel}', { channel: name, resourceId: undefined, body })
 
   return (
     <ActionDialog

@@ -6,9 +6,13 @@ import { Field } from '../../parts/controls'
 import { DurationInput } from '../../parts/DurationInput'
 import { HOUR } from '../../text/format'
 
-export function Silence({ alarm: { name, firing } }: { alarm: Schema['Alarm'] }) {
+export function Silence({ alarm: { name, resourceId, firing } }: { alarm: Schema['Alarm'] }) {
   const [forSeconds, setForSeconds] = useState(firing ? undefined : HOUR)
-  const request = action('put', '/api/alarms/{alarm}/silence', { alarm: name, body: { forSeconds } })
+  const request = action('put', '/api/alarms/{alarm}/silence', {
+    alarm: name,
+    resourceId,
+    body: { forSeconds },
+  })
 
   return (
     <ActionDialog

@@ -60,7 +60,7 @@ function ConsumerHeader({ consumer }: { consumer: Consumer }) {
   const { queue, kind, state, notice, lastError, lastErrorAt } = consumer
   const { run, error, busy } = useAction()
   const [tested, setTested] = useState<Schema['Delivery']>()
-  const at = { name: queue, consumer: consumer.name }
+  const at = { name: queue, consumer: consumer.name, resourceId: consumer.resourceId }
   const act = (verb: 'pause' | 'resume', button: string) => () =>
     run(() => {
       setTested(undefined)

@@ -17,7 +17,7 @@ function retryDelay({ retryDelaySeconds }: Schema['ConsumerSettings']) {
 
 /** The sidebar of a consumer's page, with its workers, counters and configuration. */
 export function ConsumerSidebar({ consumer }: { consumer: Schema['ConsumerDetail'] }) {
-  const { queue, settings, totals, connected } = consumer
+  const { queue, resourceId, settings, totals, connected } = consumer
   const pushes = consumer.kind === 'subscription'
   const canEdit = pushes && consumer.canManage
 
@@ -62,6 +62,7 @@ export function ConsumerSidebar({ consumer }: { consumer: Schema['ConsumerDetail
               onClick={() =>
                 dialog.set(
                   <PushSubscriptionDialog
+                    resourceId={resourceId}
                     queue={queue}
                     existing={{ ...settings, endpoint: consumer.target }}
                     headerNames={consumer.headerNames}
@@ -91,8 +92,13 @@ export function ConsumerSidebar({ consumer }: { consumer: Schema['ConsumerDetail
       </section>
       {canEdit && (
         <section class="bar">
-          <button onClick={() => dialog.set(<RotateSecret queue={queue} />)}>Rotate signing secret</button>
-          <button class="destroy" onClick={() => dialog.set(<DeletePushSubscription queue={queue} />)}>
+          <button onClick={() => dialog.set(<RotateSecret queue={queue} resourceId={resourceId} />)}>
+            Rotate signing secret
+          </button>
+          <button
+            class="destroy"
+            onClick={() => dialog.set(<DeletePushSubscription queue={queue} resourceId={resourceId} />)}
+          >
             Unsubscribe
           </button>
         </section>

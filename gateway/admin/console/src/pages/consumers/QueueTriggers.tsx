@@ -4,7 +4,7 @@ import type { Queue } from '../queue/queue'
 import { consumerHref, State, targetOf } from './parts'
 
 /** The Triggers section of a queue's sidebar, which lists its push subscription and functions. */
-export function QueueTriggers({ queue: { name, can, consumers = [] } }: { queue: Queue }) {
+export function QueueTriggers({ queue: { name, resourceId, can, consumers = [] } }: { queue: Queue }) {
   const canSubscribe = can.configure && !consumers.some(({ kind }) => kind === 'subscription')
   if (!canSubscribe && !consumers.length) return null
   return (
@@ -12,7 +12,10 @@ export function QueueTriggers({ queue: { name, can, consumers = [] } }: { queue:
       <div class="bar">
         <h2 class="grow">Triggers</h2>
         {canSubscribe && (
-          <button class="link" onClick={() => dialog.set(<PushSubscriptionDialog queue={name} />)}>
+          <button
+            class="link"
+            onClick={() => dialog.set(<PushSubscriptionDialog queue={name} resourceId={resourceId} />)}
+          >
             Push to a URL
           </button>
         )}

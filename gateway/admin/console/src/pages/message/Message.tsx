@@ -50,7 +50,7 @@ export function Message({ queue, id }: { queue: Queue; id: string }) {
           )}
           {present?.can.edit && (
             <MessageActions
-              key={present.sequence}
+              key={present.messageId}
               queue={queue}
               message={present}
               run={action.run}
@@ -116,9 +116,14 @@ interface MessageActionsProps {
   onGone(): void
 }
 
-function MessageActions({ queue: { name, deadLetters: target }, message, run, onGone }: MessageActionsProps) {
+function MessageActions({
+  queue: { name, resourceId, deadLetters: target },
+  message,
+  run,
+  onGone,
+}: MessageActionsProps) {
   const { sequence } = message
-  const at = { name, sequence }
+  const at = { name, resourceId, sequence }
   const perform = (button: string, request: Action<void>, done: () => string) =>
     run(() => actAtOnce(`${button}?`, button, request, done))
   const gone = (text: string) => () => {

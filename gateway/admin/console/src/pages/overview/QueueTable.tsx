@@ -162,7 +162,7 @@ interface ProblemProps {
 }
 
 function Problem({ queue, notice, above, can, showsClue }: ProblemProps) {
-  const remedy = useRemedy(queue.name, notice, can)
+  const remedy = useRemedy(queue, notice, can)
   const linkOf = (notice: Schema['Notice']) =>
     noticeLink(queue, notice) ?? { path: queuePath(queue.name), label: 'View queue' }
   const cause = linkOf(notice)

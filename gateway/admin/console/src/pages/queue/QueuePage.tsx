@@ -1,3 +1,4 @@
+import { Fragment } from 'preact'
 import { isNotFound, type Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { useChanges } from '../../api/useChanges'
@@ -44,8 +45,9 @@ export function QueuePage({ name, id, consumer, server }: Props) {
   const isRecent = param('state') === 'recent'
   const view = param('as') ?? (queue.isDeadLetterQueue && !isRecent ? 'triage' : 'queue')
 
+  // A recreated queue reuses sequence numbers, so the key discards selections and pending confirmations.
   return (
-    <>
+    <Fragment key={queue.resourceId}>
       <Announce queues={[queue]} />
       <ErrorMessage error={error} />
       {consumer ? (
@@ -71,7 +73,7 @@ export function QueuePage({ name, id, consumer, server }: Props) {
           </div>
         </>
       )}
-    </>
+    </Fragment>
   )
 }
 
@@ -83,7 +85,7 @@ function QueueHeader({ queue, server }: { queue: Queue; server?: Schema['Server'
   const { name, can, paused } = queue
   const canPurge = useOwnsConfiguration() && can.purge && queue.stage !== 'proxy'
   const { run, error } = useAction()
-  const togglePause = () => run(() => setPaused(name, !paused))
+  const togglePause = () => run(() => setPaused(name, queue.resourceId, !paused))
   // The header has its own note and button for the queue's pause.
   const problems = queue.problems?.filter(({ code, link }) => code !== 'paused' || link !== queuePath(name))
   return (

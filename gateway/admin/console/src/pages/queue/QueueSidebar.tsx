@@ -100,7 +100,10 @@ export function QueueSidebar({ queue }: { queue: Queue }) {
       </section>
       {takesUpstream && (
         <section>
-          <button class="link" onClick={() => dialog.set(<SetUpstream queue={name} />)}>
+          <button
+            class="link"
+            onClick={() => dialog.set(<SetUpstream queue={name} resourceId={queue.resourceId} />)}
+          >
             Attach upstream
           </button>
         </section>

@@ -14,7 +14,7 @@ import { Address } from './Address'
 import type { Queue } from './queue'
 
 /** The sidebar section with a queue's upstream SQS queue and its migration progress. */
-export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
+export function Upstream({ queue: { name, resourceId, stage, can } }: { queue: Queue }) {
   const { data: upstream, error } = useLoad(
     [name, stage],
     signal => api('get', '/api/queues/{name}/upstream', { name, signal }),
@@ -27,7 +27,7 @@ export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
       actAtOnce(
         `Resume the upstream of ${name}`,
         'Resume',
-        action('post', '/api/queues/{name}/upstream/resume', { name, body: {} }),
+        action('post', '/api/queues/{name}/upstream/resume', { name, resourceId, body: {} }),
         () => `Resumed the upstream of ${name}.`,
       ),
     )
@@ -37,7 +37,10 @@ export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
       <div class="bar">
         <h2 class="grow">Upstream</h2>
         {canChange && upstream && (
-          <button class="link" onClick={() => dialog.set(<SwitchStage upstream={upstream} />)}>
+          <button
+            class="link"
+            onClick={() => dialog.set(<SwitchStage upstream={upstream} resourceId={resourceId} />)}
+          >
             Switch…
           </button>
         )}
@@ -53,11 +56,16 @@ export function Upstream({ queue: { name, stage, can } }: { queue: Queue }) {
         <p class="bar loose above-1">
           <button
             class="link soft"
-            onClick={() => dialog.set(<SetUpstream queue={name} existing={upstream} />)}
+            onClick={() =>
+              dialog.set(<SetUpstream queue={name} resourceId={resourceId} existing={upstream} />)
+            }
           >
             Edit credentials
           </button>
-          <button class="link soft" onClick={() => dialog.set(<DetachUpstream upstream={upstream} />)}>
+          <button
+            class="link soft"
+            onClick={() => dialog.set(<DetachUpstream upstream={upstream} resourceId={resourceId} />)}
+          >
             Detach upstream
           </button>
         </p>

@@ -14,7 +14,7 @@ interface Remedy {
 
 /** Returns the one request that ends a queue's notice, if there is such a request and the user may make it. */
 export function useRemedy(
-  name: string,
+  { name, resourceId }: { name: string; resourceId?: string },
   { code, fix, link }: Schema['Notice'],
   can: Schema['Can'],
 ): Remedy | undefined {
@@ -22,17 +22,21 @@ export function useRemedy(
   if (fix && mayFix) return { label: fix.label, apply: () => applyFix(fix) }
   if (code !== 'paused' || !can.pause) return
   const consumer = link?.split('/c/')[1]
-  if (!consumer) return { label: 'Resume', apply: () => setPaused(name, false) }
-  const resume = action('post', '/api/queues/{name}/consumers/{consumer}/resume', { name, consumer })
+  if (!consumer) return { label: 'Resume', apply: () => setPaused(name, resourceId, false) }
+  const resume = action('post', '/api/queues/{name}/consumers/{consumer}/resume', {
+    name,
+    consumer,
+    resourceId: undefined,
+  })
   return {
     label: 'Resume',
     apply: () => actAtOnce(`Resume ${consumer}?`, 'Resume', resume, () => `Resumed ${name}.`),
   }
 }
 
-export function setPaused(name: string, paused: boolean) {
+export function setPaused(name: string, resourceId: string | undefined, paused: boolean) {
   const verb = paused ? 'Pause' : 'Resume'
-  const change = action('patch', '/api/queues/{name}', { name, body: { paused } })
+  const change = action('patch', '/api/queues/{name}', { name, resourceId, body: { paused } })
   return actAtOnce(`${verb} ${name}?`, verb, change, () => `${verb}d ${name}.`)
 }
 

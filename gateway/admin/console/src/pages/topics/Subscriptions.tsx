@@ -60,22 +60,23 @@ export function Subscriptions({ topic }: { topic: Topic }) {
 }
 
 /** Dismisses the notice of one subscription, or all notices of the topic. */
-export const dismissNotice = (topic: string, subscription?: string) =>
+export const dismissNotice = (topic: string, resourceId: string, subscription?: string) =>
   actAtOnce(
     'Dismiss the notice?',
     'Dismiss',
-    action('post', '/api/topics/{topic}/dismiss', { topic, body: { subscription } }),
+    action('post', '/api/topics/{topic}/dismiss', { topic, resourceId, body: { subscription } }),
     () => 'Dismissed. The problem will be shown again if another message is dropped.',
   )
 
-function Row({ topic: { name: topic, can }, subscription }: { topic: Topic; subscription: Subscription }) {
+function Row({ topic: shown, subscription }: { topic: Topic; subscription: Subscription }) {
+  const { name: topic, resourceId, can } = shown
   const { id, protocol, notice, counts } = subscription
   const ownsConfiguration = useOwnsConfiguration()
   const isURL = protocol.startsWith('http')
   const label = isURL ? subscription.endpoint : subscriberLabel(subscription)
   const link = subscriberHref(subscription)
   const { run, error } = useAction()
-  const dismiss = () => run(() => dismissNotice(topic, id))
+  const dismiss = () => run(() => dismissNotice(topic, resourceId, id))
 
   return (
     <tbody>
@@ -113,7 +114,7 @@ function Row({ topic: { name: topic, can }, subscription }: { topic: Topic; subs
               <button
                 class="link soft"
                 aria-label={`Edit the subscription of ${label}`}
-                onClick={() => dialog.set(<TopicSubscriptionDialog topic={topic} existing={subscription} />)}
+                onClick={() => dialog.set(<TopicSubscriptionDialog topic={shown} existing={subscription} />)}
               >
                 Edit
               </button>

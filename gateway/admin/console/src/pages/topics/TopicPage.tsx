@@ -45,12 +45,15 @@ export function TopicPage({ name }: { name: string }) {
           </button>
         )}
         {ownsConfiguration && can.subscribe && (
-          <button onClick={() => dialog.set(<TopicSubscriptionDialog topic={name} />)}>
+          <button onClick={() => dialog.set(<TopicSubscriptionDialog topic={topic} />)}>
             Create subscription
           </button>
         )}
         {ownsConfiguration && can.delete && (
-          <button class="destroy" onClick={() => dialog.set(<DeleteTopic name={name} />)}>
+          <button
+            class="destroy"
+            onClick={() => dialog.set(<DeleteTopic name={name} resourceId={topic.resourceId} />)}
+          >
             Delete
           </button>
         )}
@@ -109,10 +112,10 @@ function Published({ topic: { history, createdAt } }: { topic: Topic }) {
 }
 
 /** Shows the topic's notice, unless the row of a subscription already shows it. */
-function TopicNotice({ topic: { name, can, notice, subscriptions } }: { topic: Topic }) {
+function TopicNotice({ topic: { name, resourceId, can, notice, subscriptions } }: { topic: Topic }) {
   const { run, error } = useAction()
   if (!notice || subscriptions.some(s => s.notice?.text === notice.text)) return null
-  const dismiss = () => run(() => dismissNotice(name))
+  const dismiss = () => run(() => dismissNotice(name, resourceId))
   return (
     <>
       <p class="note above-2">

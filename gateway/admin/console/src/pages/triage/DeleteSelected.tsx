@@ -26,13 +26,11 @@ export const countOf = (n: number, expected: number) =>
 interface Props {
   queue: Queue
   chosen: MessageSelection
-  /** Identifies the queue in which the messages were selected. */
-  resourceId?: string
   onDone(): void
 }
 
-export function DeleteSelected({ queue, chosen, resourceId, onDone }: Props) {
-  const { name } = queue
+export function DeleteSelected({ queue, chosen, onDone }: Props) {
+  const { name, resourceId } = queue
   const [plan, setPlan] = useState<Plan>()
   const [task, setTask] = useState<Task>()
   const [save, setSave] = useState(queue.can.bodies)
@@ -41,17 +39,11 @@ export function DeleteSelected({ queue, chosen, resourceId, onDone }: Props) {
 
   const selection = selectionRequest(chosen)
   const deletion = (more: Schema['Delete']) =>
-    action('post', '/api/queues/{name}/delete', { name, body: { ...selection, resourceId, ...more } })
+    action('post', '/api/queues/{name}/delete', { name, resourceId, body: { ...selection, ...more } })
   const request: Action<Plan> = {
     ...deletion({}),
-    async preview(id, signal) {
-      const whole = await loadPlan(
-        'delete',
-        name,
-        { ...selection, resourceId: resourceId ?? id },
-        signal,
-        setPlan,
-      )
+    async preview(_id, signal) {
+      const whole = await loadPlan('delete', name, { ...selection, resourceId }, signal, setPlan)
       setPlan(whole)
       return whole
     },
@@ -113,7 +105,7 @@ async function follow(task: Task, signal: AbortSignal, show: (task: Task) => voi
     return task
   } catch (error) {
     if (!signal.aborted) throw error
-    return action('post', '/api/tasks/{task}/cancel', at)
+    return action('post', '/api/tasks/{task}/cancel', { ...at, resourceId: undefined })
       .send({})
       .catch(async error => {
         const ended = await api('get', '/api/tasks/{task}', at)

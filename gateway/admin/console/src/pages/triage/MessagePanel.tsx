@@ -28,14 +28,14 @@ interface Props {
 
 /** The panel beside the triage list that shows a dead letter's body, last error and actions. */
 export function MessagePanel({ queue, id, opened, close, choose }: Props) {
-  const { name, can } = queue
+  const { name, resourceId, can } = queue
   const { message, gone, error } = useMessage(queue, id)
   const removal = useAction()
   const top = useRef<HTMLDivElement>(null)
   useEffect(() => void (opened && top.current?.scrollIntoView({ block: 'nearest' })), [id, opened])
 
   function remove(sequence: string) {
-    const request = action('delete', '/api/queues/{name}/messages/{sequence}', { name, sequence })
+    const request = action('delete', '/api/queues/{name}/messages/{sequence}', { name, resourceId, sequence })
     removal.run(() =>
       actAtOnce('Delete the message?', 'Delete', request, () => {
         close()
@@ -48,7 +48,7 @@ export function MessagePanel({ queue, id, opened, close, choose }: Props) {
       <Send
         to={letter.deadLetterSourceName ?? ''}
         draft={draftOf(letter)}
-        replaces={{ name, sequence: letter.sequence }}
+        replaces={{ name, resourceId, sequence: letter.sequence }}
         payload={letter.payload}
         onSent={close}
       />,
@@ -86,7 +86,7 @@ export function MessagePanel({ queue, id, opened, close, choose }: Props) {
                 <button onClick={() => edit(message)}>Edit and redrive</button>
               )}
               <span class="push">
-                <DeleteButton key={message.sequence} onDelete={() => remove(message.sequence)} />
+                <DeleteButton key={message.messageId} onDelete={() => remove(message.sequence)} />
               </span>
             </div>
           )}

@@ -32,7 +32,7 @@ interface Props {
 }
 
 export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
-  const { name } = queue
+  const { name, resourceId } = queue
   const [to, setTo] = useState('')
   const [rate, setRate] = useState(DEFAULT_RATE)
   const [edited, setChanges] = useState<Change[]>()
@@ -53,7 +53,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
     reorder: reorder || undefined,
   }
   const hasTarget = to || queue.isDeadLetterQueue
-  const dryRun = useDryRun(name, hasTarget ? request : undefined, queue)
+  const dryRun = useDryRun(queue, hasTarget ? request : undefined)
   const plan = hasTarget && dryRun.phase !== 'partial' && dryRun.phase !== 'stopped' ? dryRun.data : undefined
   const n = plan?.count ?? 0
   const isReady = dryRun.phase === 'done' && n > 0 && !changes.some(lacksField)
@@ -68,9 +68,9 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   // Only messages that the dry run saw are affected. Later arrivals stay.
   function post(how: Schema['Redrive'], done: (result: Plan) => string) {
     if (!plan || !isReady) return
-    const { until, resourceId, effects } = plan
-    const body = { ...request, ...how, until, resourceId, accept: warningCodes(effects) }
-    const redrive = action('post', '/api/queues/{name}/redrive', { name, body })
+    const { until, effects } = plan
+    const body = { ...request, ...how, until, accept: warningCodes(effects) }
+    const redrive = action('post', '/api/queues/{name}/redrive', { name, resourceId, body })
     run(() => actAtOnce(`Redrive from ${name}?`, 'Redrive', redrive, done))
   }
   function tryOne() {
@@ -150,11 +150,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
         )}
         <button
           class="destroy push"
-          onClick={() =>
-            dialog.set(
-              <DeleteSelected queue={queue} chosen={chosen} resourceId={dryRun.resourceId} onDone={onDone} />,
-            )
-          }
+          onClick={() => dialog.set(<DeleteSelected queue={queue} chosen={chosen} onDone={onDone} />)}
         >
           Delete
         </button>

@@ -1,4 +1,3 @@
-import { useRef } from 'preact/hooks'
 import { buildURL, send, type Schema } from '../../api/client'
 import { useLoad, type LoadContext } from '../../api/useLoad'
 import { DEBOUNCE_MS } from '../../parts/controls'
@@ -35,23 +34,13 @@ export async function loadPlan(
 const urlOfPost = (verb: string, name: string) => buildURL(`/api/queues/{name}/${verb}`, { name })
 
 /** Repeats the dry run of a redrive. It fails once the queue is recreated, because sequence numbers then start again. */
-export function useDryRun(name: string, request: Schema['Redrive'] | undefined, version: unknown) {
-  const resourceId = useRef<string>()
-  async function load(signal: AbortSignal, { report }: LoadContext<Plan>) {
-    const plan = await loadPlan(
-      'redrive',
-      name,
-      { ...request, resourceId: resourceId.current },
-      signal,
-      report,
-    )
-    resourceId.current = plan.resourceId
-    return plan
-  }
-  const dryRun = useLoad(request && [name, request], load, {
-    version,
+export function useDryRun(queue: Schema['QueueDetail'], request: Schema['Redrive'] | undefined) {
+  const { name, resourceId } = queue
+  const load = (signal: AbortSignal, { report }: LoadContext<Plan>) =>
+    loadPlan('redrive', name, { ...request, resourceId }, signal, report)
+  return useLoad(request && [name, request], load, {
+    version: queue,
     delay: DEBOUNCE_MS,
     interval: plan => (plan.scanned > MAX_REFRESH_SCAN ? Infinity : 2000 + plan.scanned),
   })
-  return { ...dryRun, resourceId: resourceId.current }
 }
