@@ -3,6 +3,11 @@
 // The files are static and contain no user data, because the page loads all data from the admin API. The
 // sources are in src, and "make generate" bundles them into assets.
 //
+// The fonts are Latin subsets of IBM Plex without glyph names and fraction features, which the page does not use.
+// To reduce a new font file in the same way, run this command of fontTools:
+//
+//	pyftsubset FILE --unicodes='*' --layout-features-=frac,numr,dnom --name-IDs='*' --notdef-outline --flavor=woff2
+//
 // # Change the console
 //
 //  1. Run "make dev" and "make console". The page at http://127.0.0.1:9326 reloads when you save.
