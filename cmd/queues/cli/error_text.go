@@ -33,6 +33,16 @@ func printError(w io.Writer, err error, args []string) {
 	}
 }
 
+// errorOfLines returns an error that is printed on several lines. A session escapes a line break inside an error's
+// text, because the text may come from the server.
+func errorOfLines(lines ...string) error {
+	parts := make([]error, len(lines))
+	for i, line := range lines {
+		parts[i] = errors.New(line)
+	}
+	return errors.Join(parts...)
+}
+
 // splitCauses splits the text "what failed: why" of a wrapped error into its parts. A short label, such as
 // "line 3" or a flag, stays with its cause. Joined errors are separate parts.
 func splitCauses(err error) []string {

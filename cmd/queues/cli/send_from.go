@@ -192,12 +192,14 @@ func (p *loadPass) stoppedBy(err error) error {
 		return fmt.Errorf("nothing was sent: %w", withFlagAdvice(err))
 	}
 
-	resume := fmt.Sprintf("to continue, fix the cause, and then send the whole input again with --skip %d", p.next())
+	var advice []string
 	if adminclient.IsOutcomeUnknown(err) {
-		resume = "some of the following messages may have been sent too, so check the queue, and add their number to --skip\n" + resume
+		advice = append(advice, "some of the following messages may have been sent too, so check the queue, and add their number to --skip")
 	}
+	advice = append(advice, fmt.Sprintf("to continue, fix the cause, and then send the whole input again with --skip %d", p.next()))
+
 	stopped := fmt.Errorf("stopped after line %d, with %s sent: %w", p.lastLine, messages(p.sent), withFlagAdvice(err))
-	return errors.Join(stopped, errors.New(resume))
+	return errors.Join(stopped, errorOfLines(advice...))
 }
 
 // withFlagAdvice names the argument that fixes an error about a line.
@@ -205,9 +207,9 @@ func withFlagAdvice(err error) error {
 	e, ok := errors.AsType[*adminclient.Error](err)
 	switch {
 	case ok && e.Code == "other_queue":
-		return errors.Join(errors.New(e.Text), errors.New("pass '*' in place of the queue's name to return each message, or --merge to send them all to this queue"))
+		return errorOfLines(e.Text, "pass '*' in place of the queue's name to return each message, or --merge to send them all to this queue")
 	case ok && e.Code == "missing_group_id":
-		return errors.Join(errors.New(e.Text), errors.New("pass --group to give such messages a group"))
+		return errorOfLines(e.Text, "pass --group to give such messages a group")
 	}
 	return err
 }

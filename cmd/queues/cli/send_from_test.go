@@ -190,7 +190,7 @@ func TestSendFromSaysThatALostResponseMayHaveSentMessages(t *testing.T) {
 
 	p := w.run(piped(""), "send jobs", "--from", w.writeFile(paddedLines(400))).wantExit(1, "may have been sent too")
 	confirmed := strings.Count(p.out.String(), "messageId")
-	if want := fmt.Sprint("--skip ", confirmed, "\n"); confirmed == 0 || !strings.Contains(p.err.String(), want) {
+	if want := fmt.Sprint("\nqueues: To continue, fix the cause, and then send the whole input again with --skip ", confirmed, "\n"); confirmed == 0 || !strings.Contains(p.err.String(), want) {
 		t.Errorf("after %d confirmed messages the command printed\n%s\nwant %q in it", confirmed, &p.err, want)
 	}
 }
@@ -204,4 +204,18 @@ func TestSendFromStreamsALineBeyondTheLineLimit(t *testing.T) {
 	w.run(piped(""), "send jobs", "--from", w.writeFile(paddedLines(1)+long+"bad")).wantExit(1, "Nothing was sent", "Line 3")
 	w.run(piped(paddedLines(1)+long+paddedLines(1)), "send jobs --from -").wantExit(0, "Sent 3 messages")
 	w.run(piped(""), "show jobs 2 --json").wantExit(0, `"size":14680064`)
+}
+
+func TestSendFromContinuesExactlyAfterTheUpstreamRejectsAMessage(t *testing.T) {
+	m := newMove(t, "jobs")
+	m.add("jobs")
+	m.aws.mustRun("update jobs --max-message-bytes 1024")
+	file := m.writeFile(`{"body":"a"}` + "\n" + `{"body":"` + strings.Repeat("x", 2000) + `"}` + "\n" + `{"body":"c"}` + "\n")
+
+	m.run(piped(""), "send jobs", "--from", file).wantExit(1, "stopped after line 1, with 1 message sent", "Line 2: ", "--skip 1")
+	m.aws.wantVisible("jobs", 1)
+
+	m.aws.mustRun("update jobs --max-message-bytes 4096")
+	m.run(piped(""), "send jobs --skip 1", "--from", file).wantExit(0, "Sent 2 messages")
+	m.aws.wantVisible("jobs", 3)
 }

@@ -27,9 +27,11 @@ import (
 const (
 	// maxLoadMessages bounds the response and the audit record of one request. Clients send a file in parts.
 	maxLoadMessages = 25_000
-	// loadBatch is the number of messages in one transaction, and upstreamBatch is the limit of SendMessageBatch.
-	loadBatch     = 100
-	upstreamBatch = 10
+	// loadBatch is the number of messages in one transaction.
+	loadBatch = 100
+	// upstreamBatch is 1 because an upstream can accept any part of a batch. There would then be no line from which
+	// to continue, and a message could overtake an earlier message of its group.
+	upstreamBatch = 1
 )
 
 // loadMessages sends the saved messages in the request's body, in their order, up to the first that it cannot send.
