@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/topic/envelope"
 )
 
 // Holder is a topic that may hold copies of messages, in its history or in its backlogs. A deleted topic has only a
@@ -88,12 +89,27 @@ func (s *Service) ForgetMatching(t *Topic, matches func(*engine.Peeked) bool) in
 	return int64(len(found))
 }
 
-// matchingRecent returns the publications whose body matches for at least one protocol.
+// matchingRecent returns the publications whose body matches for at least one protocol, either raw or in an envelope.
 func (s *Service) matchingRecent(t *Topic, matches func(*engine.Peeked) bool) []publication {
 	return slices.DeleteFunc(s.recent.of(t.ID), func(p publication) bool {
 		bodies := slices.AppendSeq([]string{p.message.Body}, maps.Values(p.message.Structure))
 		return !slices.ContainsFunc(bodies, func(body string) bool {
-			return matches(&engine.Peeked{Message: engine.Message{Body: body, Attributes: p.message.Attributes}})
+			raw := engine.Message{Body: body, Attributes: p.message.Attributes}
+			return matches(&engine.Peeked{Message: raw}) || matches(&engine.Peeked{Message: engine.Message{Body: p.enveloped(body)}})
 		})
 	})
+}
+
+// enveloped returns one of the publication's bodies in an envelope that has no signature and no recipient.
+func (p publication) enveloped(body string) string {
+	notification := envelope.Notification{
+		ID:         p.sent.ID,
+		TopicARN:   p.topic.ARN,
+		Subject:    p.message.Subject,
+		Message:    body,
+		Time:       p.at,
+		Attributes: p.message.Attributes,
+	}
+	const noSequenceNumber = ""
+	return envelope.FIFO(notification, noSequenceNumber).Body(envelope.Subscription{})
 }

@@ -13,6 +13,7 @@ func JSONTypes() map[string]reflect.Type {
 		"queues show":            reflect.TypeFor[shownQueue](),
 		"queues show PATTERN":    reflect.TypeFor[queuesSearch](),
 		"queues show --save":     reflect.TypeFor[savedMessages](),
+		"queues purge PATTERN":   reflect.TypeFor[erasureResult](),
 		"Queue details":          reflect.TypeFor[apitypes.QueueDetail](),
 		"queues status":          reflect.TypeFor[serverStatus](),
 		"Messages":               reflect.TypeFor[apitypes.ExportedMessage](),

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"queues/cmd/queues/cli/internal/adminclient"
@@ -30,8 +29,11 @@ func (c *purgeCommand) erase(ctx context.Context, s *session) error {
 	if len(c.Where) == 0 || c.Find != "" || len(c.IDs) > 0 {
 		return usage("a pattern requires --where, and cannot be combined with --find or --id, which would match unrelated messages")
 	}
+	if len(c.Source) > 0 {
+		return usage("a pattern cannot be combined with --source, because the source queue would keep its copies in Recent; omit --source, or name one dead-letter queue")
+	}
 
-	request := &apitypes.EraseRequest{Queues: c.Name, Where: c.Where, From: c.Source}
+	request := &apitypes.EraseRequest{Queues: c.Name, Where: c.Where}
 	a := action{method: http.MethodPost, path: "/erase", body: request, agreed: true, grace: stopTimeout}
 	began := time.Now()
 	plan, err := s.previewErasure(ctx, a, request)
@@ -76,6 +78,7 @@ func (c *purgeCommand) erase(ctx context.Context, s *session) error {
 	}
 
 	out.Say(terminal.Plain, "Deleted %s, and removed %s from Recent.", messages(result.Messages), number(result.Recent))
+	s.warnOfSavedButKept(&result.deletionResult)
 	return errRemaining(result.Remaining)
 }
 
@@ -154,5 +157,5 @@ func errRemaining(reasons []string) error {
 	if len(reasons) == 0 {
 		return nil
 	}
-	return errors.New("not everything was erased:\n" + strings.Join(reasons, "\n"))
+	return errors.Join(errors.New("not everything was erased:"), errorOfLines(reasons...))
 }

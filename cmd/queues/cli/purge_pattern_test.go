@@ -1,6 +1,9 @@
 package cli_test
 
 import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -29,6 +32,7 @@ func TestPatternErasesRawAndEnvelopedCopies(t *testing.T) {
 	for _, flags := range []string{"", " --find c7", " --where customer=c7 --id 1"} {
 		w.run(piped(""), "purge * --yes"+flags).wantExit(2, "requires --where")
 	}
+	w.run(piped(""), "purge * --where customer=c7 --source raw --yes").wantExit(2, "cannot be combined with --source")
 	w.run(piped(""), "purge * --where customer=c7").wantExit(2, "101 messages in long", "1 message in wrapped", "Backups", "--yes")
 	w.run(typed("\nraw\n"), "purge * --where customer=c7").wantExit(1, "nothing was deleted")
 	w.wantVisible("long", engine.MaxEdits+1)
@@ -56,7 +60,10 @@ func TestErasureFailsIfAMatchIsInFlight(t *testing.T) {
 	w := newFixture(t, server.Config{})
 	withCustomers(w)
 	w.receive("billing")
-	w.run(piped(""), "purge * --where customer=c7 --yes").wantExit(1, `"messages":1,"purged":true`, "1 match remains in flight in billing")
+	w.run(piped(""), "purge * --where customer=c7 --yes", "--save", filepath.Join(t.TempDir(), "c7.jsonl")).wantExit(1,
+		`"messages":1,"purged":true,"saved":2`,
+		"also contains 1 message that this command did not delete",
+		"queues: Not everything was erased:\nqueues: 1 match remains in flight in billing.\n")
 	w.wantVisible("orders", 1)
 }
 
@@ -65,6 +72,47 @@ func TestErasureFailsIfAMatchIsInABacklog(t *testing.T) {
 	w := newFixture(t, server.Config{}, "orders")
 	w.mustRun("topic create events", "topic subscribe events --function notify", "topic publish events "+ofCustomer)
 	w.run(piped(""), "purge * --where customer=c7 --yes").wantExit(1, "1 match remains in the backlog of the topic events")
+}
+
+func TestErasureByEnvelopePathClearsTheTopicAndNamesTheRawPath(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "wrapped")
+	w.mustRun("topic create events", "topic subscribe events wrapped", "topic publish events "+ofCustomer, "topic publish events "+ofOther)
+
+	w.run(piped(""), "purge * --where Message.customer=c7 --yes").wantExit(0, `"recent":2`, "To also erase raw copies, use the path customer.")
+	if shown := w.run(piped(""), "topic show events --recent").wantExit(0).out.String(); strings.Contains(shown, `c7\`) || !strings.Contains(shown, `c8\`) {
+		t.Errorf("the topic's recent messages are %s, want only the other customer", shown)
+	}
+}
+
+func TestErasureByAttributeReportsARawBacklog(t *testing.T) {
+	t.Parallel()
+	tokens := make(chan string, 1)
+	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var confirmation struct{ Token string }
+		if json.NewDecoder(r.Body).Decode(&confirmation) != nil || confirmation.Token == "" {
+			w.WriteHeader(http.StatusServiceUnavailable) // so that the message stays in the backlog
+			return
+		}
+		tokens <- confirmation.Token
+	}))
+	t.Cleanup(endpoint.Close)
+	w := newFixture(t, server.Config{TopicSignatures: new(false)}, "orders")
+	w.mustRun("topic create raw", "topic subscribe raw --raw --url "+endpoint.URL)
+
+	link := "http://" + w.app.Load().Addr() + "/?Action=ConfirmSubscription&TopicArn=arn:aws:sns:us-east-1:000000000000:raw&Token=" + <-tokens
+	confirm, err := http.NewRequestWithContext(t.Context(), http.MethodGet, link, nil)
+	w.must(err)
+	response, err := http.DefaultClient.Do(confirm)
+	w.must(err)
+	w.must(response.Body.Close())
+
+	w.mustRun("topic publish raw -a shop=eu "+ofCustomer,
+		"topic create wrapped", "topic subscribe wrapped --function notify", "topic publish wrapped -a shop=us "+ofOther)
+
+	w.run(piped(""), "purge * --where attribute:shop=eu --yes").wantExit(1, "Matches may remain in the topic raw. Its backlog has raw messages")
+	w.run(piped(""), "purge * --where attribute:shop=us --yes").wantExit(1, "1 match remains in the backlog of the topic wrapped")
+	w.run(piped(""), "purge * --where attribute:shop=eu --where customer=c8 --yes").wantExit(0)
 }
 
 func TestErasureAfterAChange(t *testing.T) {

@@ -52,13 +52,20 @@ func (c *purgeCommand) purgeSelected(ctx context.Context, s *session, q *apitype
 	}
 	s.narration().Say(terminal.Plain, "Deleted %s from %s.", messages(result.Messages), q.Name)
 
-	if kept := result.Saved - result.Messages; kept > 0 {
-		s.narration().Say(terminal.Warn, "%s also contains %s that this command did not delete.", result.File, messages(kept))
-	}
+	s.warnOfSavedButKept(result)
 	if kept := p.Matched - p.Count; kept > 0 {
 		return fmt.Errorf("%s in %s, for the reasons above", count(kept, "selected message remains", "selected messages remain"), q.Name)
 	}
 	return errLeftUpstream(q.Name, q.Stage, countLeftUpstream(p))
+}
+
+// warnOfSavedButKept says if the file has more messages than were deleted. The file must include the matches in flight,
+// because they may become visible, and so be deleted, after they have been saved.
+func (s *session) warnOfSavedButKept(result *deletionResult) {
+	if kept := result.Saved - result.Messages; kept > 0 {
+		const text = "%s also contains %s that this command did not delete. Loading the whole file would create duplicates."
+		s.narration().Say(terminal.Warn, text, result.File, messages(kept))
+	}
 }
 
 // deleteSelected deletes the messages of a preview. It records in result what is known to be deleted, even if it fails.

@@ -138,7 +138,7 @@ func newErasure(r *request, in *apitypes.EraseRequest) (*erasure, error) {
 		return nil, jsonapi.Errorf(http.StatusBadRequest, "not_confirmed", "This cannot be undone. Set confirm to the pattern.")
 	}
 
-	filter, err := filterOf(&apitypes.Selection{Where: in.Where, From: in.From})
+	filter, err := filterOf(&apitypes.Selection{Where: in.Where})
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +169,7 @@ func newErasure(r *request, in *apitypes.EraseRequest) (*erasure, error) {
 }
 
 func eraseStateOf(r *request, in *apitypes.EraseRequest) (eraseState, error) {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", r.space, in.Queues, in.Where, in.From))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.space, in.Queues, in.Where))
 	digest := hex.EncodeToString(sum[:])
 	token := in.After + in.Plan
 	if token == "" {
@@ -280,6 +280,9 @@ func (e *erasure) result() *apitypes.Erasure {
 
 	for _, f := range e.Left {
 		out.Remaining = slices.Concat(out.Remaining, e.missed(f), f.remains())
+	}
+	if text := e.leftOnOtherNodes(); text != "" {
+		out.Remaining = append(out.Remaining, text)
 	}
 	return out
 }

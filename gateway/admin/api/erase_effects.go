@@ -2,6 +2,9 @@ package api
 
 import (
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	"queues/gateway/admin/apitypes"
 )
@@ -24,10 +27,24 @@ func (e *erasure) effects() []apitypes.Effect {
 		effects = append(effects, note("recent", "%s will be removed from Recent.", messagesText(recent)))
 	}
 	effects = append(effects, remains...)
-	if n := e.otherNodes(); n > 0 && e.api.options.Recent != nil {
-		effects = append(effects, warning("other_nodes", "Each node keeps its own Recent in memory, so repeat this on each of the %d nodes.", n+1))
+	for _, path := range slices.Sorted(maps.Keys(e.filter.Where)) {
+		if inPayload, ok := strings.CutPrefix(path, "Message."); ok {
+			effects = append(effects, note("left_out", "The path %s matches only copies in SNS envelopes. To also erase raw copies, use the path %s.", path, inPayload))
+		}
+	}
+	if text := e.leftOnOtherNodes(); text != "" {
+		effects = append(effects, warning("other_nodes", "%s", text))
 	}
 	return append(effects, note("backups", "Backups and saved files keep their copies of the messages."))
+}
+
+// leftOnOtherNodes returns a sentence if other nodes may have matches in their memory, and otherwise "".
+func (e *erasure) leftOnOtherNodes() string {
+	n := e.otherNodes()
+	if n == 0 || e.api.options.Recent == nil {
+		return ""
+	}
+	return fmt.Sprintf("Matches may remain in Recent of other nodes, which this node cannot search or clear. Erase once on each of the %d nodes.", n+1)
 }
 
 // deletable returns the number of matches that an erasure deletes.

@@ -1,6 +1,9 @@
 package api
 
 import (
+	"maps"
+	"strings"
+
 	"queues/engine"
 	"queues/engine/topic"
 	"queues/engine/triage/search"
@@ -138,7 +141,14 @@ func (e *erasure) searchQueue(q *engine.Queue, f *finding, after uint64) (uint64
 	if f.Until == 0 {
 		return 0, nil
 	}
-	return e.count(g, f, after, f.Until)
+
+	return e.scan(g, f, search.Query{Filter: e.filter, After: after, Until: f.Until}, func(m *engine.Peeked) {
+		if m.State == engine.StateInFlight {
+			f.InFlight++
+		} else {
+			f.Count++
+		}
+	})
 }
 
 // beginQueue does what a queue needs once: it finds the last message, and looks at Recent and the upstream.
@@ -189,18 +199,27 @@ func (e *erasure) searchBacklog(name engine.QueueName, f *finding, after uint64)
 	if err != nil {
 		return 0, err
 	}
-	return e.count(g, f, after, 0)
+
+	// A raw copy for an HTTP endpoint has lost its attributes, so only the other conditions can rule it out.
+	others := e.filter
+	others.Where = maps.Clone(others.Where)
+	maps.DeleteFunc(others.Where, func(path string, _ []string) bool { return strings.HasPrefix(path, search.AttributePrefix) })
+	testsAttributes := len(others.Where) < len(e.filter.Where)
+
+	return e.scan(g, f, search.Query{Filter: others, After: after, BodyBytes: engine.WholeBody}, func(m *engine.Peeked) {
+		switch {
+		case !testsAttributes || e.matches(m):
+			f.Count++
+		case !isEnvelope(m.Body):
+			f.Problem = "Its backlog has raw messages, whose attributes cannot be searched. Repeat this after their delivery."
+		}
+	})
 }
 
-// count makes one step in a queue or a backlog, and adds its matches to f.
-func (e *erasure) count(g engine.Grant, f *finding, after, until uint64) (uint64, error) {
-	query := search.Query{Filter: e.filter, After: after, Until: until}
+// scan makes one step in a queue or a backlog, and calls found for each match of the query.
+func (e *erasure) scan(g engine.Grant, f *finding, query search.Query, found func(*engine.Peeked)) (uint64, error) {
 	progress, err := e.api.options.Triage.Searcher().Step(e.ctx, g, query, func(m *engine.Peeked) bool {
-		if m.State == engine.StateInFlight && !f.IsTopic {
-			f.InFlight++
-		} else {
-			f.Count++
-		}
+		found(m)
 		return true
 	})
 	if err != nil {

@@ -3,6 +3,8 @@ package api_test
 import (
 	"strings"
 	"testing"
+
+	"queues/engine"
 )
 
 func TestRestrictedTokenErasesOnlyWhatItMay(t *testing.T) {
@@ -34,5 +36,22 @@ func TestRestrictedTokenErasesOnlyWhatItMay(t *testing.T) {
 	e.wantLogged("previewed erasing from the queues *", "erased from the queues *, deleted: [1 in ")
 	if strings.Contains(e.log.String(), "private") {
 		t.Errorf("want no values in the log, got %s", e.log)
+	}
+}
+
+func TestErasureReportsRecentOfOtherNodes(t *testing.T) {
+	t.Parallel()
+	e := setup{engine: engine.Options{Nodes: func() int { return 3 }}}.start(t)
+	e.create("q")
+	e.send("q", `{"customer":"c7"}`)
+	const request = `{"queues":"*","where":["customer=c7"],`
+
+	preview := e.do("POST", "/api/erase", request+`"dryRun":true}`).wantStatus(200)
+	done := e.do("POST", "/api/erase", request+`"confirm":"*","accept":["messages","other_nodes"],"plan":"`+preview.at("plan")+`"}`)
+	done.wantStatus(200).wantFields("messages", 1)
+	for _, got := range []string{preview.at("remaining"), done.at("remaining")} {
+		if !strings.Contains(got, "each of the 3 nodes") {
+			t.Errorf("the remaining matches are %s, want the other nodes", got)
+		}
 	}
 }

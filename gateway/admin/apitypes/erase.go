@@ -6,7 +6,6 @@ type EraseRequest struct {
 	// Queues is a pattern for [MatchesPattern].
 	Queues string   `json:"queues"`
 	Where  []string `json:"where"`
-	From   []string `json:"from,omitempty"`
 	// After is the Next of the previous response. The first real request has the Plan of the dry run instead.
 	After   string `json:"after,omitempty"`
 	Plan    string `json:"plan,omitempty"`

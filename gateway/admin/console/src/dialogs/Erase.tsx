@@ -1,9 +1,9 @@
 // The dialog that deletes the matching messages of several queues.
 
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { action, type Action } from '../api/action'
 import { urlOf, type Schema } from '../api/client'
-import { downloadBeforeDeleting } from '../api/download'
+import { downloadAndCount } from '../api/download'
 import { Checkbox } from '../parts/controls'
 import { Finding, Loading } from '../parts/states'
 import { formatInteger, pluralize } from '../text/format'
@@ -19,6 +19,7 @@ export function Erase({ queues, where }: { queues: string; where: string[] }) {
   // The purpose is often that no copy remains, so there is no download by default.
   const [save, setSave] = useState(false)
   const [typed, setTyped] = useState('')
+  const saved = useRef(0)
 
   const part = (more: Partial<Schema['Erase']>) =>
     action('post', '/api/erase', { body: { queues, where, ...more } })
@@ -35,9 +36,10 @@ export function Erase({ queues, where }: { queues: string; where: string[] }) {
       }
     },
     async send(consent, signal) {
+      saved.current = 0
       if (save) {
         const url = urlOf('/api/messages.jsonl', { query: { queues, where, complete: true } })
-        await downloadBeforeDeleting(url, 'messages.jsonl', signal)
+        saved.current = await downloadAndCount(url, 'messages.jsonl', signal)
       }
       signal?.throwIfAborted()
 
@@ -53,7 +55,11 @@ export function Erase({ queues, where }: { queues: string; where: string[] }) {
 
   function finish({ messages, recent, remaining, next }: Erasure) {
     if (next) return `Stopped after deleting ${pluralize(messages, 'message')}.`
-    const text = `Deleted ${pluralize(messages, 'message')}, and removed ${formatInteger(recent)} from Recent.`
+    let text = `Deleted ${pluralize(messages, 'message')}, and removed ${formatInteger(recent)} from Recent.`
+    // The download includes the matches in flight, because they may become visible before the deletion.
+    if (saved.current > messages) {
+      text += ` The download also contains ${pluralize(saved.current - messages, 'message')} that this did not delete. Loading the whole file would create duplicates.`
+    }
     return remaining.length ? <Remaining text={text} reasons={remaining} /> : text
   }
 
