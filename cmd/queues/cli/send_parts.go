@@ -102,15 +102,19 @@ func (s *splitter) streamValue() error {
 	s.pending = nil
 	isLast := false
 	return s.stream(readerFunc(func(p []byte) (n int, err error) {
-		if len(piece) == 0 && isLast {
-			return 0, io.EOF
+		// Each read becomes a write to the network, so it must not stop after a short line.
+		for n < len(p) && err == nil {
+			switch {
+			case len(piece) > 0:
+				copied := copy(p[n:], piece)
+				piece = piece[copied:]
+				n += copied
+			case isLast:
+				err = io.EOF
+			default:
+				piece, isLast, err = s.readPiece()
+			}
 		}
-		if len(piece) == 0 {
-			piece, isLast, err = s.readPiece()
-		}
-
-		n = copy(p, piece)
-		piece = piece[n:]
 		return n, err
 	}))
 }

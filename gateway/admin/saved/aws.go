@@ -3,6 +3,7 @@ package saved
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"queues/gateway/internal/wire"
@@ -51,7 +52,29 @@ func awsFormatOf(f *fields) *awsFormat {
 			return format
 		}
 	}
+	if isTrimmedRecord(f) {
+		return lambdaFormat
+	}
 	return nil
+}
+
+// isTrimmedRecord reports whether an object is a record of Lambda that has only the fields that our own format has
+// too. Its system attributes show that. A user can give a message attribute such a name, so one name is not enough.
+func isTrimmedRecord(f *fields) bool {
+	for name := range f.values {
+		if !slices.Contains([]string{"messageId", "receiptHandle", "body", "attributes"}, name) {
+			return false
+		}
+	}
+	if !f.has("attributes") {
+		return false
+	}
+
+	attributes := newFields(f.values["attributes"])
+	if f.has("receiptHandle") {
+		return attributes.has(assignedAttributes...) || attributes.has("MessageGroupId", "AWSTraceHeader")
+	}
+	return attributes.has("ApproximateReceiveCount") && attributes.has("SentTimestamp")
 }
 
 func (format *awsFormat) decode(f *fields) (*Message, error) {

@@ -3,6 +3,7 @@ package saved
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -30,7 +31,8 @@ const (
 // decodeLongLine decodes a line whose start is in r.text. It returns a message that streams its body from the input.
 func (r *Reader) decodeLongLine() (*Message, error) {
 	if r.nextLine != r.place.Line {
-		return nil, errTooLong
+		// A line without its closing brace takes in all the lines that follow.
+		return nil, cmp.Or[error](r.findMistake(r.text), errTooLong)
 	}
 
 	// An attribute named "body" matches too, but the text before it is not a complete object.

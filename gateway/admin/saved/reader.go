@@ -8,6 +8,7 @@ package saved
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -118,9 +119,13 @@ func (r *Reader) step() (*Message, error) {
 	r.list = nil
 	r.place = Place{Line: r.nextLine}
 	isWhole, err := r.readValue()
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, err
+	}
+
+	// Each of several concatenated files can begin with a byte order mark.
+	r.text = bytes.TrimPrefix(r.text, []byte(byteOrderMark))
+	switch {
 	case len(bytes.TrimSpace(r.text)) == 0 && isWhole:
 		return nil, nil
 	case !bytes.HasPrefix(bytes.TrimSpace(r.text), []byte("{")):
@@ -172,11 +177,7 @@ func (r *Reader) readValue() (isWhole bool, err error) {
 // parse splits the text of a JSON object into its fields.
 func (r *Reader) parse(text []byte) (*fields, error) {
 	if !json.Valid(text) {
-		err := json.Unmarshal(text, &struct{}{})
-		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok && syntax.Offset < int64(len(text)) {
-			r.place.Line += bytes.Count(text[:syntax.Offset-1], []byte("\n"))
-		}
-		return nil, malformed("It is not valid JSON: %v.", err)
+		return nil, cmp.Or(r.findMistake(text), notJSON(json.Unmarshal(text, &struct{}{})))
 	}
 	if !jsonapi.ValidUnicode(text) {
 		return nil, errNotUnicode
@@ -185,6 +186,28 @@ func (r *Reader) parse(text []byte) (*fields, error) {
 	f := newFields(text)
 	return f, *f.err
 }
+
+// findMistake returns the first syntax error of a text, and moves the place to its line. It returns nil if the text
+// is valid up to its last byte, as the start of a longer text can be.
+func (r *Reader) findMistake(text []byte) error {
+	syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(text, &struct{}{}))
+	if !ok || syntax.Offset >= int64(len(text)) {
+		return nil
+	}
+
+	before, rest := text[:syntax.Offset-1], text[syntax.Offset-1:]
+	beginsNextMessage := bytes.HasSuffix(before, []byte("\n")) && bytes.HasPrefix(bytes.TrimPrefix(rest, []byte(byteOrderMark)), []byte("{"))
+	if beginsNextMessage {
+		return malformed("It is not valid JSON, because it lacks a closing brace.")
+	}
+
+	r.place.Line += bytes.Count(before, []byte("\n"))
+	return notJSON(syntax)
+}
+
+func notJSON(cause error) error { return malformed("It is not valid JSON: %v.", cause) }
+
+const byteOrderMark = "\uFEFF"
 
 const errNotUnicode = FormatError("It is not valid Unicode text. Save the file as UTF-8.")
 

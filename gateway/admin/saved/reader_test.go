@@ -86,6 +86,38 @@ func TestReadsTheFormatsOfAWS(t *testing.T) {
 	wantRead(t, `{"ResponseMetadata":{"HTTPStatusCode":200}}`, MaxLineBytes)
 }
 
+func TestTrimmedLambdaRecordKeepsItsGroup(t *testing.T) {
+	for _, record := range []string{
+		`{"messageId":"m","receiptHandle":"h","body":"hi","attributes":{"SenderId":"s","MessageGroupId":"g"}}`,
+		`{"body":"hi","attributes":{"ApproximateReceiveCount":"1","SentTimestamp":"1","MessageGroupId":"g"}}`,
+	} {
+		wantRead(t, record, MaxLineBytes, read{Line: 1, Body: "hi", Group: "g"})
+	}
+
+	for _, own := range []string{
+		`{"messageId":"m","body":"hi","attributes":{"SenderId":"s"}}`,
+		`{"messageId":"m","receiptHandle":"h","contentType":"text","body":"hi","attributes":{"SenderId":"s"}}`,
+	} {
+		wantRead(t, own, MaxLineBytes, read{Line: 1, Body: "hi", Attributes: map[string]string{"SenderId": "s"}})
+	}
+}
+
+func TestReadsConcatenatedFilesWithByteOrderMarks(t *testing.T) {
+	const file = "\uFEFF" + `{"body":"a"}` + "\r\n"
+	wantRead(t, file+file, MaxLineBytes, read{Line: 1, Body: "a"}, read{Line: 2, Body: "a"})
+}
+
+func TestMissingBraceIsBlamedOnItsLine(t *testing.T) {
+	const whole = `{"body":"a"}` + "\n"
+	const want = "Line 2: It is not valid JSON, because it lacks a closing brace."
+	text := whole + `{"body":"b"` + "\n" + strings.Repeat(whole, 20)
+	for _, limit := range []int{MaxLineBytes, shortLimit} {
+		if _, problem := readAll(text, limit); problem != want {
+			t.Errorf("with the limit %d, the problem is %q, want %q", limit, problem, want)
+		}
+	}
+}
+
 func TestReadsEveryDocumentedField(t *testing.T) {
 	const text = `{"attributeTypes":{"n":"Number"},"attributes":{"n":"1"},"body":"hi","contentType":"text","deadLetterSourceName":"q",` +
 		`"dedupId":"d","groupId":"g","largeBody":{"size":2},"messageId":"m","queue":"q","receiveCount":1,"sender":"s",` +
