@@ -54,8 +54,14 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err != nil {
 			return nil, fmt.Errorf("tokenFile: %w", err)
 		}
+
+		bearer := strings.TrimSpace(string(token))
+		if bearer == "" {
+			return nil, fmt.Errorf("tokenFile: %s is empty", t.tokenFile)
+		}
+
 		r = r.Clone(r.Context())
-		r.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+		r.Header.Set("Authorization", "Bearer "+bearer)
 	}
 
 	response, err := t.next.RoundTrip(r)

@@ -252,3 +252,14 @@ func TestTokenFileIsSentOnlyToConfiguredHosts(t *testing.T) {
 		e.wantAssume(name, e.podToken(), nil)
 	}
 }
+
+func TestEmptyTokenFileSendsNoRequest(t *testing.T) {
+	t.Parallel()
+	issuer := openidtest.Start(t, httptest.NewServer)
+	issuer.Intercept(func(_ http.ResponseWriter, r *http.Request) bool {
+		t.Errorf("the issuer got a request with the authorization %q, want no request", r.Header.Get("Authorization"))
+		return false
+	})
+	e := newEnvWith(t, issuer, ", tokenFile: token", map[string]string{"token": "\n"})
+	e.wantAssume("with an empty token file", e.podToken(), openid.ErrUnreachable)
+}

@@ -111,6 +111,9 @@ func (c *channelFlags) save(ctx context.Context, s *session, method string, to a
 	to.Destination = alarm.Destination{URL: c.URL, Topic: c.Topic}
 	if c.URL == standardStream {
 		line, err := bufio.NewReaderSize(textfile.NewReader(s.in), s.in.Size()).ReadSlice('\n')
+		if errors.Is(err, bufio.ErrBufferFull) {
+			return fmt.Errorf("the first line of standard input is too long for a URL, because it has %s bytes or more", number(len(line)))
+		}
 		if err != nil && err != io.EOF {
 			return fmt.Errorf("cannot read the URL: %w", err)
 		}

@@ -69,3 +69,9 @@ func TestAlarms(t *testing.T) {
 	wantPost("Alarm backlog was deleted while it was firing")
 	w.run(piped(""), "alarm channel list").wantExit(0, `"address":"`+webhook.URL+`"`)
 }
+
+func TestOverlongChannelURLIsRefused(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{})
+	w.run(piped("http://127.0.0.1/"+strings.Repeat("x", 2<<20)), "alarm channel create team --url -").wantExit(1, "too long for a URL")
+}

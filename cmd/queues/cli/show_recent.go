@@ -72,7 +72,10 @@ func (s *session) printRecentTable(queue string, list *apitypes.RecentList) {
 	s.out.Table(columns[firstColumn:], rows)
 
 	s.out.Say(terminal.Dim, `Recent messages on this node, newest first. "queues show %s ID --recent" shows a message.`, queue)
-	if list.More {
+	switch {
+	case list.More && len(list.Messages) >= maxPage:
+		s.out.Say(terminal.Dim, "The list has at most %s. To see older messages, use --find or --where.", messages(maxPage))
+	case list.More:
 		s.out.Say(terminal.Dim, "To see older messages, raise --limit or use --find.")
 	}
 }

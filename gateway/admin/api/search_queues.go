@@ -269,16 +269,21 @@ func (s *queuesSearch) skipQueue(q *engine.Queue, err error) error {
 
 // describe summarizes the step for the logs. It omits the filter, which may contain a part of a message.
 func (s *queuesSearch) describe() string {
-	var matches, denied []string
+	var matches []string
 	for _, m := range s.result.Matches {
 		matches = append(matches, fmt.Sprintf("%d in %s", m.Count, m.Queue))
 	}
-	for _, u := range s.result.Unsearched {
-		if u.Reason == apitypes.UnsearchedDenied {
-			denied = append(denied, u.Queue)
-		}
-	}
 
 	list := func(items []string) string { return cmp.Or(strings.Join(items, ", "), "none") }
-	return fmt.Sprintf("searched the queues %.200s, matches: %s, denied: %s", cmp.Or(s.pattern, "*"), list(matches), list(denied))
+	return fmt.Sprintf("searched the queues %.200s, matches: %s, denied: %s", cmp.Or(s.pattern, "*"), list(matches), list(deniedNames(s.result.Unsearched)))
+}
+
+// deniedNames returns the queues that were not searched for lack of a permission.
+func deniedNames(unsearched []apitypes.Unsearched) (names []string) {
+	for _, u := range unsearched {
+		if u.Reason == apitypes.UnsearchedDenied {
+			names = append(names, u.Queue)
+		}
+	}
+	return names
 }

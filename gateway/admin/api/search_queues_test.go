@@ -120,6 +120,8 @@ func TestRestrictedTokenFindsAndSavesOnlyWhatItMay(t *testing.T) {
 	e.wantLogged("searched the queues *, matches: 1 in orders, denied: billing")
 	user.get("/api/messages?count=true").wantFields("matches.*.queue", "[orders]", "unsearched.*.queue", "[billing]")
 	user.get("/api/messages?queues=b*").wantFields("messages.#", 2, "messages.0.start", nil)
+	user.get("/api/recent?queues=b*").wantFields("messages.#", 0)
+	e.wantLogged("searched Recent of the queues b*, denied: billing")
 	user.get("/api/recent?find=c7").wantFields("messages.*.queue", "[orders]", "unsearched.*.queue", "[billing]")
 	user.do("GET", "/api/messages?queues=*-dlq", nil).wantError(404, "queue_not_found")
 	e.as("queue:Peek@orders").get("/api/messages?queues=orders&find=c7").wantFields("messages.#", 1)
