@@ -32,7 +32,7 @@ func RestoredConsumers(ctx context.Context, store engine.RecordStore) ([]string,
 		if err := json.Unmarshal(r.Value, &stored); err != nil {
 			continue
 		}
-		ids = append(ids, Subscription{Queue: engine.QueueID(queue), Slug: stored.Slug}.consumerID())
+		ids = append(ids, Subscription{Queue: engine.QueueID(queue), Slug: stored.Slug}.ConsumerID())
 	}
 	return ids, nil
 }

@@ -163,7 +163,7 @@ func (s *Service) withConsumer(ctx context.Context, who engine.Principal, name e
 		return View{}, err
 	}
 
-	err = do(ctx, e.consumerID())
+	err = do(ctx, e.ConsumerID())
 	if errors.Is(err, consumer.ErrNotFound) {
 		return View{}, errNotFound()
 	}

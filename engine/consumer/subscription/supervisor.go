@@ -142,9 +142,9 @@ func (s *Service) replace(ctx context.Context, queue engine.QueueID, e entry) (e
 	hadConsumer := old.checkUsable() == nil
 	if hadConsumer && old.Slug != e.Slug {
 		if e.unreadable {
-			s.options.Consumers.Remove(old.consumerID()) // keep its state, because the record may still be the same subscription
+			s.options.Consumers.Remove(old.ConsumerID()) // keep its state, because the record may still be the same subscription
 		} else {
-			err = s.options.Consumers.Delete(ctx, old.consumerID())
+			err = s.options.Consumers.Delete(ctx, old.ConsumerID())
 		}
 	}
 

@@ -26,7 +26,7 @@ func (s *Service) view(e entry) View {
 	v.Headers = hideValues(v.Headers)
 
 	var runs bool
-	v.Status, runs = s.options.Consumers.Status(e.consumerID())
+	v.Status, runs = s.options.Consumers.Status(e.ConsumerID())
 	if e.unreadable {
 		v.Status.State = consumer.Paused
 		v.Status.Reason = consumer.ReasonUnreadable
@@ -46,7 +46,7 @@ func (s *Service) Consumers() []consumer.Status {
 	for _, e := range s.known {
 		if e.unreadable {
 			all = append(all, consumer.Status{
-				ID:       e.consumerID(),
+				ID:       e.ConsumerID(),
 				Kind:     consumer.KindSubscription,
 				Address:  unknownAddress,
 				Queue:    e.QueueName,
