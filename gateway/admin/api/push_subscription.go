@@ -62,7 +62,7 @@ func updateSubscription(r *request) (*action, error) {
 		return nil, err
 	}
 
-	return &action{effects: pushEffects(plan, in), resourceID: plan.Before.ID, apply: func() (any, error) { return savePush(r, plan) }}, nil
+	return &action{effects: pushEffects(plan, in), resourceID: plan.Before.ConsumerID(), apply: func() (any, error) { return savePush(r, plan) }}, nil
 }
 
 func rotateSecret(r *request) (*action, error) {
@@ -75,7 +75,7 @@ func rotateSecret(r *request) (*action, error) {
 		return nil, err
 	}
 
-	return &action{effects: []apitypes.Effect{rotationEffect}, resourceID: plan.Before.ID, apply: func() (any, error) { return savePush(r, plan) }}, nil
+	return &action{effects: []apitypes.Effect{rotationEffect}, resourceID: plan.Before.ConsumerID(), apply: func() (any, error) { return savePush(r, plan) }}, nil
 }
 
 func deleteSubscription(r *request) (*action, error) {
@@ -90,7 +90,7 @@ func deleteSubscription(r *request) (*action, error) {
 	}
 
 	effect := note("push", "The endpoint gets no more messages, and the signing secret is lost. The messages stay in the queue until they expire.")
-	return &action{effects: []apitypes.Effect{effect}, resourceID: plan.Before.ID, apply: apply}, nil
+	return &action{effects: []apitypes.Effect{effect}, resourceID: plan.Before.ConsumerID(), apply: apply}, nil
 }
 
 // decodePushChange authorizes and decodes a change of a push subscription.
