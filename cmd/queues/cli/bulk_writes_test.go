@@ -78,7 +78,7 @@ func TestInterruptedPurgeReportsWhatItDeleted(t *testing.T) {
 
 	// The count is right whether the command has stopped the task, or the task was faster.
 	if want := fmt.Sprintf(`"messages":%d,`, all-w.visible("jobs")); !strings.Contains(p.out.String(), want) {
-		t.Errorf("the command printed %s, want %s", p.out, want)
+		t.Errorf("the command printed %s, want %s", p.out.String(), want)
 	}
 }
 

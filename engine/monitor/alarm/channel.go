@@ -115,8 +115,8 @@ func (s *Service) Channels(ctx context.Context) ([]Channel, error) {
 
 // Channel returns one channel. If there is no such channel, the result does not [Channel.Exists].
 func (s *Service) Channel(ctx context.Context, name Name) (Channel, error) {
-	if checkName(name) != nil { // it may be no valid key
-		return Channel{Name: name}, nil
+	if checkName(name) != nil {
+		return Channel{Name: name}, nil //nolint:nilerr // no channel has an invalid name, and it may be no valid key
 	}
 	return channelRecords.Get(ctx, s.engine, name.key())
 }

@@ -30,8 +30,8 @@ func (s *Service) Alarms(ctx context.Context) ([]Alarm, error) {
 
 // Get returns one alarm with its stored causes. If there is no such alarm, the result does not [Alarm.Exists].
 func (s *Service) Get(ctx context.Context, name Name) (Alarm, error) {
-	if checkName(name) != nil { // it may be no valid key
-		return Alarm{Name: name}, nil
+	if checkName(name) != nil {
+		return Alarm{Name: name}, nil //nolint:nilerr // no alarm has an invalid name, and it may be no valid key
 	}
 	return alarmRecords.Get(ctx, s.engine, name.key())
 }

@@ -92,7 +92,7 @@ func unquote(value string) string {
 	if strings.HasPrefix(value, `"`) {
 		value = lineEscapes.Replace(value)
 	}
-	if len(value) >= 2 && strings.Contains("\"'`", value[:1]) && value[len(value)-1] == value[0] {
+	if len(value) >= 2 && strings.ContainsAny(value[:1], "\"'`") && value[len(value)-1] == value[0] {
 		return value[1 : len(value)-1]
 	}
 	return value
