@@ -78,7 +78,7 @@ func TestMessageLinkDoesNotShowAMessageOfARecreatedQueue(t *testing.T) {
 	p.see("Body.*5 bytes")
 	link := eval[string](p, `() => location.pathname + location.hash`)
 
-	s.admin("DELETE", "/queues/jobs?confirm=jobs", "", nil)
+	s.admin("DELETE", "/queues/jobs?confirm=jobs&accept=messages", "", nil)
 	s.create("jobs")
 	s.send("jobs", "second")
 	p.visit("/")
