@@ -16,10 +16,12 @@ func endsRetries(err error) bool {
 	return errors.Is(err, errClaimEnded) || engine.HasCode(err, engine.QueueNotFound)
 }
 
-// sleepWithClaim extends a batch's claim if half of it has passed, and then waits for d. It returns false if
-// holding has ended.
+// sleepWithClaim extends a batch's claim if that is due, and then waits for d. It returns false if holding has ended.
+//
+// The claim must outlast a poll. Otherwise a poll that is open at a crash would receive the batch again.
 func (l *link) sleepWithClaim(ctx, holding context.Context, b *batch, d time.Duration) bool {
-	if holding.Err() == nil && b.claimEnds.Sub(l.clock.Now()) < l.options.Waits.Claim/2 {
+	w := l.options.Waits
+	if holding.Err() == nil && b.claimEnds.Sub(l.clock.Now()) < max(w.Claim/2, w.Poll+d) {
 		_ = l.extendClaim(ctx, b) // the next attempt finds out if the claim has ended
 	}
 	return l.sleep(holding, d)
