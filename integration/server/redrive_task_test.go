@@ -106,7 +106,7 @@ func redriveWithKills(t *testing.T, rate int) (outlived int) {
 	e.wantNothing(t, payments)
 	e.wantCounts(t, dlq, counts{Visible: "412", InFlight: "0", Delayed: "0"})
 
-	task := p.startRedrive(t, "dlq", in, fmt.Sprintf(`{"where":["provider=stripe"],"set":["provider=stripe-2"],"maxMessagesPerSecond":%d}`, rate))
+	task := p.startRedrive(t, "dlq", in, fmt.Sprintf(`{"where":["provider=stripe"],"set":["provider=stripe-2"],"maxMessagesPerSecond":%d,"accept":["problem:payments:failing"]}`, rate))
 	path := "/api/tasks/" + task.ID + in
 	for range restartRounds {
 		before := p.awaitMoved(t, path, task.Moved)
