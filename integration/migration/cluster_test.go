@@ -10,6 +10,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -207,7 +208,8 @@ func (c *cluster) requestStage(name string, to upstream.Stage) error {
 
 // postSwitch requests a switch. It forces the switch if no consumer has started yet.
 func (c *cluster) postSwitch(upstreamURL string, in apitypes.Switch) error {
-	in.Accept = []string{upstream.CodeConsumers, upstream.CodeSendersPaused}
+	stoppedConsumer := "consumer:" + path.Base(path.Dir(upstreamURL))
+	in.Accept = []string{upstream.CodeConsumers, upstream.CodeSendersPaused, stoppedConsumer}
 	post := func(in apitypes.Switch) error {
 		return c.call(c.t.Context(), http.MethodPost, upstreamURL+"/switch", in, nil)
 	}
