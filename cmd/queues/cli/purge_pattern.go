@@ -157,5 +157,5 @@ func errRemaining(reasons []string) error {
 	if len(reasons) == 0 {
 		return nil
 	}
-	return errors.Join(errors.New("not everything was erased:"), errorOfLines(reasons...))
+	return errors.Join(errors.New("not everything was erased"), errorOfLines(reasons...))
 }

@@ -63,7 +63,7 @@ func TestErasureFailsIfAMatchIsInFlight(t *testing.T) {
 	w.run(piped(""), "purge * --where customer=c7 --yes", "--save", filepath.Join(t.TempDir(), "c7.jsonl")).wantExit(1,
 		`"messages":1,"purged":true,"saved":2`,
 		"also contains 1 message that this command did not delete",
-		"queues: Not everything was erased:\nqueues: 1 match remains in flight in billing.\n")
+		"queues: Not everything was erased.\nqueues: 1 match remains in flight in billing.\n")
 	w.wantVisible("orders", 1)
 }
 
