@@ -10,9 +10,9 @@
 //
 //  1. Add a file to cmd/queues/cli, with a struct and its Run method. The struct's tags define
 //     arguments and flags.
-//  2. To call a running server, embed Flags and let Run take a *session, as purge.go does. Use its Get
-//     and Post. Give the tag "queue" to each argument or flag that names a queue. It then takes a URL
-//     or an ARN too.
+//  2. To call a running server, embed Flags and let Run take a *session, as purge.go does. Read with its Get,
+//     and write with its act, which prints the server's warnings first. Give the tag "queue" to each argument
+//     or flag that names a queue. It then takes a URL or an ARN too.
 //  3. Print with s.out.JSON if s.json is set, as it is in a pipe. Otherwise print text with s.out.Say.
 //  4. cmd/queues/cli/commands.go: add a field to "commands" or to a noun such as keyCommand. Reuse
 //     the verbs list, create, show, update and delete, and end the command's Help method with examples.

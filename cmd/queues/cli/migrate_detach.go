@@ -100,7 +100,7 @@ func (c *migrateDetachCommand) detachQueues(ctx context.Context, s *session, que
 // selectQueues returns the queues that the argument names or matches. Like [session.matchingQueues], it can return both
 // queues and an error.
 func (c *migrateDetachCommand) selectQueues(ctx context.Context, s *session) ([]apitypes.Upstream, error) {
-	if !isPattern(c.Name) {
+	if !apitypes.IsPattern(c.Name) {
 		var u apitypes.Upstream
 		if err := s.Get(ctx, upstreamPath(c.Name), nil, &u); err != nil {
 			return nil, err

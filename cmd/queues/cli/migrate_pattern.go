@@ -11,9 +11,6 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-// isPattern reports whether an argument is a pattern for [apitypes.MatchesPattern], as opposed to a single name.
-func isPattern(text string) bool { return apitypes.IsPattern(text) }
-
 // patternFor returns a pattern that matches all names, and none of the excluded names.
 func patternFor(names, excluded []string) string {
 	if len(excluded) == 0 {

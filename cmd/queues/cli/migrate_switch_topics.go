@@ -40,7 +40,7 @@ func (c *migrateSwitchCommand) switchTopics(ctx context.Context, s *session, nam
 // selectTopics returns the topics to switch. A pattern skips the topics that are in the stage already.
 // Like [session.matchingQueues], it can return both topics and an error.
 func (c *migrateSwitchCommand) selectTopics(ctx context.Context, s *session) (names []string, _ error) {
-	if !isPattern(c.Topic) {
+	if !apitypes.IsPattern(c.Topic) {
 		return []string{c.Topic}, nil
 	}
 
