@@ -32,6 +32,13 @@ func (p *page) holdRequests(condition string) {
 	p.interceptFetch(condition, `((window.isHeld = true), released.then(send).finally(() => (window.isSettled = true)))`)
 }
 
+// submitDialog submits the open dialog with the keyboard, once its warnings have been visible for long enough.
+func (p *page) submitDialog() {
+	p.t.Helper()
+	p.waitUntil("an enabled button", `() => !document.querySelector('dialog [type=submit][aria-disabled=true]')`)
+	p.pressCtrl(input.Enter)
+}
+
 func (c client) queueAttribute(queue, name string) string {
 	c.t.Helper()
 	return c.call("GetQueueAttributes", queue, demo.Args{"AttributeNames": []string{name}}).Attributes[name]
@@ -57,6 +64,49 @@ func TestDialogOfAQueue(t *testing.T) {
 
 		p.click("button", "Delete queue")
 		p.see("Deleted empty")
+	})
+
+	p.run("TurningOffTheDownloadDoesNotConfirmNewMessages", func(t *testing.T, p *page) {
+		c := s.forTest(t)
+		c.create("idle")
+		p.visit("/q/idle")
+		p.click("button", "Purge")
+		p.see("The queue has no messages")
+		p.holdRequests("isDryRun && !init.body.includes('until')")
+		p.click("checkbox", "Download the messages first")
+		p.fill("textbox", "Type idle to confirm", "idle")
+
+		c.send("idle", "a")
+		eval[any](p, `() => release()`)
+		p.see("deletes 1 message permanently")
+		p.seeNo("Messages that arrive after saving")
+		p.click("button", "Purge queue")
+		p.see("Nothing was changed yet")
+		c.awaitCount("idle", 1)
+
+		p.click("button", "Purge queue")
+		p.see("Purged idle")
+	})
+
+	p.run("WarningThatHasJustAppearedIsNotAccepted", func(t *testing.T, p *page) {
+		c := s.forTest(t)
+		c.create("brief", "DelaySeconds", "300")
+		p.visit("/q/brief?settings=brief")
+
+		// The page submits the form as soon as it shows the warning.
+		eval[any](p, `() => new MutationObserver((_, observer) => {
+			if (!/expire before they become visible/.test(document.querySelector('dialog .explanation')?.textContent)) return
+			observer.disconnect()
+			document.querySelector('dialog [type=submit]').click()
+		}).observe(document.body, { subtree: true, childList: true, characterData: true })`)
+		p.fill("textbox", "Message retention period", "60s")
+		p.see("Nothing was changed yet")
+		if got, want := c.queueAttribute("brief", "MessageRetentionPeriod"), "345600"; got != want {
+			t.Errorf("after the hasty confirmation, the retention period is %s, want %s", got, want)
+		}
+
+		p.click("button", "Save")
+		p.see("Updated the configuration")
 	})
 
 	p.run("RecreatedQueueIsNotPurged", func(t *testing.T, p *page) {

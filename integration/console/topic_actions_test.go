@@ -25,7 +25,7 @@ func publishedFate(queues ...string) func(*keyedServer) string {
 func (p *page) confirmDialog(effect string) {
 	p.t.Helper()
 	p.see(effect)
-	p.pressCtrl(input.Enter)
+	p.submitDialog()
 	p.seeNoDialog()
 }
 

@@ -130,14 +130,14 @@ func TestTopicLifecycle(t *testing.T) {
 
 	p.click("button", "Unsubscribe")
 	p.see("The topic sends no new messages to the queue billing")
-	p.pressCtrl(input.Enter)
+	p.submitDialog()
 	p.see("This topic has no subscriptions")
 	p.seeNoDialog()
 
 	p.click("button", "Delete")
 	p.fill("textbox", "Type orders.fifo to confirm", "orders.fifo")
 	p.run("Delete", func(_ *testing.T, p *page) { p.audit() })
-	p.press(input.Enter)
+	p.submitDialog()
 	p.hasFocus("heading", "No topics yet")
 	p.visit("/t/orders.fifo")
 	p.see("Topic orders.fifo not found")

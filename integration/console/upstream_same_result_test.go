@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/go-rod/rod/lib/input"
-
 	"queues/gateway/admin/apitypes"
 )
 
@@ -41,7 +39,7 @@ func TestUpstreamActionsHaveTheSameResult(t *testing.T) {
 				p.fill("textbox", "Queue URL", aws.Endpoint+"/000000000000/jobs")
 				p.fill("textbox", "Region", "us-east-1")
 				p.see("policy does not apply")
-				p.pressCtrl(input.Enter)
+				p.submitDialog()
 				p.see("Attached an upstream to jobs")
 			},
 			command:  attach("jobs"),

@@ -62,7 +62,7 @@ func TestSwitchToLocalAndBack(t *testing.T) {
 	p.press(input.ArrowUp, input.ArrowUp)
 	p.see("jobs will switch from local to proxy.")
 	p.seeNo("Every consumer")
-	p.pressCtrl(input.Enter)
+	p.submitDialog()
 	p.see("To roll back, switch to local.", "Stage: proxy. Standard", "Stage proxy")
 }
 

@@ -13,6 +13,8 @@ type Consent = Pick<Schema['Consent'], 'dryRun' | 'accept' | 'resourceId'>
 export interface Action<T> {
   /** Differs between two requests that could have different effects. */
   key: string
+  /** Is the same for requests that differ only in a way that should add no warning. The default is the key. */
+  subject?: string
   /** The method and URL without the query, which name the resource that the action changes. */
   target: string
   preview(resourceId: string | undefined, signal?: AbortSignal): Promise<Preview>

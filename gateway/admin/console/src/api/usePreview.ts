@@ -1,25 +1,43 @@
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { DEBOUNCE_MS } from '../parts/controls'
 import { warningCodes, type Action, type Effect, type Preview } from './action'
 import { POLL, useLoad } from './useLoad'
 
-/** The latest dry run of a request, and the warnings of that request that the user has had time to read. */
+/** The latest dry run of a request, and the warnings that a confirmation accepts. */
 interface Shown {
   key: string
+  subject: string
   preview: Preview
-  read: string[]
+  offered: Effect[]
 }
+
+/** A click or a key press that follows a warning sooner than this was begun without knowing the warning. */
+const REACTION_MS = 600
+
+const warnings = (effects: Effect[]) => effects.filter(e => e.warning)
 
 const newWarning = () => new Error('Nothing was changed yet. Read the warnings, and then confirm again.')
 
+/** Reports whether the warnings have appeared too recently for the user to have noticed them. */
+function useIsFresh(offered: Effect[]) {
+  const text = offered.map(e => e.text).join('\n')
+  const [noticed, setNoticed] = useState('')
+  useEffect(() => {
+    const timer = setTimeout(() => setNoticed(text), text ? REACTION_MS : 0)
+    return () => clearTimeout(timer)
+  }, [text])
+  return !!text && text !== noticed
+}
+
 /**
- * Makes the dry run of an action, and repeats it unless `once` is set. A warning counts as read if the request's
- * first dry run had it. A warning that appears later needs a second confirmation, because it may have appeared
- * just before the click.
+ * Makes the dry run of an action, and repeats it unless `once` is set. A confirmation accepts the warnings of the
+ * subject's first dry run, once the user has had time to notice them. A warning that appears later needs a second
+ * confirmation, because the user has already read the effects without it.
  */
 export function usePreview<T>(action: Action<T> | false, once?: boolean) {
   const [shown, setShown] = useState<Shown>()
   const current = action && shown?.key === action.key ? shown : undefined
+  const isFresh = useIsFresh(shown?.offered ?? [])
 
   // Later dry runs name the resource of the first, so that they fail if it is recreated.
   const [resourceIds] = useState(() => new Map<string, string | undefined>())
@@ -34,8 +52,11 @@ export function usePreview<T>(action: Action<T> | false, once?: boolean) {
     action && action.key,
     async signal => {
       const preview = await load(signal)
-      const { key } = action as Action<T>
-      setShown(old => ({ key, preview, read: old?.key === key ? old.read : warningCodes(preview.effects) }))
+      const { key, subject = key } = action as Action<T>
+      setShown(old => {
+        const offered = old?.subject === subject ? old.offered : warnings(preview.effects)
+        return { key, subject, preview, offered }
+      })
       return preview
     },
     { delay: shown && DEBOUNCE_MS, ...(once ? {} : POLL) },
@@ -43,16 +64,20 @@ export function usePreview<T>(action: Action<T> | false, once?: boolean) {
 
   /** Shows the effects for which the action was refused, and returns the error to show with them. */
   function refused(effects: Effect[], preview = current?.preview) {
-    if (action) setShown({ key: action.key, preview: { ...preview, effects }, read: warningCodes(effects) })
+    if (action) {
+      const { key, subject = key } = action
+      setShown({ key, subject, preview: { ...preview, effects }, offered: warnings(effects) })
+    }
     return newWarning()
   }
 
   /** Returns the preview and the warnings that a confirmation accepts. It waits for a dry run that is still due. */
   async function confirm(signal: AbortSignal) {
-    if (current) return { shown: current.preview, accept: current.read }
+    if (current && isFresh) throw newWarning()
+    if (current) return { shown: current.preview, accept: warningCodes(current.offered) }
 
     const preview = await load(signal)
-    const seen = shown?.read ?? []
+    const seen = shown && !isFresh ? warningCodes(shown.offered) : []
     const codes = warningCodes(preview.effects)
     const texts = shown?.preview.effects.map(e => e.text) ?? []
     const isNew = (e: Effect) => e.warning && !(seen.includes(e.code) && texts.includes(e.text))
@@ -63,6 +88,7 @@ export function usePreview<T>(action: Action<T> | false, once?: boolean) {
   return {
     effects: (action && shown?.preview.effects) || [],
     error: action ? error : undefined,
+    isFresh,
     confirm,
     refused,
   }

@@ -97,7 +97,13 @@ export function ActionDialog<T>(props: Look & (WithPreview<T> | WithoutPreview))
         {extra}
         <Cancel text={button ? 'Cancel' : 'Close'} />
         {button && (
-          <button type="submit" class={destroys ? 'destroy' : 'main'} disabled={disabled} aria-busy={busy}>
+          <button
+            type="submit"
+            class={destroys ? 'destroy' : 'main'}
+            disabled={disabled}
+            aria-disabled={preview.isFresh || undefined}
+            aria-busy={busy}
+          >
             {button}
           </button>
         )}

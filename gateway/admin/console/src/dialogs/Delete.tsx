@@ -67,7 +67,7 @@ function DeleteDialog<T>({ queue, deletion, ...props }: Props<T>) {
       class="slim"
       destroys
       disabled={typed !== name}
-      action={deletion(save ? '0' : undefined)}
+      action={{ ...deletion(save ? '0' : undefined), subject: name }}
       around={downloadFirst}
     >
       {queue.can.bodies && (
@@ -106,11 +106,9 @@ export function DeleteQueue({ queue }: { queue: Queue }) {
       queue={queue}
       title={`Delete ${name}?`}
       button="Delete queue"
-      deletion={until => ({
-        ...action('delete', '/api/queues/{name}', { name, resourceId, query: { confirm: name, until } }),
-        // The download changes no effect. With a new key, messages that have just arrived would count as seen.
-        key: name,
-      })}
+      deletion={until =>
+        action('delete', '/api/queues/{name}', { name, resourceId, query: { confirm: name, until } })
+      }
       done={showOverview}
     />
   )
