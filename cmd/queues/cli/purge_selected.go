@@ -35,7 +35,7 @@ func (c *purgeCommand) purgeSelected(ctx context.Context, s *session, q *apitype
 	case c.DryRun:
 		return nil
 	case p.Matched == 0:
-		return errLeftUpstream(q.Name, q.Stage, countLeftUpstream(p))
+		return errUnreached(q, p)
 	case p.Count == 0:
 		return errors.New("no messages can be deleted, for the reasons above")
 	}
@@ -55,6 +55,14 @@ func (c *purgeCommand) purgeSelected(ctx context.Context, s *session, q *apitype
 	s.warnOfSavedButKept(result)
 	if kept := p.Matched - p.Count; kept > 0 {
 		return fmt.Errorf("%s in %s, for the reasons above", count(kept, "selected message remains", "selected messages remain"), q.Name)
+	}
+	return errUnreached(q, p)
+}
+
+// errUnreached returns an error if the queue may have matches that the plan could not find.
+func errUnreached(q *apitypes.QueueDetail, p *apitypes.Plan) error {
+	if p.Skipped > 0 {
+		return fmt.Errorf("matches may remain in %s, because %s could not be searched", q.Name, messages(p.Skipped))
 	}
 	return errLeftUpstream(q.Name, q.Stage, countLeftUpstream(p))
 }

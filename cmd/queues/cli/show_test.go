@@ -178,6 +178,10 @@ func TestSearchSaysWhatItSkipped(t *testing.T) {
 	w.run(piped("\xff needle"), "send jobs --binary").wantExit(0)
 	w.run(typed(""), "show jobs --find needle").wantExit(0, "No message matches.", "1 body was not searched")
 	w.run(typed(""), "redrive jobs --to other --find needle --dry-run").wantExit(0, "1 message could not be searched")
+
+	w.run(typed(""), "purge jobs --find needle --yes").wantExit(1, "matches may remain in jobs")
+	w.run(piped(""), "send jobs needle").wantExit(0)
+	w.run(typed(""), "purge jobs --find needle --yes").wantExit(1, "Deleted 1 message", "matches may remain in jobs")
 }
 
 func TestShowSince(t *testing.T) {

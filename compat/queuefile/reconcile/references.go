@@ -89,8 +89,16 @@ func redriveReferences(q *engine.Queue) []reference {
 	}}
 }
 
-func (p *planner) subscriberReferences(subscriber resourceKey, queues ...engine.QueueName) (refs []reference) {
-	reason := "the topic " + p.topicName(topic.Name(subscriber.name)) + " delivers messages to it"
+// topicPhrase names an existing topic in a reason, unless the caller may not see the topic.
+func (p *planner) topicPhrase(ctx context.Context, t *topic.Topic) string {
+	if !p.Topics.May(ctx, p.caller.Who, engine.ActionInspect, t) {
+		return "a topic that you may not see"
+	}
+	return "the topic " + p.topicName(t.Name)
+}
+
+func subscriberReferences(subscriber resourceKey, topicPhrase string, queues ...engine.QueueName) (refs []reference) {
+	reason := topicPhrase + " delivers messages to it"
 	for _, queue := range queues {
 		refs = append(refs, reference{from: subscriber, to: queueKey(queue), reason: reason})
 	}
@@ -120,9 +128,11 @@ func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 		if g.Topic == nil {
 			continue
 		}
+
+		phrase := p.topicPhrase(ctx, g.Topic)
 		for _, sub := range g.Subscriptions() {
 			if sub.State == topic.Confirmed {
-				p.addStoredReferences(p.subscriberReferences(subscriberKey(t.Name, sub.ID), sub.Queue, sub.DeadLetterQueue)...)
+				p.addStoredReferences(subscriberReferences(subscriberKey(t.Name, sub.ID), phrase, sub.Queue, sub.DeadLetterQueue)...)
 			}
 		}
 	}
@@ -136,7 +146,7 @@ func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 	}
 
 	for queue, name := range queues {
-		reason := "a removed subscriber of the topic " + p.topicName(name) + " may still send dead letters to it: wait for its deliveries, or add --force"
+		reason := "a removed subscriber of " + p.topicPhrase(ctx, &topic.Topic{Name: name}) + " may still send dead letters to it: wait for its deliveries, or add --force"
 		p.addReferences(reference{to: queueKey(queue), reason: reason})
 	}
 	return nil

@@ -86,7 +86,7 @@ func (p *planner) planSubscribers(ctx context.Context, t *topicStep) error {
 		if err := p.compareSubscriber(ctx, s); err != nil {
 			return err
 		}
-		p.addReferences(p.subscriberReferences(s.resourceKey, s.declared.Queues(t.Name)...)...)
+		p.addReferences(subscriberReferences(s.resourceKey, "the topic "+p.topicName(t.Name), s.declared.Queues(t.Name)...)...)
 		p.addPermissionCheck(func(ctx context.Context) error { return p.authorizeSubscriber(ctx, s) })
 
 		sub := topic.Subscription{

@@ -64,9 +64,10 @@ func (v *callerView) dependentsOfQueue(name engine.QueueName) ([]apitypes.Effect
 // of these queues, because a file can delete thousands.
 type queueUsers struct {
 	*callerView
-	names  []engine.QueueName
-	alarms []alarm.Alarm
-	tasks  []triage.Task
+	names []engine.QueueName
+	// idleAlarms are the alarms that cover none of the other queues.
+	idleAlarms []alarm.Alarm
+	tasks      []triage.Task
 	// removedFrom maps the dead-letter queues of removed subscriptions to their topics.
 	removedFrom map[engine.QueueName]topic.Name
 	// ofServer is the same as the server sees it. It is read on first use.
@@ -92,7 +93,7 @@ func (v *callerView) usersOfQueues(names ...engine.QueueName) (*queueUsers, erro
 	if users.tasks, err = v.api.options.Triage.Tasks(v.ctx, v.who, v.space, slices.Compact(sources)); err != nil {
 		return nil, err
 	}
-	if users.alarms, err = v.api.options.Alarms.Alarms(v.ctx); err != nil {
+	if users.idleAlarms, err = v.alarmsCoveringOnly(names); err != nil {
 		return nil, err
 	}
 	if users.removedFrom, err = v.api.options.Topics.DeadLetterQueuesOfRemoved(v.ctx); err != nil {
@@ -145,7 +146,7 @@ func (v *queueUsers) queueDependents(name engine.QueueName) ([]apitypes.Effect, 
 			"The queue has an upstream, in stage %s. The messages in the upstream are kept, but this server will no longer receive them.", stage))
 	}
 
-	effects = slices.Concat(effects, v.topicsSendingTo(q), v.alarmsWatchingOnly(q), v.tasksUsing(q))
+	effects = slices.Concat(effects, v.topicsSendingTo(q), v.alarmsWatching(q), v.tasksUsing(q))
 
 	declared, err := v.declaringFile(q.Queue.ID, "queue")
 	if err != nil {
@@ -203,18 +204,35 @@ func (r *request) topicLabel(name topic.Name) string {
 	return name.Name
 }
 
-// alarmsWatchingOnly describes the alarms that cover no other queue than q. An alarm on all queues does not
-// depend on any of them.
-func (v *queueUsers) alarmsWatchingOnly(q *monitor.Queue) (effects []apitypes.Effect) {
-	for _, a := range v.alarms {
-		coversAll := cmp.Or(a.Rule.Queues, "*") == "*"
-		if coversAll || !a.Rule.Covers(q.Queue.Name.Name) || !v.seesAlarm(a) {
-			continue
-		}
+// alarmsCoveringOnly returns the alarms that cover no queue except these. An alarm on all queues does not depend on
+// any of them.
+func (v *callerView) alarmsCoveringOnly(names []engine.QueueName) ([]alarm.Alarm, error) {
+	alarms, err := v.api.options.Alarms.Alarms(v.ctx)
+	if err != nil {
+		return nil, err
+	}
 
-		isOther := func(other *monitor.Queue) bool { return other != q && a.Rule.Covers(other.Queue.Name.Name) }
-		if !slices.ContainsFunc(v.queues(), isOther) {
-			effects = append(effects, warning("alarm:"+a.Name.Name, "The alarm %s watches no other queue, so it can no longer fire.", a.Name.Name))
+	isNamed := map[engine.QueueName]bool{}
+	for _, name := range names {
+		isNamed[name] = true
+	}
+
+	var only []alarm.Alarm
+	for _, a := range alarms {
+		coversAll := cmp.Or(a.Rule.Queues, "*") == "*"
+		isOther := func(q *monitor.Queue) bool { return !isNamed[q.Queue.Name] && a.Rule.Covers(q.Queue.Name.Name) }
+		if !coversAll && v.seesAlarm(a) && !slices.ContainsFunc(v.queues(), isOther) {
+			only = append(only, a)
+		}
+	}
+	return only, nil
+}
+
+// alarmsWatching describes the alarms that cover q, and have no queue left after the deletion.
+func (v *queueUsers) alarmsWatching(q *monitor.Queue) (effects []apitypes.Effect) {
+	for _, a := range v.idleAlarms {
+		if a.Rule.Covers(q.Queue.Name.Name) {
+			effects = append(effects, warning("alarm:"+a.Name.Name, "The alarm %s watches no queue that remains, so it can no longer fire.", a.Name.Name))
 		}
 	}
 	return effects

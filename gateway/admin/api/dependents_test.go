@@ -129,3 +129,25 @@ func TestSubscriptionReportsItsDeletedDeadLetterQueue(t *testing.T) {
 	e.create("dead")
 	e.get("/api/queues").wantFields("topicNotices", nil)
 }
+
+func TestPruningAllQueuesOfAnAlarmWarns(t *testing.T) {
+	t.Parallel()
+	e := setup{api: withFiles}.start(t)
+	e.apply("{owner: shop, queues: {q1: , q2: }}").wantStatus(200)
+	e.do("PUT", "/api/alarms/both", `{"queues":"q*","metric":"ApproximateNumberOfMessagesVisible","above":1}`).wantStatus(200)
+
+	e.apply("{owner: shop, queues: {q1: }}", "prune", "dryRun").wantFields("effects.*.code", "[changes]")
+	e.apply("{owner: shop}", "prune", "dryRun").wantFields("effects.*.code", "[changes alarm:both:q1 alarm:both:q2]")
+}
+
+func TestRefusedPruneDoesNotNameAHiddenTopic(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true, api: withFiles}.start(t)
+	team := e.as("sqs:*")
+	team.apply("{owner: team, queues: {q: }}").wantStatus(200)
+	operator := e.as("sqs:*", "sns:*")
+	operator.apply("{owner: other, topics: {secret: {subscriptions: [{queue: 'arn:aws:sqs:us-east-1:000000000000:q'}]}}}").wantStatus(200)
+
+	team.apply("{owner: team}", "prune", "dryRun").wantStatus(400).wantText("cannot be pruned: a topic that you may not see delivers")
+	operator.apply("{owner: team}", "prune", "dryRun").wantStatus(400).wantText("cannot be pruned: the topic secret delivers")
+}

@@ -120,7 +120,7 @@ func planBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (
 
 	effects := b.effects(&plan, out)
 	if !in.DryRun && !plan.Complete() {
-		effects = append(effects, b.unexaminedEffects(&plan)...)
+		effects = b.withUnexamined(effects)
 	}
 
 	// Messages that arrive from now on are not part of the effects.

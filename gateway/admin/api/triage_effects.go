@@ -2,6 +2,7 @@ package api
 
 import (
 	"fmt"
+	"slices"
 
 	"queues/engine"
 	"queues/engine/monitor/diagnose"
@@ -35,10 +36,12 @@ func (b *bulkRequest) effects(plan *triage.Plan, out *apitypes.Plan) []apitypes.
 	return effects
 }
 
-// unexaminedEffects returns the warnings of a real request whose plan covers only the first part of the queue. They
-// stand for the warnings of the other messages, which the task will not check.
-func (b *bulkRequest) unexaminedEffects(plan *triage.Plan) (effects []apitypes.Effect) {
-	if b.Kind == triage.Delete && plan.Count == 0 {
+// withUnexamined completes the effects of a real request whose plan covers only the first part of the queue. The
+// added warnings stand for the warnings of the other messages, which the task will not check.
+func (b *bulkRequest) withUnexamined(effects []apitypes.Effect) []apitypes.Effect {
+	if b.Kind == triage.Delete {
+		// The plan's count would understate the deletion.
+		effects = slices.DeleteFunc(effects, func(e apitypes.Effect) bool { return e.Code == "messages" })
 		effects = append(effects, warning("messages", "All selected messages will be deleted permanently."))
 	}
 
@@ -111,7 +114,8 @@ func (b *bulkRequest) effectsOfChanges(plan *triage.Plan) (effects []apitypes.Ef
 
 // endOfGroupEffect states the change of order that no redrive of a FIFO queue can avoid.
 var endOfGroupEffect = note("end_of_group",
-	"A redriven message goes to the end of its FIFO group, so newer messages that are already in the destination come before it.")
+	"A redriven message goes to the end of its FIFO group, so newer messages that are already in the destination come before it. "+
+		"If the redrive is stopped, a message that fails again returns behind the remaining dead letters of its group.")
 
 // splitGroupEffect warns of a redrive of only the first dead letters of a FIFO group.
 var splitGroupEffect = warning("reorder",

@@ -194,3 +194,17 @@ func TestRequestOnALongQueueMustAcceptWhatItCannotCheck(t *testing.T) {
 		})
 	}
 }
+
+func TestDeleteInALongQueueDoesNotUnderstateItsCount(t *testing.T) {
+	t.Parallel()
+	e := setup{store: func(model engine.Store, clock engine.Clock, _ *engine.Wakeups) engine.Store {
+		return slowPeeks{Store: model, clock: clock.(*storetest.ManualClock)}
+	}}.start(t)
+	e.create("q")
+	e.send("q", "hit")
+	e.sendMany("q", 1100)
+	e.send("q", "hit")
+
+	e.do("POST", "/api/queues/q/delete", `{"find":"hit","confirm":"q"}`).wantError(409, "not_accepted").
+		wantFields("error.details.effects.*.text", "[All selected messages will be deleted permanently.]")
+}
