@@ -90,6 +90,7 @@ func TestKeyboardOnlyOperation(t *testing.T) {
 		check(t, p.tab.KeyActions().Press(input.ShiftLeft).Type('X').Do())
 		p.see("3 selected", "3 messages will be sent back to payments")
 
+		p.waitUntil("an enabled button", `() => !document.querySelector('[data-key=r][aria-disabled=true]')`)
 		p.press('r')
 		p.hasFocus("button", "Try one first")
 		p.tabTo("button", "Redrive 3")

@@ -1,6 +1,7 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { DEBOUNCE_MS } from '../parts/controls'
 import { warningCodes, type Action, type Effect, type Preview } from './action'
+import { useIsFresh } from './useIsFresh'
 import { POLL, useLoad } from './useLoad'
 
 /** The latest dry run of a request, and the warnings that a confirmation accepts. */
@@ -11,23 +12,9 @@ interface Shown {
   offered: Effect[]
 }
 
-/** A click or a key press that follows a warning sooner than this was begun without knowing the warning. */
-const REACTION_MS = 600
-
 const warnings = (effects: Effect[]) => effects.filter(e => e.warning)
 
 const newWarning = () => new Error('Nothing was changed yet. Read the warnings, and then confirm again.')
-
-/** Reports whether the warnings have appeared too recently for the user to have noticed them. */
-function useIsFresh(offered: Effect[]) {
-  const text = offered.map(e => e.text).join('\n')
-  const [noticed, setNoticed] = useState('')
-  useEffect(() => {
-    const timer = setTimeout(() => setNoticed(text), text ? REACTION_MS : 0)
-    return () => clearTimeout(timer)
-  }, [text])
-  return !!text && text !== noticed
-}
 
 /**
  * Makes the dry run of an action, and repeats it unless `once` is set. A confirmation accepts the warnings of the
@@ -37,7 +24,7 @@ function useIsFresh(offered: Effect[]) {
 export function usePreview<T>(action: Action<T> | false, once?: boolean) {
   const [shown, setShown] = useState<Shown>()
   const current = action && shown?.key === action.key ? shown : undefined
-  const isFresh = useIsFresh(shown?.offered ?? [])
+  const isFresh = useIsFresh(shown?.offered.map(e => e.text) ?? [])
 
   // Later dry runs name the resource of the first, so that they fail if it is recreated.
   const [resourceIds] = useState(() => new Map<string, string | undefined>())

@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { action, warningCodes } from '../../api/action'
 import type { Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
+import { useIsFresh } from '../../api/useIsFresh'
 import { fieldsOf, previewOf } from '../../body/fields'
 import { actAtOnce } from '../../dialogs/ActionDialog'
 import { Checkbox, Field, Select } from '../../parts/controls'
@@ -56,7 +57,9 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   const dryRun = useDryRun(queue, hasTarget ? request : undefined)
   const plan = hasTarget && dryRun.phase !== 'partial' && dryRun.phase !== 'stopped' ? dryRun.data : undefined
   const n = plan?.count ?? 0
-  const isReady = dryRun.phase === 'done' && n > 0 && !changes.some(lacksField)
+  const accept = warningCodes(plan?.effects ?? [])
+  const isFresh = useIsFresh(accept)
+  const isReady = dryRun.phase === 'done' && n > 0 && !isFresh && !changes.some(lacksField)
   const trial = useTrial(JSON.stringify(request))
   const wasDeleted = trial.task?.outcome === 'deleted'
   const matched = plan?.matched
@@ -68,8 +71,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   // Only messages that the dry run saw are affected. Later arrivals stay.
   function post(how: Schema['Redrive'], done: (result: Plan) => string) {
     if (!plan || !isReady) return
-    const { until, effects } = plan
-    const body = { ...request, ...how, until, expect: n, accept: warningCodes(effects) }
+    const body = { ...request, ...how, until: plan.until, expect: n, accept }
     const redrive = action('post', '/api/queues/{name}/redrive', { name, resourceId, body })
     run(() => actAtOnce(`Redrive from ${name}?`, 'Redrive', redrive, done))
   }
