@@ -13,7 +13,7 @@ type adminCommand struct {
 	Encryption    encryptionCommand    `cmd:"" help:"Manage the keys that encrypt messages at rest."`
 	Postgres      postgresCommand      `cmd:"" help:"Set up and maintain a PostgreSQL database."`
 	RotateHandles rotateHandlesCommand `cmd:"" help:"Replace the secret that signs receipt handles."`
-	Resume        adminResumeCommand   `cmd:"" help:"Resume the subscriptions and alarm channels that were paused by restoring a backup."`
+	Resume        adminResumeCommand   `cmd:"" help:"Resume the subscriptions and alarm channels that were paused because the data was restored or copied."`
 	Bench         benchCommand         `cmd:"" help:"Measure the throughput and latency of any SQS server."`
 	Manpage       manpageCommand       `cmd:"" help:"Print the man page."`
 }
@@ -37,7 +37,7 @@ func (*adminResumeCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 
-	s.done(got, "Resumed any alarm channels that a restore had paused, and %s.", count(got.value.Resumed, "subscription", "subscriptions"))
+	s.done(got, "Resumed any alarm channels that a restore or a copy had paused, and %s.", count(got.value.Resumed, "subscription", "subscriptions"))
 	if got.value.Left > 0 {
 		return errors.New("the server cannot read " + number(got.value.Left) + " more subscriptions, which remain paused; restart it with --encryption-keys, then run this command again")
 	}

@@ -21,7 +21,7 @@ type migrateCommand struct {
 	Attach migrateAttachCommand `cmd:"" suggest:"create" help:"Attach an AWS account, or a single SQS queue."`
 	Switch migrateSwitchCommand `cmd:"" suggest:"cutover" help:"Switch a queue or a topic from AWS to this server, or back."`
 	Return migrateReturnCommand `cmd:"" suggest:"rollback" help:"Move the local messages and dead letters of rolled-back queues to AWS."`
-	Resume migrateResumeCommand `cmd:"" help:"Resume a migration that was paused by restoring a backup."`
+	Resume migrateResumeCommand `cmd:"" help:"Resume a migration that was paused because the data was restored or copied."`
 	Detach migrateDetachCommand `cmd:"" suggest:"delete" help:"Detach the AWS account or queues, leaving AWS unchanged."`
 }
 
@@ -159,7 +159,7 @@ type migrateResumeCommand struct {
 }
 
 func (*migrateResumeCommand) Help() string {
-	return "Resume only if the restored server replaces the original. A copy would take production messages from AWS." +
+	return "Resume only if this server replaces the original. A copy would take production messages from AWS." +
 		examples("queues migrate resume", "queues migrate resume orders")
 }
 
