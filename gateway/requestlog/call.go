@@ -132,6 +132,9 @@ func (i *Injected) ExplainsError() bool { return i != nil && i.Failed }
 // Failed reports whether the call has an error that was not injected.
 func (c *Call) Failed() bool { return c.Failure != nil && !c.Injected.ExplainsError() }
 
+// IsSlow reports whether the call took over 10 ms, in the whole microseconds that the admin API shows.
+func (c *Call) IsSlow() bool { return c.Took.Truncate(time.Microsecond) > 10*time.Millisecond }
+
 // Summary returns a short description of the call's result, such as "3 messages" or the error text. It
 // returns "" if there is nothing to add to the action's name.
 func (c *Call) Summary() string {

@@ -41,6 +41,9 @@ type Log struct {
 	changed chan struct{}
 	seconds [HistorySeconds]SecondTotals
 	actions map[string]*ActionTotals
+	// timings is a ring of the last calls, and timed counts all calls that were added to it.
+	timings [MaxCalls]timing
+	timed   uint64
 }
 
 type slot struct {

@@ -13,7 +13,15 @@ const HistorySeconds = 600
 type SecondTotals struct {
 	Calls  int64
 	Errors int64
-	unix   int64
+	// Slow counts the calls for which [Call.IsSlow] is true.
+	Slow int64
+	unix int64
+}
+
+// timing is the working time of a call, and the Unix second in which the call ended.
+type timing struct {
+	unix int64
+	took time.Duration
 }
 
 // latencyBounds are the upper bounds of the latency buckets.
@@ -79,6 +87,12 @@ func (l *Log) count(c *Call) {
 	a.Took += c.Took
 	a.Empty += uint64(c.Folded)
 
+	l.timings[l.timed%MaxCalls] = timing{unix: unix, took: c.Took}
+	l.timed++
+	if c.IsSlow() {
+		s.Slow++
+	}
+
 	f := c.Failure
 	if c.Failed() {
 		s.Errors++
@@ -100,6 +114,20 @@ func (l *Log) Actions() map[string]ActionTotals {
 		actions[name] = snapshot
 	}
 	return actions
+}
+
+// Durations returns the working times of the calls of the last 60 seconds, or of the last [MaxCalls] calls if there
+// were more. Unlike [Log.Recent], it does not merge empty receives.
+func (l *Log) Durations(now time.Time) []time.Duration {
+	durations := make([]time.Duration, 0, MaxCalls)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, t := range l.timings[:min(l.timed, MaxCalls)] {
+		if now.Unix()-t.unix < 60 {
+			durations = append(durations, t.took)
+		}
+	}
+	return durations
 }
 
 // History returns the call counts per second, ending with the current second.

@@ -16,11 +16,6 @@ import (
 	"queues/protocol/sqs"
 )
 
-const (
-	// slowCall is the time past which a call counts as slow.
-	slowCall = 10 * time.Millisecond
-)
-
 // listCalls returns the recent requests to the API port. It includes all accounts and regions, to help
 // find misconfigured clients, and is therefore restricted to operators.
 func listCalls(r *request) (any, error) {
@@ -52,7 +47,7 @@ func listCalls(r *request) (any, error) {
 	}
 
 	list := apitypes.CallList{Calls: []apitypes.Call{}, Next: fmt.Sprintf("%d-%d", latest, now.UnixMilli()), Can: r.permissions()}
-	summarizeCalls(&list, recent[:min(len(recent), requestlog.MaxCalls)], r.api.options.Calls.History(now), now)
+	summarizeCalls(&list, r.api.options.Calls, now)
 	list.SinceStart = !r.api.options.Calls.Covers(time.Minute)
 
 	s, err := viewFor(r, 0)
@@ -66,7 +61,7 @@ func listCalls(r *request) (any, error) {
 		// A cursor beyond the latest revision comes from another node, so it hides no calls.
 		seen := c.Rev <= after && after <= latest
 		passesErrorFilter := !failed || c.Failed()
-		passesSlowFilter := !slow || c.Took > slowCall
+		passesSlowFilter := !slow || c.IsSlow()
 		if !seen && passesErrorFilter && passesSlowFilter && callMentions(c, find) {
 			list.Calls = append(list.Calls, callRowOf(c, s.view.Places))
 		}
@@ -122,27 +117,20 @@ func awaitCalls(r *request) (uint64, error) {
 	return rev, nil
 }
 
-// summarizeCalls computes the last minute's statistics. Counts cover all calls, and durations only
-// the retained ones.
-func summarizeCalls(l *apitypes.CallList, recent []requestlog.Call, history [requestlog.HistorySeconds]requestlog.SecondTotals, now time.Time) {
-	for i, s := range history {
+// summarizeCalls computes the last minute's statistics. Counts cover all calls, and percentiles at most the last
+// [requestlog.MaxCalls] calls.
+func summarizeCalls(l *apitypes.CallList, log *requestlog.Log, now time.Time) {
+	for i, s := range log.History(now) {
 		l.History.Calls[i] = s.Calls
 		l.History.Errors[i] = s.Errors
 		if i >= requestlog.HistorySeconds-60 {
 			l.Rate += s.Calls
 			l.Errors += s.Errors
+			l.Slow += s.Slow
 		}
 	}
 
-	var took []time.Duration
-	for i := range recent {
-		if c := &recent[i]; now.Unix()-c.At.Unix() < 60 {
-			took = append(took, c.Took)
-			if c.Took > slowCall {
-				l.Slow++
-			}
-		}
-	}
+	took := log.Durations(now)
 	if n := len(took); n > 0 {
 		slices.Sort(took)
 		l.P50 = milliseconds(took[(n*50-1)/100])

@@ -47,6 +47,28 @@ func TestCallsIncludeStatisticsAndHints(t *testing.T) {
 	}
 }
 
+func TestSlowCallIsCountedAfterOthersDisplaceIt(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("orders")
+	e.called("shop", named("orders"), time.Second)
+	for range requestlog.MaxCalls {
+		e.called("shop", named("orders"), time.Millisecond)
+	}
+	e.get("/api/calls").wantFields("rate", requestlog.MaxCalls+1, "slow", 1, "p99", 1)
+}
+
+func TestLatenciesIncludeEveryMergedCall(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	for _, took := range []time.Duration{30 * time.Millisecond, 20 * time.Millisecond, time.Millisecond} {
+		trace := e.calls.Begin(requestlog.Who{})
+		trace.Opened(engine.ActionReceive, named("sms"), &engine.Queue{})
+		trace.End("ReceiveMessage", 200, took, nil)
+	}
+	e.get("/api/calls").wantFields("calls.#", 1, "rate", 3, "slow", 2, "p50", 20, "p99", 30)
+}
+
 func TestMergedCallKeepsItsID(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)

@@ -32,7 +32,7 @@ type CallList struct {
 	Calls   []Call  `json:"calls"`
 	Rate    int64   `json:"rate"`
 	Errors  int64   `json:"errors"`
-	Slow    int     `json:"slow"`
+	Slow    int64   `json:"slow"`
 	P50     float64 `json:"p50"`
 	P99     float64 `json:"p99"`
 	History struct {

@@ -13,6 +13,9 @@ import { pluralize, formatInteger } from '../../text/format'
 import { CallColumns, CallRow } from './Call'
 import { useCalls } from './useCalls'
 
+/** The server keeps the rows and the durations of this many calls. */
+const KEPT_CALLS = 2000
+
 const millis = (ms: number) => `${ms < 10 ? ms.toFixed(ms < 0.1 ? 2 : 1) : formatInteger(ms)} ms`
 
 export function CallsPage({ server }: { server?: Schema['Server'] }) {
@@ -33,7 +36,8 @@ export function CallsPage({ server }: { server?: Schema['Server'] }) {
       ) : (
         'No errors'
       )}{' '}
-      and {pluralize(data.slow, 'slow call')} {period}. Median {millis(data.p50)}, p99 {millis(data.p99)}.
+      and {pluralize(data.slow, 'slow call')} {period}. Median {millis(data.p50)}, p99 {millis(data.p99)}
+      {rate > KEPT_CALLS && ` over the last ${formatInteger(KEPT_CALLS)} calls`}.
     </>
   )
 
@@ -58,7 +62,7 @@ export function CallsPage({ server }: { server?: Schema['Server'] }) {
           ]}
         />
         <span class="soft not-phone">
-          This node keeps the last 2,000 calls and 500 older errors, without bodies.
+          This node keeps the last {formatInteger(KEPT_CALLS)} calls and 500 older errors, without bodies.
         </span>
       </div>
       <LiveTable
