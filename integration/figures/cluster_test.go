@@ -116,6 +116,7 @@ func (c *cluster) start() {
 		c.check(err)
 	}
 	c.ledger.isUp[minuteNumber(c.ledger.now)] = true
+	c.awaitAlarms()
 }
 
 func (c *cluster) stop() {
@@ -133,37 +134,44 @@ func (c *cluster) next() *node {
 	return c.nodes[c.calls%len(c.nodes)]
 }
 
-// useFirstNode gives the next turn to the first node.
-func (c *cluster) useFirstNode() { c.calls = len(c.nodes) - 1 }
+// useNode gives the next turn to the node with this index.
+func (c *cluster) useNode(i int) { c.calls = len(c.nodes) + i - 1 }
 
 func urlOf(q *queue) *string { return new("/000000000000/" + q.name) }
 
-func (c *cluster) observe() { c.ledger.observe(minuteNumber(c.ledger.now)) }
+// observe follows each change of the ledger's messages.
+func (c *cluster) observe() {
+	c.ledger.observe(minuteNumber(c.ledger.now))
+	c.awaitAlarms()
+}
 
-// advanceTo moves the clock to a time such as "1m30s" after the start. It stops at each deadline on the way, and lets
-// the server apply the deadline, so that the effect falls into the right minute.
+// advanceTo moves the clock to a time such as "1m30s" after the start. It stops at each deadline and each change of an
+// alarm on the way, so that the effect falls into the right minute.
 func (c *cluster) advanceTo(elapsed string) {
 	d, err := time.ParseDuration(elapsed)
 	c.check(err)
 
 	isUp := c.nodes[0] != nil
 	for c.ledger.now.Before(start.Add(d)) {
-		changed := c.ledger.tick()
+		if c.ledger.tick() {
+			c.applyDeadlines()
+		}
 		if isUp {
 			c.ledger.isUp[minuteNumber(c.ledger.now)] = true
-		}
-		if !changed {
-			continue
-		}
-
-		c.clock.Set(c.ledger.now)
-		for _, q := range c.ledger.queues {
-			in := &sqs.GetQueueAttributesInput{QueueUrl: urlOf(q), AttributeNames: []types.QueueAttributeName{"All"}}
-			_, err := c.next().sqs.GetQueueAttributes(c.t.Context(), in)
-			c.check(err)
+			c.awaitAlarms()
 		}
 	}
 	c.clock.Set(c.ledger.now)
+}
+
+// applyDeadlines moves the clock to the ledger's time, and makes the servers apply what is due in each queue.
+func (c *cluster) applyDeadlines() {
+	c.clock.Set(c.ledger.now)
+	for _, q := range c.ledger.queues {
+		in := &sqs.GetQueueAttributesInput{QueueUrl: urlOf(q), AttributeNames: []types.QueueAttributeName{"All"}}
+		_, err := c.next().sqs.GetQueueAttributes(c.t.Context(), in)
+		c.check(err)
+	}
 }
 
 func (c *cluster) create(q queue) *queue {
@@ -214,6 +222,14 @@ func (c *cluster) send(q *queue, delay time.Duration, bodies ...string) {
 	}
 }
 
+// numbered returns n different bodies.
+func numbered(n int) (bodies []string) {
+	for i := range n {
+		bodies = append(bodies, strconv.Itoa(i))
+	}
+	return bodies
+}
+
 // measureOverhead learns how many bytes the store keeps with the only message of q, apart from what SQS counts, and
 // applies that to the similar queues too. It depends on the sender, the type of the queue and encryption.
 func (c *cluster) measureOverhead(q *queue, similar ...*queue) {
@@ -257,6 +273,24 @@ func (c *cluster) receive(q *queue, timeout time.Duration) {
 		c.t.Fatalf("ReceiveMessage(%s) = %q, want %q", q.name, got, want)
 	}
 	c.observe()
+}
+
+// consume receives any ten messages of a longer queue, and deletes them.
+func (c *cluster) consume(q *queue) {
+	n := c.next()
+	out, err := n.sqs.ReceiveMessage(c.t.Context(), &sqs.ReceiveMessageInput{QueueUrl: urlOf(q), MaxNumberOfMessages: 10, VisibilityTimeout: 60})
+	c.check(err)
+	n.ledger.count(q, "receives", len(out.Messages))
+
+	for _, m := range out.Messages {
+		c.handles[*m.Body] = m.ReceiptHandle
+		c.ledger.deliver(q, q.messages[*m.Body], time.Minute)
+	}
+	c.observe()
+
+	for _, m := range out.Messages {
+		c.delete(q, *m.Body)
+	}
 }
 
 func (c *cluster) delete(q *queue, bodies ...string) {

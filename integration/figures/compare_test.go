@@ -32,6 +32,7 @@ type queueRow struct {
 	LastReceive       time.Time
 	DeadLetters       count
 	History           map[string][]int64
+	Trend             trend
 }
 
 type count struct{ Count int64 }
@@ -92,8 +93,9 @@ type charts struct {
 }
 
 type mark struct {
-	At   time.Time
-	Kind string
+	At    time.Time
+	Kind  string
+	Alarm string
 }
 
 type deadLetterRow struct {
@@ -181,6 +183,7 @@ func (c *cluster) wantFigures() {
 	wantResponse(c, "/api/server", serverInfo{Namespaces: []namespace{{Queues: len(l.queues), Topics: 1}}})
 	wantResponse(c, "/api/tasks", taskList{Tasks: l.tasks})
 	c.wantTopicFigures()
+	c.wantAlarmFigures()
 	for _, n := range c.nodes {
 		c.wantNodeFigures(n)
 	}
@@ -200,6 +203,9 @@ func wantFromNode[T any](c *cluster, n *node, path string, want T) {
 		cmp.AllowUnexported(queueDetail{}),
 		cmpopts.EquateEmpty(),
 		cmpopts.IgnoreMapEntries(func(_ string, series []int64) bool { return len(series) == 0 }),
+		incidentOrder,
+		cmpopts.SortSlices(func(a, b mark) bool { return fmt.Sprint(a) < fmt.Sprint(b) }),
+		cmpopts.SortSlices(func(a, b cause) bool { return a.Name < b.Name }),
 		cmpopts.SortSlices(func(a, b topologyRow) bool { return a.Name < b.Name }),
 		cmpopts.SortSlices(func(a, b consumerRow) bool { return a.Queue < b.Queue }),
 		cmpopts.SortSlices(func(a, b messageRow) bool {
@@ -271,6 +277,7 @@ func (l *ledger) rowOf(q *queue) queueRow {
 		LastSend:          q.lastSend,
 		LastReceive:       q.lastReceive,
 		History:           map[string][]int64{"visible": l.lastHour(q, lastOf("visible"))},
+		Trend:             l.trendOf(q),
 	}
 	if row.Visible+row.InFlight > 0 {
 		row.Oldest = q.oldest()
@@ -300,6 +307,8 @@ func (l *ledger) detailOf(q *queue) queueDetail {
 // chartsOf returns a queue's history since the start, in periods of step minutes.
 func (l *ledger) chartsOf(q *queue, step int) charts {
 	want := charts{From: start, Sums: map[string][]*int64{}, Last: map[string][]*int64{}, Peak: map[string][]*int64{}}
+	want.Marks = l.alarmMarks(q)
+
 	current := minuteNumber(l.now)
 	for first := 0; first <= current; first += step {
 		period := minute{sums: map[string]int64{}, peak: map[string]int64{}}

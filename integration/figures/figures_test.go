@@ -33,13 +33,17 @@ func runTraffic(c *cluster) {
 	bulk := c.create(queue{name: "bulk", retention: 4 * day})
 	pushed := c.create(queue{name: "pushed", retention: 4 * day})
 	feed := c.create(queue{name: "feed", retention: 4 * day})
+	backlog := c.create(queue{name: "backlog", retention: 4 * day})
+	failing := c.create(queue{name: "failing", retention: 4 * day})
 	c.createTopic(feed)
+	c.createAlarms()
 
 	// Messages come and go within one minute.
 	c.advanceTo("2s")
 	c.send(orders, 0, "a", "bb", "ccc")
 	c.send(brief, 0, "purged")
-	c.measureOverhead(brief, orders, dead)
+	c.measureOverhead(brief, orders, dead, backlog, failing)
+	c.send(backlog, 0, numbered(30)...)
 	c.send(ordered, 0, "x")
 	c.measureOverhead(ordered)
 	c.send(ordered, 0, "y", "x")
@@ -56,18 +60,23 @@ func runTraffic(c *cluster) {
 	c.delete(orders, "a", "bb", "ccc")
 	c.advanceTo("1m")
 	c.wantFigures()
+	c.wantTrend(backlog, "+30 in 1 min")
 
 	// Two messages fail twice and become dead letters. Another is delayed, and another expires.
 	c.advanceTo("1m5s")
 	c.send(orders, 0, "poison 1", "poison 2", "retried")
 	c.send(orders, 2*time.Minute, "delayed")
 	c.send(brief, 0, "expires")
-	c.useFirstNode()
+	c.send(failing, 0, numbered(10)...)
+	c.receive(failing, 20*time.Second)
+	c.useNode(0)
 	c.receive(orders, 20*time.Second)
 	c.advanceTo("1m50s")
+	c.receive(failing, 30*time.Second)
 	c.receive(orders, 30*time.Second)
 	c.advanceTo("2m")
 	c.wantFigures()
+	c.wantTrend(failing, "failing")
 
 	c.advanceTo("2m10s")
 	c.delete(orders, "retried")
@@ -80,13 +89,15 @@ func runTraffic(c *cluster) {
 	// The dead letters wait through a quiet minute, and are then redriven. Recent messages are per node, so the node
 	// that has received them must see the redrive to know their outcome.
 	c.advanceTo("5m20s")
-	c.useFirstNode()
+	c.useNode(0)
 	c.redrive(orders)
 	c.wantDeadLetters("orders", "poison 1", "poison 2")
 	c.receive(orders, 10*time.Minute)
 	c.delete(orders, "poison 1")
+	c.consume(backlog)
 	c.advanceTo("6m")
 	c.wantFigures()
+	c.wantTrend(backlog, "empty in 10 min")
 
 	// All servers are down for two whole minutes, with messages in each state.
 	c.advanceTo("6m10s")
@@ -97,6 +108,9 @@ func runTraffic(c *cluster) {
 	c.start()
 	c.delete(orders, "delayed")
 	c.publish("order", "third")
+	for range 6 {
+		c.receive(brief, time.Minute) // the list of calls merges empty receives, but each has its own duration
+	}
 	c.advanceTo("10m")
 	c.wantFigures()
 

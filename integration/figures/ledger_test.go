@@ -17,15 +17,17 @@ var (
 )
 
 // ledger is the test's own account of its traffic. It follows the documented rules of SQS, and reads no figure from a
-// server but the overhead of a stored message.
+// server but the overhead of a stored message and the duration of a single call.
 type ledger struct {
 	now    time.Time
 	queues map[string]*queue
 	// isUp has the numbers of the minutes in which a server ran.
 	isUp map[int]bool
 	// tasks has the newest task first.
-	tasks []task
-	topic *topic
+	tasks     []task
+	topic     *topic
+	alarms    []alarm
+	incidents []incident
 }
 
 type queue struct {
@@ -148,14 +150,18 @@ func (l *ledger) receive(q *queue, timeout time.Duration) (bodies []string) {
 			continue
 		}
 
-		m.state = "inFlight"
-		m.due = l.now.Add(timeout)
-		m.receives++
-		q.lastReceive = l.now
-		l.count(q, "received", 1)
+		l.deliver(q, m, timeout)
 		bodies = append(bodies, body)
 	}
 	return bodies
+}
+
+func (l *ledger) deliver(q *queue, m *message, timeout time.Duration) {
+	m.state = "inFlight"
+	m.due = l.now.Add(timeout)
+	m.receives++
+	q.lastReceive = l.now
+	l.count(q, "received", 1)
 }
 
 func (l *ledger) remove(q *queue, body, series string) {

@@ -1,8 +1,11 @@
 package figures
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"queues/engine/base/polltest"
@@ -16,11 +19,12 @@ const chartSeconds = 600
 type nodeLedger struct {
 	cluster *cluster
 	node    *node
-	// calls and errors count by Unix second.
-	calls  map[int64]int64
-	errors map[int64]int64
-	uses   map[*queue]*use
-	copies copyCounts
+	// calls, errors and durationsMS are by Unix second.
+	calls       map[int64]int64
+	errors      map[int64]int64
+	durationsMS map[int64][]float64
+	uses        map[*queue]*use
+	copies      copyCounts
 }
 
 // use has the sends, receives and deletes of one queue, by these names.
@@ -31,10 +35,17 @@ type use struct {
 }
 
 func newNodeLedger(c *cluster) *nodeLedger {
-	return &nodeLedger{cluster: c, calls: map[int64]int64{}, errors: map[int64]int64{}, uses: map[*queue]*use{}}
+	return &nodeLedger{
+		cluster:     c,
+		calls:       map[int64]int64{},
+		errors:      map[int64]int64{},
+		durationsMS: map[int64][]float64{},
+		uses:        map[*queue]*use{},
+	}
 }
 
 func (l *nodeLedger) Do(request *http.Request) (*http.Response, error) {
+	began := time.Now()
 	response, err := l.cluster.http.Do(request)
 	if err != nil {
 		return nil, err
@@ -52,6 +63,7 @@ func (l *nodeLedger) Do(request *http.Request) (*http.Response, error) {
 		l.cluster.get(l.node, "/api/calls?limit=1", &got)
 		return got.History.Calls[chartSeconds-1] >= l.calls[second]
 	})
+	l.addDuration(began)
 	return response, nil
 }
 
@@ -90,6 +102,16 @@ type consumerRow struct {
 	Visible  int64
 	InFlight int64
 	Totals   consumerTotals
+}
+
+type consumerDetail struct {
+	Totals     consumerTotals
+	Deliveries []delivery
+}
+
+type delivery struct {
+	Messages int
+	TookMS   int64
 }
 
 type consumerTotals struct {
@@ -144,6 +166,7 @@ func (c *cluster) wantNodeFigures(n *node) {
 	}
 	wantFromNode(c, n, "/api/consumers?find=poller", pollers)
 	wantFromNode(c, n, "/api/calls", n.ledger.callsAt(now))
+	wantFromNode(c, n, "/api/calls", n.ledger.latenciesAt(now))
 }
 
 // callsAt returns the calls of each second of the chart, and the totals of its last minute.
@@ -160,35 +183,54 @@ func (l *nodeLedger) callsAt(now time.Time) (list callList) {
 	return list
 }
 
-// deliverByPush sends messages, and lets a new push subscription deliver them in one batch. Any node may run the
-// subscription, so the sum of the nodes' totals is compared.
+// deliverByPush sends messages, and lets a new push subscription deliver them in one batch, which takes two seconds.
+// Any node may run the subscription, so the sum of the nodes' totals is compared.
 func (c *cluster) deliverByPush(q *queue, bodies ...string) {
-	endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	const took = 2 * time.Second
+	var hasArrived atomic.Bool
+	processing, respond := context.WithCancel(c.t.Context())
+	endpoint := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		hasArrived.Store(true)
+		<-processing.Done()
+	}))
 	defer endpoint.Close()
+	defer respond()
+
 	c.send(q, 0, bodies...)
 	settings := `{"endpoint":"` + endpoint.URL + `","batchSize":10,"batchTimeoutSeconds":0}`
 	c.callAdmin(c.next(), http.MethodPost, "/api/queues/"+q.name+"/subscription", settings, new(any))
 
+	polltest.Until(c.t, "the batch to reach the endpoint", hasArrived.Load)
+	c.ledger.receive(q, time.Minute)
+	c.observe()
+
+	c.advanceTo((c.ledger.now.Sub(start) + took).String())
+	respond()
+
 	var sum consumerTotals
+	var deliveries []delivery
 	want := consumerTotals{Batches: 1, Acked: int64(len(bodies))}
 	polltest.Until(c.t, "the totals of the push subscription to include its deliveries", func() bool {
 		sum = consumerTotals{}
+		deliveries = nil
 		for _, n := range c.nodes {
-			var row consumerRow
+			var row consumerDetail
 			c.get(n, "/api/queues/"+q.name+"/consumers/subscription", &row)
 			sum.Batches += row.Totals.Batches
 			sum.FailedBatches += row.Totals.FailedBatches
 			sum.Acked += row.Totals.Acked
 			sum.Retried += row.Totals.Retried
+			deliveries = append(deliveries, row.Deliveries...)
 		}
 		return sum.Acked >= want.Acked
 	})
 	if sum != want {
 		c.t.Errorf("the totals of the push subscription are %+v, want %+v", sum, want)
 	}
+	if want := []delivery{{Messages: len(bodies), TookMS: took.Milliseconds()}}; !slices.Equal(deliveries, want) {
+		c.t.Errorf("the deliveries of the push subscription are %+v, want %+v", deliveries, want)
+	}
 
-	c.ledger.receive(q, time.Minute)
-	c.observe()
 	for _, body := range bodies {
 		c.ledger.remove(q, body, "deleted")
 	}

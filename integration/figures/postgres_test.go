@@ -9,8 +9,12 @@ import (
 	"queues/engine/store/postgres/pgtest"
 )
 
+func newPostgreSQLCluster(t *testing.T) *cluster {
+	database := server.Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
+	return newCluster(t, server.Config{Database: database, Recent: new(true)}, 2)
+}
+
 func TestFiguresOnTwoPostgreSQLNodes(t *testing.T) {
 	t.Parallel()
-	database := server.Database{Store: pgtest.URL(t), StoreSchema: pgtest.Schema(t)}
-	runTraffic(newCluster(t, server.Config{Database: database, Recent: new(true)}, 2))
+	runTraffic(newPostgreSQLCluster(t))
 }

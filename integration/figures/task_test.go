@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
 	"queues/engine/base/polltest"
@@ -37,9 +36,7 @@ func (l *ledger) addTask(kind string, source *queue) {
 // deleteByTask fills a queue with more messages than one commit deletes, and deletes them through the admin API.
 func (c *cluster) deleteByTask(q *queue) {
 	const messages = 101
-	for i := range messages {
-		c.send(q, 0, strconv.Itoa(i))
-	}
+	c.send(q, 0, numbered(messages)...)
 
 	var plan struct {
 		Matched int
