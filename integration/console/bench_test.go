@@ -40,6 +40,10 @@ func TestBenchControls(t *testing.T) {
 	p.click("button", "Remove duplicate")
 	p.see("No faults are active")
 
+	p.fetch("POST", "/test/faults", `{"fault":"internal_error","topic":"news","count":2}`)
+	p.see("internal_error on topic news, at most 2 hits per topic")
+	p.seeNo("on every queue")
+
 	p.click("button", "Purge all queues")
 	p.click("button", `Delete every message\?`)
 	c.awaitCount("jobs", 0)

@@ -48,7 +48,7 @@ func TestMigrationOfAnAttachedAccount(t *testing.T) {
 	p.visit("/")
 	p.click("link", "Migration")
 	p.isCurrent("Queues")
-	p.see("0 of 3 queues and 0 of 1 topic migrated", "AWS account 000000000000 is attached")
+	p.see("0 of 3 queues and 0 of 1 topic migrated", "AWS account 000000000000 is attached", "Last successful sync")
 	p.see("billing proxy Messages: 0 local, 2 upstream Next: queues migrate switch billing", "jobs proxy.*maxReceiveCount", "orders proxy.*billing")
 	p.audit()
 
@@ -60,6 +60,11 @@ func TestMigrationOfAnAttachedAccount(t *testing.T) {
 	p.click("link", "migration")
 	s.post("/queues/billing/upstream/switch", map[string]any{"to": "local", "accept": []string{"consumers"}})
 	p.see("1 of 3 queues", "Next: queues migrate switch .*orders")
+
+	aws.send("jobs", "waits upstream")
+	p.visit("/q/jobs")
+	p.see("its messages are in its upstream and cannot be listed")
+	p.seeNo("The queue is empty")
 
 	const changes = "Create.*|Purge|Delete.*|Edit.*|Add tags|Unsubscribe|Detach.*|Retain.*|Save.*"
 	for path, text := range map[string]string{

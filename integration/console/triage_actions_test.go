@@ -8,6 +8,8 @@ import (
 
 	"github.com/go-rod/rod/lib/input"
 	"github.com/google/go-cmp/cmp"
+
+	"queues/cmd/queues/dev/demo"
 )
 
 func TestBulkActionsGiveTheSameResultInBothClients(t *testing.T) {
@@ -114,4 +116,47 @@ func TestChangeSurvivesDeselectingARow(t *testing.T) {
 	eval[bool](p, `() => { document.querySelector('tbody input[type=checkbox]').click(); return true }`)
 	p.fill("textbox", "New value", "new")
 	p.see("2 bodies will change")
+
+	p.click("button", "Redrive 2")
+	s.awaitCount("jobs", 2)
+	for _, m := range s.receive("jobs", 2, 60) {
+		if want := `{"kind":"new"}`; m.Body != want {
+			t.Errorf("a redriven message has the body %s, want %s", m.Body, want)
+		}
+	}
+}
+
+func TestChangeIsOfferedForAnyBodyAndNeedsAField(t *testing.T) {
+	s := start(t, t.TempDir())
+	p := open(t, s.console, "/")
+	for queue, newest := range map[string]string{"array": "[1]", "text": "plain text"} {
+		s.deadLetter(queue, `{"kind":"old"}`, newest)
+		p.visit("/q/" + queue + "-dlq?all=1")
+		p.see("2 messages will be sent back")
+
+		p.fill("textbox", "New value", "new")
+		p.see("Name the field that gets the new value")
+		if !eval[bool](p, `() => document.querySelector('aside button.main').ariaDisabled === 'true'`) {
+			t.Errorf("the messages of %s can be redriven without the change, want the button to be disabled", queue)
+		}
+
+		p.fill("combobox", "Field", "kind")
+		p.see("1 body will change")
+	}
+}
+
+func TestTrialIsFollowedAfterATimeout(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.deadLetter("jobs", "first", "second")
+	s.call("SetQueueAttributes", "jobs", demo.Args{"Attributes": map[string]string{"RedrivePolicy": redrivePolicy("jobs-dlq", 5)}})
+	p := open(t, s.console, "/q/jobs-dlq?all=1")
+	p.see("2 messages will be sent back")
+	p.click("button", "Try one first")
+	p.see("The test message is available in jobs")
+
+	s.receive("jobs", 1, 0)
+	p.see("The test message was not deleted from jobs in time")
+
+	check(t, s.Delete(t.Context(), "jobs", s.receive("jobs", 1, 60)))
+	p.see("A consumer of jobs deleted the test message")
 }

@@ -100,3 +100,15 @@ func TestEndpointTokenRequiresSourceNetworks(t *testing.T) {
 	wantExit(t, exitOK, "ENDP", create("shop --role producer --endpoint-token --from 10.0.0.0/8")...)
 	wantExit(t, exitOK, "endpoint-token", "key", "list", "--keys", file, noServer)
 }
+
+// The file may be a copy that no server reads.
+func TestRevokingAKeyPromisesOnlyWhatItsFileChanges(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "copy.yaml")
+	_, created, _ := execute(t, "key", "create", "--keys", file, "root")
+	id := regexp.MustCompile(`AKIA[A-Z2-7]{16}`).FindString(created)
+
+	want := "only a server that reads " + file + " now refuses the clients"
+	wantExit(t, exitOK, want, "key", "disable", "--keys", file, id)
+	wantExit(t, exitOK, want, "key", "delete", "--keys", file, id, "--yes")
+}

@@ -1,8 +1,12 @@
 package api_test
 
 import (
+	"errors"
 	"fmt"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"queues/protocol"
 	"queues/protocol/sns"
@@ -23,6 +27,33 @@ func (e *env) attachAccount() {
 	e.must(err)
 	e.do("PUT", "/api/migration/account?"+inAttachable, "{}").wantStatus(200).wantFields(
 		"account.id", "111111111111", "queues.0.next", "queues migrate switch jobs --to pull", "topics.0.stage", "proxy")
+}
+
+func TestLastSyncIgnoresFailedAttempts(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := setup{keys: true}.start(t).asOperator()
+		e.upstreams.Start()
+		e.attachAccount()
+		const path = "/api/migration?" + inAttachable
+		// A sync begins every minute, and pauses between its calls.
+		advanceThroughSync := func() {
+			for range 90 {
+				e.clock.Advance(time.Second)
+				synctest.Wait()
+			}
+		}
+
+		advanceThroughSync()
+		synced := e.get(path).at("account.synced")
+		if !strings.HasPrefix(synced, "2026-03-04T03:01:") {
+			t.Fatalf("account.synced = %s, want a time in the second minute", synced)
+		}
+
+		e.awsAccount.SetHook(func(protocol.Call, bool) error { return errors.New("AWS does not respond") })
+		advanceThroughSync()
+		e.get(path).wantFields("account.synced", synced).wantText("AWS does not respond")
+	})
 }
 
 func TestAttachedResourcesCannotBeChanged(t *testing.T) {

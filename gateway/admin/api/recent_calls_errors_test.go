@@ -31,3 +31,15 @@ func TestCallsAreFoundByBothNamesOfAnError(t *testing.T) {
 		e.get("/api/calls?find="+code).wantFields("calls.#", 1)
 	}
 }
+
+func TestErrorStaysListedAfterTheMinuteThatCountsIt(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.called("lost", named("missing"), time.Millisecond)
+
+	e.clock.Advance(59 * time.Second)
+	e.get("/api/calls?errors=true").wantFields("rate", 1, "errors", 1, "calls.#", 1)
+
+	e.clock.Advance(time.Second)
+	e.get("/api/calls?errors=true").wantFields("rate", 0, "errors", 0, "calls.#", 1)
+}
