@@ -19,7 +19,7 @@ func TestDeliveryStatusExplanations(t *testing.T) {
 	p := open(t, s.Console, "/")
 	expiredOutcome := "expired"
 	if *postgres {
-		expiredOutcome = "removed, reason unknown" // another node may have deleted it
+		expiredOutcome = "left the queue, outcome unknown to this node" // another node may have deleted it
 	}
 
 	for _, test := range []struct {

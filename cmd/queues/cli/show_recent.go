@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -39,6 +40,11 @@ func (c *showCommand) showRecent(ctx context.Context, s *session) error {
 	}
 
 	found := list.value.Messages
+	isGone := func(m apitypes.RecentRow) bool { return m.Outcome == recent.StatusGone }
+	if list.value.OtherNodes > 0 && slices.ContainsFunc(found, isGone) {
+		defer s.errOut.Say(terminal.Dim, "A message whose outcome is unknown may have been deleted, dead-lettered or redriven through another node.")
+	}
+
 	switch {
 	case len(found) == 0 && c.ID != "":
 		return fmt.Errorf("message %s is not among this node's recent messages for %s", c.ID, c.Name)
@@ -115,7 +121,7 @@ var outcomeTexts = map[recent.Status]string{
 	recent.StatusRemoved:      "deleted by an operator",
 	recent.StatusExpired:      "expired",
 	recent.StatusDuplicate:    "dropped as a duplicate",
-	recent.StatusGone:         "removed, reason unknown",
+	recent.StatusGone:         "left the queue, outcome unknown to this node",
 	recent.StatusUnknown:      "unknown",
 }
 

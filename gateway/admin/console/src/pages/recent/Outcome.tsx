@@ -16,7 +16,7 @@ const OUTCOMES = {
   removed: ['deleted by an operator', 'gone', 'soft'],
   expired: ['expired', 'warning', 'warn'],
   duplicate: ['dropped as a duplicate', 'gone', 'soft'],
-  gone: ['removed, reason unknown', 'gone', 'soft'],
+  gone: ['left the queue, outcome unknown to this node', 'gone', 'soft'],
   unknown: ['unknown', 'warning', 'warn'],
 } as const
 

@@ -149,6 +149,9 @@ function List({ queue, open }: { queue?: Queue; open?: string }) {
           This node keeps recent messages in memory until a purge or a restart.{' '}
           {data.otherNodes > 0 &&
             `Messages handled only by ${pluralize(data.otherNodes, 'other node')} are not shown. `}
+          {data.otherNodes > 0 &&
+            data.messages.some(row => row.outcome === 'gone') &&
+            'A message whose outcome is unknown may have been deleted, dead-lettered or redriven through another node. '}
           {!data.can.bodies && data.can.hint}
         </p>
       )}
