@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"slices"
 
 	"queues/compat"
 	"queues/engine"
@@ -124,7 +125,7 @@ func deadLetterMessage(r *request) (*action, error) {
 	}
 
 	a := m.action(note("message", "The message will move to %s.", to.Name.Name), engine.EditDeadLetter, to)
-	a.effects = append(a.effects, order...)
+	a.effects = slices.Concat(a.effects, order, m.deadLetterExpiry(to.Queue))
 	return a, nil
 }
 

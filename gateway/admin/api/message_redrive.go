@@ -55,6 +55,12 @@ func redriveMessage(r *request) (*action, error) {
 		return nil, err
 	}
 
+	delay := to.Delay
+	if content.Delay != nil {
+		delay = *content.Delay
+	}
+	effects = append(effects, r.arrivalEffects(to.Queue, delay)...)
+
 	apply := func() (any, error) {
 		sent, err := m.apply(engine.Edit{Op: engine.EditMove, Content: &content}, to)
 		if err != nil {
