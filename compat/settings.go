@@ -61,7 +61,7 @@ var Settings = []Setting{
 		JSONName: "delaySeconds",
 		Unit:     Seconds,
 		Range:    rangeExtendedDelay,
-		Help:     "How long a new message is delayed. A delay over 15 minutes requires the tag queues:max-delay.",
+		Help:     "How long a message is delayed. On a FIFO queue, a change also applies to stored messages. A delay over 15 minutes requires the tag queues:max-delay.",
 		number: &field[int]{
 			get:  func(s *engine.Settings) int { return toSeconds(s.Delay) },
 			set:  func(s *engine.Settings, n int) { s.Delay = fromSeconds(n) },

@@ -1,6 +1,10 @@
 package engine
 
-import "time"
+import (
+	"context"
+	"slices"
+	"time"
+)
 
 // EarlierRetention is the longer retention period that a queue had before an update with
 // [UpdateQueueParams].KeepStored reduced it. The zero value means that there is none.
@@ -23,13 +27,40 @@ func (q *Queue) RetentionWith(oldest time.Time) time.Duration {
 	return max(q.Retention, earlier.Period)
 }
 
+// maxDelayPages limits the pages of delayed messages that [Grant.MayHaveDelayBeyond] reads.
+const maxDelayPages = 100
+
 // MayHaveDelayBeyond reports whether a stored message may have a delay that is at least as long as retention, so that
-// it would expire before it becomes visible. counts are those of q.
-func (q *Queue) MayHaveDelayBeyond(counts Counts, retention time.Duration) bool {
-	// Stored messages may have been delayed under an earlier, longer period.
-	applied := *q
-	applied.Retention = q.RetentionWith(counts.Oldest)
-	return counts.Delayed > 0 && retention <= applied.MaxDelay()
+// it would expire before it becomes visible. It reports true if there are too many messages to check. counts are those
+// of the queue, and the grant is for ActionInspect.
+func (g Grant) MayHaveDelayBeyond(ctx context.Context, counts Counts, retention time.Duration) (bool, error) {
+	if counts.Delayed == 0 {
+		return false, nil
+	}
+
+	// Every queue allows such a delay, and the messages that are on an upstream cannot be read.
+	if retention <= DefaultMaxDelay {
+		return true, nil
+	}
+
+	// [Queue.MaxDelay] is no bound, because its tag may have changed since a message was sent.
+	outlasts := func(m Peeked) bool { return m.Until.Sub(m.Sent) >= retention }
+	params := PeekParams{State: StateDelayed, Limit: MaxPeek}
+	for range maxDelayPages {
+		page, err := g.Peek(ctx, params)
+		if err != nil {
+			return false, err
+		}
+
+		if slices.ContainsFunc(page.Messages, outlasts) {
+			return true, nil
+		}
+		if page.Next == 0 {
+			return false, nil
+		}
+		params.After = page.Next
+	}
+	return true, nil
 }
 
 // KeepingStored returns a grant whose [Grant.Update] lets the stored messages keep their retention period if it reduces

@@ -230,7 +230,17 @@ func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared set
 	}
 
 	p.note(s.resource, "the shorter retention deletes messages that are older than %s.", s.after.Retention)
-	n, err := p.counts(ctx, s.before)
+	g, err := p.open(ctx, engine.ActionInspect, s.before)
+	if err != nil {
+		return err
+	}
+
+	n, err := g.Counts(ctx)
+	if err != nil {
+		return err
+	}
+
+	hasLongDelay, err := g.MayHaveDelayBeyond(ctx, n, s.after.Retention)
 	if err != nil {
 		return err
 	}
@@ -240,7 +250,7 @@ func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared set
 	switch {
 	case !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention:
 		p.requireForce(s.resource, "retention", "a retention of "+retention+" would delete messages now", advice)
-	case s.before.MayHaveDelayBeyond(n, s.after.Retention):
+	case hasLongDelay:
 		p.requireForce(s.resource, "retention", "under a retention of "+retention+", delayed messages could expire before they become visible", advice)
 	case n.Visible+n.InFlight+n.Delayed > 0 && p.changedByHand(s.resource, keyRetention, declared):
 		p.requireForce(s.resource, "retention", "the retention was raised by hand, and the queue's messages could expire under the file's", advice)

@@ -2,6 +2,7 @@ package api
 
 import (
 	"slices"
+	"time"
 
 	"queues/compat"
 	"queues/engine"
@@ -10,9 +11,9 @@ import (
 	"queues/gateway/admin/apitypes"
 )
 
-// expiryWarnings describes the messages that would expire unprocessed because of new settings, although no stored
-// message expires at once. Changed has the queues that an action creates or updates, as they will be afterwards. A
-// risk that the action does not introduce or increase has no warning.
+// expiryWarnings describes the messages that would expire unprocessed or be hidden because of new settings, although no
+// stored message expires at once. Changed has the queues that an action creates or updates, as they will be afterwards.
+// A risk that the action does not introduce or increase has no warning.
 func (r *request) expiryWarnings(changed ...*engine.Queue) ([]apitypes.Effect, error) {
 	v, err := viewFor(r, 0)
 	if err != nil {
@@ -23,10 +24,16 @@ func (r *request) expiryWarnings(changed ...*engine.Queue) ([]apitypes.Effect, e
 	next := nextSettings{callerView: v, changed: map[engine.QueueName]*engine.Queue{}}
 	for _, q := range changed {
 		next.changed[q.Name] = q
-		if was := v.view.Find(q.Name); outlastsRetention(q) && (was == nil || !outlastsRetention(was.Queue)) {
+		was := v.view.Find(q.Name)
+		if outlastsRetention(q) && (was == nil || !outlastsRetention(was.Queue)) {
 			effects = append(effects, warning("long_delay:"+r.queueLabel(q.Name),
 				"%s delays messages for %s and keeps them for %s, so they expire before they become visible.",
 				r.queueLabel(q.Name), diagnose.Period(q.Delay), diagnose.Period(q.Retention)))
+		}
+		if was != nil && delaysStored(was, q) {
+			effects = append(effects, warning("stored_delay:"+r.queueLabel(q.Name),
+				"%s is a FIFO queue, so the longer delay also hides the messages that are waiting in it, until %s after each was sent.",
+				r.queueLabel(q.Name), diagnose.Period(q.Delay)))
 		}
 	}
 
@@ -43,6 +50,11 @@ func (r *request) expiryWarnings(changed ...*engine.Queue) ([]apitypes.Effect, e
 }
 
 func outlastsRetention(q *engine.Queue) bool { return q.Delay >= q.Retention }
+
+// delaysStored reports whether an update lengthens the delay of messages that are already in the queue.
+func delaysStored(was *monitor.Queue, is *engine.Queue) bool {
+	return is.Kind == engine.FIFO && is.Delay > was.Queue.Delay && was.Counts.Visible+was.Counts.Delayed > 0
+}
 
 // queueLabel returns a queue's name, or its ARN if it is not in the request's namespace.
 func (r *request) queueLabel(name engine.QueueName) string {
@@ -79,17 +91,25 @@ func (n nextSettings) shortRetention(source *engine.Queue) []apitypes.Effect {
 		return nil
 	}
 
-	was := &monitor.Queue{}
-	if stored := n.view.Find(source.Name); stored != nil {
-		was = stored
-		if old := n.view.Target(was); old != nil && old.Queue.Retention <= target.Retention {
-			return nil
-		}
+	var oldest time.Time
+	var oldTarget *monitor.Queue
+	was := n.view.Find(source.Name)
+	if was != nil {
+		oldest = was.Counts.Oldest
+		oldTarget = n.view.Target(was)
 	}
 
 	// Equal periods are SQS's defaults.
-	if shortfall, isShort := monitor.RetentionShortfall(source, was.Counts.Oldest, target); !isShort || shortfall == 0 {
+	shortfall, isShort := monitor.RetentionShortfall(source, oldest, target)
+	if !isShort || shortfall == 0 {
 		return nil
+	}
+
+	// The risk grows with a shorter period in the dead-letter queue, and with a wider gap between the periods.
+	if oldTarget != nil && oldTarget.Queue.Retention <= target.Retention {
+		if before, _ := monitor.RetentionShortfall(was.Queue, oldest, oldTarget.Queue); shortfall <= before {
+			return nil
+		}
 	}
 
 	if _, seesSource := n.find(source.Name); !seesSource || !seesTarget {

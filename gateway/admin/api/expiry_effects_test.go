@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"queues/engine"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -56,6 +58,8 @@ func TestSettingsThatMakeMessagesExpireAreWarnings(t *testing.T) {
 		{name: "CreateWithShorter", settings: to("hour"), want: "short_retention:new"},
 		{name: "ShortenTarget", queue: "dead", settings: `"retentionSeconds":60`, want: "short_retention:q"},
 		{name: "ShortenTargetFurther", queue: "hour", settings: `"retentionSeconds":60`, want: "short_retention:risky"},
+		{name: "LengthenSource", queue: "q", settings: `"retentionSeconds":1209600`, want: "short_retention:q"},
+		{name: "LengthenSourceFurther", queue: "risky", settings: `"retentionSeconds":1209600`, want: "short_retention:risky"},
 		{name: "LongDelay", queue: "plain", settings: `"retentionSeconds":60,"delaySeconds":60`, want: "long_delay:plain"},
 		{name: "CreateWithLongDelay", settings: `"retentionSeconds":60,"delaySeconds":65`, want: "long_delay:new"},
 		{name: "AttachEqual", queue: "plain", settings: to("dead")},
@@ -64,7 +68,7 @@ func TestSettingsThatMakeMessagesExpireAreWarnings(t *testing.T) {
 		{name: "AttachShorterFIFO", queue: "plain.fifo", settings: to("hour.fifo")},
 		{name: "KeepShorter", queue: "risky", settings: to("hour")},
 		{name: "LengthenTargetALittle", queue: "hour", settings: `"retentionSeconds":7200`},
-		{name: "LengthenSource", queue: "q", settings: `"retentionSeconds":1209600`},
+		{name: "ShortenSourceALittle", queue: "risky", settings: `"retentionSeconds":7200`},
 		{name: "ShorterDelay", queue: "plain", settings: `"retentionSeconds":60,"delaySeconds":59`},
 		{name: "KeepLongDelay", queue: "late", settings: `"visibilityTimeoutSeconds":5`},
 	} {
@@ -95,6 +99,7 @@ func TestFileThatMakesMessagesExpireHasWarnings(t *testing.T) {
 		{name: "Create", after: "queues: {q: {" + toDead + "}, dead: {" + minute + "}}", want: "short_retention:q"},
 		{name: "ShortenTargetOfUndeclaredSource", before: equal, after: "queues: {dead: {" + minute + "}}", want: "short_retention:q"},
 		{name: "ShortenBoth", before: equal, after: "queues: {q: {" + toDead + ", " + minute + "}, dead: {" + minute + "}}"},
+		{name: "LengthenSource", before: equal, after: "queues: {q: {" + toDead + ", attributes: {MessageRetentionPeriod: 14d}}, dead: {}}", want: "short_retention:q"},
 		{name: "LongDelay", after: "queues: {q: {attributes: {MessageRetentionPeriod: 60, DelaySeconds: 900}}}", want: "long_delay:q"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -118,4 +123,45 @@ func TestShortRetentionDoesNotNameAHiddenSource(t *testing.T) {
 	editor := e.as("sqs:*@dead")
 	editor.do("PATCH", "/api/queues/dead", `{"settings":{"retentionSeconds":60}}`).wantError(409, "not_accepted").wantText("than a source queue")
 	editor.do("PATCH", "/api/queues/dead", `{"settings":{"retentionSeconds":60},"accept":["short_retention"]}`).wantStatus(200)
+}
+
+func TestShorterRetentionFindsLongDelaysAfterTheirTagIsRemoved(t *testing.T) {
+	t.Parallel()
+	e := setup{api: withFiles}.start(t)
+	e.do("POST", "/api/queues", `{"name":"q","tags":{"queues:max-delay":"3d"},"settings":{"delaySeconds":900}}`).wantStatus(201)
+	e.sendMany("q", engine.MaxPeek+1)
+	e.do("POST", "/api/queues/q/messages", `{"messages":[{"body":"m","delaySeconds":172800}]}`).wantStatus(200)
+	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:max-delay":null}}`).wantStatus(200)
+
+	e.do("PATCH", "/api/queues/q", `{"dryRun":true,"settings":{"retentionSeconds":172800}}`).wantWarnings(t, "retentionSeconds")
+	e.apply("queues: {q: {attributes: {MessageRetentionPeriod: 2d}}}").wantStatus(400).wantText("could expire before they become visible")
+
+	e.do("PATCH", "/api/queues/q", `{"settings":{"retentionSeconds":172801}}`).wantStatus(200)
+	e.advance(48 * time.Hour)
+	e.get("/api/queues/q/messages?order=newest&limit=1").wantFields("messages.0.state", "visible")
+}
+
+func TestLongerDelayOfStoredFIFOMessagesIsAWarning(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, queue, delay string
+		messages           []string
+		want               string
+	}{
+		{name: "Longer", queue: "q.fifo", delay: "900", messages: []string{"m"}, want: "stored_delay:q.fifo"},
+		{name: "Shorter", queue: "q.fifo", delay: "1", messages: []string{"m"}},
+		{name: "Empty", queue: "q.fifo", delay: "900"},
+		{name: "Standard", queue: "q", delay: "900", messages: []string{"m"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			e := setup{api: withFiles}.start(t)
+			e.create(c.queue, func(s *engine.Settings) { s.Delay = 5 * time.Second })
+			e.send(c.queue, c.messages...)
+			e.advance(5 * time.Second)
+
+			e.do("PATCH", "/api/queues/"+c.queue, `{"dryRun":true,"settings":{"delaySeconds":`+c.delay+"}}").wantWarnings(t, c.want)
+			e.apply("queues: {"+c.queue+": {attributes: {DelaySeconds: "+c.delay+"}}}", "dryRun").wantWarnings(t, c.want)
+		})
+	}
 }

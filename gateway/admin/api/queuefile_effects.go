@@ -88,8 +88,8 @@ func (r *request) updateWarnings(file *reconcile.Prepared) (warnings []apitypes.
 
 	updates := file.Updates()
 	for _, u := range updates.Queues {
-		// The counts are omitted, because the plan has checked the retention period against them.
-		add(u.Subject, settingEffects(u.Before, u.After, engine.Counts{}, r.api.engine.Clock().Now()))
+		// The stored messages are omitted, because the plan has checked the retention period against them.
+		add(u.Subject, settingEffects(u.Before, u.After, storedMessages{}, r.api.engine.Clock().Now()))
 		add(u.Subject, attributeEffects(r.api.engine, u.Before, u.After))
 	}
 	for _, u := range updates.Pushes {

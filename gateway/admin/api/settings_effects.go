@@ -22,7 +22,14 @@ func (r *request) updateEffects(g engine.Grant, was, is *engine.Queue) ([]apityp
 		return nil, err
 	}
 
-	effects := settingEffects(was, is, stats.Counts, r.api.engine.Clock().Now())
+	stored := storedMessages{oldest: stats.Counts.Oldest}
+	if is.Retention < was.Retention {
+		if stored.hasLongDelay, err = g.MayHaveDelayBeyond(r.ctx, stats.Counts, is.Retention); err != nil {
+			return nil, err
+		}
+	}
+
+	effects := settingEffects(was, is, stored, r.api.engine.Clock().Now())
 	effects = append(effects, attributeEffects(r.api.engine, was, is)...)
 
 	// A policy can also depend on the queue's tags.
@@ -85,9 +92,17 @@ func (v *callerView) lockedOutTopics(was, is *engine.Queue) (effects []apitypes.
 	return condense(effects)
 }
 
-// settingEffects describes each changed setting in a sentence. It uses the queue's message counts to warn
-// if a shorter retention period would delete messages. A change that makes sends fail is a warning too.
-func settingEffects(was, is *engine.Queue, counts engine.Counts, now time.Time) []apitypes.Effect {
+// storedMessages has the facts that decide whether a shorter retention period loses messages.
+type storedMessages struct {
+	// oldest is when the oldest message was sent, or zero.
+	oldest time.Time
+	// hasLongDelay is true if a message's delay may outlast the shorter period.
+	hasLongDelay bool
+}
+
+// settingEffects describes each changed setting in a sentence. It warns if a shorter retention period would delete
+// stored messages. A change that makes sends fail is a warning too.
+func settingEffects(was, is *engine.Queue, stored storedMessages, now time.Time) []apitypes.Effect {
 	effects := []apitypes.Effect{}
 	add := func(changes bool, field, format string, args ...any) {
 		if changes {
@@ -104,17 +119,17 @@ func settingEffects(was, is *engine.Queue, counts engine.Counts, now time.Time) 
 	}
 
 	span("retentionSeconds", "Messages are kept for", was.Retention, is.Retention)
-	age := now.Sub(counts.Oldest)
+	age := now.Sub(stored.oldest)
 	shortened := is.Retention < was.Retention
-	if is.Retention > was.Retention && was.RetentionWith(counts.Oldest) > is.Retention {
+	if is.Retention > was.Retention && was.RetentionWith(stored.oldest) > is.Retention {
 		effects[0].Text += " Messages from before the last reduction are still kept for " + diagnose.Period(was.EarlierRetention.Period) + "."
 	}
-	if shortened && !counts.Oldest.IsZero() && age >= is.Retention {
+	if shortened && !stored.oldest.IsZero() && age >= is.Retention {
 		effects[0].Warning = true
 		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + diagnose.Age(age) + "."
 	}
 
-	if shortened && was.MayHaveDelayBeyond(counts, is.Retention) {
+	if stored.hasLongDelay {
 		effects[0].Warning = true
 		effects[0].Text += " The queue has delayed messages, which could expire before they become visible."
 	}
