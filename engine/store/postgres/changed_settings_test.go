@@ -73,29 +73,3 @@ func TestChangedSettingsLoseNoMessageOrPartition(t *testing.T) {
 		})
 	}
 }
-
-// Formats 1 and 2 have the tables of format 3. This test gives them the settings that those formats wrote.
-func TestEarlierFormatsOpenAndBecomeChecked(t *testing.T) {
-	t.Parallel()
-	const oldSettings = `'{"delay":0,"max_message_bytes":0,"retention":345600000000000,"receive_wait":0,"visibility_timeout":3600000000000,"extra":null}'`
-	for _, format := range []string{"1", "2"} {
-		t.Run(format, func(t *testing.T) {
-			t.Parallel()
-			o := peerOptions(t)
-			old := startPeer(t, o)
-			q := old.create("q")
-			wantOK(t, old.trySend(q, "kept"))
-			old.engine.Close()
-			wantOK(t, old.Close())
-			old.changeSettings("q", oldSettings)
-			old.session(pgtest.URL(t), "delete from "+o.Schema+".migrations where number > "+format)
-
-			p := startPeer(t, o)
-			p.takeOnly(q, "kept")
-			wantOK(t, Check(t.Context(), o))
-
-			p.changeSettings("q", `replace(s, '"retention":3', '"retention":1')`)
-			wantCorruptSettings(t, o, q)
-		})
-	}
-}

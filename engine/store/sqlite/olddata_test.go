@@ -83,6 +83,28 @@ func TestFIFOStateSurvivesUpgrade(t *testing.T) {
 	}
 }
 
+func TestBackupsOfEarlierFormatsKeepEveryMessage(t *testing.T) {
+	t.Parallel()
+	for version := 1; version < SchemaVersion(); version++ {
+		t.Run(fmt.Sprint(version), func(t *testing.T) {
+			t.Parallel()
+			f := &fixture{t: t, clock: newTestClock()}
+			f.o = Options{Dir: t.TempDir(), Clock: f.clock, Sync: Off}
+			if err := Restore(t.Context(), schemaFile(version), f.o); err != nil {
+				t.Fatal(err)
+			}
+
+			f.clock.advance(24 * time.Hour)
+			f.start()
+			for name, q := range schemaQueues {
+				if q.since <= version {
+					wantQueue(f, name, q.want, nil)
+				}
+			}
+		})
+	}
+}
+
 func TestForeignDataIsRejectedAndLeftUnchanged(t *testing.T) {
 	t.Parallel()
 	stopped := makeOld(t, 1)
