@@ -23,8 +23,17 @@ const (
 //
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/quotas-policies.html
 func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
+	parsed, err := r.checkPolicy(value)
+	if err != nil {
+		return nil, err
+	}
+	return setExtra(attrPolicy, parsed.document), nil
+}
+
+// checkPolicy validates the Policy attribute. It returns a well-formed policy even with an error.
+func (r *attributeReader) checkPolicy(value string) (parsedPolicy, *protocol.Error) {
 	if value == "" {
-		return setExtra(attrPolicy, ""), nil
+		return parsedPolicy{}, nil
 	}
 
 	overLimit := sqs.OverLimit
@@ -33,29 +42,29 @@ func parsePolicy(r *attributeReader, value string) (setter, *protocol.Error) {
 		overLimit = protocol.InvalidParameterValue
 	}
 	if len(value) > maxPolicy {
-		return nil, overLimit.New(textPolicyTooLarge)
+		return parsedPolicy{}, overLimit.New(textPolicyTooLarge)
 	}
 
 	parsed, err := readPolicy(value)
 	if err != nil {
-		return nil, causedBy(err, badAttribute(attrPolicy))
+		return parsedPolicy{}, causedBy(err, badAttribute(attrPolicy))
 	}
 	if err := parsed.checkLimits(overLimit); err != nil {
-		return nil, err
+		return parsed, err
 	}
 
 	// A policy must compile to be enforced.
 	if r.enforcePolicies {
 		compiled, err := policy.CompileQueue(parsed.document)
 		if err != nil {
-			return nil, causedBy(err, badAttribute(attrPolicy))
+			return parsed, causedBy(err, badAttribute(attrPolicy))
 		}
 		if r.service != nil { // an import reports no warnings
 			warnings := compiled.Warnings(auth.StatedKeys(r.service.engine))
 			r.warn(strings.Join(warnings, "; "))
 		}
 	}
-	return setExtra(attrPolicy, parsed.document), nil
+	return parsed, nil
 }
 
 // PolicyOf returns the document of a queue's policy, or empty if there is none.

@@ -22,7 +22,10 @@ func DefaultQueue(name engine.QueueName) *engine.Queue {
 func AttributesOf(q *engine.Queue) map[string]string {
 	all := map[string]string{}
 	for name, a := range attributes {
-		if value, ok := a.Get(q, engine.Counts{}); ok && a.Parse != nil {
+		if a.Parse == nil || name == attrPolicy {
+			continue
+		}
+		if value, ok := a.Get(q, engine.Counts{}); ok {
 			all[name] = value
 		}
 	}

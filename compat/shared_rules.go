@@ -46,9 +46,14 @@ type CheckedPolicy struct {
 // malformed, so the reason is in the error's Cause.
 func CheckPolicy(document string, enforcePolicies bool) (CheckedPolicy, *protocol.Error) {
 	r := attributeReader{enforcePolicies: enforcePolicies}
-	set, err := parsePolicy(&r, document)
+	parsed, err := r.checkPolicy(document)
 
 	// Wildcard is valid despite an error, so that callers can inspect a stored policy that exceeds a limit.
-	form, _ := readPolicy(document) // parsePolicy has reported any error
-	return CheckedPolicy{Set: set, Warning: r.warning, Wildcard: slices.ContainsFunc(form.statements, allowsWildcardPrincipal)}, err
+	checked := CheckedPolicy{Warning: r.warning, Wildcard: slices.ContainsFunc(parsed.statements, allowsWildcardPrincipal)}
+	if err != nil {
+		return checked, err
+	}
+
+	checked.Set = setExtra(attrPolicy, parsed.document)
+	return checked, nil
 }

@@ -26,11 +26,13 @@ const (
 
 // limitTag defines the valid values of a tag that sets a limit: an integer with an optional unit.
 type limitTag struct {
-	key   string
-	min   int64
-	max   int64
-	units map[string]int64
-	want  string
+	key string
+	// keyLetters is the result of [letters] for key, which every new tag is compared with.
+	keyLetters string
+	min        int64
+	max        int64
+	units      map[string]int64
+	want       string
 }
 
 var (
@@ -38,25 +40,28 @@ var (
 	bytesIn   = map[string]int64{"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}
 
 	maxDelayTag = limitTag{
-		key:   TagMaxDelay,
-		min:   900,
-		max:   14 * 86400,
-		units: secondsIn,
-		want:  "a time from 15m to 14d, such as 86400 or 24h",
+		key:        TagMaxDelay,
+		keyLetters: letters(TagMaxDelay),
+		min:        900,
+		max:        14 * 86400,
+		units:      secondsIn,
+		want:       "a time from 15m to 14d, such as 86400 or 24h",
 	}
 	maxSizeTag = limitTag{
-		key:   TagMaxSize,
-		min:   1 << 10,
-		max:   MaxBodyBytes,
-		units: bytesIn,
-		want:  "a size from 1KiB to 2GiB, such as 16777216 or 16MiB",
+		key:        TagMaxSize,
+		keyLetters: letters(TagMaxSize),
+		min:        1 << 10,
+		max:        MaxBodyBytes,
+		units:      bytesIn,
+		want:       "a size from 1KiB to 2GiB, such as 16777216 or 16MiB",
 	}
 	dedupWindowTag = limitTag{
-		key:   TagDedupWindow,
-		min:   1,
-		max:   int64(MaxDedupWindow / time.Second),
-		units: secondsIn,
-		want:  "a time from 1s to 1h, such as 600 or 10m",
+		key:        TagDedupWindow,
+		keyLetters: letters(TagDedupWindow),
+		min:        1,
+		max:        int64(MaxDedupWindow / time.Second),
+		units:      secondsIn,
+		want:       "a time from 1s to 1h, such as 600 or 10m",
 	}
 )
 
@@ -82,7 +87,7 @@ func (t *limitTag) valueIn(tags map[string]string) int64 {
 
 // misspelledAs reports whether key differs from the tag's key only in case and punctuation.
 func (t *limitTag) misspelledAs(key string) bool {
-	return key != t.key && letters(key) == letters(t.key)
+	return key != t.key && letters(key) == t.keyLetters
 }
 
 // letters returns the letters and digits of a text, in lower case.
@@ -152,11 +157,12 @@ const TagPartitions = "queues:partitions"
 const MaxPartitions = 64
 
 var partitionsTag = limitTag{
-	key:   TagPartitions,
-	min:   1,
-	max:   MaxPartitions,
-	units: map[string]int64{"": 1},
-	want:  "a number from 1 to 64",
+	key:        TagPartitions,
+	keyLetters: letters(TagPartitions),
+	min:        1,
+	max:        MaxPartitions,
+	units:      map[string]int64{"": 1},
+	want:       "a number from 1 to 64",
 }
 
 // Partitions returns the queue's number of partitions, which never decreases. See [Store].

@@ -145,10 +145,11 @@ func (s *queueStep) keys() []string {
 
 // compareQueue adds the differences between a queue and its declaration to the plan, and records the
 // necessary writes in s. It also plans to make the configuration file the owner of the declared settings.
-func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
-	sub, err := p.readableSubscription(ctx, s.before)
-	if err != nil {
-		return err
+func (p *planner) compareQueue(ctx context.Context, s *queueStep) (err error) {
+	if s.exists {
+		if s.pushBefore, err = p.readableSubscription(ctx, s.before); err != nil {
+			return err
+		}
 	}
 
 	source, err := p.upstreamOf(ctx, s.before)
@@ -156,19 +157,18 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 		return err
 	}
 
-	s.pushBefore = sub
-	have := settingsOf(s.before, sub)
+	have := settingsOf(s.before, s.pushBefore)
 	have[keyUpstream] = upstreamSetting(source)
-	pruned, left := p.droppedSettings(s.resource, s.keys(), have, settingsOf(compat.DefaultQueue(s.Name), nil))
-	keys := append(s.keys(), pruned...)
+	declared := s.keys()
+	pruned, left := p.droppedSettings(s.resource, declared, have, settingsOf(compat.DefaultQueue(s.Name), nil))
+	keys := slices.Concat(declared, pruned)
 
 	attributes := p.projectQueue(s, keys)
-	if sub, err = p.planSubscription(ctx, s, sub == nil); err != nil {
+	if s.pushAfter, err = p.planSubscription(ctx, s, s.pushBefore == nil); err != nil {
 		return err
 	}
 
-	s.pushAfter = sub
-	want := settingsOf(s.after, sub)
+	want := settingsOf(s.after, s.pushAfter)
 	if want[keyUpstream], err = p.planUpstream(ctx, s, source, keys); err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) error {
 		clear(have) // the plan of a new queue also lists settings that equal their defaults
 	}
 
-	owned := want.only(s.keys())
+	owned := want.only(declared)
 	// Settings omit secrets, so if a changed subscription has equal settings, a secret has changed.
 	if s.setsSubscription && have[keySubscription] == want[keySubscription] {
 		have[keySubscription] = "a secret"
