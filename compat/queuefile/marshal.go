@@ -33,7 +33,7 @@ func nodeOf(d *json.Decoder, s *shape) *yaml.Node {
 		}
 		// Attributes are always strings. Write a number, boolean or document as that type instead.
 		if (s.kind == integer || s.kind == boolean || s.kind == document) && json.Valid([]byte(v)) {
-			return nodeOf(decoder(v), &shape{})
+			return nodeOf(decoder(v), anyValue)
 		}
 
 		n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: v}
@@ -50,11 +50,11 @@ func nodeOf(d *json.Decoder, s *shape) *yaml.Node {
 		for d.More() {
 			var field *shape
 			if n.Kind == yaml.MappingNode {
-				key := nodeOf(d, &shape{})
+				key := nodeOf(d, anyValue)
 				n.Content = append(n.Content, key)
 				field = s.fields[key.Value]
 			}
-			n.Content = append(n.Content, nodeOf(d, cmp.Or(field, s.each, &shape{})))
+			n.Content = append(n.Content, nodeOf(d, cmp.Or(field, s.each, anyValue)))
 		}
 		_, _ = d.Token() // the closing bracket
 		return n

@@ -26,34 +26,56 @@ const (
 // Parse parses and validates a configuration file. name is used only in errors. The error is a
 // [configfile.Problems] with up to 100 problems in line order. Parse does not read secrets: see
 // [File.Resolve].
-func Parse(name string, data []byte) (*File, error) { return parse(name, data, 0) }
+func Parse(name string, data []byte) (*File, error) { return Load(name, data).Parse() }
 
-// parse parses and validates a configuration file as described for [Parse]. The limit on the file's size
-// after expanding YAML aliases is reduced by spent bytes.
-func parse(name string, data []byte, spent int) (*File, error) {
+// Document is a file that has been read as YAML or JSON, but not yet as a configuration file. It lets a caller
+// check the file's format without reading the syntax twice.
+type Document struct {
+	// Root is the top-level value. It is nil if the file is too large or is not one valid document.
+	Root *yaml.Node
+
+	name string
+	// err says why Root is nil.
+	err error
+}
+
+// Load reads the syntax of a file. [Document.Parse] reports any error.
+func Load(name string, data []byte) Document {
 	if len(data) > MaxBytes {
-		return nil, fileError(name, "the file is larger than 2 MiB")
+		return Document{err: fileError(name, "the file is larger than 2 MiB")}
 	}
 
-	r := &reader{places: map[string]*yaml.Node{}, expanded: spent}
-	r.Reader = configfile.Reader{
+	r := configfile.Reader{
 		File:                 name,
 		EmptyAdvice:          `write "queues: {}" to declare nothing`,
 		SecondDocumentAdvice: "use namespaces for more accounts and regions",
 		AllowAliases:         true,
 	}
+	loaded := r.Load(data)
+	if loaded == nil {
+		return Document{err: r.Err()}
+	}
+	return Document{Root: loaded.Content[0], name: name}
+}
 
-	f := &File{}
-	if document := r.Load(data); document != nil {
-		root := document.Content[0]
-		if err := json.Unmarshal(encode(r.value(root, grammar(), nil)), f); err != nil {
-			r.Fail(root, "%v", err)
-		}
-		r.check(f)
+// Parse validates the document as described for the function [Parse]. Each call returns a new File.
+func (d Document) Parse() (*File, error) { return d.parse(0) }
+
+// parse is [Document.Parse], with the limit on the file's size after expanding YAML aliases reduced by spent bytes.
+func (d Document) parse(spent int) (*File, error) {
+	if d.err != nil {
+		return nil, d.err
 	}
 
+	r := &reader{Reader: configfile.Reader{File: d.name}, places: map[string]*yaml.Node{}, expanded: spent}
+	f := &File{}
+	if err := json.Unmarshal(encode(r.value(d.Root, grammar(), nil)), f); err != nil {
+		r.Fail(d.Root, "%v", err)
+	}
+	r.check(f)
+
 	if r.expanded > maxExpanded {
-		return nil, fileError(name, "the file is nested too deeply, or its aliases make it too large")
+		return nil, fileError(d.name, "the file is nested too deeply, or its aliases make it too large")
 	}
 	if err := r.Err(); err != nil {
 		return nil, err
@@ -100,12 +122,17 @@ func (r *reader) visit(n *yaml.Node, depth int) *yaml.Node {
 	return n
 }
 
+// The shapes of the parts of a file that the grammar does not describe, such as the inside of a policy.
+var (
+	anyValue  = &shape{kind: anything}
+	anyObject = &shape{each: anyValue}
+)
+
 // value converts a YAML node to a JSON value. If the node does not match s, it reports an error and
 // returns nil. Errors never quote a value, which may be secret.
 func (r *reader) value(n *yaml.Node, s *shape, at path) any {
 	n = r.visit(n, len(at))
 	tag := n.ShortTag()
-	free := &shape{kind: anything}
 	isSecretReference := s.kind == secret && len(n.Content) == 2
 
 	switch {
@@ -119,14 +146,15 @@ func (r *reader) value(n *yaml.Node, s *shape, at path) any {
 	case n.Kind == yaml.MappingNode && (s.kind == mapping || isSecretReference):
 		return r.mapping(n, s, at)
 	case n.Kind == yaml.MappingNode && (s.kind == document || s.kind == anything):
-		return r.mapping(n, &shape{each: free}, at)
+		return r.mapping(n, anyObject, at)
 	case n.Kind == yaml.SequenceNode && (s.kind == list || s.kind == anything):
 		items := make([]any, len(n.Content))
 		for i, item := range n.Content {
+			itemAt := at.to(itemKey(i))
 			if s.kind == list {
-				r.places[at.to(itemKey(i)).id()] = item
+				r.places[itemAt.id()] = item
 			}
-			items[i] = r.value(item, cmp.Or(s.each, free), at.to(itemKey(i)))
+			items[i] = r.value(item, cmp.Or(s.each, anyValue), itemAt)
 		}
 		return items
 	case n.Kind == yaml.ScalarNode && tag != "!!null":
@@ -211,10 +239,11 @@ func (r *reader) mapping(n *yaml.Node, s *shape, at path) any {
 		case s.keys != nil && !s.keys.pattern.MatchString(key):
 			r.Fail(e.key, "%.90q must be %s", key, s.keys.hint)
 		default:
+			fieldAt := at.to(key)
 			if field.kind != anything {
-				r.places[at.to(key).id()] = e.key
+				r.places[fieldAt.id()] = e.key
 			}
-			v := r.value(e.value, field, at.to(key))
+			v := r.value(e.value, field, fieldAt)
 			if v != nil && s.asText && field.kind != text {
 				v = string(encode(v))
 			}

@@ -1,6 +1,7 @@
 package queuefile
 
 import (
+	"fmt"
 	"strings"
 
 	"queues/engine"
@@ -18,19 +19,25 @@ const (
 // ParseUntrusted is like [Parse] with stricter limits, so that an API caller cannot exhaust the server's
 // memory.
 func ParseUntrusted(name string, data []byte) (*File, error) {
-	tooLarge := configfile.Problems{{File: name, Text: "the file has too many queues or settings for one request: split it, or let the server read it with --config"}}
-	if countTokens(data) > maxUntrustedTokens {
-		return nil, tooLarge
+	if n := countTokens(data); n > maxUntrustedTokens {
+		return nil, tooLargeError(name, n, maxUntrustedTokens, "YAML tokens (keys, list items and punctuation)")
 	}
 
-	f, err := parse(name, data, maxExpanded-maxUntrustedExpanded)
+	f, err := Load(name, data).parse(maxExpanded - maxUntrustedExpanded)
 	if err != nil {
 		return nil, err
 	}
-	if countDeclared(f) > maxUntrustedQueues {
-		return nil, tooLarge
+	if n := countDeclared(f); n > maxUntrustedQueues {
+		return nil, tooLargeError(name, n, maxUntrustedQueues, "queues, topics, subscribers, alarms, channels and seed messages")
 	}
 	return f, nil
+}
+
+// tooLargeError returns the error for a file that has count items, which is more than limit.
+func tooLargeError(name string, count, limit int, items string) error {
+	const text = "the file has %d %s, but the limit for one request is %d: " +
+		"split it into files with different owners, or let the server read it with --config"
+	return configfile.Problems{{File: name, Text: fmt.Sprintf(text, count, items, limit)}}
 }
 
 // countDeclared returns the total number of queues, messages, topics, subscribers, alarms and channels.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"queues/cmd/queues/dev/project/draft"
+	"queues/compat/queuefile"
 )
 
 const (
@@ -100,7 +101,7 @@ func (dir directory) isTemplate(path string) bool { return dir.isTemplateWith(pa
 
 func (dir directory) isTemplateWith(path string, mark *regexp.Regexp) bool {
 	data, err := dir.access.readFile(path)
-	return err == nil && mark.Match(data) && kindOf(path, data) == template
+	return err == nil && mark.Match(data) && kindOf(path, data, queuefile.Load(path, data)) == template
 }
 
 // otherTemplates returns the templates that do not have SAM's default name, and whose content matches mark.

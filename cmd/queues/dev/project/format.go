@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"queues/compat/queuefile"
 	"queues/engine/base/configfile"
 )
 
@@ -34,8 +35,8 @@ var (
 	templateName = regexp.MustCompile(`^template\.|\.template\.json$`)
 )
 
-// kindOf detects a file's format from its name and content.
-func kindOf(path string, data []byte) kind {
+// kindOf detects a file's format from its name and content. document is the result of [queuefile.Load] for data.
+func kindOf(path string, data []byte, document queuefile.Document) kind {
 	ext := filepath.Ext(path)
 	switch {
 	case ext == ".sh" || ext == ".bash" || bytes.HasPrefix(data, []byte("#!")):
@@ -44,7 +45,7 @@ func kindOf(path string, data []byte) kind {
 		return elasticMQConfiguration
 	}
 
-	keys := topLevelKeys(data)
+	keys := topLevelKeys(data, document)
 	switch {
 	case slices.Contains(keys, "service") || slices.Contains(keys, "frameworkVersion") || filepath.Base(path) == "serverless.json":
 		return serverlessService
@@ -71,17 +72,15 @@ func kindOf(path string, data []byte) kind {
 
 // topLevelKeys returns the top-level keys of a YAML or JSON file. It guesses them if the file has a syntax error, so
 // that a broken template is reported instead of being left out.
-func topLevelKeys(data []byte) (keys []string) {
-	reader := configfile.Reader{AllowAliases: true}
-	document := reader.Load(data)
-	if document == nil {
+func topLevelKeys(data []byte, document queuefile.Document) (keys []string) {
+	if document.Root == nil {
 		for _, match := range keyLine.FindAllSubmatch(data, -1) {
 			keys = append(keys, string(match[1])+string(match[2]))
 		}
 		return keys
 	}
 
-	for key := range configfile.Fields(document.Content[0]) {
+	for key := range configfile.Fields(document.Root) {
 		keys = append(keys, key.Value)
 	}
 	return keys

@@ -98,7 +98,7 @@ func IsOwnFormat(path string) (bool, error) {
 }
 
 func openSource(path string, o Options, access *Access) (source, error) {
-	s := source{path: path, data: []byte(o.Text), options: o}
+	s := source{path: path, options: o}
 	// A project can refer to any path, for example in cdk.json.
 	if o.Directory != "" && errors.Is(access.checkPath(path), draft.ErrWithheld) {
 		return source{}, configfile.Problems(access.Notes())
@@ -106,7 +106,7 @@ func openSource(path string, o Options, access *Access) (source, error) {
 
 	switch {
 	case o.Text != "":
-		s.kind = kindOf(path, s.data)
+		s.load([]byte(o.Text))
 	case filepath.Base(path) == cdkManifest:
 		s.kind = cloudAssembly
 	case slices.Contains(hookStages, filepath.Base(path)):
@@ -117,19 +117,26 @@ func openSource(path string, o Options, access *Access) (source, error) {
 		if err != nil {
 			return source{}, err
 		}
-		s.data = data
-		s.kind = kindOf(path, s.data)
+		s.load(data)
 	}
 
 	return s, checkFormat(path, s.data, s.kind, o)
 }
 
-// source is a file that has been read but not parsed.
+// source is a file that has been read but not interpreted.
 type source struct {
-	path    string
-	data    []byte
-	kind    kind
-	options Options
+	path     string
+	data     []byte
+	document queuefile.Document
+	kind     kind
+	options  Options
+}
+
+// load sets the source's content, and detects its format.
+func (s *source) load(data []byte) {
+	s.data = data
+	s.document = queuefile.Load(s.path, data)
+	s.kind = kindOf(s.path, data, s.document)
 }
 
 // parse runs the importer for the source's format. It has no side effects, except that access records its
@@ -140,7 +147,7 @@ func (s source) parse(access *Access) (r Result, err error) {
 
 	switch s.kind {
 	case ownFile:
-		r.File, err = queuefile.Parse(s.path, s.data)
+		r.File, err = s.document.Parse()
 		return r, err
 	case elasticMQConfiguration:
 		r.Server = elasticmq.Read(d, s.path, s.data, s.options.Properties)
