@@ -23,6 +23,7 @@ var jobs = []job{
 	{name: "apply-subscribers", item: "subscriber", size: 100, run: (*jobRun).applySubscribers},
 	{name: "subscribe", item: "subscriber", size: 100, run: (*jobRun).subscribe},
 	{name: "apply-queues", item: "queue", size: 300, run: (*jobRun).applyQueues},
+	{name: "apply-detailed-queues", item: "queue", size: 150, run: (*jobRun).applyDetailedQueues},
 	{name: "prune-queues", item: "queue", size: 300, run: (*jobRun).pruneQueues},
 	{name: "preview-queue-deletion", item: "queue", size: 1000, run: (*jobRun).previewQueueDeletion},
 	{name: "preview-topic-deletion", item: "queue", size: 1000, run: (*jobRun).previewTopicDeletion},
