@@ -62,7 +62,7 @@ func ParseAssignment(text string) (Assignment, error) {
 func isValue(text string) bool { return json.Valid([]byte(text)) && engine.IsText(text) }
 
 // valueIn returns the JSON value that a assigns in body, or "" if it removes the field.
-func (a Assignment) valueIn(body string) (string, error) {
+func (a Assignment) valueIn(body root) (string, error) {
 	if a.From == "" {
 		return a.Value, nil
 	}

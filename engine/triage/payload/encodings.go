@@ -31,6 +31,16 @@ type layer struct {
 	encode func(content string) (string, bool)
 }
 
+// unwrapped is a body or a string in it, without its encodings.
+type unwrapped struct {
+	content string
+	// layers are the encodings that were removed, with the outermost first.
+	layers []layer
+	// isDocument is true if content is a valid JSON object or array. Validation is the slowest step of reading a
+	// body, so its result is passed on.
+	isDocument bool
+}
+
 // decoder removes encodings from the parts of one body.
 type decoder struct {
 	// remaining is how many more bytes may be decoded.
@@ -69,42 +79,65 @@ func mayBeEncoded(text string) bool {
 	return false
 }
 
-// unwrap removes the encodings of a body or of a string in it, and returns them with the outermost first. It
-// returns text itself unless the content is JSON, compressed text or, if isPayload is set, any text. Other
-// strings stay encoded, because a token or an ID can be the base64 of text by chance.
-func (d *decoder) unwrap(text string, isPayload bool, depth int) (content string, layers []layer) {
-	content = text
+// unwrap removes the encodings of a body or of a string in it. It returns text itself, and does not validate it,
+// unless the content is JSON, compressed text or, if isPayload is set, any text. Other strings stay encoded,
+// because a token or an ID can be the base64 of text by chance.
+func (d *decoder) unwrap(text string, isPayload bool, depth int) unwrapped {
+	kept := unwrapped{content: text}
 	if !isPayload && !mayBeEncoded(text) {
-		return content, nil
+		return kept
 	}
 
 	isUnlikelyWord := len(text) >= minBase64Text || strings.HasSuffix(text, "=")
 	acceptsText := isPayload && isUnlikelyWord
-	kept := 0
+	var layers []layer
 	for {
 		inner, l := d.peel(text)
 		if l.name == "" || !d.admit(len(inner), depth+len(layers)) {
-			return content, layers[:kept]
+			return kept
 		}
 
 		text = inner
 		layers = append(layers, l)
 		acceptsText = acceptsText || l.name == nameGzip || l.name == nameZlib
-		isReadable := isDocument(text) || acceptsText && l.name != nameString
+		isJSON := isDocument(text)
+		isReadable := isJSON || acceptsText && l.name != nameString
 		if isReadable && engine.IsText(text) {
-			content = text
-			kept = len(layers)
+			kept = unwrapped{content: text, layers: layers, isDocument: isJSON}
 		}
 	}
 }
 
 // open is like unwrap for a string inside a body, and also counts JSON without any encoding as a layer.
-func (d *decoder) open(text string, isPayload bool, depth int) (content string, layers []layer) {
-	content, layers = d.unwrap(text, isPayload, depth)
-	if len(layers) == 0 && isDocument(text) && d.admit(len(text), depth) {
-		return text, []layer{{nameString, func(content string) (string, bool) { return content, true }}}
+func (d *decoder) open(text string, isPayload bool, depth int) unwrapped {
+	u := d.unwrap(text, isPayload, depth)
+	if len(u.layers) > 0 {
+		return u
 	}
-	return content, layers
+
+	u.isDocument = isDocument(text)
+	if u.isDocument && d.admit(len(text), depth) {
+		u.layers = []layer{{nameString, func(content string) (string, bool) { return content, true }}}
+	}
+	return u
+}
+
+// root is a whole body that has been unwrapped and validated, from which any number of walks can start.
+type root struct {
+	unwrapped
+	body string
+	// decoder has been charged for the body's own encodings. Each walk continues with a copy.
+	decoder decoder
+}
+
+// rootOf unwraps and validates a body with the decoder d.
+func rootOf(body string, d decoder) root {
+	const isPayload = true
+	u := d.unwrap(body, isPayload, 0)
+	if len(u.layers) == 0 {
+		u.isDocument = isDocument(body)
+	}
+	return root{unwrapped: u, body: body, decoder: d}
 }
 
 // peel removes the outermost encoding of text. The layer is zero if there is no such encoding.
@@ -117,7 +150,8 @@ func (d *decoder) peel(text string) (string, layer) {
 	case text[:2] == "x\x01", text[:2] == "x\x5e", text[:2] == "x\x9c", text[:2] == "x\xda":
 		return d.decompress(text, zlibFormat)
 	case text[0] == '"' && stringEnd(text, 0) == len(text):
-		return unquote(text), layer{nameString, func(content string) (string, bool) { return requote(text, content), true }}
+		old := unquote(text)
+		return old, layer{nameString, func(content string) (string, bool) { return requote(text, old, content), true }}
 	default:
 		return peelBase64(text)
 	}

@@ -84,8 +84,8 @@ func (d *decoder) payloadOf(s scope) (scope, bool) {
 	}
 
 	const isPayload = true
-	content, layers := d.open(unquote(n.message), isPayload, s.depth)
-	return scope{document: content, depth: s.depth + len(layers)}, len(layers) > 0 && isDocument(content)
+	u := d.open(unquote(n.message), isPayload, s.depth)
+	return scope{document: u.content, depth: s.depth + len(u.layers)}, len(u.layers) > 0 && u.isDocument
 }
 
 // HasEnvelopeAttribute reports whether a body is an SNS envelope that has a text attribute with one of the values.

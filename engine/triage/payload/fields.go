@@ -153,11 +153,10 @@ func (b Body) payloadPath() string {
 // the enveloped copies of an event. It decodes only the strings on those paths. incomplete is as in [Body].
 func (b *Budget) HasFields(body string, accepted map[string][]string) (found, incomplete bool) {
 	limit := b.limit()
-	d := decoder{remaining: limit}
-	const isPayload = true
-	document, layers := d.unwrap(body, isPayload, 0)
-	found = isDocument(document)
-	scopes := []scope{{document: document, depth: len(layers)}}
+	r := rootOf(body, decoder{remaining: limit})
+	d := r.decoder
+	found = r.isDocument
+	scopes := []scope{{document: r.content, depth: len(r.layers)}}
 	for path, values := range accepted {
 		found = found && d.hasFieldInScopes(&scopes, path, values)
 	}
@@ -200,10 +199,10 @@ func (d *decoder) hasField(container string, at position, values []string) bool 
 		inside := position{rest: rest, depth: at.depth, level: at.level + 1}
 		hasMembers := isContainer(m.raw)
 		if m.raw[0] == '"' {
-			var layers []layer
-			content, layers = d.open(unquote(m.raw), isPayloadKey(m.key), at.depth)
-			inside.depth += len(layers)
-			hasMembers = len(layers) > 0 && isDocument(content)
+			u := d.open(unquote(m.raw), isPayloadKey(m.key), at.depth)
+			content = u.content
+			inside.depth += len(u.layers)
+			hasMembers = len(u.layers) > 0 && u.isDocument
 		}
 
 		isScalarField := isField && !isContainer(m.raw)

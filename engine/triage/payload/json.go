@@ -161,10 +161,9 @@ func quote(text string) string {
 	return string(append(b, '"'))
 }
 
-// requote changes the content of the JSON string raw to text. It keeps the sender's escapes before and after
-// the part that differs.
-func requote(raw, text string) string {
-	old := unquote(raw)
+// requote changes the content of the JSON string raw from old to text. It keeps the sender's escapes before and
+// after the part that differs.
+func requote(raw, old, text string) string {
 	if !utf8.ValidString(raw) { // unquote has replaced the invalid bytes, which shifts the offsets
 		return quote(text)
 	}

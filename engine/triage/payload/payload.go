@@ -57,11 +57,17 @@ func (b *Budget) Decode(body string) Body {
 
 // DecodeUpTo is like [Decode], but decodes at most limit bytes instead of [MaxBytes].
 func DecodeUpTo(body string, limit int) Body {
-	e := expander{decoder: decoder{remaining: limit}}
+	d := decoder{remaining: limit}
 	const isPayload = true
-	text, layers := e.unwrap(body, isPayload, 0)
-	e.note(layers...)
-	text = e.expand(text, len(layers))
+	u := d.unwrap(body, isPayload, 0)
+	return expandBody(u, d, limit)
+}
+
+// expandBody finishes decoding a body that d has unwrapped. limit is how many bytes d could decode at first.
+func expandBody(u unwrapped, d decoder, limit int) Body {
+	e := expander{decoder: d}
+	e.note(u.layers...)
+	text := e.expand(u, len(u.layers))
 	return Body{
 		Text:       text,
 		Encodings:  e.encodings,
@@ -85,8 +91,9 @@ func (e *expander) note(layers ...layer) {
 }
 
 // expand replaces the encoded strings of a JSON document by their content, and returns other text unchanged.
-// It validates the JSON only when it finds such a string, because validation is slower than the search.
-func (e *expander) expand(text string, depth int) string {
+// It validates unchecked JSON only when it finds such a string, because validation is slower than the search.
+func (e *expander) expand(u unwrapped, depth int) string {
+	text := u.content
 	if first := skip(text, 0); first == len(text) || !isContainer(text[first:]) {
 		return text
 	}
@@ -107,20 +114,20 @@ func (e *expander) expand(text string, depth int) string {
 			continue
 		}
 
-		content, layers := e.open(unquote(raw), start == payloadAt, depth)
-		if len(layers) == 0 {
+		opened := e.open(unquote(raw), start == payloadAt, depth)
+		if len(opened.layers) == 0 {
 			continue
 		}
-		if copied == 0 && !isDocument(text) {
+		if copied == 0 && !u.isDocument && !isDocument(text) {
 			return text
 		}
 
-		e.note(layers...)
+		e.note(opened.layers...)
 		out.WriteString(text[copied:start])
-		if isDocument(content) {
-			out.WriteString(e.expand(content, depth+len(layers)))
+		if opened.isDocument {
+			out.WriteString(e.expand(opened, depth+len(opened.layers)))
 		} else {
-			out.WriteString(quote(content))
+			out.WriteString(quote(opened.content))
 		}
 		copied = end
 	}

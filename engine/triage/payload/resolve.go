@@ -10,7 +10,7 @@ const snsPayload = "Message."
 
 // resolved returns the assignment with its paths starting at the root of a body that has its payload at the path
 // payload. That lets one assignment change the raw and the enveloped copies of an event.
-func (a Assignment) resolved(body, payload string) (Assignment, error) {
+func (a Assignment) resolved(body root, payload string) (Assignment, error) {
 	var err error
 	if a.Path, err = resolvePath(body, payload+".", "", a.Path); err != nil {
 		return Assignment{}, err
@@ -27,7 +27,7 @@ func (a Assignment) resolved(body, payload string) (Assignment, error) {
 
 // resolvePath returns the full path of a field whose path starts at prefix. If there is an SNS envelope at prefix that
 // lacks the field, the path starts in the envelope's payload instead. It returns ErrInBoth if both have the field.
-func resolvePath(body, payload, prefix, path string) (string, error) {
+func resolvePath(body root, payload, prefix, path string) (string, error) {
 	isEnvelope := strings.HasPrefix(payload, prefix+snsPayload)
 	namesPayload := strings.HasPrefix(path+".", snsPayload)
 	if !isEnvelope || namesPayload {
@@ -39,19 +39,22 @@ func resolvePath(body, payload, prefix, path string) (string, error) {
 		return "", err
 	}
 
-	parent, _, _ := strings.Cut(path, ".")
-	inEnvelope, inPayload := hasPath(body, prefix+path), hasPath(body, inner)
+	// The payload is searched last, because it must be decoded first.
+	parent, _, isNested := strings.Cut(path, ".")
+	inEnvelope := hasPath(body, prefix+path)
 	switch {
-	case inEnvelope && inPayload:
+	case inEnvelope && hasPath(body, inner):
 		return "", ErrInBoth
-	case inEnvelope, !inPayload && hasPath(body, prefix+parent): // such as a new field in MessageAttributes
+	case inEnvelope:
+		return prefix + path, nil
+	case isNested && hasPath(body, prefix+parent) && !hasPath(body, inner): // such as a new field in MessageAttributes
 		return prefix + path, nil
 	}
 	return inner, nil
 }
 
 // hasPath reports whether a body has a field at path, even if it has the field twice.
-func hasPath(body, path string) bool {
+func hasPath(body root, path string) bool {
 	var e editor
 	_, err := e.run(body, path)
 	return err == nil || errors.Is(err, ErrAmbiguous)

@@ -34,22 +34,27 @@ type Change struct {
 // decoded byte. It adds a missing field, with any missing objects on its path. A path that an SNS envelope lacks
 // starts in its payload. Set fails if any assignment fails.
 func Set(body string, assignments ...Assignment) (Change, error) {
-	return applyAll(body, assignments, decoder{})
+	return applyAll(body, assignments, decoder{remaining: MaxBytes})
 }
 
 // Estimate is a faster [Set] for a body that will not be stored. It writes gzip and zlib without compression, so the
 // body can be much larger than the body from Set, and ErrTooLarge is more likely.
 func Estimate(body string, assignments ...Assignment) (Change, error) {
-	return applyAll(body, assignments, decoder{estimates: true})
+	return applyAll(body, assignments, decoder{remaining: MaxBytes, estimates: true})
 }
 
 // applyAll applies each assignment with a copy of d.
 func applyAll(body string, assignments []Assignment, d decoder) (Change, error) {
-	payload := Decode(body).payloadPath()
+	r := rootOf(body, d)
+	payload := expandBody(r.unwrapped, r.decoder, MaxBytes).payloadPath()
 	var before, after []string
 	var ineffective []int
 	for i, a := range assignments {
-		change, err := a.apply(body, payload, d)
+		if body != r.body { // the previous assignment has changed the body
+			r = rootOf(body, d)
+		}
+
+		change, err := a.apply(r, payload)
 		if err != nil {
 			return Change{}, err
 		}
@@ -75,7 +80,7 @@ func applyAll(body string, assignments []Assignment, d decoder) (Change, error) 
 }
 
 // apply edits a body that has its payload at the path payload.
-func (a Assignment) apply(body, payload string, d decoder) (Change, error) {
+func (a Assignment) apply(body root, payload string) (Change, error) {
 	a, err := a.resolved(body, payload)
 	if err != nil {
 		return Change{}, err
@@ -86,7 +91,7 @@ func (a Assignment) apply(body, payload string, d decoder) (Change, error) {
 		return Change{}, err
 	}
 
-	e := editor{decoder: d, value: value, removes: value == ""}
+	e := editor{value: value, removes: value == ""}
 	// An envelope needs its payload encoded, whatever the type of the new payload is.
 	setsPayload := !e.removes && strings.HasPrefix(payload+".", a.Path+".")
 	if setsPayload || strings.HasPrefix(a.Value, `"`) {
@@ -98,10 +103,10 @@ func (a Assignment) apply(body, payload string, d decoder) (Change, error) {
 	case !errors.Is(err, ErrNoField):
 		return change, err
 	case e.removes:
-		return Change{Body: body}, nil
+		return Change{Body: body.body}, nil
 	}
 
-	e = editor{decoder: d, value: value, adds: true}
+	e = editor{value: value, adds: true}
 	if payload != "" {
 		e.envelopes = strings.Count(payload, ".") + 1
 	}
@@ -165,13 +170,14 @@ type position struct {
 
 // runOnPayload edits the payload of the innermost envelope, or the whole body if it has no envelope.
 func (e *editor) runOnPayload(body string) (Change, error) {
-	decoded := Decode(body)
+	r := rootOf(body, decoder{remaining: MaxBytes})
+	decoded := expandBody(r.unwrapped, r.decoder, MaxBytes)
 	if decoded.Incomplete {
 		return Change{}, ErrTooLarge
 	}
 
 	// A payload that is not a string is reported instead of any error from editing it.
-	change, err := e.run(body, decoded.payloadPath())
+	change, err := e.run(r, decoded.payloadPath())
 	if e.oldValue != "" && e.oldValue[0] != '"' {
 		return Change{}, ErrNoField
 	}
@@ -179,9 +185,9 @@ func (e *editor) runOnPayload(body string) (Change, error) {
 }
 
 // run edits the field at path, or the whole body if path is empty.
-func (e *editor) run(body, path string) (Change, error) {
-	e.remaining = MaxBytes
-	e.change.Body = e.editText(body, position{rest: path, isField: path == ""})
+func (e *editor) run(r root, path string) (Change, error) {
+	e.decoder = r.decoder
+	e.change.Body = e.editText(r.body, r.unwrapped, position{rest: path, isField: path == ""})
 	switch {
 	case e.incomplete:
 		return Change{}, ErrTooLarge
@@ -195,14 +201,11 @@ func (e *editor) run(body, path string) (Change, error) {
 	return e.change, nil
 }
 
-// editText returns text, which is the body or the content of a string, with the edit applied.
-func (e *editor) editText(text string, at position) string {
+// editText returns text, which is the body or the content of a string, with the edit applied. u is text without its
+// encodings.
+func (e *editor) editText(text string, u unwrapped, at position) string {
 	isBody := at.level == 0
-	unwrap := e.open
-	if isBody {
-		unwrap = e.unwrap
-	}
-	content, layers := unwrap(text, isBody || isPayloadKey(at.key), at.depth)
+	content, layers := u.content, u.layers
 
 	edited := content
 	switch {
@@ -212,7 +215,7 @@ func (e *editor) editText(text string, at position) string {
 		}
 		e.oldText = content
 		e.record(at.label+quote(content), at.label+quote(edited))
-	case isDocument(content):
+	case u.isDocument:
 		at.depth += len(layers)
 		edited = e.editContainer(content, at)
 	case isBody:
@@ -318,8 +321,9 @@ func (e *editor) editValue(at position) string {
 	switch {
 	case at.raw[0] == '"' && !replacesValue:
 		text := unquote(at.raw)
-		if edited := e.editText(text, at); edited != text {
-			return requote(at.raw, edited)
+		u := e.open(text, isPayloadKey(at.key), at.depth)
+		if edited := e.editText(text, u, at); edited != text {
+			return requote(at.raw, text, edited)
 		}
 	case at.isField, replacesNull:
 		value := cmp.Or(nest(at.rest, e.value), at.raw)
