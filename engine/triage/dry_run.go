@@ -47,6 +47,9 @@ type Plan struct {
 	ReturnedGroups map[uint64]bool
 	// DeletedLate counts the messages of Count that are in [Request].DeletedLate. Only a dry run sets it.
 	DeletedLate int64 `json:",omitempty"`
+	// UnusedTargets names the queues that a dry run has opened, but to which it would move no message. A task needs
+	// them to give the same reasons for the messages that it leaves out.
+	UnusedTargets []engine.QueueName `json:"-"`
 }
 
 // Target counts the messages that go to one queue.
@@ -178,10 +181,8 @@ func (s *Service) DryRun(ctx context.Context, who engine.Principal, req Request,
 	}
 
 	// Open the targets that earlier calls found, so that they count towards maxTargets.
-	for _, t := range plan.Targets {
-		if _, _, err := selector.target(t.Queue); err != nil {
-			return Plan{}, err
-		}
+	if err := selector.openTargets(&plan); err != nil {
+		return Plan{}, err
 	}
 
 	err = s.scan(ctx, selector, &plan, func(it item) {
@@ -204,7 +205,28 @@ func (s *Service) DryRun(ctx context.Context, who engine.Principal, req Request,
 			}
 		}
 	}
+
+	for name := range selector.targets {
+		if !slices.ContainsFunc(plan.Targets, func(t Target) bool { return t.Queue == name }) {
+			plan.UnusedTargets = append(plan.UnusedTargets, name)
+		}
+	}
 	return plan, nil
+}
+
+// openTargets opens the queues that an earlier call has opened for a plan.
+func (s *selector) openTargets(plan *Plan) error {
+	names := slices.Clone(plan.UnusedTargets)
+	for _, t := range plan.Targets {
+		names = append(names, t.Queue)
+	}
+
+	for _, name := range names {
+		if _, _, err := s.target(name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // scan continues to scan the queue for a limited time. It adds each message that would be redriven or

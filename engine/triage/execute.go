@@ -24,23 +24,12 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, app
 		return Plan{}, nil, err
 	}
 
-	plan, err := newPlan(ctx, selector.read, approval.Until)
-	if err != nil {
-		return Plan{}, nil, err
-	}
-
 	if err := s.planning.Acquire(ctx); err != nil {
 		return Plan{}, nil, err
 	}
 	defer s.planning.Release()
 
-	var first batch
-	err = s.scan(ctx, selector, &plan, func(it item) {
-		if !first.full() {
-			first.add(it)
-		}
-		selector.onlyCounts = first.full()
-	})
+	plan, first, err := s.planRun(ctx, selector, approval)
 	if err != nil {
 		return Plan{}, nil, err
 	}
@@ -49,7 +38,7 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, app
 	fitsOneCommit := plan.Complete() && plan.Count <= int64(n)
 	overRate := req.Rate > 0 && n > req.Rate
 	switch {
-	case plan.Complete() && n == 0:
+	case plan.Complete() && plan.Count == 0:
 		return plan, nil, nil
 	case approval.Count > 0 && plan.Count > approval.Count:
 		return Plan{}, nil, ErrStalePreview
@@ -73,6 +62,39 @@ func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, app
 		}
 	}
 	return plan, nil, nil
+}
+
+// planRun returns the plan of a real run and its first batch, and opens its targets. The batch is empty if the
+// approval's plan already shows that the run needs a task, because a task reads its own batches.
+func (s *Service) planRun(ctx context.Context, selector *selector, approval Approval) (Plan, batch, error) {
+	if approval.Plan != nil && approval.Plan.Count > engine.MaxEdits {
+		if err := selector.openTargets(approval.Plan); err != nil {
+			return Plan{}, batch{}, err
+		}
+
+		// Only a dry run reports these fields.
+		plan := *approval.Plan
+		plan.DeletedLate = 0
+		plan.UnusedTargets = nil
+		return plan, batch{}, nil
+	}
+
+	plan, err := newPlan(ctx, selector.read, approval.Until)
+	if err != nil {
+		return Plan{}, batch{}, err
+	}
+
+	var first batch
+	err = s.scan(ctx, selector, &plan, func(it item) {
+		if !first.full() {
+			first.add(it)
+		}
+		selector.onlyCounts = first.full()
+	})
+	if err != nil {
+		return Plan{}, batch{}, err
+	}
+	return plan, first, nil
 }
 
 // approvedSelector is [Service.selectorFor] for a real run.

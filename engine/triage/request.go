@@ -52,6 +52,9 @@ type Approval struct {
 	// Name must match the queue's name, except to delete a single message by
 	// number.
 	Name string
+	// Plan is the result of a dry run of the same request that the caller has made just now, without a cursor. It
+	// may be nil. A task starts from its counts, so that the messages are not examined and edited once more.
+	Plan *Plan
 }
 
 // Confirms reports whether the approval names the queue, if the request needs that.

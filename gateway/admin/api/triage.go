@@ -125,6 +125,7 @@ func planBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (
 
 	// Messages that arrive from now on are not part of the effects.
 	b.approval.Until = &plan.Until
+	b.approval.Plan = &plan
 	return &action{
 		effects:    effects,
 		resourceID: b.source.ID.String(),
