@@ -6,10 +6,13 @@ import (
 	"context"
 	"encoding/base64"
 	"errors"
+	"fmt"
 )
 
 // targetQueue is where redrives move the messages.
 const targetQueue = "target"
+
+const customerEdit = "customer=edited"
 
 func (r *jobRun) redrive(ctx context.Context) error {
 	if err := r.fillOrders(ctx); err != nil {
@@ -22,7 +25,7 @@ func (r *jobRun) redriveEdited(ctx context.Context) error {
 	if err := r.fillOrders(ctx); err != nil {
 		return err
 	}
-	return r.measureEdit(ctx)
+	return r.measureEdits(ctx, customerEdit)
 }
 
 // redriveEditedGzip edits orders that are compressed with gzip, and then encoded in base64.
@@ -39,13 +42,43 @@ func (r *jobRun) redriveEditedGzip(ctx context.Context) error {
 		texts[id] = base64.StdEncoding.EncodeToString(compressed.Bytes())
 	}
 
-	err := r.prepare(ctx, r.size/batchSize, func(c *queuesClient, batch int) error {
-		return c.callBatch("SendMessageBatch", batchSize, func(i int) { c.appendf(`"MessageBody":%q}`, texts[batch*batchSize+i]) })
-	})
-	if err != nil {
+	if err := r.fillWith(ctx, texts); err != nil {
 		return err
 	}
-	return r.measureEdit(ctx)
+	return r.measureEdits(ctx, customerEdit)
+}
+
+// envelopeFormat is an SNS envelope that takes a message's number, its payload and its signature. With the order
+// in envelopedOrderFormat, it has about 1 KiB.
+const envelopeFormat = `{"Type":"Notification","MessageId":"00000000-0000-4000-8000-%012d",` +
+	`"TopicArn":"arn:aws:sns:us-east-1:000000000000:orders","Message":%q,"Timestamp":"2026-01-01T00:00:00.000Z",` +
+	`"SignatureVersion":"1","Signature":%q,"SigningCertURL":"https://sns.example.com/certificate.pem",` +
+	`"UnsubscribeURL":"https://sns.example.com/?Action=Unsubscribe&SubscriptionArn=arn:aws:sns:us-east-1:000000000000:orders:1"}`
+
+const envelopedOrderFormat = `{"order":"%012d","status":"failed","customer":"c%d","shipping":{"country":"DE","carrier":"post"},` +
+	`"items":[{"sku":"48213","quantity":1,"price":19.99},{"sku":"77105","quantity":2,"price":4.5}]}`
+
+// redriveEditedEnvelopes edits three fields in the payloads of SNS envelopes. The paths start at the envelope,
+// because earlier releases accept no other form.
+func (r *jobRun) redriveEditedEnvelopes(ctx context.Context) error {
+	const signatureBytes = 256
+	signature := base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{0x9d}, signatureBytes))
+	texts := make([]string, r.size)
+	for id := range texts {
+		texts[id] = fmt.Sprintf(envelopeFormat, id, fmt.Sprintf(envelopedOrderFormat, id, id%customers), signature)
+	}
+
+	if err := r.fillWith(ctx, texts); err != nil {
+		return err
+	}
+	return r.measureEdits(ctx, "Message."+customerEdit, "Message.status=pending", "Message.shipping.country=FR")
+}
+
+// fillWith sends bodies of printable ASCII to the queue of orders.
+func (r *jobRun) fillWith(ctx context.Context, texts []string) error {
+	return r.prepare(ctx, len(texts)/batchSize, func(c *queuesClient, batch int) error {
+		return c.callBatch("SendMessageBatch", batchSize, func(i int) { c.appendf(`"MessageBody":%q}`, texts[batch*batchSize+i]) })
+	})
 }
 
 func (r *jobRun) measureRedrive(ctx context.Context, flags ...string) error {
@@ -60,17 +93,24 @@ func (r *jobRun) measureRedrive(ctx context.Context, flags ...string) error {
 	return errors.Join(r.wantMessages(0, ordersQueue), r.wantMessages(r.size, targetQueue))
 }
 
-func (r *jobRun) measureEdit(ctx context.Context) error {
-	const edit = "customer=edited"
-	if err := r.measureRedrive(ctx, "--set", edit); err != nil {
+// measureEdits measures a redrive with edits of the form PATH=TEXT, and checks that every message has all of them.
+func (r *jobRun) measureEdits(ctx context.Context, edits ...string) error {
+	var flags []string
+	purgeEdited := []string{"purge", targetQueue, "--yes"}
+	for _, edit := range edits {
+		flags = append(flags, "--set", edit)
+		purgeEdited = append(purgeEdited, "--where", edit)
+	}
+
+	if err := r.measureRedrive(ctx, flags...); err != nil {
 		return err
 	}
 
-	var result struct{ Saved int }
-	if err := r.commandJSON(ctx, &result, "show", targetQueue, "--where", edit, "--save", savedFile); err != nil {
+	// Every release can purge by fields, so this check also works for a baseline.
+	if err := r.command(ctx, purgeEdited...); err != nil {
 		return err
 	}
-	return wantEqual("edited messages", result.Saved, r.size)
+	return r.wantMessages(0, targetQueue)
 }
 
 func (r *jobRun) purge(ctx context.Context) error { return r.measurePurge(ctx, 0) }
