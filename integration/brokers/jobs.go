@@ -49,6 +49,7 @@ var jobs = []job{
 	{name: "redrive", item: "message", size: 5000, run: (*jobRun).redrive},
 	{name: "redrive-set", item: "message", size: 2000, run: (*jobRun).redriveEdited},
 	{name: "redrive-set-gzip", item: "message", size: 400, run: (*jobRun).redriveEditedGzip},
+	{name: "redrive-set-envelope", item: "message", size: 1000, run: (*jobRun).redriveEditedEnvelopes},
 	{name: "purge", item: "message", size: 10_000, run: (*jobRun).purge},
 	{name: "purge-where", item: "message", size: 5000, run: (*jobRun).purgeSelected},
 	{name: "search", item: "message", size: 5000, run: (*jobRun).searchOneQueue},
