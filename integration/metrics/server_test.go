@@ -129,6 +129,7 @@ func (s *testServer) consume(queue string, n int) {
 
 // advance moves the clock, and lets a queue catch up without waiting for the sweeper.
 func (s *testServer) advance(d time.Duration, queue string) {
+	s.scrape() // an earlier call gets its time after its response, which must happen before the clock moves
 	s.clock.Advance(d)
 	s.do("GetQueueAttributes", queue, `"AttributeNames":["All"]`)
 }
