@@ -29,6 +29,11 @@ type Totals struct {
 	Expired int64
 	// SentBytes is the sum of [Message.SentSize] over the messages in Sent.
 	SentBytes int64
+	// Processed counts the messages in Deleted that a consumer has processed, so it omits the deletes of operators
+	// and filters. ProcessingMS sums the milliseconds from receive to delete of these messages. If a message was
+	// deleted with an earlier reference than its latest, the time counts from the receive before the latest.
+	Processed    int64
+	ProcessingMS int64
 }
 
 // Add adds other totals to t.
@@ -42,6 +47,8 @@ func (t *Totals) Add(o Totals) {
 	t.DeadArrived += o.DeadArrived
 	t.Expired += o.Expired
 	t.SentBytes += o.SentBytes
+	t.Processed += o.Processed
+	t.ProcessingMS += o.ProcessingMS
 }
 
 // Delivered returns how many deliveries reached their receiver.

@@ -1,7 +1,9 @@
 package codec
 
 import (
+	"bytes"
 	"errors"
+	"slices"
 	"time"
 
 	"queues/engine"
@@ -93,7 +95,23 @@ func totalFields(t *engine.Totals) [9]*int64 {
 	return [...]*int64{&t.Sent, &t.Received, &t.Undone, &t.Deleted, &t.Returned, &t.DeadLettered, &t.DeadArrived, &t.Expired, &t.SentBytes}
 }
 
+// longTotals begins totals that have the fields of [addedFields]. It is a longer spelling of zero than any release
+// has written, so totals from before format 4 never begin with it.
+const longTotals = "\x80\x00"
+
+// addedFields returns pointers to the fields of t that format 4 added, in their stored order.
+func addedFields(t *engine.Totals) [2]*int64 {
+	return [...]*int64{&t.Processed, &t.ProcessingMS}
+}
+
 func appendTotals(b []byte, t *engine.Totals) []byte {
+	if added := addedFields(t); slices.ContainsFunc(added[:], func(n *int64) bool { return *n != 0 }) {
+		b = append(b, longTotals...)
+		for _, n := range added {
+			b = appendNumbers(b, *n)
+		}
+	}
+
 	for _, n := range totalFields(t) {
 		b = appendNumbers(b, *n)
 	}
@@ -101,6 +119,13 @@ func appendTotals(b []byte, t *engine.Totals) []byte {
 }
 
 func (r *reader) totals() (t engine.Totals) {
+	if rest, isLong := bytes.CutPrefix(r.rest, []byte(longTotals)); isLong {
+		r.rest = rest
+		for _, n := range addedFields(&t) {
+			*n = r.number()
+		}
+	}
+
 	for _, n := range totalFields(&t) {
 		*n = r.number()
 	}

@@ -9,8 +9,24 @@ import (
 	"queues/engine"
 )
 
-// storedCounters is in data directories: it must stay readable.
-const storedCounters = "0b0c0d0a" + "010203040506070809" + "ac02" + "010203040506070809" + "10110000" + "0e0f0000" + "0000000000"
+// These values are in data directories, so they must stay readable.
+const (
+	format3Totals   = "010203040506070809"
+	format3Counters = "0b0c0d0a" + format3Totals + "ac02" + format3Totals + "10110000" + "0e0f0000" + "0000000000"
+	storedTotals    = "8000" + "0a0b" + format3Totals
+	storedCounters  = "0b0c0d0a" + storedTotals + "ac02" + storedTotals + "10110000" + "0e0f0000" + "0000000000"
+)
+
+func TestCountersOfFormat3AreRead(t *testing.T) {
+	t.Parallel()
+	stored, _ := hex.DecodeString(format3Counters)
+	want := engine.Totals{Sent: 1, Received: 2, Undone: 3, Deleted: 4, Returned: 5, DeadLettered: 6, DeadArrived: 7, Expired: 8, SentBytes: 9}
+
+	got, err := DecodeCounters(stored)
+	if err != nil || got.Totals != want || got.Open.Totals != want {
+		t.Errorf("DecodeCounters(%x) = %+v, %v; want the totals %+v for the queue and its open minute", stored, got, err, want)
+	}
+}
 
 func TestStoredCountersFormat(t *testing.T) {
 	t.Parallel()

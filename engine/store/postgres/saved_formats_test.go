@@ -76,6 +76,13 @@ func TestSavedFormats(t *testing.T) {
 				t.Errorf("the attributes differ (-want +got):\n%s", diff)
 			}
 
+			// The stored totals continue, and the processing time starts with the upgrade.
+			stats, err := p.Stats(t.Context(), engine.StatsParams{Queue: standard.ID})
+			wantOK(t, err)
+			if got := stats.Queues[0].Totals; got.Sent != 3 || got.Received != 2 || got.Processed != 1 {
+				t.Errorf("the queue has the totals %+v, want 3 sent, 2 received and 1 processed", got)
+			}
+
 			if dead := p.consumeOnly(p.findSaved("letters"), "dead"); dead.Source.Name != "source" || dead.Receives != 2 {
 				t.Errorf("the dead letter is from %q and has %d receives, want source and 2", dead.Source.Name, dead.Receives)
 			}
@@ -83,7 +90,7 @@ func TestSavedFormats(t *testing.T) {
 			// The repeated send is dropped, and a message in flight still blocks its group.
 			line := p.findSaved("line.fifo")
 			repeated := engine.NewMessage{Message: engine.Message{Body: "repeated", Group: "b", Dedup: "3"}}
-			_, err := p.Send(t.Context(), engine.SendParams{Queue: line.ID, Messages: []engine.NewMessage{repeated}})
+			_, err = p.Send(t.Context(), engine.SendParams{Queue: line.ID, Messages: []engine.NewMessage{repeated}})
 			wantOK(t, err)
 			p.consumeOnly(line, "free")
 

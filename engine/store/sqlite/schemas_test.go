@@ -52,6 +52,7 @@ var schemaQueues = map[string]struct {
 	"compressed":  {1, compressibleBody},
 	"reduced":     {2, "kept"},
 	"checked":     {3, "tagged"},
+	"timed":       {4, ""},
 }
 
 // fill uses every feature of the current schema.
@@ -137,6 +138,12 @@ func fill(f *fixture) {
 		p.Tags = map[string]string{"team": "<é>"}
 	})
 	send(checked, 0, "tagged")
+
+	timed := create("timed")
+	send(timed, 0, "processed")
+	processed := f.wantReceiveUpTo(timed, 1, time.Hour, "processed")
+	f.clock.advance(150 * time.Millisecond)
+	f.ack(timed, processed...)
 
 	reduced := create("reduced")
 	send(reduced, 0, "kept")
@@ -282,7 +289,7 @@ func wantOldSchema(t *testing.T, version int) {
 		t.Error("the secret changed")
 	}
 	f.reopen() // which checks it
-	wantOldTotals(f)
+	wantOldTotals(f, version)
 
 	f.clock.advance(24 * time.Hour)
 	for name, want := range schemaQueues {
@@ -352,10 +359,16 @@ func changes(refs []engine.Ref) (all []engine.Change) {
 }
 
 // wantOldTotals checks that stored totals are read.
-func wantOldTotals(f *fixture) {
+func wantOldTotals(f *fixture, version int) {
 	f.t.Helper()
 	s := f.stats(f.find("counted"))
 	if s.Totals.Sent != 2 || len(s.Minutes) != 2 || s.Minutes[0].Last.Visible != 1 {
 		f.t.Errorf("Stats returned %+v, want one send in each of two minutes", s)
+	}
+
+	if version >= schemaQueues["timed"].since {
+		if got := f.stats(f.find("timed")).Totals; got.Processed != 1 || got.ProcessingMS != 150 {
+			f.t.Errorf("Stats returned the totals %+v, want one message processed in 150 ms", got)
+		}
 	}
 }

@@ -46,7 +46,7 @@ func testBodiesCycle(t testing.TB, e kindEnv) {
 	e.ackAll(q, got)
 	e.restart()
 	e.large.wantSwept(n.Large)
-	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: n.Large.Bytes, Received: 4, Returned: 3, Deleted: 1}, 0)
+	wantTotals(e.env, q, engine.Totals{Sent: 1, SentBytes: n.Large.Bytes, Received: 4, Returned: 3, Deleted: 1, Processed: 1}, 0)
 }
 
 // testBodiesDeletedWithItsMessage ends a message in flight, a visible one and a delayed one in each way.

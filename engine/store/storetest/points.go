@@ -52,19 +52,19 @@ func testPointsMinutes(t testing.TB, e *env) {
 	left := engine.Counts{Visible: 2, Delayed: 1, Oldest: start.Add(20 * time.Second)}
 	minutes := []engine.Point{{
 		Start:  start,
-		Totals: engine.Totals{Sent: 4, SentBytes: 4, Received: 1, Deleted: 1},
+		Totals: engine.Totals{Sent: 4, SentBytes: 4, Received: 1, Deleted: 1, Processed: 1},
 		Last:   left,
 		Peak:   engine.Peak{Visible: 3, InFlight: 1, Delayed: 1, Age: 20 * time.Second},
 	}, {
 		Start:  start.Add(10 * time.Minute),
-		Totals: engine.Totals{Received: 2, Deleted: 2},
+		Totals: engine.Totals{Received: 2, Deleted: 2, Processed: 2},
 		Before: left,
 		Peak:   engine.Peak{Visible: 2, InFlight: 2, Delayed: 1, Age: 610 * time.Second},
 		Marks:  engine.Purged,
 	}}
 	whole := []engine.Point{{
 		Start:  start,
-		Totals: engine.Totals{Sent: 4, SentBytes: 4, Received: 3, Deleted: 3},
+		Totals: engine.Totals{Sent: 4, SentBytes: 4, Received: 3, Deleted: 3, Processed: 3},
 		Peak:   engine.Peak{Visible: 3, InFlight: 2, Delayed: 1, Age: 610 * time.Second},
 		Marks:  engine.Purged,
 	}}

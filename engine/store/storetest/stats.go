@@ -100,7 +100,7 @@ func testStatsMinutes(t testing.TB, e *env) {
 		},
 		{
 			Start:  start.Add(time.Minute),
-			Totals: engine.Totals{Deleted: 1},
+			Totals: engine.Totals{Deleted: 1, Processed: 1, ProcessingMS: 1},
 			Last:   second,
 			Before: first,
 			Peak:   engine.Peak{Visible: 1, InFlight: 2, Age: time.Minute},

@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 func totalsTests() []test {
 	return append(forKinds([]kindTest{
 		{"Cycle", testTotalsCycle},
+		{"ProcessingTime", testTotalsProcessingTime},
 		{"Returned", testTotalsReturned},
 		{"Expired", testTotalsExpired},
 		{"DeadLettersAndMoves", testTotalsDeadLettersAndMoves},
@@ -125,6 +127,8 @@ func testTotalsCycle(t testing.TB, e kindEnv) {
 	e.wantAck(q, engine.RejectStale, []engine.Ref{got[0].Ref, got[0].Ref}, ok, int(engine.MessageGone))
 	e.release(q, got[0].Ref, got[1].Ref, got[1].Ref)
 	want.Deleted = 1
+	want.Processed = 1
+	want.ProcessingMS = 1000
 	want.Undone = 1
 	e.restart()
 	wantTotals(e.env, q, want, 2*size)
@@ -143,6 +147,42 @@ func testTotalsCycle(t testing.TB, e kindEnv) {
 
 	e.delete(q)
 	wantTotals(e.env, e.create("q", e.kind), engine.Totals{}, 0)
+}
+
+func testTotalsProcessingTime(t testing.TB, e kindEnv) {
+	q := e.create("q", e.kind)
+	deleteAndWant := func(p engine.AcknowledgeParams, processed int64, sum time.Duration) {
+		t.Helper()
+		p.Queue = q.ID
+		if results, err := e.store.Acknowledge(t.Context(), p); err != nil || errors.Join(results...) != nil {
+			t.Fatalf("Acknowledge(%+v) = %v, %v; want no errors", p, results, err)
+		}
+		if got := statsOf(e.env, q).Totals; got.Processed != processed || got.ProcessingMS != sum.Milliseconds() {
+			t.Fatalf("%d messages were processed in %d ms, want %d in %v", got.Processed, got.ProcessingMS, processed, sum)
+		}
+	}
+
+	// The wait in the queue does not count, and a longer visibility timeout does not restart the time.
+	e.put(q, "abcd")
+	e.clock.Advance(time.Minute)
+	refs := refsOf(e.wantReceiveFor(q, time.Minute, "a b c d"))
+	e.clock.Advance(100 * time.Millisecond)
+	e.wantChange(q, engine.RejectStale, time.Minute, refs[:1], ok)
+	e.clock.Advance(50 * time.Millisecond)
+	deleteAndWant(engine.AcknowledgeParams{Refs: refs[:2]}, 2, 300*time.Millisecond)
+
+	deleteAndWant(engine.AcknowledgeParams{Refs: refs[2:3], ByOperator: true}, 2, 300*time.Millisecond)
+	deleteAndWant(engine.AcknowledgeParams{Refs: refs[3:], Filtered: true}, 2, 300*time.Millisecond)
+
+	// Each consumer is timed from its own receive, even if the message was received again since.
+	e.put(q, "ef")
+	slow := refsOf(e.wantReceiveFor(q, 30*time.Second, "e f"))
+	e.clock.Advance(30 * time.Second)
+	fast := refsOf(e.wantReceiveFor(q, 30*time.Second, "e f"))
+	e.restart()
+	e.clock.Advance(5 * time.Second)
+	deleteAndWant(engine.AcknowledgeParams{Refs: slow[:1], Stale: engine.AcceptStale}, 3, 35300*time.Millisecond)
+	deleteAndWant(engine.AcknowledgeParams{Refs: fast[1:]}, 4, 40300*time.Millisecond)
 }
 
 func testTotalsReturned(_ testing.TB, e kindEnv) {

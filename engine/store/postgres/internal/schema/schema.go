@@ -21,7 +21,7 @@ import (
 )
 
 // Version is the format number: the number of the last migration. Raise it when you add a migration.
-const Version = 3
+const Version = 4
 
 //go:embed migrations/*.sql
 var files embed.FS

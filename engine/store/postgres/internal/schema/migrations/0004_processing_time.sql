@@ -1,0 +1,2 @@
+-- Format 4 changes no table. It adds the processing time to stored totals, which format 3 would misread, and
+-- optional fields to stored values, which format 3 would drop.
