@@ -49,6 +49,12 @@ linters:
             - { pkg: queues/engine/store, desc: calls reach the store through the engine }
             - { pkg: queues/gateway, desc: the gateway calls compat and not the reverse }
             - { pkg: queues/cmd, desc: only cmd wires the parts together and imports other tools' files }
+        effects:
+          files: ["${base-path}/compat/effects/**", "!$test"]
+          deny:
+            - { pkg: net/http, desc: the rules serve every API and the configuration file }
+            - { pkg: queues/gateway, desc: the rules serve every API and the configuration file }
+            - { pkg: queues/compat/queuefile, desc: the configuration file calls the rules and not the reverse }
         gateway:
           files: ["${base-path}/gateway/**", "!$test"]
           deny:

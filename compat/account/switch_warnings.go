@@ -2,21 +2,21 @@ package account
 
 import (
 	"context"
-	"fmt"
 
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/topic"
 	"queues/engine/upstream"
 )
 
 // QueueWarnings returns the risks that an operator must accept before [Service.SwitchQueue]. It does not call AWS.
-func (s *Service) QueueWarnings(ctx context.Context, who engine.Principal, name engine.QueueName, p upstream.SwitchParams) ([]upstream.Warning, error) {
+func (s *Service) QueueWarnings(ctx context.Context, who engine.Principal, name engine.QueueName, p upstream.SwitchParams) ([]effects.Effect, error) {
 	u, err := s.options.Upstreams.StatusToOperate(ctx, who, name)
 	if err != nil {
 		return nil, err
 	}
 
-	var warnings []upstream.Warning
+	var warnings []effects.Effect
 	if s.engine.IsAttached(name.Namespace) {
 		state, err := s.attachment.Resource(ctx, queueResource(name.Name))
 		if err != nil {
@@ -33,21 +33,21 @@ func (s *Service) QueueWarnings(ctx context.Context, who engine.Principal, name 
 		}
 		for _, q := range append([]upstream.Status{u}, dead...) {
 			if q.Stage != upstream.Proxy && s.options.Upstreams.HasConsumer(q.Queue) {
-				text := fmt.Sprintf("The queue %s has a consumer that stops. %s", q.Queue.Name, upstream.ProxyConsumerWarning)
-				warnings = append(warnings, upstream.Warning{Code: "consumer:" + q.Queue.Name, Text: text})
+				warnings = append(warnings, effects.Warning("consumer:"+q.Queue.Name,
+					"The queue %s has a consumer that stops. %s", q.Queue.Name, upstream.ProxyConsumerWarning))
 			}
 		}
 	case !p.To.IsTarget(): // the switch rejects it
 	case p.SendersPaused:
 		warnings = append(warnings, pauseWarning)
 	case u.Stage == upstream.Proxy:
-		warnings = append(warnings, upstream.Warning{Code: upstream.CodeConsumers, Text: upstream.ConsumersWarning})
+		warnings = append(warnings, effects.Warning(upstream.CodeConsumers, "%s", upstream.ConsumersWarning))
 	}
 	return warnings, nil
 }
 
 // TopicWarnings returns the risks that an operator must accept before [Service.SwitchTopic]. It does not call AWS.
-func (s *Service) TopicWarnings(ctx context.Context, who engine.Principal, name topic.Name, p upstream.SwitchParams) ([]upstream.Warning, error) {
+func (s *Service) TopicWarnings(ctx context.Context, who engine.Principal, name topic.Name, p upstream.SwitchParams) ([]effects.Effect, error) {
 	state, err := s.topicToSwitch(ctx, who, name, p.To)
 	if err != nil {
 		return nil, err
@@ -60,18 +60,18 @@ func (s *Service) TopicWarnings(ctx context.Context, who engine.Principal, name 
 	return warnings, nil
 }
 
-var pauseWarning = upstream.Warning{Code: upstream.CodeSendersPaused, Text: upstream.PauseConditions}
+var pauseWarning = effects.Warning(upstream.CodeSendersPaused, "%s", upstream.PauseConditions)
 
 // removalWarnings returns a warning for each removal on AWS that a switch applies, if it repeats the current target.
 // Paused senders give a repeated switch another purpose.
-func removalWarnings(state upstream.Resource, target upstream.Stage, p upstream.SwitchParams) (warnings []upstream.Warning) {
+func removalWarnings(state upstream.Resource, target upstream.Stage, p upstream.SwitchParams) (warnings []effects.Effect) {
 	if p.To != target || p.SendersPaused {
 		return nil
 	}
 
 	for _, removed := range state.Missing {
-		text := fmt.Sprintf("Repeating the switch of the %s removes from this server what was removed on AWS: %s.", state.ResourceName, removed)
-		warnings = append(warnings, upstream.Warning{Code: upstream.CodeRemoval + removed, Text: text})
+		warnings = append(warnings, effects.Warning(upstream.CodeRemoval+removed,
+			"Repeating the switch of the %s removes from this server what was removed on AWS: %s.", state.ResourceName, removed))
 	}
 	return warnings
 }

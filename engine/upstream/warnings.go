@@ -1,12 +1,5 @@
 package upstream
 
-// Warning is a risk of a migration's step that the operator must accept.
-type Warning struct {
-	// Code names the risk. It has a suffix such as ":orders" if a step can have the risk for several things.
-	Code string
-	Text string
-}
-
 // The codes of the warnings that the commands confirm with a question or flag of their own.
 const (
 	// CodeConsumers is the code of [ConsumersWarning].

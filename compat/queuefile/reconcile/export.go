@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
@@ -35,7 +36,7 @@ func (e *exporter) skip(what string, why any) {
 
 // Export returns a configuration file with all resources in the namespaces. Secrets are hidden.
 // Upstreams appear only in a comment, because any server that loaded them would use the real queues on AWS.
-func (s *Service) Export(ctx context.Context, c Caller, namespaces []engine.Namespace) (Exported, error) {
+func (s *Service) Export(ctx context.Context, c effects.Caller, namespaces []engine.Namespace) (Exported, error) {
 	e := &exporter{Service: s, who: c.Who, operator: c.Operator}
 	f, err := e.file(ctx, c.Home, namespaces)
 	if err != nil {
@@ -94,7 +95,7 @@ func (s *Service) Definitions(ctx context.Context, home engine.Namespace) (f *qu
 	plain := *s
 	plain.Alarms = nil // scripts cannot create alarms
 	plain.Functions = func() []eventsource.Function { return nil }
-	e := &exporter{Service: &plain, who: ServerCaller(home).Who, showsURLs: true, keepsUpstreams: true}
+	e := &exporter{Service: &plain, who: effects.ServerCaller(home).Who, showsURLs: true, keepsUpstreams: true}
 
 	namespaces, err := s.TopicNamespaces(ctx, e.who)
 	if err != nil {

@@ -4,22 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"queues/engine"
-	"queues/engine/auth"
+	"queues/compat/effects"
 )
-
-// Caller identifies who submits a file. Home is the default account and region, and Operator is true if
-// the caller has queue:Operate.
-type Caller struct {
-	Who      engine.Principal
-	Home     engine.Namespace
-	Operator bool
-}
-
-// ServerCaller returns a caller with all permissions, for files that the server applies itself.
-func ServerCaller(home engine.Namespace) Caller {
-	return Caller{Who: engine.Principal{Identity: auth.Server{}}, Home: home, Operator: true}
-}
 
 // Request holds a file to apply. Prune deletes resources that were removed from the file, and
 // DeleteMessages allows changes that discard messages.
@@ -45,13 +31,7 @@ type Plan struct {
 	Changes []Change `json:"changes"`
 	Notes   []string `json:"notes,omitempty"`
 	// Warnings are the notes about changes that lose messages, or take them from others.
-	Warnings []Warning `json:"-"`
-}
-
-// Warning is a note that a caller of the admin API must accept. Its Code does not depend on counts.
-type Warning struct {
-	Code string
-	Text string
+	Warnings []effects.Effect `json:"-"`
 }
 
 // Change creates, updates or deletes one queue, topic, subscriber of a topic, alarm or channel.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"queues/compat/effects"
 	"queues/compat/queuefile"
 	"queues/engine"
 )
@@ -13,7 +14,7 @@ import (
 // resource reads the server's state and reports to the planner, which writes nothing before apply.
 type planner struct {
 	*Service
-	caller  Caller
+	caller  effects.Caller
 	request Request
 	// owner and home identify the file. home is the namespace at its top.
 	owner string
@@ -133,7 +134,7 @@ func (p *planner) note(r *resource, format string, args ...any) {
 // warn adds a note that a caller of the admin API must accept. Kind begins the warning's code.
 func (p *planner) warn(r *resource, kind, format string, args ...any) {
 	p.note(r, format, args...)
-	w := Warning{Code: kind + ":" + r.label(), Text: p.result.Notes[len(p.result.Notes)-1]}
+	w := effects.Warning(kind+":"+r.label(), "%s", p.result.Notes[len(p.result.Notes)-1])
 	p.result.Warnings = append(p.result.Warnings, w)
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/compat/eventsource"
 	"queues/engine"
 	"queues/engine/auth"
@@ -37,7 +38,7 @@ type server struct {
 	*Service
 	t      *testing.T
 	node   *enginetest.Node
-	caller Caller
+	caller effects.Caller
 	// dryRun makes Apply stop after the plan.
 	dryRun bool
 }
@@ -59,7 +60,7 @@ func newServer(t *testing.T, authorizer engine.Authorizer) server {
 		Topics:        topics,
 		Functions:     func() []eventsource.Function { return nil },
 	}
-	caller := Caller{Who: engine.Principal{Account: home.Account, Identity: auth.Server{}}, Home: home, Operator: true}
+	caller := effects.Caller{Who: engine.Principal{Account: home.Account, Identity: auth.Server{}}, Home: home, Operator: true}
 	return server{Service: service, t: t, node: node, caller: caller}
 }
 
@@ -87,7 +88,7 @@ func (s server) previewing() server {
 }
 
 // Apply plans a file and applies it, as the admin API does.
-func (s server) Apply(ctx context.Context, c Caller, in Request) (Plan, error) {
+func (s server) Apply(ctx context.Context, c effects.Caller, in Request) (Plan, error) {
 	prepared, err := s.Prepare(ctx, c, in)
 	if err != nil {
 		return Plan{}, err

@@ -1,76 +1,47 @@
 package reconcile
 
 import (
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/engine/topic"
 )
 
-// Updates has the existing resources that a file declares, before and after the apply. Each Subject names its
-// resource as the plan's notes do.
-type Updates struct {
-	Queues      []QueueUpdate
-	Pushes      []PushUpdate
-	Topics      []TopicUpdate
-	Subscribers []SubscriberUpdate
-}
-
-// QueueUpdate is a queue before and after the apply.
-type QueueUpdate struct {
-	Subject string
-	Before  *engine.Queue
-	After   *engine.Queue
-}
-
-// PushUpdate is a queue's push subscription before and after the apply.
-type PushUpdate struct {
-	Subject string
-	Before  *subscription.Subscription
-	After   *subscription.Subscription
-}
-
-// TopicUpdate has a topic's attributes before and after the apply.
-type TopicUpdate struct {
-	Subject string
-	Before  map[string]string
-	After   map[string]string
-}
-
-// SubscriberUpdate has a subscription before the apply, and its attributes after the apply.
-type SubscriberUpdate struct {
-	Subject string
-	Before  *topic.Subscription
-	After   map[string]string
-}
-
-// Updates returns what the plan does to existing resources, so that the admin API can state the effects.
-func (p *Prepared) Updates() (u Updates) {
+// Updates returns what the plan does to the file's resources, so that its effects can be stated.
+func (p *Prepared) Updates() (f effects.File) {
 	for _, s := range p.planner.steps {
+		u := effects.Update[*engine.Queue]{Subject: s.label(), After: s.after}
 		if s.exists {
-			u.Queues = append(u.Queues, QueueUpdate{Subject: s.label(), Before: s.before, After: s.after})
+			u.Before = s.before
 		}
+		f.Queues = append(f.Queues, u)
+
 		if s.pushBefore != nil && s.pushAfter != nil {
-			u.Pushes = append(u.Pushes, PushUpdate{Subject: s.label(), Before: s.pushBefore, After: s.pushAfter})
+			f.Pushes = append(f.Pushes, effects.Update[*subscription.Subscription]{Subject: s.label(), Before: s.pushBefore, After: s.pushAfter})
 		}
 	}
 
 	for _, t := range p.planner.topicSteps {
 		if t.exists {
-			u.Topics = append(u.Topics, TopicUpdate{Subject: t.label(), Before: t.before.Attributes, After: t.after.Attributes})
+			f.Topics = append(f.Topics, effects.Update[map[string]string]{Subject: t.label(), Before: t.before.Attributes, After: t.after.Attributes})
 		}
 		for _, s := range t.subscribers {
 			if s.configures {
-				u.Subscribers = append(u.Subscribers, SubscriberUpdate{Subject: s.label(), Before: s.existing, After: s.wanted.Attributes})
+				after := &topic.Subscription{Attributes: s.wanted.Attributes}
+				f.Subscribers = append(f.Subscribers, effects.Update[*topic.Subscription]{Subject: s.label(), Before: s.existing, After: after})
 			}
 		}
 	}
-	return u
-}
 
-// DeclaredQueues returns the file's queues as they will be after the apply, including those that it creates.
-func (p *Prepared) DeclaredQueues() (queues []*engine.Queue) {
-	for _, s := range p.planner.steps {
-		queues = append(queues, s.after)
+	for _, d := range p.planner.pruned {
+		if d.kind == ofQueue {
+			f.Pruned = append(f.Pruned, d.name)
+		}
 	}
-	return queues
+	for _, c := range p.Changes {
+		if c.Alarm != "" {
+			f.Alarms = append(f.Alarms, c.Alarm)
+		}
+	}
+	return f
 }

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"queues/compat/effects"
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
 	"queues/engine"
@@ -140,7 +141,7 @@ func (watcher *Watcher) apply(ctx context.Context, w *configfile.Watcher) error 
 		watcher.AllowRegions(l.file.Regions())
 	}
 
-	done, err := watcher.Service.run(ctx, ServerCaller(watcher.Source.Home), request, l.file)
+	done, err := watcher.Service.run(ctx, effects.ServerCaller(watcher.Source.Home), request, l.file)
 	if err != nil { // the store may be unreachable
 		watcher.retryLater()
 		return err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"queues/compat/effects"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
@@ -26,14 +27,16 @@ type action struct {
 	apply func() (any, error)
 }
 
-// note returns an effect that needs no acceptance.
-func note(code, format string, args ...any) apitypes.Effect {
-	return apitypes.Effect{Code: code, Text: fmt.Sprintf(format, args...)}
-}
+// The planners state simple effects in place. A rule that another API or a file needs belongs in package effects.
+var (
+	note    = effects.Note
+	warning = effects.Warning
+	loss    = effects.Loss
+)
 
-// warning returns an effect that the caller must accept.
-func warning(code, format string, args ...any) apitypes.Effect {
-	return apitypes.Effect{Code: code, Text: fmt.Sprintf(format, args...), Warning: true}
+// scope returns the rules that decide what the request's changes do.
+func (r *request) scope() effects.Scope {
+	return r.api.effects.For(r.ctx, effects.Caller{Who: r.who, Home: r.space, Operator: r.operator})
 }
 
 // act plans an action. It then returns the preview for a dry run, and otherwise applies the action if the

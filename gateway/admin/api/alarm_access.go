@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"net/http"
 	"slices"
 
@@ -11,21 +10,6 @@ import (
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
-
-// patternOf returns a placeholder queue whose name is the rule's pattern. A policy for "team*"
-// matches the placeholder "team-a*" but not "*", so it also stands for queues that do not exist yet.
-func (v *callerView) patternOf(rule alarm.Rule) *engine.Queue {
-	return &engine.Queue{Name: v.named(cmp.Or(rule.Queues, "*"))}
-}
-
-// seesAlarm reports whether an alarm of the request's namespace covers a queue that the caller may see.
-func (v *callerView) seesAlarm(a alarm.Alarm) bool {
-	if a.Name.Namespace != v.space {
-		return false
-	}
-	isCovered := func(q *monitor.Queue) bool { return a.Rule.Covers(q.Queue.Name.Name) }
-	return v.operator || v.may(v.patternOf(a.Rule), engine.ActionInspect) || slices.ContainsFunc(v.queues(), isCovered)
-}
 
 // alarmCauses returns up to maxShownCauses of the problems that triggered an alarm. Unless the caller is
 // an operator, it omits the queues and topics that the caller may not see, and hides the details of other
@@ -72,7 +56,7 @@ func (v *callerView) maySilence(rule alarm.Rule) bool {
 	if v.operator {
 		return true
 	}
-	return v.may(v.patternOf(rule), engine.ActionPause) && !slices.ContainsFunc(v.unpausableQueues(), rule.Covers)
+	return v.rules.MayOnPattern(rule, engine.ActionPause) && !slices.ContainsFunc(v.unpausableQueues(), rule.Covers)
 }
 
 // unpausableQueues returns the names of the namespace's queues on which the caller lacks queue:Pause.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/monitor/alarm"
 	"queues/engine/monitor/diagnose"
@@ -249,25 +250,25 @@ func deleteAlarm(r *request) (*action, error) {
 		return nil, err
 	}
 
-	var effects []apitypes.Effect
+	var stated []apitypes.Effect
 	switch shown := alarms.WithServerCauses(a); {
 	case shown.State() == alarm.OK:
 	case len(a.Rule.Notify) > 0 && (a.Notified || !a.SilencedAt(v.view.Now)):
-		effects = append(effects, warning("firing",
+		stated = append(stated, warning("firing",
 			"The alarm is firing. Its channels (%s) are told that it was deleted, and will not be told when the problem ends.", strings.Join(a.Rule.Notify, ", ")))
 	default:
-		effects = append(effects, warning("firing", "The alarm is firing. Deleting it does not end the problem."))
+		stated = append(stated, warning("firing", "The alarm is firing. Deleting it does not end the problem."))
 	}
 
 	if n := len(alarm.IncidentsOf([]alarm.Alarm{a})); n > 0 {
-		effects = append(effects, note("incidents", "Its incidents (%s) are removed from the list of incidents and from the charts.", diagnose.Number(int64(n))))
+		stated = append(stated, note("incidents", "Its incidents (%s) are removed from the list of incidents and from the charts.", diagnose.Number(int64(n))))
 	}
 	if a.Owner.Name != "" {
-		effects = append(effects, declaredBy(a.Owner.Name, "alarm"))
+		stated = append(stated, effects.DeclaredBy(a.Owner.Name, "alarm"))
 	}
 
 	apply := func() (any, error) { return nil, alarms.Remove(r.ctx, a.Name) }
-	return &action{effects: effects, resourceID: alarmID(a), apply: apply}, nil
+	return &action{effects: stated, resourceID: alarmID(a), apply: apply}, nil
 }
 
 func silenceAlarm(r *request) (*action, error) {

@@ -81,7 +81,7 @@ func channelOf(v *callerView, c alarm.Channel) apitypes.Channel {
 func firingAlarms(s *callerView) (n int) {
 	alarms, _ := s.api.options.Alarms.Known()
 	for _, a := range alarms {
-		if a.State() == alarm.Firing && s.seesAlarm(a) {
+		if a.State() == alarm.Firing && s.rules.SeesAlarm(a) {
 			n++
 		}
 	}
@@ -113,7 +113,7 @@ func listAlarms(r *request) (any, error) {
 	list := apitypes.AlarmList{Alarms: []apitypes.Alarm{}, Channels: []apitypes.Channel{}, Can: r.permissions()}
 	list.Incidents = truncateList(s.recentIncidents(alarm.IncidentsOf(alarms)))
 	for _, one := range alarms {
-		if s.seesAlarm(one) {
+		if s.rules.SeesAlarm(one) {
 			list.Alarms = append(list.Alarms, alarmOf(s, one))
 		}
 	}

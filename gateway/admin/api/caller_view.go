@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
@@ -16,8 +17,9 @@ import (
 type callerView struct {
 	*request
 	view *monitor.View
-	// listed caches what queues returns, and listedTopics what topics returns.
-	listed       []*monitor.Queue
+	// rules is the same view for package effects, which decides what the caller sees.
+	rules *effects.View
+	// listedTopics caches what topics returns.
 	listedTopics []*monitor.Topic
 	// unpausable caches what unpausableQueues returns.
 	unpausable []string
@@ -25,38 +27,19 @@ type callerView struct {
 
 // viewFor returns the caller's view of all queues and topics. It may be up to maxAge old.
 func viewFor(r *request, maxAge time.Duration) (*callerView, error) {
-	view, err := r.api.options.Monitor.Recent(r.ctx, maxAge)
+	rules, err := r.scope().View(maxAge)
 	if err != nil {
 		return nil, err
 	}
 
-	return &callerView{request: r, view: view}, nil
+	return &callerView{request: r, view: rules.All, rules: rules}, nil
 }
 
 func (r *request) authorizeList() error { return r.api.engine.AuthorizeList(r.ctx, r.who, r.space) }
 
-// sees reports whether the queue exists and the caller may see its statistics.
-func (v *callerView) sees(q *monitor.Queue) bool {
-	return q != nil && v.api.engine.May(v.ctx, v.who, engine.ActionInspect, q.Queue)
-}
+func (v *callerView) sees(q *monitor.Queue) bool { return v.rules.Sees(q) }
 
-// queues returns the queues of the namespace that the caller may list and see.
-func (v *callerView) queues() []*monitor.Queue {
-	all := v.view.In(v.space)
-	if v.exchange.Caller.Identity() == nil {
-		return all
-	}
-
-	if v.listed == nil && v.authorizeList() == nil {
-		v.listed = make([]*monitor.Queue, 0, len(all))
-		for _, q := range all {
-			if v.sees(q) {
-				v.listed = append(v.listed, q)
-			}
-		}
-	}
-	return v.listed
-}
+func (v *callerView) queues() []*monitor.Queue { return v.rules.Queues() }
 
 // maxNestedItems is the maximum length of nested lists in a response, such as source queues and subscribers.
 const maxNestedItems = 100

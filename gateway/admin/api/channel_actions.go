@@ -159,7 +159,7 @@ func deleteChannel(r *request) (*action, error) {
 		return nil, err
 	}
 
-	effects, err := r.dependents(alarm.KindChannel, c.Name.Name)
+	effects, err := r.scope().Dependents(alarm.KindChannel, c.Name.Name)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package api
 
 import (
 	"net/http"
-	"slices"
 
 	"queues/compat"
 	"queues/engine"
@@ -125,7 +124,10 @@ func deadLetterMessage(r *request) (*action, error) {
 	}
 
 	a := m.action(note("message", "The message will move to %s.", to.Name.Name), engine.EditDeadLetter, to)
-	a.effects = slices.Concat(a.effects, order, m.deadLetterExpiry(to.Queue))
+	a.effects = append(a.effects, order...)
+	if m.head != nil {
+		a.effects = append(a.effects, r.scope().DeadLetterExpiry(g.Queue, to.Queue, m.head.Sent)...)
+	}
 	return a, nil
 }
 
@@ -140,7 +142,7 @@ func (m *messageEdit) orderWarnings(to engine.Grant) ([]apitypes.Effect, error) 
 		return nil, err
 	}
 	if overtakes {
-		return []apitypes.Effect{warning("reorder", "The message will overtake an earlier message of its FIFO group, which stays in %s.", m.queue.Name.Name)}, nil
+		return []apitypes.Effect{loss("reorder", "The message will overtake an earlier message of its FIFO group, which stays in %s.", m.queue.Name.Name)}, nil
 	}
 	if to.Name != m.head.Source {
 		return nil, nil

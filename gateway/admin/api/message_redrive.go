@@ -59,7 +59,7 @@ func redriveMessage(r *request) (*action, error) {
 	if content.Delay != nil {
 		delay = *content.Delay
 	}
-	effects = append(effects, r.arrivalEffects(to.Queue, delay)...)
+	effects = append(effects, r.scope().Arrival(to.Queue, delay)...)
 
 	apply := func() (any, error) {
 		sent, err := m.apply(engine.Edit{Op: engine.EditMove, Content: &content}, to)
@@ -117,7 +117,7 @@ func (m *messageEdit) effectsOfRedrive(to engine.Grant) ([]apitypes.Effect, erro
 		effects = append(effects, endOfGroupEffect)
 	}
 	if to.Kind == engine.FIFO && to.ID == m.queue.ID {
-		return append(effects, warning("reorder", "The message may be processed out of the order of its FIFO group.")), nil
+		return append(effects, loss("reorder", "The message may be processed out of the order of its FIFO group.")), nil
 	}
 
 	order, err := m.orderWarnings(to)

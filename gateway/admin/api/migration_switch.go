@@ -36,7 +36,7 @@ func switchUpstream(r *request) (*action, error) {
 		return apitypes.SwitchPreview{Switched: done, Preview: preview}, nil
 	}
 	return &action{
-		effects:    warningEffects(warnings),
+		effects:    warnings,
 		resourceID: g.ID.String(),
 		details:    details,
 		apply:      func() (any, error) { return switchQueue(r, p) },
@@ -128,7 +128,7 @@ func switchTopic(r *request) (*action, error) {
 		return apitypes.TopicSwitchPreview{TopicSwitched: done, Preview: preview}, nil
 	}
 	return &action{
-		effects:    warningEffects(warnings),
+		effects:    warnings,
 		resourceID: g.ID.String(),
 		details:    details,
 		apply:      func() (any, error) { return run() },
@@ -142,15 +142,8 @@ func switchParams(r *request, in apitypes.Switch) upstream.SwitchParams {
 }
 
 // hasRemovals reports whether a switch applies removals on AWS. It runs only if the caller has accepted each of them.
-func hasRemovals(warnings []upstream.Warning) bool {
-	return slices.ContainsFunc(warnings, func(w upstream.Warning) bool { return strings.HasPrefix(w.Code, upstream.CodeRemoval) })
-}
-
-func warningEffects(warnings []upstream.Warning) (effects []apitypes.Effect) {
-	for _, w := range warnings {
-		effects = append(effects, warning(w.Code, "%s", w.Text))
-	}
-	return effects
+func hasRemovals(warnings []apitypes.Effect) bool {
+	return slices.ContainsFunc(warnings, func(w apitypes.Effect) bool { return strings.HasPrefix(w.Code, upstream.CodeRemoval) })
 }
 
 func findingNotes(findings []upstream.Finding) (notes []apitypes.Effect) {

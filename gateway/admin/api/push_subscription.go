@@ -1,11 +1,10 @@
 package api
 
 import (
-	"maps"
 	"net/http"
-	"slices"
 	"strings"
 
+	"queues/compat/effects"
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/gateway/admin/apitypes"
@@ -135,31 +134,14 @@ func shownPushSettings(sub *subscription.Subscription) any {
 
 // pushEffects describes the edit of a push subscription.
 func pushEffects(plan *subscription.Plan, in *apitypes.PushSubscriptionChange) []apitypes.Effect {
-	effects := []apitypes.Effect{note("push", "Requests that are in progress finish with the old settings.")}
-	effects = append(effects, pushWarnings(plan.Before, plan.After)...)
+	inProgress := note("push", "Requests that are in progress finish with the old settings.")
+	effects := append([]apitypes.Effect{inProgress}, effects.PushUpdate(plan.Before, plan.After)...)
 
 	if in.SigningSecret != nil {
 		effects = append(effects, warning("secret", "The old signing secret stops at once, so the endpoint rejects requests until it has the new secret."))
 	}
 	if in.RotateSecret {
 		effects = append(effects, rotationEffect)
-	}
-	return effects
-}
-
-// pushWarnings describes what an endpoint may rely on, and no longer gets after an edit or a file changes its subscription.
-func pushWarnings(before, after *subscription.Subscription) (effects []apitypes.Effect) {
-	if strings.Contains(before.Endpoint, "?") && !strings.Contains(after.Endpoint, "?") {
-		effects = append(effects, warning("query", "The old URL has a query string, which is hidden, and the new URL has none. If the endpoint needs it, enter it again."))
-	}
-	if before.Format != after.Format {
-		effects = append(effects, warning("format",
-			"Requests have the format %s instead of %s. If the endpoint ignores them and returns a 2xx status, their messages are deleted.", after.Format, before.Format))
-	}
-	for _, name := range slices.Sorted(maps.Keys(before.Headers)) {
-		if _, isKept := after.Headers[name]; !isKept {
-			effects = append(effects, warning("header:"+name, "Requests no longer have the header %s.", name))
-		}
 	}
 	return effects
 }

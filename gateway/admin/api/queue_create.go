@@ -45,11 +45,11 @@ func createQueue(r *request) (*action, error) {
 	if in.Settings != (apitypes.Settings{}) {
 		q := compat.DefaultQueue(r.queue())
 		u.Apply(&q.Settings)
-		expiry, err := r.expiryWarnings(q)
+		v, err := r.scope().View(0)
 		if err != nil {
 			return nil, err
 		}
-		effects = append(effects, expiry...)
+		effects = append(effects, v.Expiry(q)...)
 	}
 	if to := u.Redrive; to != nil {
 		effects = append(effects, note("redrive", "A message moves to %s when its receive count exceeds %d.", to.Target.Name, to.MaxReceives))

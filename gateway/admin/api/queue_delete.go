@@ -35,7 +35,7 @@ func deleteQueue(r *request) (*action, error) {
 		return nil, err
 	}
 
-	dependents, err := r.dependents(alarm.KindQueue, g.Name.Name)
+	dependents, err := r.scope().Dependents(alarm.KindQueue, g.Name.Name)
 	if err != nil {
 		return nil, err
 	}

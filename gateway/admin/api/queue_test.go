@@ -100,7 +100,7 @@ func TestEverySettingHasAnEffect(t *testing.T) {
 			want := "[" + setting.JSONName + "]"
 			for _, value := range []any{high, low} {
 				if got := update(value).at("effects.*.field"); got != want {
-					t.Errorf("a change to %v has the effects %s, want %s. Describe the setting in settings_effects.go.", value, got, want)
+					t.Errorf("a change to %v has the effects %s, want %s. Describe the setting in compat/effects/settings.go.", value, got, want)
 				}
 			}
 		})

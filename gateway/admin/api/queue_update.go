@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/gateway/admin/apitypes"
@@ -39,16 +40,16 @@ func updateQueue(r *request) (*action, error) {
 		return nil, err
 	}
 
-	effects, err := r.updateEffects(g, before, after)
+	v, err := r.scope().View(0)
 	if err != nil {
 		return nil, err
 	}
 
-	expiry, err := r.expiryWarnings(after)
+	settings, err := v.QueueUpdate(before, after)
 	if err != nil {
 		return nil, err
 	}
-	effects = slices.Concat(change.effects, effects, expiry, tagEffects(in.Tags))
+	effects := slices.Concat(change.effects, settings, v.Expiry(after), effects.Tags(in.Tags))
 
 	details := func(preview apitypes.Preview) (any, error) {
 		q, err := queueDetail(r)

@@ -12,12 +12,6 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
-// fileCaller returns the caller's identity, namespace and operator status, for operations on configuration
-// files.
-func (r *request) fileCaller() reconcile.Caller {
-	return reconcile.Caller{Who: r.who, Home: r.space, Operator: r.operator}
-}
-
 func applyFile(r *request) (*action, error) {
 	var in apitypes.FileRequest
 	if err := r.decode(&in); err != nil {
@@ -31,7 +25,7 @@ func applyFile(r *request) (*action, error) {
 		return nil, err
 	}
 
-	file, err := r.api.options.Files.Prepare(r.ctx, r.fileCaller(), in.Request)
+	file, err := r.api.options.Files.Prepare(r.ctx, r.scope().Caller, in.Request)
 	if err != nil {
 		return nil, fileError(err)
 	}
@@ -53,6 +47,31 @@ func applyFile(r *request) (*action, error) {
 		return file.Plan, nil
 	}
 	return &action{effects: effects, details: details, apply: apply}, nil
+}
+
+// fileEffects returns the effects of a configuration file. It also adds its own warnings to the plan's notes.
+func (r *request) fileEffects(file *reconcile.Prepared) (effects []apitypes.Effect, _ error) {
+	v, err := r.scope().View(0)
+	if err != nil {
+		return nil, err
+	}
+
+	warnings, err := v.File(file.Updates())
+	if err != nil {
+		return nil, err
+	}
+
+	if len(file.Changes) > 0 {
+		effects = append(effects, note("changes", "The file makes these changes: %s.", file.Summary()))
+	}
+	effects = append(effects, file.Warnings...)
+	for _, w := range warnings {
+		if !slices.ContainsFunc(file.Warnings, func(e apitypes.Effect) bool { return e.Code == w.Code }) {
+			file.Notes = append(file.Notes, w.Text)
+			effects = append(effects, w)
+		}
+	}
+	return effects, nil
 }
 
 // applyError converts the error of an apply, and says whether a part of the file may be applied.
@@ -101,7 +120,7 @@ func exportFile(r *request) (any, error) {
 	if err := r.acquire(r.api.fileSlot); err != nil {
 		return nil, err
 	}
-	file, err := r.api.options.Files.Export(r.ctx, r.fileCaller(), spaces)
+	file, err := r.api.options.Files.Export(r.ctx, r.scope().Caller, spaces)
 	return file, fileError(err)
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/gateway/admin/apitypes"
@@ -52,7 +53,8 @@ func listCalls(r *request) (any, error) {
 
 	s, err := viewFor(r, 0)
 	if err != nil {
-		s = &callerView{request: r, view: &monitor.View{}} // the calls matter most while the store is failing
+		empty := &monitor.View{} // the calls matter most while the store is failing
+		s = &callerView{request: r, view: empty, rules: &effects.View{Scope: r.scope(), All: empty}}
 	}
 
 	find := strings.ToLower(r.query.Get("find"))

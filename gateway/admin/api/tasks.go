@@ -1,12 +1,11 @@
 package api
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"time"
 
-	"queues/engine/monitor"
+	"queues/compat/effects"
 	"queues/engine/triage"
 	"queues/gateway/admin/apitypes"
 )
@@ -53,27 +52,30 @@ func (a *API) taskOf(t *triage.Task) apitypes.Task {
 }
 
 func listTasks(r *request) (any, error) {
-	queue := r.query.Get("queue")
-	sources, deadLetterQueue, err := moveSources(r, queue)
+	v, err := r.scope().View(time.Second)
 	if err != nil {
 		return nil, err
+	}
+
+	name := r.named(r.query.Get("queue"))
+	q := v.All.Find(name)
+	if !v.Sees(q) {
+		q = nil
 	}
 
 	if err := r.acquire(r.api.taskSlots); err != nil {
 		return nil, err
 	}
 
-	tasks, err := r.api.options.Triage.Tasks(r.ctx, r.who, r.space, sources)
+	tasks, err := r.api.options.Triage.Tasks(r.ctx, r.who, r.space, v.MoveSources(name))
 	if err != nil {
 		return nil, err
 	}
 
 	list := apitypes.TaskList{Tasks: []apitypes.Task{}, Can: r.permissions()}
 	for i := range tasks {
-		t := r.api.taskOf(&tasks[i])
-		movesBack := tasks[i].Kind == triage.Move && t.Destination == "" && t.Source == deadLetterQueue
-		if queue == "" || t.Source == queue || t.Destination == queue || slices.Contains(t.Targets, queue) || movesBack {
-			list.Tasks = append(list.Tasks, t)
+		if name.Name == "" || effects.TaskUses(&tasks[i], name, q) {
+			list.Tasks = append(list.Tasks, r.api.taskOf(&tasks[i]))
 		}
 	}
 	return list, nil
@@ -113,38 +115,4 @@ func cancelTask(r *request) (*action, error) {
 
 	effect := note("task", "The task stops after %s, which is not undone. The other messages stay in %s.", messagesText(running.Moved), running.Queue.Name)
 	return &action{effects: []apitypes.Effect{effect}, resourceID: running.ID, apply: apply}, nil
-}
-
-// maxMoveSources bounds the queues whose SQS move tasks a list reads, one read each.
-const maxMoveSources = 100
-
-// moveSources returns the queues whose SQS move tasks should be listed: the largest dead-letter queues,
-// the given queue, and that queue's dead-letter queue, whose name is also returned as deadLetterQueue.
-func moveSources(r *request, queue string) (names []string, deadLetterQueue string, err error) {
-	s, err := viewFor(r, time.Second)
-	if err != nil {
-		return nil, "", err
-	}
-
-	if q := s.view.Find(r.named(queue)); s.sees(q) {
-		names = append(names, queue)
-		if q.Queue.Redrive != nil {
-			deadLetterQueue = q.Queue.Redrive.Target.Name
-			names = append(names, deadLetterQueue)
-		}
-	}
-
-	var dead []*monitor.Queue
-	for _, q := range s.view.In(r.space) {
-		if len(q.Sources) > 0 && q.Totals.Sent+q.Totals.DeadArrived+q.Messages() > 0 {
-			dead = append(dead, q)
-		}
-	}
-	slices.SortStableFunc(dead, func(a, b *monitor.Queue) int { return cmp.Compare(b.Messages(), a.Messages()) })
-	for _, q := range dead[:min(len(dead), maxMoveSources)] {
-		names = append(names, q.Queue.Name.Name)
-	}
-
-	slices.Sort(names)
-	return slices.Compact(names), deadLetterQueue, nil
 }

@@ -3,8 +3,6 @@ package api
 import (
 	"queues/engine"
 	"queues/engine/monitor/alarm"
-	"queues/engine/monitor/diagnose"
-	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -20,12 +18,12 @@ func deleteTopic(r *request) (*action, error) {
 		return nil, err
 	}
 
-	dependents, err := r.dependents(alarm.KindTopic, g.Name.Name)
+	dependents, err := r.scope().Dependents(alarm.KindTopic, g.Name.Name)
 	if err != nil {
 		return nil, err
 	}
 
-	backlogs, err := r.backlogEffects(g.Topic, "")
+	backlogs, err := r.scope().Backlogs(g.Topic, "")
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +55,7 @@ func unsubscribeFromTopic(r *request) (*action, error) {
 	}
 
 	sub := g.Subscription
-	backlog, err := r.backlogEffects(g.Topic, sub.ID)
+	backlog, err := r.scope().Backlogs(g.Topic, sub.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -69,31 +67,6 @@ func unsubscribeFromTopic(r *request) (*action, error) {
 
 	effect := note("subscription", "The topic sends no new messages to %s.", sub.Subscriber())
 	return &action{effects: append([]apitypes.Effect{effect}, backlog...), resourceID: sub.ID, apply: apply}, nil
-}
-
-// backlogEffects describes the messages that still wait for a subscription after its removal. An empty ID stands
-// for all subscriptions of the topic.
-func (r *request) backlogEffects(t *topic.Topic, id string) ([]apitypes.Effect, error) {
-	if !r.seesTopic(t) {
-		return nil, nil
-	}
-
-	statuses, err := r.api.options.Topics.Statuses(r.ctx, t)
-	if err != nil {
-		return nil, err
-	}
-
-	var effects []apitypes.Effect
-	for _, status := range statuses {
-		for _, sub := range status.Subscriptions {
-			// The backlog of a pending subscription holds only its confirmation request.
-			if (id == "" || id == sub.ID) && sub.State == topic.Confirmed && sub.Waiting > 0 {
-				effects = append(effects, warning("backlog:"+sub.ID, "The server keeps trying to deliver the messages that wait for %s (now %s).",
-					sub.Subscriber(), diagnose.Number(sub.Waiting)))
-			}
-		}
-	}
-	return condense(effects), nil
 }
 
 // stopDeliveries ends the backlog of a removed subscription.

@@ -43,7 +43,7 @@ func (g *topicGrants) planQueue(name engine.QueueName) error {
 
 	// Other errors do not matter, because subscribing needs no permission to inspect the queue.
 	if _, err := g.api.engine.Open(g.ctx, g.callerIn(name).Who(), engine.ActionInspect, name); engine.HasCode(err, engine.QueueNotFound) {
-		g.effects = append(g.effects, warning(apitypes.EffectMissingQueue+":"+name.Name,
+		g.effects = append(g.effects, loss(apitypes.EffectMissingQueue+":"+name.Name,
 			"The queue %s does not exist in %s, so the topic cannot send messages to it.", name.Name, name.Region))
 		return nil
 	}
@@ -73,7 +73,7 @@ func (g *topicGrants) planQueue(name engine.QueueName) error {
 		return err
 	}
 	if rejection != "" {
-		g.effects = append(g.effects, warning("rejected:"+name.Name, "The topic cannot send messages to %s, because %s.", name.Name, rejection))
+		g.effects = append(g.effects, loss("rejected:"+name.Name, "The topic cannot send messages to %s, because %s.", name.Name, rejection))
 	}
 	return nil
 }

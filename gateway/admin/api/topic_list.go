@@ -27,7 +27,7 @@ func (r *request) authorizeListTopics(space engine.Namespace) error {
 
 // seesTopic reports whether the caller may see a topic with its subscriptions.
 func (r *request) seesTopic(t *topic.Topic) bool {
-	return !slices.ContainsFunc(viewTopicActions, func(a engine.Action) bool { return !r.api.options.Topics.May(r.ctx, r.who, a, t) })
+	return r.scope().SeesTopic(t)
 }
 
 // topics returns the topics in the request's account and region that the caller may list and see, with the

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/base/arn"
@@ -59,7 +60,7 @@ func subscribeQueue(r *request) (*action, error) {
 		return changedTopic(r)
 	}
 
-	effects := append(subscriptionEffects(plan.Before, plan.After), grants.effects...)
+	effects := append(effects.Subscription(plan.Before, plan.After), grants.effects...)
 	return &action{effects: effects, resourceID: plan.Topic.ID.String(), apply: apply}, nil
 }
 
@@ -101,7 +102,7 @@ func updateTopicSubscription(r *request) (*action, error) {
 		return changedTopic(r)
 	}
 
-	effects := append(subscriptionEffects(plan.Before, plan.After), grants.effects...)
+	effects := append(effects.Subscription(plan.Before, plan.After), grants.effects...)
 	return &action{effects: effects, resourceID: id, apply: apply}, nil
 }
 
@@ -134,44 +135,6 @@ func filterScopeOf(sub *topic.Subscription) string {
 		return "MessageAttributes"
 	}
 	return cmp.Or(sub.Attributes[topic.FilterPolicyScope], "MessageAttributes")
-}
-
-// subscriptionEffects describes a new or changed subscription. Before is nil for a new subscription.
-func subscriptionEffects(before, after *topic.Subscription) (effects []apitypes.Effect) {
-	add := func(applies bool, effect apitypes.Effect) {
-		if applies {
-			effects = append(effects, effect)
-		}
-	}
-
-	isNew := before == nil
-	if isNew {
-		before = &topic.Subscription{}
-	}
-	changes := func(attribute string) bool { return before.Attributes[attribute] != after.Attributes[attribute] }
-	changesFilter := changes(topic.FilterPolicy) || changes(topic.FilterPolicyScope)
-
-	add(isNew, note("subscription", "The topic sends new messages to %s.", after.Subscriber()))
-	add(!isNew, note("subscription", "The existing subscription of %s is kept.", after.Subscriber()))
-	add(after.State == topic.Pending, note("pending", "The subscriber gets no messages until it visits the SubscribeURL in its confirmation message."))
-	add(changesFilter && after.HasFilter(), note("filter", "Messages that do not match the filter are not delivered."))
-	add(before.HasFilter() && !after.HasFilter(), note("filter", "The filter is removed, so all messages are delivered."))
-	add(!before.Raw && after.Raw, note("raw", "Messages are delivered without the SNS envelope."))
-	add(before.Raw && !after.Raw, note("raw", "Messages are delivered in the SNS envelope."))
-	add(changes(topic.DeliveryPolicy), note("deliveryPolicy", "The rules for retries change."))
-
-	if queue := after.DeadLetterQueue.Name; queue != "" {
-		add(changes(topic.RedrivePolicy), note("deadLetterQueue", "Messages that cannot be delivered go to %s.", queue))
-	}
-	return append(effects, subscriptionWarnings(before, after.Attributes)...)
-}
-
-// subscriptionWarnings returns the warnings for giving a subscription other attributes, by an edit or by a file.
-func subscriptionWarnings(before *topic.Subscription, attributes map[string]string) []apitypes.Effect {
-	if before.Attributes[topic.RedrivePolicy] == "" || attributes[topic.RedrivePolicy] != "" {
-		return nil
-	}
-	return []apitypes.Effect{warning("deadLetterQueue", "Messages that cannot be delivered are dropped instead of going to %s.", before.DeadLetterQueue.Name)}
 }
 
 // protocolAndEndpoint converts the request's queue, URL or function to the Protocol and Endpoint of SNS's

@@ -3,12 +3,10 @@ package api
 import (
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 
+	"queues/compat/effects"
 	"queues/compat/topics"
 	"queues/engine"
-	"queues/engine/monitor/diagnose"
 	"queues/engine/topic"
 	"queues/gateway/admin/apitypes"
 )
@@ -53,52 +51,6 @@ func updateTopic(r *request) (*action, error) {
 		return changedTopic(r)
 	}
 
-	effects := append(topicEffects(plan.Before.Attributes, plan.After.Attributes), tagEffects(in.Tags)...)
+	effects := append(effects.TopicUpdate(plan.Before.Attributes, plan.After.Attributes), effects.Tags(in.Tags)...)
 	return &action{effects: effects, resourceID: plan.Before.ID.String(), apply: apply}, nil
-}
-
-// topicEffects describes how a topic's attributes differ after an update.
-func topicEffects(before, after map[string]string) (effects []apitypes.Effect) {
-	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		if before[name] != after[name] {
-			effects = append(effects, topicAttributeEffect(name, before, after))
-		}
-	}
-	return effects
-}
-
-// maxTopicMessageBytes returns the size limit of a topic that has the attributes, which must be valid.
-func maxTopicMessageBytes(attributes map[string]string) int64 {
-	n, err := strconv.ParseInt(attributes[topic.MaximumMessageSize], 10, 64)
-	if err != nil { // the attribute is not set
-		return topic.DefaultMessageBytes
-	}
-	return n
-}
-
-// topicAttributeEffect describes the change of one attribute of a topic.
-func topicAttributeEffect(name string, before, after map[string]string) apitypes.Effect {
-	code := "attribute:" + name
-	value := after[name]
-
-	var effect apitypes.Effect
-	switch {
-	case name == topic.MaximumMessageSize && maxTopicMessageBytes(after) < maxTopicMessageBytes(before):
-		effect = warning(code, "A message of more than %s bytes is rejected.", diagnose.Number(maxTopicMessageBytes(after)))
-	case name == topic.ContentBasedDeduplication && value == "":
-		effect = warning(code, "A message without a deduplication ID is rejected.")
-	case name == topic.KMSMasterKeyID && value == "":
-		effect = warning(code, "New messages that wait for an endpoint or a function are no longer encrypted with the key %.200s.", before[name])
-	case value == "":
-		effect = note(code, "%s is removed.", name)
-	case strings.HasSuffix(name, "Policy"):
-		effect = note(code, "%s is replaced.", name)
-	default:
-		effect = note(code, "%s is %.200s.", name, value)
-	}
-
-	effect.Field = "attributes"
-	return effect
 }

@@ -118,7 +118,7 @@ func planBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (
 	out.Next = plan.Next()
 	out.LeftOut = append(out.LeftOut, upstream...)
 
-	effects := append(b.effects(&plan, out), view.effectsInTargets(&plan)...)
+	effects := append(b.effects(&plan, out), view.rules.ArrivalInTargets(&plan)...)
 	if !in.DryRun && !plan.Complete() {
 		effects = b.withUnexamined(effects)
 	}

@@ -77,7 +77,9 @@ func (b *bulkRequest) effectsOfMoves(plan *triage.Plan, out *apitypes.Plan) (eff
 		effects = append(effects, endOfGroupEffect)
 	}
 	if plan.Reordered > 0 {
-		effects = append(effects, warning("reorder", "%s may be processed out of the order of the FIFO group.", messagesText(plan.Reordered)))
+		effect := warning("reorder", "%s may be processed out of the order of the FIFO group.", messagesText(plan.Reordered))
+		effect.Loss = !b.Reorder // otherwise the caller has asked for it
+		effects = append(effects, effect)
 	} else if plan.SplitsGroup() {
 		effects = append(effects, splitGroupEffect)
 	}

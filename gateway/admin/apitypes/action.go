@@ -1,5 +1,7 @@
 package apitypes
 
+import "queues/compat/effects"
+
 // Consent is the part of an action's request that says what the caller has seen and agreed to. It is embedded
 // in the request's body. A DELETE has the same fields, except Was, in its query.
 type Consent struct {
@@ -31,14 +33,4 @@ type Preview struct {
 func (p *Preview) Previewed() *Preview { return p }
 
 // Effect describes one consequence of an action.
-type Effect struct {
-	// Code names the consequence, such as "messages" or "topic:orders". It does not depend on counts, so it
-	// stays the same while a busy queue changes.
-	Code string `json:"code"`
-	// Field is the field of an edit that has the effect, if there is one.
-	Field string `json:"field,omitempty"`
-	Text  string `json:"text"`
-	// Warning is true if messages can be lost, rejected, reordered or stored unencrypted, or if something that
-	// depends on the resource stops working. The action is refused unless the caller accepts the code.
-	Warning bool `json:"warning,omitempty"`
-}
+type Effect = effects.Effect

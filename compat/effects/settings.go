@@ -1,4 +1,4 @@
-package api
+package effects
 
 import (
 	"fmt"
@@ -12,53 +12,31 @@ import (
 	"queues/engine/consumer"
 	"queues/engine/monitor/diagnose"
 	"queues/engine/topic"
-	"queues/gateway/admin/apitypes"
 )
 
-// updateEffects describes how a queue differs after an update, except for its tags. The grant is for ActionInspect.
-func (r *request) updateEffects(g engine.Grant, was, is *engine.Queue) ([]apitypes.Effect, error) {
-	stats, err := g.Stats(r.ctx)
+// QueueUpdate describes how a queue differs after an update, except for its tags and its [View.Expiry].
+func (v *View) QueueUpdate(was, is *engine.Queue) ([]Effect, error) {
+	retention, err := v.retentionEffects(was, is)
 	if err != nil {
 		return nil, err
 	}
-
-	stored := storedMessages{oldest: stats.Counts.Oldest}
-	if is.Retention < was.Retention {
-		if stored.hasLongDelay, err = g.MayHaveDelayBeyond(r.ctx, stats.Counts, is.Retention); err != nil {
-			return nil, err
-		}
-	}
-
-	effects := settingEffects(was, is, stored, r.api.engine.Clock().Now())
-	effects = append(effects, attributeEffects(r.api.engine, was, is)...)
-
-	// A policy can also depend on the queue's tags.
-	changesAccess := compat.PolicyOf(was) != compat.PolicyOf(is) || !maps.Equal(was.Tags, is.Tags)
-	if !changesAccess && was.Paused == is.Paused {
-		return effects, nil
-	}
-
-	v, err := viewFor(r, 0)
-	if err != nil {
-		return nil, err
-	}
-	return slices.Concat(effects, v.pauseEffects(was, is), v.lockedOutTopics(was, is)), nil
+	return slices.Concat(retention, settingEffects(was, is), attributeEffects(v.Engine, was, is), v.pauseEffects(was, is), v.lockedOutTopics(was, is)), nil
 }
 
 // pauseEffects describes the consumers that pausing or resuming a queue does not reach.
-func (v *callerView) pauseEffects(was, is *engine.Queue) (effects []apitypes.Effect) {
-	q := v.view.Find(is.Name)
+func (v *View) pauseEffects(was, is *engine.Queue) (effects []Effect) {
+	q := v.All.Find(is.Name)
 	if q == nil || was.Paused == is.Paused {
 		return nil
 	}
 
 	if is.Paused && q.IsProxy() {
-		effects = append(effects, warning("upstream",
+		effects = append(effects, Warning("upstream",
 			"%s is in stage proxy, so consumers that call its upstream directly, such as a Lambda trigger, still get messages.", is.Name.Name))
 	}
 	for _, c := range q.Consumers {
 		if !is.Paused && c.State == consumer.Paused {
-			effects = append(effects, note("consumer:"+c.Label(), "The consumer %s is still paused, and must be resumed separately.", c.Label()))
+			effects = append(effects, Note("consumer:"+c.Label(), "The consumer %s is still paused, and must be resumed separately.", c.Label()))
 		}
 	}
 	return effects
@@ -66,72 +44,89 @@ func (v *callerView) pauseEffects(was, is *engine.Queue) (effects []apitypes.Eff
 
 // lockedOutTopics describes the confirmed subscriptions that may send to a queue before an update, but not after it.
 // It does not name the topics that the caller may not see.
-func (v *callerView) lockedOutTopics(was, is *engine.Queue) (effects []apitypes.Effect) {
-	topics := v.api.options.Topics
-	for _, f := range v.view.Feeds(is.Name) {
+func (v *View) lockedOutTopics(was, is *engine.Queue) (effects []Effect) {
+	// A policy can also depend on the queue's tags.
+	if compat.PolicyOf(was) == compat.PolicyOf(is) && maps.Equal(was.Tags, is.Tags) {
+		return nil
+	}
+
+	for _, f := range v.All.Feeds(is.Name) {
 		if f.Subscription.State != topic.Confirmed {
 			continue
 		}
-		if !topics.QueueAllows(v.ctx, f.Topic.Name, was) || topics.QueueAllows(v.ctx, f.Topic.Name, is) {
+		if !v.Topics.QueueAllows(v.ctx, f.Topic.Name, was) || v.Topics.QueueAllows(v.ctx, f.Topic.Name, is) {
 			continue
 		}
 
-		if !v.seesTopic(f.Topic.Topic) {
-			effects = append(effects, warning("policy", "The new policy would reject every message of a topic, which delivers to this queue."))
+		if !v.SeesTopic(f.Topic.Topic) {
+			effects = append(effects, Loss("policy", "The new policy would reject every message of a topic, which delivers to this queue."))
 			continue
 		}
 
-		from := v.topicLabel(f.Topic.Name)
+		from := v.TopicLabel(f.Topic.Name)
 		if f.DeadLetters {
-			effects = append(effects, warning("topic-dead-letters:"+from,
+			effects = append(effects, Loss("topic-dead-letters:"+from,
 				"The policy no longer allows the topic %s, so the dead letters of its subscription will be dropped.", from))
 		} else {
-			effects = append(effects, warning("topic:"+from, "The policy no longer allows the topic %s, so its messages will not reach this queue.", from))
+			effects = append(effects, Loss("topic:"+from, "The policy no longer allows the topic %s, so its messages will not reach this queue.", from))
 		}
 	}
 	return condense(effects)
 }
 
-// storedMessages has the facts that decide whether a shorter retention period loses messages.
-type storedMessages struct {
-	// oldest is when the oldest message was sent, or zero.
-	oldest time.Time
-	// hasLongDelay is true if a message's delay may outlast the shorter period.
-	hasLongDelay bool
+// retentionEffects describes a change of the retention period, which is a loss if it deletes stored messages.
+func (s Scope) retentionEffects(was, is *engine.Queue) ([]Effect, error) {
+	if was.Retention == is.Retention {
+		return nil, nil
+	}
+
+	g, err := s.Engine.OpenQueue(s.ctx, engine.Access{Who: s.Who, Action: engine.ActionInspect}, was)
+	if err != nil {
+		return nil, err
+	}
+	stats, err := g.Stats(s.ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	const field = "retentionSeconds"
+	oldest := stats.Counts.Oldest
+	effect := Note(field, "Messages are kept for %s instead of %s.", diagnose.Period(is.Retention), diagnose.Period(was.Retention))
+	if is.Retention > was.Retention {
+		if was.RetentionWith(oldest) > is.Retention {
+			effect.Text += " Messages from before the last reduction are still kept for " + diagnose.Period(was.EarlierRetention.Period) + "."
+		}
+		return []Effect{effect.of(field)}, nil
+	}
+
+	if age := s.Engine.Clock().Now().Sub(oldest); !oldest.IsZero() && age >= is.Retention {
+		effect = Loss(field, "%s Older ones are deleted at once, and the oldest has been here for %s.", effect.Text, diagnose.Age(age))
+	}
+
+	hasLongDelay, err := g.MayHaveDelayBeyond(s.ctx, stats.Counts, is.Retention)
+	if err != nil {
+		return nil, err
+	}
+	if hasLongDelay {
+		effect = Loss(field, "%s The queue has delayed messages, which could expire before they become visible.", effect.Text)
+	}
+	return []Effect{effect.of(field)}, nil
 }
 
-// settingEffects describes each changed setting in a sentence. It warns if a shorter retention period would delete
-// stored messages. A change that makes sends fail is a warning too.
-func settingEffects(was, is *engine.Queue, stored storedMessages, now time.Time) []apitypes.Effect {
-	effects := []apitypes.Effect{}
+// settingEffects describes each changed setting except the retention period. A change that makes sends fail is a warning.
+func settingEffects(was, is *engine.Queue) (effects []Effect) {
 	add := func(changes bool, field, format string, args ...any) {
 		if changes {
-			effects = append(effects, apitypes.Effect{Code: field, Field: field, Text: fmt.Sprintf(format, args...)})
+			effects = append(effects, Note(field, format, args...).of(field))
 		}
 	}
 	warn := func(changes bool, field, format string, args ...any) {
 		if changes {
-			effects = append(effects, apitypes.Effect{Code: field, Field: field, Text: fmt.Sprintf(format, args...), Warning: true})
+			effects = append(effects, Warning(field, format, args...).of(field))
 		}
 	}
 	span := func(field, text string, from, to time.Duration) {
 		add(from != to, field, "%s %s instead of %s.", text, diagnose.Period(to), diagnose.Period(from))
-	}
-
-	span("retentionSeconds", "Messages are kept for", was.Retention, is.Retention)
-	age := now.Sub(stored.oldest)
-	shortened := is.Retention < was.Retention
-	if is.Retention > was.Retention && was.RetentionWith(stored.oldest) > is.Retention {
-		effects[0].Text += " Messages from before the last reduction are still kept for " + diagnose.Period(was.EarlierRetention.Period) + "."
-	}
-	if shortened && !stored.oldest.IsZero() && age >= is.Retention {
-		effects[0].Warning = true
-		effects[0].Text += " Older ones are deleted at once, and the oldest has been here for " + diagnose.Age(age) + "."
-	}
-
-	if stored.hasLongDelay {
-		effects[0].Warning = true
-		effects[0].Text += " The queue has delayed messages, which could expire before they become visible."
 	}
 
 	span("visibilityTimeoutSeconds", "A received message stays in flight for", was.VisibilityTimeout, is.VisibilityTimeout)
@@ -159,7 +154,7 @@ func settingEffects(was, is *engine.Queue, stored storedMessages, now time.Time)
 
 // attributeEffects describes in sentences how the queue attributes without a dedicated API field, such as
 // Policy, differ between was and is. See [compat.OtherAttributes].
-func attributeEffects(e *engine.Engine, was, is *engine.Queue) (effects []apitypes.Effect) {
+func attributeEffects(e *engine.Engine, was, is *engine.Queue) (effects []Effect) {
 	before := compat.OtherAttributes(was)
 	after := compat.OtherAttributes(is)
 	newKey := was.EncryptionKey() != is.EncryptionKey()
@@ -177,7 +172,7 @@ func attributeEffects(e *engine.Engine, was, is *engine.Queue) (effects []apityp
 		} else if setting.Unit == compat.Document {
 			text = name + " is replaced."
 		}
-		effects = append(effects, apitypes.Effect{Code: "attribute:" + name, Field: "attributes", Text: text})
+		effects = append(effects, Effect{Code: "attribute:" + name, Field: "attributes", Text: text})
 	}
 
 	if newKey {
@@ -188,8 +183,8 @@ func attributeEffects(e *engine.Engine, was, is *engine.Queue) (effects []apityp
 
 // encryptionEffect describes whether new messages will really be encrypted, which depends on the server's
 // keys as well as the queue's attributes.
-func encryptionEffect(e *engine.Engine, q *engine.Queue) apitypes.Effect {
-	effect := apitypes.Effect{Code: "encryption", Field: "attributes", Warning: true}
+func encryptionEffect(e *engine.Engine, q *engine.Queue) Effect {
+	effect := Effect{Code: "encryption", Field: "attributes", Warning: true}
 	encrypts, unusable := e.Encrypts(q)
 	switch {
 	case unusable != nil:
@@ -205,15 +200,15 @@ func encryptionEffect(e *engine.Engine, q *engine.Queue) apitypes.Effect {
 	return effect
 }
 
-// tagEffects describes each requested tag change. It does not compare with the current tags, because the
+// Tags describes each requested tag change. It does not compare with the current tags, because the
 // caller may not be allowed to read them.
-func tagEffects(tags map[string]*string) (effects []apitypes.Effect) {
+func Tags(tags map[string]*string) (effects []Effect) {
 	for _, key := range slices.Sorted(maps.Keys(tags)) {
 		what := "set"
 		if tags[key] == nil {
 			what = "removed"
 		}
-		effects = append(effects, apitypes.Effect{Code: "tag:" + key, Field: "tags", Text: fmt.Sprintf("The tag %.128s is %s.", key, what)})
+		effects = append(effects, Effect{Code: "tag:" + key, Field: "tags", Text: fmt.Sprintf("The tag %.128s is %s.", key, what)})
 	}
 	return effects
 }

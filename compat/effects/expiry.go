@@ -1,44 +1,37 @@
-package api
+package effects
 
 import (
 	"slices"
 	"time"
 
-	"queues/compat"
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
-	"queues/gateway/admin/apitypes"
 )
 
-// expiryWarnings describes the messages that would expire unprocessed or be hidden because of new settings, although no
+// Expiry describes the messages that would expire unprocessed or be hidden because of new settings, although no
 // stored message expires at once. Changed has the queues that an action creates or updates, as they will be afterwards.
 // A risk that the action does not introduce or increase has no warning.
-func (r *request) expiryWarnings(changed ...*engine.Queue) ([]apitypes.Effect, error) {
-	v, err := viewFor(r, 0)
-	if err != nil {
-		return nil, err
-	}
-
-	var effects []apitypes.Effect
-	next := nextSettings{callerView: v, changed: map[engine.QueueName]*engine.Queue{}}
+func (v *View) Expiry(changed ...*engine.Queue) []Effect {
+	var effects []Effect
+	next := nextSettings{View: v, changed: map[engine.QueueName]*engine.Queue{}}
 	for _, q := range changed {
 		next.changed[q.Name] = q
-		was := v.view.Find(q.Name)
+		was := v.All.Find(q.Name)
 		if outlastsRetention(q) && (was == nil || !outlastsRetention(was.Queue)) {
-			effects = append(effects, warning("long_delay:"+r.queueLabel(q.Name),
+			effects = append(effects, Loss("long_delay:"+v.queueLabel(q.Name),
 				"%s delays messages for %s and keeps them for %s, so they expire before they become visible.",
-				r.queueLabel(q.Name), diagnose.Period(q.Delay), diagnose.Period(q.Retention)))
+				v.queueLabel(q.Name), diagnose.Period(q.Delay), diagnose.Period(q.Retention)))
 		}
 		if was != nil && delaysStored(was, q) {
-			effects = append(effects, warning("stored_delay:"+r.queueLabel(q.Name),
+			effects = append(effects, Warning("stored_delay:"+v.queueLabel(q.Name),
 				"%s is a FIFO queue, so the longer delay also hides the messages that are waiting in it, until %s after each was sent.",
-				r.queueLabel(q.Name), diagnose.Period(q.Delay)))
+				v.queueLabel(q.Name), diagnose.Period(q.Delay)))
 		}
 	}
 
 	sources := slices.Clone(changed)
-	for _, q := range v.view.Queues {
+	for _, q := range v.All.Queues {
 		if to := q.Queue.Redrive; to != nil && next.changed[to.Target] != nil && next.changed[q.Queue.Name] == nil {
 			sources = append(sources, q.Queue)
 		}
@@ -46,7 +39,7 @@ func (r *request) expiryWarnings(changed ...*engine.Queue) ([]apitypes.Effect, e
 	for _, source := range sources {
 		effects = append(effects, next.shortRetention(source)...)
 	}
-	return condense(effects), nil
+	return condense(effects)
 }
 
 func outlastsRetention(q *engine.Queue) bool { return q.Delay >= q.Retention }
@@ -56,17 +49,9 @@ func delaysStored(was *monitor.Queue, is *engine.Queue) bool {
 	return is.Kind == engine.FIFO && is.Delay > was.Queue.Delay && was.Counts.Visible+was.Counts.Delayed > 0
 }
 
-// queueLabel returns a queue's name, or its ARN if it is not in the request's namespace.
-func (r *request) queueLabel(name engine.QueueName) string {
-	if name.Namespace != r.space {
-		return compat.QueueARN(name)
-	}
-	return name.Name
-}
-
 // nextSettings is the caller's view, together with the queues that an action creates or updates.
 type nextSettings struct {
-	*callerView
+	*View
 	changed map[engine.QueueName]*engine.Queue
 }
 
@@ -75,14 +60,14 @@ func (n nextSettings) find(name engine.QueueName) (q *engine.Queue, isVisible bo
 	if q := n.changed[name]; q != nil {
 		return q, true
 	}
-	if q := n.view.Find(name); q != nil {
-		return q.Queue, n.sees(q)
+	if q := n.All.Find(name); q != nil {
+		return q.Queue, n.Sees(q)
 	}
 	return nil, false
 }
 
 // shortRetention warns if the action makes the dead letters of source expire sooner than they would in source.
-func (n nextSettings) shortRetention(source *engine.Queue) []apitypes.Effect {
+func (n nextSettings) shortRetention(source *engine.Queue) []Effect {
 	if source.Redrive == nil {
 		return nil
 	}
@@ -93,10 +78,10 @@ func (n nextSettings) shortRetention(source *engine.Queue) []apitypes.Effect {
 
 	var oldest time.Time
 	var oldTarget *monitor.Queue
-	was := n.view.Find(source.Name)
+	was := n.All.Find(source.Name)
 	if was != nil {
 		oldest = was.Counts.Oldest
-		oldTarget = n.view.Target(was)
+		oldTarget = n.All.Target(was)
 	}
 
 	// Equal periods are SQS's defaults.
@@ -113,10 +98,10 @@ func (n nextSettings) shortRetention(source *engine.Queue) []apitypes.Effect {
 	}
 
 	if _, seesSource := n.find(source.Name); !seesSource || !seesTarget {
-		return []apitypes.Effect{warning("short_retention",
+		return []Effect{Warning("short_retention",
 			"The dead-letter queue keeps messages for less time than a source queue does. %s", monitor.ShortRetentionRisk)}
 	}
-	return []apitypes.Effect{warning("short_retention:"+n.queueLabel(source.Name),
+	return []Effect{Warning("short_retention:"+n.queueLabel(source.Name),
 		"%s keeps messages for %s, which is less than its source queue %s does. %s",
 		n.queueLabel(target.Name), diagnose.Period(target.Retention), n.queueLabel(source.Name), monitor.ShortRetentionRisk)}
 }
