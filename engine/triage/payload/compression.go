@@ -57,6 +57,17 @@ var zlibFormat = &compression{
 	}},
 }
 
+// compressionOf recognizes a format by the first bytes of its data. It returns nil for other data.
+func compressionOf(data string) *compression {
+	switch data[:min(len(data), 2)] {
+	case "\x1f\x8b":
+		return gzipFormat
+	case "x\x01", "x\x5e", "x\x9c", "x\xda":
+		return zlibFormat
+	}
+	return nil
+}
+
 // decompress reads at most one byte more than d may still decode, so that [decoder.admit] rejects a bomb.
 func (d *decoder) decompress(text string, format *compression) (string, layer) {
 	if !d.admit(decompressorBytes, 0) {

@@ -45,7 +45,7 @@ type unwrapped struct {
 type decoder struct {
 	// remaining is how many more bytes may be decoded.
 	remaining int
-	// incomplete is true if a limit has left something encoded.
+	// incomplete is true if a limit has left something encoded, or [decoder.suspect] cannot rule out a field.
 	incomplete bool
 	// estimates is true if the layers of gzip and zlib are to encode without compressing.
 	estimates bool
@@ -145,10 +145,8 @@ func (d *decoder) peel(text string) (string, layer) {
 	switch {
 	case len(text) < minBase64 || isContainer(text):
 		return "", layer{}
-	case text[:2] == "\x1f\x8b":
-		return d.decompress(text, gzipFormat)
-	case text[:2] == "x\x01", text[:2] == "x\x5e", text[:2] == "x\x9c", text[:2] == "x\xda":
-		return d.decompress(text, zlibFormat)
+	case compressionOf(text) != nil:
+		return d.decompress(text, compressionOf(text))
 	case text[0] == '"' && stringEnd(text, 0) == len(text):
 		old := unquote(text)
 		return old, layer{nameString, func(content string) (string, bool) { return requote(text, old, content), true }}

@@ -12,7 +12,7 @@ type snsEnvelope struct {
 	attributes string
 }
 
-// snsEnvelopeOf parses an SNS envelope. It returns false for any other valid JSON document.
+// snsEnvelopeOf parses an SNS envelope, and is its only definition. It returns false for any other valid JSON document.
 func snsEnvelopeOf(document string) (n snsEnvelope, ok bool) {
 	if !strings.Contains(document, `"TopicArn"`) {
 		return snsEnvelope{}, false
@@ -66,44 +66,59 @@ func (e snsEnvelopes) shorten(path string) string {
 	return short
 }
 
-// scope is a JSON document in which a condition's path can start.
+// scope is a body or a payload, in which a condition's path can start.
 type scope struct {
 	document string
 	// depth is the number of encodings around the document.
 	depth int
+	// isMalformed is true if document is not a JSON object or array, or is nested too deeply to be read.
+	isMalformed bool
 }
 
-// payloadOf returns the payload of an SNS envelope. It returns false if s is no envelope, or its payload is not JSON.
+// payloadOf returns the payload of an SNS envelope. It returns false if s is no envelope.
 func (d *decoder) payloadOf(s scope) (scope, bool) {
 	n, isEnvelope := snsEnvelopeOf(s.document)
 	if !isEnvelope {
 		return scope{}, false
 	}
 	if n.message[0] != '"' {
-		return scope{document: n.message, depth: s.depth + 1}, isContainer(n.message) && s.depth < maxDepth
+		return scope{document: n.message, depth: s.depth + 1, isMalformed: !isContainer(n.message) || s.depth >= maxDepth}, true
 	}
 
 	const isPayload = true
 	u := d.open(unquote(n.message), isPayload, s.depth)
-	return scope{document: u.content, depth: s.depth + len(u.layers)}, len(u.layers) > 0 && u.isDocument
+	return scope{document: u.content, depth: s.depth + len(u.layers), isMalformed: len(u.layers) == 0 || !u.isDocument}, true
+}
+
+// IsEnvelope reports whether a body is an SNS envelope: a JSON object with the members TopicArn and Message.
+func IsEnvelope(body string) bool {
+	if !isDocument(body) {
+		return false
+	}
+	_, isEnvelope := snsEnvelopeOf(body)
+	return isEnvelope
 }
 
 // HasEnvelopeAttribute reports whether a body is an SNS envelope that has a text attribute with one of the values.
-// A raw delivery of the same event has that attribute as a message attribute.
-func HasEnvelopeAttribute(body, name string, values []string) bool {
-	if !strings.Contains(body, `"MessageAttributes"`) || !isDocument(body) {
-		return false
+// A raw delivery of the same event has that attribute as a message attribute. incomplete is true if the body is a
+// damaged envelope that may have the attribute.
+func HasEnvelopeAttribute(body, name string, values []string) (found, incomplete bool) {
+	if !strings.Contains(body, `"MessageAttributes"`) {
+		return false, false
+	}
+	if !isDocument(body) {
+		return false, strings.Contains(body, name) && Mentions(body, values)
 	}
 
 	n, isEnvelope := snsEnvelopeOf(body)
 	if !isEnvelope {
-		return false
+		return false, false
 	}
 
 	attribute := memberNamed(n.attributes, name)
 	value := memberNamed(attribute, "Value")
 	isBinary := strings.HasPrefix(memberNamed(attribute, "Type"), `"Binary`)
-	return value != "" && !isBinary && slices.Contains(values, unquote(value))
+	return value != "" && !isBinary && slices.Contains(values, unquote(value)), false
 }
 
 // memberNamed returns a member of a valid JSON value as it was sent, or "" if there is no such member.

@@ -128,16 +128,16 @@ func (b Body) payloadPath() string {
 	var keys []string
 	for object := b.Text; len(keys) < maxDepth && isContainer(object[skip(object, 0):]); {
 		var payload member
-		hasHeaders, hasTopic := false, false
+		hasHeaders := false
 		for m := range members(object) {
 			hasHeaders = hasHeaders || strings.EqualFold(m.key, "headers")
-			hasTopic = hasTopic || m.key == "TopicArn"
 			if isPayloadKey(m.key) {
 				payload = m
 			}
 		}
 
-		isSNS := hasTopic && payload.key == "Message"
+		_, isSNS := snsEnvelopeOf(object)
+		isSNS = isSNS && payload.key == "Message"
 		isEncodedEnvelope := hasHeaders && payload.key != "" && len(b.Encodings) > 0
 		if !isSNS && !isEncodedEnvelope {
 			break
@@ -150,18 +150,27 @@ func (b Body) payloadPath() string {
 
 // HasFields reports whether a body has, for each path in accepted, a field with one of the accepted values,
 // before or after decoding. A path can also start in the payload of an SNS envelope, so that it selects the raw and
-// the enveloped copies of an event. It decodes only the strings on those paths. incomplete is as in [Body].
+// the enveloped copies of an event. It decodes only the strings on those paths.
+//
+// incomplete is true if the body has not been found to match, but may match in a part that could not be read.
 func (b *Budget) HasFields(body string, accepted map[string][]string) (found, incomplete bool) {
 	limit := b.limit()
 	r := rootOf(body, decoder{remaining: limit})
 	d := r.decoder
-	found = r.isDocument
-	scopes := []scope{{document: r.content, depth: len(r.layers)}}
+	defer func() { b.spent += limit - d.remaining }()
+
+	scopes := []scope{{document: r.content, depth: len(r.layers), isMalformed: !r.isDocument}}
 	for path, values := range accepted {
-		found = found && d.hasFieldInScopes(&scopes, path, values)
+		d.incomplete = r.decoder.incomplete
+		if d.hasFieldInScopes(&scopes, path, values) {
+			continue
+		}
+		if !d.incomplete {
+			return false, false
+		}
+		incomplete = true
 	}
-	b.spent += limit - d.remaining
-	return found, d.incomplete
+	return !incomplete, incomplete
 }
 
 // hasFieldInScopes looks for a field in a body and then in the payloads of its envelopes. It appends each payload to
@@ -169,6 +178,10 @@ func (b *Budget) HasFields(body string, accepted map[string][]string) (found, in
 func (d *decoder) hasFieldInScopes(scopes *[]scope, path string, values []string) bool {
 	for i := 0; ; i++ {
 		s := (*scopes)[i]
+		if s.isMalformed {
+			d.suspect(s.document, path, values, s.depth)
+			return false
+		}
 		if d.hasField(s.document, position{rest: path, depth: s.depth}, values) {
 			return true
 		}
@@ -186,6 +199,7 @@ func (d *decoder) hasFieldInScopes(scopes *[]scope, path string, values []string
 
 func (d *decoder) hasField(container string, at position, values []string) bool {
 	if at.level == maxLevels {
+		d.suspect(container, at.rest, values, at.depth)
 		return false
 	}
 
@@ -211,6 +225,9 @@ func (d *decoder) hasField(container string, at position, values []string) bool 
 		}
 		if !isField && hasMembers && d.hasField(content, inside, values) {
 			return true
+		}
+		if !isField && !hasMembers {
+			d.suspect(content, rest, values, inside.depth)
 		}
 	}
 	return false

@@ -88,7 +88,7 @@ type matcher struct {
 	// bodyFields has the conditions of Where that test the body.
 	bodyFields map[string][]string
 	budget     payload.Budget
-	// incomplete is true if the last message's body could not be decoded in full.
+	// incomplete is true if the last message's body may match in a part that could not be read.
 	incomplete bool
 	// folded is the result of fold for Text, or nil if Text is not ASCII. buffer is reused for other texts.
 	folded []byte
@@ -126,8 +126,8 @@ func (match *matcher) admits(m *engine.Peeked) bool {
 	return !slices.Contains(match.Except, m.Sequence) && (len(match.From) == 0 || slices.Contains(match.From, m.Source.Name))
 }
 
-// lacksBody reports whether the filter asks about a body that the peek did not return, or that exceeds the
-// limits of decoding. m must be the message that was last passed to matches.
+// lacksBody reports whether the filter asks about a body that the peek did not return, or that could not
+// be read in full. m must be the message that was last passed to matches.
 func (match *matcher) lacksBody(m *engine.Peeked) bool {
 	bodyInline := m.Large == nil && m.ReadError == nil
 	if bodyInline || m.Redacted || !match.admits(m) {
@@ -166,7 +166,7 @@ func fold(buffer []byte, text string) []byte {
 	return buffer[:len(text)]
 }
 
-// hasMetadata reports whether m meets the conditions on its last error and its attributes.
+// hasMetadata reports whether m meets the conditions on its last error and its attributes, which may be in an SNS envelope.
 func (match *matcher) hasMetadata(m *engine.Peeked) bool {
 	if len(match.Errors) > 0 && (m.LastError == "" || !slices.Contains(match.Errors, errorPattern(m.LastError))) {
 		return false
@@ -177,19 +177,26 @@ func (match *matcher) hasMetadata(m *engine.Peeked) bool {
 	}
 	for path, values := range match.Where {
 		name, isAttribute := strings.CutPrefix(path, AttributePrefix)
-		if isAttribute && !hasAttribute(m, name, values) {
+		if !isAttribute || hasAttribute(m, name, values) {
+			continue
+		}
+
+		found, incomplete := payload.HasEnvelopeAttribute(m.Body, name, values)
+		if !found && !incomplete {
+			match.incomplete = false
 			return false
 		}
+		match.incomplete = match.incomplete || incomplete
 	}
-	return true
+	return !match.incomplete
 }
 
-// hasAttribute reports whether m, or the SNS envelope in its body, has a text attribute with one of the values.
+// hasAttribute reports whether m has a text attribute with one of the values.
 func hasAttribute(m *engine.Peeked, name string, values []string) bool {
 	isAccepted := func(a engine.Attribute) bool {
 		return a.Name == name && !strings.HasPrefix(a.Type, "Binary") && slices.Contains(values, string(a.Value))
 	}
-	return slices.ContainsFunc(m.Attributes, isAccepted) || payload.HasEnvelopeAttribute(m.Body, name, values)
+	return slices.ContainsFunc(m.Attributes, isAccepted)
 }
 
 func isBodyPath(path string) bool {

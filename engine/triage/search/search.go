@@ -10,6 +10,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -67,8 +68,10 @@ type Progress struct {
 	// Scanned is how many messages this step examined.
 	Scanned int
 	// Skipped is how many of those did not match, but have a body that the search needed
-	// and could not read: it is large, binary, corrupt or cannot be decrypted.
-	Skipped int
+	// and could not read: it is large, binary, corrupt, cannot be decrypted, or is not valid JSON
+	// although it has the wanted value. FirstSkipped is the sequence number of the first.
+	Skipped      int
+	FirstSkipped uint64
 	// Unreadable is how many of the skipped messages are corrupt or cannot be decrypted.
 	Unreadable int
 }
@@ -127,6 +130,7 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 			matches := matcher.matches(m)
 			if !matches && matcher.lacksBody(m) {
 				done.Skipped++
+				done.FirstSkipped = cmp.Or(done.FirstSkipped, m.Sequence)
 				if m.ReadError != nil {
 					done.Unreadable++
 				}

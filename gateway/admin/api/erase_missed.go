@@ -12,6 +12,7 @@ import (
 
 	"queues/engine"
 	"queues/engine/topic"
+	"queues/engine/triage/payload"
 	"queues/engine/triage/search"
 )
 
@@ -55,7 +56,7 @@ func otherCopiesOf(filter search.Filter) otherCopies {
 
 // problemOf returns a sentence if a message that the erasure's filter has rejected may be a raw copy of a match.
 func (o *otherCopies) problemOf(m *engine.Peeked, isInBacklog bool) string {
-	if len(o.rawPaths) > 0 && o.raw.Matcher()(m) && !isEnvelope(m.Body) {
+	if len(o.rawPaths) > 0 && o.raw.Matcher()(m) && !payload.IsEnvelope(m.Body) {
 		return fmt.Sprintf("It has raw copies, and the condition matches only SNS envelopes. Erase again with the path %s, which matches both.",
 			strings.Join(o.rawPaths, " and "))
 	}
@@ -64,7 +65,7 @@ func (o *otherCopies) problemOf(m *engine.Peeked, isInBacklog bool) string {
 	testsAttributes := len(o.body.Where) < len(o.raw.Where)
 	mayLackAttributes := testsAttributes && (isInBacklog || topic.MayComeFromBacklog(m))
 	switch {
-	case !mayLackAttributes || isEnvelope(m.Body) || !o.body.Matcher()(m):
+	case !mayLackAttributes || payload.IsEnvelope(m.Body) || !o.body.Matcher()(m):
 		return ""
 	case isInBacklog:
 		return "Its backlog has raw messages, whose attributes cannot be searched. Repeat this after their delivery."

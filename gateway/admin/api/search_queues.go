@@ -239,7 +239,7 @@ func (s *queuesSearch) searchQueue(q *engine.Queue, after uint64) (next uint64, 
 	s.noteSkipped(q, apitypes.UnsearchedUnreadable, int64(progress.Unreadable)+unreadableMatches,
 		"The messages cannot be decrypted, or are corrupt.")
 	s.noteSkipped(q, apitypes.UnsearchedLarge, int64(progress.Skipped-progress.Unreadable),
-		"The bodies are binary, over 1 MiB or too large to decode.")
+		"The bodies are binary, over 1 MiB, too large to decode or not valid JSON.")
 	return progress.Next, nil
 }
 

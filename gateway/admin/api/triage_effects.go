@@ -129,7 +129,7 @@ func senderEffect(who engine.Principal) apitypes.Effect {
 }
 
 func unsearchedText(n int64) string {
-	return messagesText(n) + " could not be searched, because the body is binary, over 1 MiB, too large to decode or unreadable."
+	return messagesText(n) + " could not be searched, because the body is binary, over 1 MiB, too large to decode, not valid JSON or unreadable."
 }
 
 func messagesText(n int64) string { return countText(n, "message", "messages") }

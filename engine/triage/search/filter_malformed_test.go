@@ -1,0 +1,84 @@
+package search
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"strings"
+	"testing"
+
+	"queues/engine"
+)
+
+func inBase64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
+
+// inCutGzip compresses a text, and removes the end of the stream.
+func inCutGzip(text string) string {
+	var compressed bytes.Buffer
+	w := gzip.NewWriter(&compressed)
+	w.Write([]byte(text))
+	w.Close()
+	return inBase64(compressed.String()[:compressed.Len()-6])
+}
+
+func TestMalformedBodyWithTheValueCountsAsUnsearched(t *testing.T) {
+	t.Parallel()
+	const (
+		valid   = `{"customer":"c7","total":12}`
+		withNaN = `{"customer": "c7", "total": NaN}`
+	)
+	for _, test := range []struct {
+		name        string
+		body        string
+		where       string
+		wantSkipped int
+	}{
+		{name: "NaN", body: withNaN, where: "customer=c7", wantSkipped: 1},
+		{name: "Truncated", body: `{"customer":"c7","tot`, where: "customer=c7", wantSkipped: 1},
+		{name: "ByteOrderMark", body: "\ufeff" + valid, where: "customer=c7", wantSkipped: 1},
+		{name: "JSONLines", body: valid + "\n" + valid, where: "customer=c7", wantSkipped: 1},
+		{name: "PythonRepr", body: `{'customer': 'c7'}`, where: "customer=c7", wantSkipped: 1},
+		{name: "XML", body: `<customer>c7</customer>`, where: "customer=c7", wantSkipped: 1},
+		{name: "EscapedValue", body: `{"name":"M\u00fcller","total":NaN}`, where: "name=Müller", wantSkipped: 1},
+		{name: "ArrayElement", body: `["c7", Infinity]`, where: "0=c7", wantSkipped: 1},
+		{name: "InBase64", body: inBase64(withNaN), where: "customer=c7", wantSkipped: 1},
+		{name: "TruncatedBase64", body: inBase64(valid)[:29], where: "customer=c7", wantSkipped: 1},
+		{name: "TruncatedGzip", body: inCutGzip(valid), where: "customer=c7", wantSkipped: 1},
+		{name: "MessagePack", body: inBase64("\x81\xa8customer\xa2c7"), where: "customer=c7", wantSkipped: 1},
+		{name: "InEnvelope", body: inEnvelope(withNaN), where: "customer=c7", wantSkipped: 1},
+		{name: "InEnvelopeByFullPath", body: inEnvelope(withNaN), where: "Message.customer=c7", wantSkipped: 1},
+		{name: "TruncatedEnvelope", body: inEnvelope(valid)[:150], where: "customer=c7", wantSkipped: 1},
+		{name: "EncodedInTruncatedEnvelope", body: inEnvelope(inBase64(valid))[:170], where: "customer=c7", wantSkipped: 1},
+		{name: "AttributeOfTruncatedEnvelope", body: strings.TrimSuffix(inEnvelope(valid), "}"), where: "attribute:tenant=acme", wantSkipped: 1},
+		{name: "CeleryBody", body: `{"body":"` + inBase64(`[[], `+withNaN+`]`) + `"}`, where: "body.1.customer=c7", wantSkipped: 1},
+		{name: "EncodedInOtherField", body: `{"order":"` + inBase64(withNaN) + `"}`, where: "order.customer=c7", wantSkipped: 1},
+		{name: "OneConditionInEnvelope", body: inEnvelope(withNaN), where: "Subject=placed customer=c7", wantSkipped: 1},
+		{
+			name:        "PathOf13Keys",
+			body:        strings.Repeat(`{"a":`, 12) + valid + strings.Repeat("}", 12),
+			where:       strings.Repeat("a.", 12) + "customer=c7",
+			wantSkipped: 1,
+		},
+
+		{name: "OtherCustomer", body: withNaN, where: "customer=c8"},
+		{name: "LongerValue", body: `{"customer": "c70", "total": NaN}`, where: "customer=c7"},
+		{name: "TextWithoutTheKey", body: "hello c7", where: "customer=c7"},
+		{name: "OtherConditionFails", body: inEnvelope(withNaN), where: "Subject=returned customer=c7"},
+		{name: "MalformedFieldOffThePath", body: `{"customer":"c8","note":"{customer c7"}`, where: "customer=c7"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			t.Parallel()
+			f := Filter{Where: map[string][]string{}}
+			for condition := range strings.FieldsSeq(test.where) {
+				path, value, _ := strings.Cut(condition, "=")
+				f.AddCondition(path, value)
+			}
+
+			skipped := 0
+			matches := f.CountingMatcher(&skipped)(&engine.Peeked{Message: engine.Message{Body: test.body}})
+			if matches || skipped != test.wantSkipped {
+				t.Errorf("the matcher of %s on %s = %t, and skipped %d; want false and %d", test.where, test.body, matches, skipped, test.wantSkipped)
+			}
+		})
+	}
+}
