@@ -4,9 +4,12 @@ package console
 
 import (
 	"testing"
+	"time"
 
 	"github.com/go-rod/rod/lib/input"
 	"github.com/go-rod/rod/lib/proto"
+
+	"queues/cmd/queues/dev/demo"
 )
 
 func TestHistoryShowsAndZooms(t *testing.T) {
@@ -59,4 +62,16 @@ func TestDragWithinOneFrameZoomsChart(t *testing.T) {
 		}
 	}`)
 	p.see("Period: 1 h")
+}
+
+func TestHistoryChartsProcessingTime(t *testing.T) {
+	c, s := startInProcess(t)
+	c.create("jobs")
+	c.send("jobs", "first")
+	job := c.receive("jobs", 1, 3600)[0]
+	s.Clock.Advance(20 * time.Minute)
+	c.call("DeleteMessage", "jobs", demo.Args{"ReceiptHandle": job.ReceiptHandle})
+
+	p := open(t, c.console, "/q/jobs?as=history")
+	p.see(`Processing time mean, from receive to delete 20 min at the peak`)
 }

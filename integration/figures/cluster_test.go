@@ -299,7 +299,7 @@ func (c *cluster) delete(q *queue, bodies ...string) {
 		_, err := n.sqs.DeleteMessage(c.t.Context(), &sqs.DeleteMessageInput{QueueUrl: urlOf(q), ReceiptHandle: c.handles[body]})
 		c.check(err)
 		n.ledger.count(q, "deletes", 1)
-		c.ledger.remove(q, body, "deleted")
+		c.ledger.process(q, body)
 		c.observe()
 	}
 }

@@ -12,7 +12,7 @@ var start = time.Date(2026, 3, 4, 3, 0, 0, 0, time.UTC)
 
 // The names of the series in a queue's history.
 var (
-	sumNames   = []string{"sent", "received", "deleted", "returned", "deadLettered", "deadArrived", "expired", "sentBytes"}
+	sumNames   = []string{"sent", "received", "deleted", "returned", "deadLettered", "deadArrived", "expired", "sentBytes", "processed", "processingMs"}
 	gaugeNames = []string{"visible", "inFlight", "delayed", "oldest"}
 )
 
@@ -53,6 +53,7 @@ type message struct {
 	// due is when the message becomes visible, unless it is visible.
 	due      time.Time
 	receives int
+	received time.Time
 }
 
 // minute has a queue's figures for one minute, by the names of their series.
@@ -160,6 +161,7 @@ func (l *ledger) deliver(q *queue, m *message, timeout time.Duration) {
 	m.state = "inFlight"
 	m.due = l.now.Add(timeout)
 	m.receives++
+	m.received = l.now
 	q.lastReceive = l.now
 	l.count(q, "received", 1)
 }
@@ -167,6 +169,13 @@ func (l *ledger) deliver(q *queue, m *message, timeout time.Duration) {
 func (l *ledger) remove(q *queue, body, series string) {
 	delete(q.messages, body)
 	l.count(q, series, 1)
+}
+
+// process records that a consumer has deleted a message.
+func (l *ledger) process(q *queue, body string) {
+	l.count(q, "processed", 1)
+	l.count(q, "processingMs", l.now.Sub(q.messages[body].received).Milliseconds())
+	l.remove(q, body, "deleted")
 }
 
 // redrive moves all dead letters of q back, as new messages.

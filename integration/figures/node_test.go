@@ -232,7 +232,7 @@ func (c *cluster) deliverByPush(q *queue, bodies ...string) {
 	}
 
 	for _, body := range bodies {
-		c.ledger.remove(q, body, "deleted")
+		c.ledger.process(q, body)
 	}
 	c.observe()
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"regexp"
 	"time"
 
@@ -28,6 +29,17 @@ func messages[N integer](n N) string { return count(n, "message", "messages") }
 
 // seconds formats an elapsed time of n seconds, as in "12 min".
 func seconds(n int64) string { return diagnose.Age(time.Duration(n) * time.Second) }
+
+// milliseconds formats a measured duration, as in "150 ms", "1.5 s" or "2 min 5 s".
+func milliseconds(n int64) string {
+	switch {
+	case n < 1000:
+		return fmt.Sprintf("%d ms", n)
+	case n < 60_000:
+		return fmt.Sprintf("%.1f s", float64(n)/1000)
+	}
+	return seconds(n / 1000)
+}
 
 // period formats a duration setting, as in "4 days".
 func period[N integer](seconds N) string {

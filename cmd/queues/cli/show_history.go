@@ -45,6 +45,7 @@ func (c *showCommand) showHistory(ctx context.Context, s *session) error {
 		sumRow("Sent", h.Sums["sent"]),
 		sumRow("Received", h.Sums["received"]),
 		sumRow("Deleted", h.Sums["deleted"]),
+		processingRow(h),
 		sumRow("Returned", h.Sums["returned"]),
 		sumRow("Dead-lettered", h.Sums["deadLettered"]),
 		sumRow("Dead letters arrived", h.Sums["deadArrived"]),
@@ -73,6 +74,31 @@ func sumRow(title string, values []*int64) terminal.Row {
 		return terminal.Cells(title, "")
 	}
 	return terminal.Cells(title, fmt.Sprintf("|%s|  %s in total", chart(values), number(sum)))
+}
+
+// processingRow returns a row with the mean time from receive to delete. The value is empty if no message was processed.
+func processingRow(h *apitypes.QueueHistory) terminal.Row {
+	const title = "Processing time"
+	means := make([]*int64, len(h.Sums["processed"]))
+	var latest *int64
+	for i, processed := range h.Sums["processed"] {
+		if n := valueOf(processed); n > 0 {
+			latest = new((valueOf(h.Sums["processingMs"][i]) + n/2) / n)
+			means[i] = latest
+		}
+	}
+	if latest == nil {
+		return terminal.Cells(title, "")
+	}
+
+	lowest := *latest
+	for _, mean := range means {
+		if mean != nil {
+			lowest = min(lowest, *mean)
+		}
+	}
+	_, top := highest(means)
+	return terminal.Cells(title, fmt.Sprintf("|%s|  %s to %s, latest %s", chart(means), milliseconds(lowest), milliseconds(top), milliseconds(*latest)))
 }
 
 // peakRow returns a row with a gauge's chart and maximum. The value is empty if the maximum is zero.

@@ -16,12 +16,12 @@ import (
 
 // The names of the series, in the order of [sumsOf] and [sizesOf].
 var (
-	sumNames  = []string{"sent", "received", "deleted", "returned", "deadLettered", "deadArrived", "expired", "sentBytes"}
+	sumNames  = []string{"sent", "received", "deleted", "returned", "deadLettered", "deadArrived", "expired", "sentBytes", "processed", "processingMs"}
 	sizeNames = []string{"visible", "inFlight", "delayed", "oldest"}
 )
 
 func sumsOf(t engine.Totals) []int64 {
-	return []int64{t.Sent, t.Delivered(), t.Deleted, t.Returned, t.DeadLettered, t.DeadArrived, t.Expired, t.SentBytes}
+	return []int64{t.Sent, t.Delivered(), t.Deleted, t.Returned, t.DeadLettered, t.DeadArrived, t.Expired, t.SentBytes, t.Processed, t.ProcessingMS}
 }
 
 func sizesOf(p engine.Peak) []int64 {

@@ -23,7 +23,7 @@ func TestHistory(t *testing.T) {
 	e.get("/api/queues/q/history?from=2026-03-04T03:00:00Z&to=1m&step=1h").wantFields("stepSeconds", 3600, "sums.sent", "[3]")
 	e.get("/api/queues/q/history").wantFields("stepSeconds", 120)
 
-	const rows = "oldestPeak\n2026-03-04T02:59:00Z,,,,,,,,,,,,,,,,\n2026-03-04T03:00:00Z,3,1,1,0,0,0,0,"
+	const rows = "oldestPeak\n2026-03-04T02:59:00Z,,,,,,,,,,,,,,,,,,\n2026-03-04T03:00:00Z,3,1,1,0,0,0,0,"
 	if got := e.get("/api/queues/q/history?from=3m&format=csv").Body.String(); !strings.Contains(got, rows) {
 		t.Errorf("the history as CSV is\n%s\nwant it to contain\n%s", got, rows)
 	}

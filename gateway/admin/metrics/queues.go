@@ -64,6 +64,8 @@ func (o *Options) queues(s sink) {
 	// Totals.Delivered can decrease, which Prometheus would treat as a counter reset.
 	total("queues_messages_received_total", func(q queue) int64 { return q.Totals.Received })
 	total("queues_messages_deleted_total", func(q queue) int64 { return q.Totals.Deleted })
+	total("queues_messages_processed_total", func(q queue) int64 { return q.Totals.Processed })
+	traffic("queues_processing_seconds_total", func(q queue) float64 { return float64(q.Totals.ProcessingMS) / 1000 })
 	total("queues_messages_returned_total", func(q queue) int64 { return q.Totals.Returned })
 	total("queues_messages_dead_lettered_total", func(q queue) int64 { return q.Totals.DeadLettered })
 	total("queues_messages_expired_total", func(q queue) int64 { return q.Totals.Expired })

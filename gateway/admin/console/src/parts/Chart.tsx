@@ -10,12 +10,14 @@ import { dataOf, hasBars, highest, optionsOf, startOf, type Series } from './plo
 
 interface Props extends Series {
   title: string
+  /** What a value is, unless it is a sum. The default is "maximum". */
+  statistic?: string
   /** Controls beside the title. */
   children?: ComponentChildren
 }
 
 /** A time series with axes. Its caption shows the value under the cursor, or else the total or the peak. */
-export function Chart({ title, children, ...series }: Props) {
+export function Chart({ title, statistic = 'maximum', children, ...series }: Props) {
   const { values, stepSeconds, isSum, unit = COUNT, onZoom } = series
   const at = useStore(cursorIndex)
   const box = usePlot(series, at)
@@ -48,7 +50,7 @@ export function Chart({ title, children, ...series }: Props) {
           <p>
             <b>{title}</b>{' '}
             <span class="soft">
-              {isSum ? `per ${formatPeriod(stepSeconds).replace(/^1\s/, '')}` : 'maximum'}
+              {isSum ? `per ${formatPeriod(stepSeconds).replace(/^1\s/, '')}` : statistic}
             </span>
           </p>
           <p>

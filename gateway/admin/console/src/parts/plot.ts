@@ -13,7 +13,7 @@ export interface Series {
   /** The start of the first period, in milliseconds since 1970. */
   from: number
   stepSeconds: number
-  /** True if each value is the sum over its period, and false if it is the maximum. */
+  /** True if each value is the sum over its period, and false if it is the maximum or the mean. */
   isSum: boolean
   /** The default is COUNT. */
   unit?: Unit

@@ -1,6 +1,15 @@
 // The value axes of charts.
 
-import { formatAge, formatBytes, DAY, formatElapsed, formatCompact, HOUR, MINUTE } from './format'
+import {
+  formatAge,
+  formatBytes,
+  DAY,
+  formatElapsed,
+  formatCompact,
+  formatMilliseconds,
+  HOUR,
+  MINUTE,
+} from './format'
 
 export interface Unit {
   /** The allowed distances between two labels, in ascending order. */
@@ -29,6 +38,12 @@ export const SECONDS: Unit = {
   ],
   label: formatAge,
   format: formatElapsed,
+}
+
+export const MILLISECONDS: Unit = {
+  steps: [...ROUND.filter(ms => ms < 1000), ...SECONDS.steps.map(seconds => seconds * 1000)],
+  label: ms => (ms < 60_000 ? formatMilliseconds(ms) : formatAge(ms / 1000)),
+  format: formatMilliseconds,
 }
 
 export const BYTES: Unit = {

@@ -36,6 +36,12 @@ export function formatElapsed(seconds: number): string {
   return showsSeconds ? nonBreaking(`${formatAge(s)} ${s % MINUTE} s`) : formatAge(s)
 }
 
+/** Formats a measured duration: 150 ms, 1.5 s, 2 min 5 s. */
+export function formatMilliseconds(ms: number): string {
+  if (ms >= 60_000) return formatElapsed(ms / 1000)
+  return nonBreaking(ms < 1000 ? `${Math.round(ms)} ms` : `${+(ms / 1000).toFixed(1)} s`)
+}
+
 /** Formats a duration in the largest unit that divides it exactly: 4 days, 90 s. */
 export function formatPeriod(seconds: number): string {
   if (seconds === 0 || seconds % MINUTE) return nonBreaking(`${formatInteger(seconds)} s`)

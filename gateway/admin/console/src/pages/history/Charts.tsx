@@ -5,7 +5,7 @@ import { hideCursor } from '../../parts/cursor'
 import { Icon } from '../../parts/Icon'
 import { dialog } from '../../state/frame'
 import { navigate, currentHref } from '../../state/route'
-import { BYTES, SECONDS, type Unit } from '../../text/axis'
+import { BYTES, MILLISECONDS, SECONDS, type Unit } from '../../text/axis'
 import { METRIC_OF } from '../alarms/rule'
 import type { Queue } from '../queue/queue'
 import { MIN_PERIODS, rangeParams } from './range'
@@ -13,7 +13,7 @@ import { MIN_PERIODS, rangeParams } from './range'
 type History = Schema['QueueHistory']
 
 interface Metric {
-  name: keyof History['sums'] | keyof History['peak']
+  name: Exclude<keyof History['sums'], 'processed' | 'processingMs'> | keyof History['peak'] | 'processing'
   title: string
   tone?: string
   unit?: Unit
@@ -26,6 +26,7 @@ const METRICS: Metric[] = [
   { name: 'oldest', title: 'Age of oldest message, with delays', tone: 'ink', unit: SECONDS, always: true },
   { name: 'sent', title: 'Messages sent', always: true },
   { name: 'deleted', title: 'Messages deleted', always: true },
+  { name: 'processing', title: 'Processing time', unit: MILLISECONDS },
   { name: 'received', title: 'Messages received' },
   { name: 'inFlight', title: 'Messages in flight', tone: 'flight' },
   { name: 'delayed', title: 'Messages delayed' },
@@ -56,9 +57,11 @@ function zoom(from: number, to: number) {
 /** One chart for each metric. With `fitsData`, the charts start shortly before the first activity. */
 export function Charts({ queue, history, fitsData }: { queue: Queue; history: History; fitsData: boolean }) {
   const { sums, peak, stepSeconds } = history
-  const series = { ...sums, ...peak }
+  const processing = sums.processed.map((count, i) => (count ? Number(sums.processingMs[i]) / count : null))
+  const series = { ...sums, ...peak, processing }
   const skipped = fitsData ? emptyPeriods(history) : 0
-  const isShown = ({ name, always }: Metric) => always || series[name].some(Boolean)
+  const isShown = ({ name, always }: Metric) =>
+    always || series[name === 'processing' ? 'processed' : name].some(Boolean)
   const hidden = METRICS.filter(metric => !isShown(metric)).map(({ title }) => title.toLowerCase())
   const marks = history.marks.map(({ at, kind }) => ({
     at: Date.parse(at),
@@ -72,6 +75,7 @@ export function Charts({ queue, history, fitsData }: { queue: Queue; history: Hi
           <Chart
             key={name}
             title={title}
+            statistic={name === 'processing' ? 'mean, from receive to delete' : undefined}
             tone={tone}
             unit={unit}
             values={series[name].slice(skipped)}
@@ -81,7 +85,7 @@ export function Charts({ queue, history, fitsData }: { queue: Queue; history: Hi
             marks={marks}
             onZoom={zoom}
           >
-            {queue.can.operate && name !== 'deadArrived' && (
+            {queue.can.operate && name !== 'deadArrived' && name !== 'processing' && (
               <button
                 class="plain soft"
                 title="Create alarm"
