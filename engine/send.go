@@ -106,7 +106,7 @@ func (g Grant) send(ctx context.Context, messages []NewMessage) (sent []Sent, er
 
 // ByteLimits are storage quotas, measured like [QueueStats].Bytes. Zero means no limit. They apply to
 // sends, but not to dead-lettering or moves, which add no data. Account also applies to edits that make a
-// message larger.
+// message larger. Neither limit counts the bytes that have [Exemptions].
 type ByteLimits struct {
 	Queue int64
 	// Account limits the total size of an account's queues in all regions. In a cluster, it may be

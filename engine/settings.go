@@ -32,6 +32,9 @@ type Settings struct {
 	Paused bool
 	// HasUpstream makes the engine route the queue's calls through [Upstreams].
 	HasUpstream bool
+	// ExemptBytes is how many bytes of the queue, and of its dead-letter queues, count toward no storage limit. A migration
+	// sets it; see [Exemptions].
+	ExemptBytes int64
 	// Redrive is the redrive policy, or nil if the queue has no dead-letter queue.
 	Redrive *Redrive
 	// RedriveAllow restricts which queues may use this queue as their dead-letter queue. Nil allows all

@@ -166,6 +166,7 @@ func (e *Engine) ImportQueue(ctx context.Context, before, wanted *Queue) (*Queue
 			settings := wanted.Clone()
 			settings.Paused = q.Paused
 			settings.HasUpstream = q.HasUpstream
+			settings.ExemptBytes = q.ExemptBytes
 			settings.Removals = q.Removals
 			settings.Dismissed = q.Dismissed
 			q.Settings = settings

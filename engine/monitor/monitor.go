@@ -142,6 +142,9 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	if v.merge(res, minutes) {
 		v.linkSources()
 	}
+	if mon.engine.MaxBytes() != (engine.ByteLimits{}) {
+		v.setExemptions()
+	}
 	if limit := mon.engine.MaxBytes().Account; limit > 0 {
 		v.setAccountUsage(limit)
 	}
@@ -268,6 +271,34 @@ func (v *View) linkSources() {
 	}
 }
 
+// setExemptions stores the [engine.Exemptions] in the queues.
+func (v *View) setExemptions() {
+	queues := func(yield func(*engine.Queue) bool) {
+		for _, q := range v.Queues {
+			if !yield(q.Queue) {
+				return
+			}
+		}
+	}
+	exemptions := engine.Exemptions(queues, func(name engine.QueueName) *engine.Queue {
+		if q := v.Find(name); q != nil {
+			return q.Queue
+		}
+		return nil
+	})
+
+	for i, q := range v.Queues {
+		if bytes := exemptions[q.Queue.ID]; bytes != q.exemption {
+			q = v.mutable(i)
+			q.exemption = bytes
+			q.due = time.Time{}
+		}
+	}
+}
+
+// countedBytes returns how many of the queue's bytes count toward the storage limits.
+func (q *Queue) countedBytes() int64 { return max(0, q.Bytes-q.exemption) }
+
 // setAccountUsage stores each account's usage in the largest queue of each of its namespaces.
 func (v *View) setAccountUsage(limit int64) {
 	accounts := map[string]diagnose.Usage{}
@@ -276,10 +307,10 @@ func (v *View) setAccountUsage(limit int64) {
 		queues := v.In(space)
 		sum := accounts[space.Account]
 		for _, q := range queues {
-			sum = diagnose.Usage{Messages: sum.Messages + q.Messages(), Bytes: sum.Bytes + q.Bytes, MaxBytes: limit}
+			sum = diagnose.Usage{Messages: sum.Messages + q.Messages(), Bytes: sum.Bytes + q.countedBytes(), MaxBytes: limit}
 		}
 		accounts[space.Account] = sum
-		largest[slices.MaxFunc(queues, func(a, b *Queue) int { return cmp.Compare(a.Bytes, b.Bytes) })] = true
+		largest[slices.MaxFunc(queues, func(a, b *Queue) int { return cmp.Compare(a.countedBytes(), b.countedBytes()) })] = true
 	}
 
 	for i, q := range v.Queues {

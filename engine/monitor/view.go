@@ -71,9 +71,11 @@ type Queue struct {
 	probed      probeResult
 	deadLetters deadLetterCount
 	account     diagnose.Usage
-	keys        diagnose.Keys
-	upstream    upstreamState
-	pulled      pulledAge
+	// exemption is how many bytes count toward no storage limit.
+	exemption int64
+	keys      diagnose.Keys
+	upstream  upstreamState
+	pulled    pulledAge
 	// redriveFault is the result of [View.redriveFault].
 	redriveFault string
 	// unreadableVersion is [Keys.UnreadableVersion] when it was last classified.

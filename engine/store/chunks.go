@@ -63,7 +63,7 @@ func (t *Transaction) putChunk(entry *Entry, params *engine.PutChunkParams, size
 
 		firstPartitionBytes := states.partitions[0].State.Bytes + bytes
 		accountTotal := firstPartitionBytes + t.otherBytes(size, entry.Name.Account, entry.Number) + ofAccount
-		queueTotal := firstPartitionBytes + states.sumExcept(entry.Number, bytesOf) + ofQueue
+		queueTotal := firstPartitionBytes + states.sumExcept(entry.Number, bytesOf) + ofQueue - t.store.registry.exemptionOf(entry)
 		if err := params.Limits.Check(queueTotal, accountTotal); err != nil {
 			return err
 		}

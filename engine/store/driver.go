@@ -116,6 +116,8 @@ type AccountSize interface {
 	// Without returns the committed bytes of the account, excluding the given queue. The store calls it
 	// inside a transaction.
 	Without(queue rules.Number) int64
+	// Of returns the committed bytes of one of the account's queues.
+	Of(queue rules.Number) int64
 }
 
 // Reader reads what was committed. In a transaction it also sees what the methods of [Tx]

@@ -51,7 +51,7 @@ func newTraffic() *traffic {
 // destination is the partition that takes a send.
 type destination struct {
 	number rules.Number
-	// bytesElsewhere is the size of the other partitions, if the queue's size has a limit.
+	// bytesElsewhere is the size of the other partitions less the queue's exemption, if the queue's size has a limit.
 	bytesElsewhere int64
 }
 
@@ -59,6 +59,9 @@ type destination struct {
 // because all receives fail in that case and the message could not be delivered.
 func (s *Store) chooseDestination(ctx context.Context, e *Entry, limits engine.ByteLimits) (destination, error) {
 	to := destination{number: e.Number.Partition(s.nextPartition(e))}
+	if limits.Queue != 0 {
+		to.bytesElsewhere = -s.registry.exemptionOf(e)
+	}
 	if e.Partitions() == 1 {
 		return to, nil
 	}
@@ -73,7 +76,7 @@ func (s *Store) chooseDestination(ctx context.Context, e *Entry, limits engine.B
 		return destination{}, err
 	}
 
-	to.bytesElsewhere = snap.sumExcept(to.number, bytesOf)
+	to.bytesElsewhere += snap.sumExcept(to.number, bytesOf)
 	return to, nil
 }
 

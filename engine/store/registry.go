@@ -36,6 +36,9 @@ type Registry struct {
 	// name across namespaces.
 	namespaces map[engine.Namespace][]*Entry
 	namesakes  map[string][]*Entry
+	// exempt has the queues with an exemption of their own, and exemptions has all [engine.Exemptions] by account.
+	exempt     map[rules.Number]*engine.Queue
+	exemptions map[string]map[*Entry]int64
 	// memoryBytes is the sum of [engine.Queue.ResidentBytes].
 	memoryBytes int64
 	// traffics maps queue numbers to [*traffic], for queues that are busy, corrupt or partitioned.
@@ -51,6 +54,7 @@ func newRegistry(changes *ChangeLog, cluster Cluster) *Registry {
 		slugs:      map[string]*Entry{},
 		namespaces: map[engine.Namespace][]*Entry{},
 		namesakes:  map[string][]*Entry{},
+		exempt:     map[rules.Number]*engine.Queue{},
 	}
 }
 
@@ -235,6 +239,7 @@ func (r *Registry) Apply(update CatalogUpdate) {
 	for _, number := range replaced {
 		r.traffics.Delete(number)
 	}
+	r.updateExemptions()
 
 	deleted := slices.DeleteFunc(removed, func(id engine.QueueID) bool { return r.ids[id] != nil })
 	r.changes.noteCatalog(replaced, changed, deleted)
@@ -248,6 +253,9 @@ func (r *Registry) add(e *Entry) {
 	r.numbers[e.Number] = e
 	r.ids[e.ID] = e
 	r.slugs[e.Slug] = e
+	if e.Exempt() > 0 {
+		r.exempt[e.Number] = e.Queue
+	}
 	sorted := r.namespaces[e.Name.Namespace]
 	i, _ := indexOf(sorted, e.Name.Name)
 	r.namespaces[e.Name.Namespace] = slices.Insert(sorted, i, e)
@@ -259,6 +267,7 @@ func (r *Registry) remove(e *Entry) {
 	delete(r.numbers, e.Number)
 	delete(r.ids, e.ID)
 	delete(r.slugs, e.Slug)
+	delete(r.exempt, e.Number)
 	i, _ := indexOf(r.namespaces[e.Name.Namespace], e.Name.Name)
 	removeAt(r.namespaces, e.Name.Namespace, i)
 	removeAt(r.namesakes, e.Name.Name, slices.Index(r.namesakes[e.Name.Name], e))

@@ -259,7 +259,8 @@ func (t *Transaction) runCall(c *call) {
 }
 
 // otherBytes returns the size of an account excluding the given queue, including this transaction's
-// uncommitted changes. If the account has no limit, size is nil and the result is zero.
+// uncommitted changes. It subtracts all of the account's exempt bytes, so the result can be negative. If the account has no
+// limit, size is nil and the result is zero.
 func (t *Transaction) otherBytes(size AccountSize, account string, queue rules.Number) int64 {
 	if size == nil {
 		return 0
@@ -270,7 +271,17 @@ func (t *Transaction) otherBytes(size AccountSize, account string, queue rules.N
 			bytes += q.State.Bytes - q.Stored().Bytes
 		}
 	}
-	return bytes
+
+	return bytes - t.store.registry.ExemptBytes(account, func(partition rules.Number) int64 {
+		q := t.byNumber[partition]
+		switch {
+		case q == nil:
+			return size.Of(partition)
+		case partition == queue: // the caller adds this size
+			return q.State.Bytes
+		}
+		return size.Of(partition) + q.State.Bytes - q.Stored().Bytes
+	})
 }
 
 // scheduleCollection schedules a sweep for the given time, to delete the chunks of a large body. The next regular

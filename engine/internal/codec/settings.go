@@ -18,6 +18,7 @@ type storedSettings struct {
 	ContentDedup      bool              `json:"content_dedup,omitempty"`
 	Paused            bool              `json:"paused,omitempty"`
 	HasUpstream       bool              `json:"has_upstream,omitempty"`
+	ExemptBytes       int64             `json:"exempt_bytes,omitempty"`
 	Redrive           *storedRedrive    `json:"redrive,omitempty"`
 	RedriveAllow      *storedAllow      `json:"redrive_allow,omitempty"`
 	Removals          []storedRemoval   `json:"removals,omitempty"`
@@ -93,6 +94,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 		Extra:             q.Extra,
 		Dismissed:         storedDismissed(q.Dismissed),
 		HasUpstream:       q.HasUpstream,
+		ExemptBytes:       q.ExemptBytes,
 		AddedPartitions:   q.AddedPartitions,
 		EarlierRetention:  storedRetention(q.EarlierRetention),
 		DedupScopeChange:  storedScopeChange(q.DedupScopeChange),
@@ -145,6 +147,7 @@ func DecodeSettings(settings, tags string, q *engine.Queue) {
 		Extra:             stored.Extra,
 		Dismissed:         engine.Dismissed(stored.Dismissed),
 		HasUpstream:       stored.HasUpstream,
+		ExemptBytes:       stored.ExemptBytes,
 	}
 	if r := stored.Redrive; r != nil {
 		q.Redrive = &engine.Redrive{Target: r.name(), MaxReceives: r.MaxReceives}

@@ -52,6 +52,8 @@ type accountSize struct {
 	read  int64
 	at    int64
 	total int64
+	// exempt is the part of total that does not count toward the limit.
+	exempt int64
 	// finished is the value of [account].finished before the read. The size includes those calls.
 	finished int64
 	byQueue  map[rules.Number]int64
@@ -91,6 +93,9 @@ func (all *accounts) admit(name string, now, adds int64) *account {
 // Without returns the bytes that the account stores outside the given queue.
 func (s *accountSize) Without(queue rules.Number) int64 { return s.total - s.byQueue[queue] }
 
+// Of returns the bytes that a queue stores.
+func (s *accountSize) Of(queue rules.Number) int64 { return s.byQueue[queue] }
+
 // WithAccountSize calls fn with the stored size of an account, to which fn may add up to p.Adds bytes.
 // Near the account's quota, the size includes everything committed before the call. Far below the quota,
 // the size may be a second old.
@@ -109,7 +114,7 @@ func (d *driver) WithAccountSize(ctx context.Context, p store.AccountParams, fn 
 func (d *driver) accountSize(ctx context.Context, a *account, p store.AccountParams) (*accountSize, error) {
 	begun := a.reads.Load()
 	usable := func(z *accountSize) bool {
-		headroom := p.Limit - z.total
+		headroom := p.Limit - z.total + z.exempt
 		unseen := a.admitted.Load() - z.finished
 		ample := !p.Exact && headroom > minCachedHeadroom && unseen <= headroom/headroomShares
 		if z.read > begun {
@@ -151,5 +156,6 @@ func (d *driver) readAccount(ctx context.Context, name string, a *account) *acco
 		})
 		return err
 	})
+	z.exempt = d.store.Registry().ExemptBytes(name, z.Of)
 	return z
 }

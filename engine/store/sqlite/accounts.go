@@ -77,3 +77,6 @@ func (s *sizes) Without(queue rules.Number) int64 {
 	q := s.queues[queue]
 	return s.accounts[q.account] - q.bytes
 }
+
+// Of returns the bytes stored by a queue.
+func (s *sizes) Of(queue rules.Number) int64 { return s.queues[queue].bytes }

@@ -10,7 +10,8 @@ import (
 
 func byteLimitTests() []test {
 	return append(forKinds([]kindTest{{"Queue", testByteLimitsQueue}}),
-		test{"Account", testByteLimitsAccount}, test{"ConcurrentSends", testByteLimitsConcurrentSends}, test{"Edits", testByteLimitsEdits})
+		test{"Account", testByteLimitsAccount}, test{"ConcurrentSends", testByteLimitsConcurrentSends}, test{"Edits", testByteLimitsEdits},
+		test{"Exemptions", testByteLimitsExemptions})
 }
 
 // wantSendWithin sends under limits, and expects an outcome.
@@ -82,6 +83,36 @@ func testByteLimitsAccount(_ testing.TB, e *env) {
 		e.purge(other)
 		e.clock.Advance(time.Second)
 	}
+}
+
+func testByteLimitsExemptions(_ testing.TB, e *env) {
+	q, dead := e.createWithDLQ("q", "dead")
+	other := e.create("other")
+	size := storedSize(message("a").Message)
+	ofQueue := engine.ByteLimits{Queue: size}
+	ofAccount := engine.ByteLimits{Account: 2 * size}
+	exempt := func(bytes int64) {
+		e.update(q, func(q *engine.Queue) { q.ExemptBytes = bytes })
+		e.clock.Advance(time.Second) // for other nodes
+	}
+
+	// The exemption raises the limit of the queue and of its dead-letter queue.
+	exempt(2 * size)
+	for _, to := range []*engine.Queue{q, dead} {
+		wantSendWithin(e, ofQueue, to, ok, message("a"), message("b"), message("c"))
+		wantSendWithin(e, ofQueue, to, int(engine.QueueFull), message("d"))
+	}
+	wantSendWithin(e, ofAccount, other, int(engine.AccountFull), message("a"))
+
+	// Other queues do not get the part of an exemption that is unused.
+	exempt(engine.AllBytes)
+	e.restart()
+	wantSendWithin(e, ofAccount, other, ok, message("a"), message("b"))
+	wantSendWithin(e, ofAccount, other, int(engine.AccountFull), message("c"))
+
+	e.purge(other)
+	exempt(0)
+	wantSendWithin(e, ofAccount, other, int(engine.AccountFull), message("c"))
 }
 
 func testByteLimitsConcurrentSends(t testing.TB, e *env) {

@@ -51,7 +51,7 @@ func (m *Model) PutChunk(ctx context.Context, p engine.PutChunkParams) error {
 
 	size := int64(len(p.Data))
 	queue, account := m.data.uploading(q, now)
-	if err := p.Limits.Check(q.stats.Bytes+queue+size, m.data.accountBytes(q)+account+size); err != nil {
+	if err := p.Limits.Check(q.stats.Bytes-m.data.exemption(q)+queue+size, m.data.accountBytes(q)+account+size); err != nil {
 		return err
 	}
 

@@ -94,7 +94,7 @@ func (d *modelData) checkCopyLimits(p engine.PublishParams) error {
 			q := d.queues[c.Queue.ID]
 			byQueue[q] += storedSize(c.Message)
 			byAccount[q.Name.Account] += storedSize(c.Message)
-			if err := p.Limits.Check(q.stats.Bytes+byQueue[q], d.accountBytes(q)+byAccount[q.Name.Account]); err != nil {
+			if err := p.Limits.Check(q.stats.Bytes-d.exemption(q)+byQueue[q], d.accountBytes(q)+byAccount[q.Name.Account]); err != nil {
 				return engine.RejectedBy(c.Queue, err)
 			}
 		}

@@ -80,14 +80,34 @@ func (d *modelData) checkLimits(q *modelQueue, p engine.SendParams) error {
 	for _, n := range p.Messages {
 		size += storedSize(n.Message)
 	}
-	return p.Limits.Check(q.stats.Bytes+size, d.accountBytes(q)+size)
+	return p.Limits.Check(q.stats.Bytes-d.exemption(q)+size, d.accountBytes(q)+size)
 }
 
-// accountBytes returns what all queues of a queue's account hold.
+// exemption returns how many of a queue's bytes count toward no limit.
+func (d *modelData) exemption(q *modelQueue) int64 {
+	bytes := q.Exempt()
+	byName := func(name engine.QueueName) *engine.Queue {
+		for _, other := range d.queues {
+			if other.Name == name {
+				return other.Queue
+			}
+		}
+		return nil
+	}
+
+	for _, source := range d.queues {
+		if source.ExemptBytes > 0 && slices.Contains(slices.Collect(source.DeadLetterQueues(byName)), q.Queue) {
+			bytes += source.ExemptBytes
+		}
+	}
+	return bytes
+}
+
+// accountBytes returns what counts toward the limit of a queue's account.
 func (d *modelData) accountBytes(q *modelQueue) (account int64) {
 	for _, other := range d.queues {
 		if other.Name.Account == q.Name.Account {
-			account += other.stats.Bytes
+			account += max(0, other.stats.Bytes-d.exemption(other))
 		}
 	}
 	return account

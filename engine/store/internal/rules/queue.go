@@ -24,8 +24,8 @@ type Queue struct {
 
 // pending holds a queue's per-transaction fields, which are reset after the commit.
 type pending struct {
-	// BytesElsewhere is the size of the other partitions. It must be set before a send that has a byte
-	// limit.
+	// BytesElsewhere is the size of the other partitions, less the queue's exemption. It must be set before a send
+	// that has a byte limit.
 	BytesElsewhere int64
 	// LastIDElsewhere is the highest ID known to be used in any partition, or zero. New IDs are higher.
 	LastIDElsewhere ID
