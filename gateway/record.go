@@ -71,9 +71,10 @@ func (ex *Exchange) home(id *Identity) engine.Namespace {
 	return home
 }
 
-func (ex *Exchange) beginTrace() {
+// Who describes the caller for the request log.
+func (ex *Exchange) Who() requestlog.Who {
 	c := &ex.Caller
-	id, callerID := ex.claimedCaller()
+	id, _ := ex.claimedCaller()
 	who := requestlog.Who{
 		Name:      c.key,
 		ID:        c.Principal,
@@ -84,14 +85,27 @@ func (ex *Exchange) beginTrace() {
 		who.ID = id.ID
 		arn := id.LastingARN() // prefer the role, because SDKs put a timestamp into session names
 		who.Name = arn[max(strings.LastIndexByte(arn, '/'), strings.LastIndexByte(arn, ':'))+1:]
-		callerID = cmp.Or(id.Role, callerID)
 	} else if len(c.key) > maxUnknownKey {
 		who.Name = c.Principal
 	}
 	if agent := ex.Request.Header["User-Agent"]; len(agent) > 0 {
 		who.Client = requestlog.ClientOf(agent[0])
 	}
+	return who
+}
 
+// RecordPublish lists the caller among a topic's publishers.
+func (ex *Exchange) RecordPublish(topic engine.QueueName, messages int) {
+	ex.server.options.Calls.RecordPublish(topic, ex.Who(), messages)
+}
+
+func (ex *Exchange) beginTrace() {
+	id, callerID := ex.claimedCaller()
+	if id != nil {
+		callerID = cmp.Or(id.Role, callerID)
+	}
+
+	who := ex.Who()
 	ex.trace = cmp.Or(ex.server.options.Calls, ex.server.options.Refusals.Log).Begin(who)
 	ex.trace.CallerID = cmp.Or(callerID, who.Name, who.Address)
 }

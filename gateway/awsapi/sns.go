@@ -104,6 +104,9 @@ func (s *SNS) respond(c *call) protocol.Response {
 		c.Entry.TopicNamespace = name.Namespace
 	}
 	c.Entry.Published = publishedCount(result.Output)
+	if c.Entry.Published > 0 {
+		c.RecordPublish(name, c.Entry.Published)
+	}
 
 	response := c.encodeWithWarning(caller.Caller, result, s.SQS.explainRegion(caller.Region, err))
 	topicIsMissing := c.decoded.Operation == sns.Subscribe && err != nil && err.Kind == sns.TopicNotFound

@@ -1,10 +1,7 @@
 package requestlog
 
 import (
-	"cmp"
-	"slices"
 	"sync"
-	"time"
 	"unique"
 
 	"queues/engine"
@@ -12,9 +9,11 @@ import (
 )
 
 const (
-	// MaxCallers is the number of most recent callers that are kept for each queue.
+	// MaxCallers is the number of most recent principals that are kept for each role in a queue or topic.
 	MaxCallers = 16
-	// generationSize is the minimum number of callers retained across all queues. The maximum
+	// MaxAddresses is the number of most recent addresses that are kept for each of those principals.
+	MaxAddresses = 1000
+	// generationSize is the minimum number of addresses retained across all queues and topics. The maximum
 	// is twice that.
 	generationSize = 30_000
 	// The last minute is counted in steps of stepMillis.
@@ -22,57 +21,65 @@ const (
 	stepMillis = 60_000 / steps
 )
 
-// Counts holds the numbers of messages that a caller sent, received and deleted.
-type Counts struct {
-	Sends    int64
-	Receives int64
-	Deletes  int64
+// listKey names a list of callers: the senders or the receivers of a queue, or the publishers of a topic. The roles
+// have separate lists, so that a large fleet of workers cannot displace a rare sender.
+type listKey struct {
+	queue    engine.QueueID
+	receives bool
+	topic    unique.Handle[engine.QueueName]
 }
 
-// Caller summarizes one client's use of a queue.
-type Caller struct {
-	Who
-	// Total counts since the caller was first seen. Minute counts the last minute; its
-	// oldest ten seconds are prorated.
-	Total  Counts
-	Minute Counts
-	// Last is the time of the last send, receive or delete. LastReceive includes
-	// receives that found nothing or still wait. Zero means never.
-	Last        time.Time
-	LastSend    time.Time
-	LastReceive time.Time
-}
+func sendersOf(queue engine.QueueID) listKey   { return listKey{queue: queue} }
+func receiversOf(queue engine.QueueID) listKey { return listKey{queue: queue, receives: true} }
 
 // verb indexes the counts of a caller.
 type verb int
 
 const (
-	sent verb = iota
-	received
+	// moved counts a sender's sent messages, or a receiver's received messages.
+	moved verb = iota
 	deleted
 	verbs
 )
 
-// caller is the stored form of a [Caller]. Times are in Unix milliseconds.
+// callerList is the stored form of [Callers]. Times are in Unix milliseconds.
+type callerList struct {
+	callers []caller
+	// since is the time after which no call is missing from the list.
+	since int64
+	cut   bool
+	// size counts the sources of all callers.
+	size int
+}
+
+// caller is the stored form of a [Caller].
 type caller struct {
-	who   unique.Handle[Who]
-	total [verbs]int64
-	last  [verbs]int64
+	name    string
+	account string
+	total   [verbs]int64
+	last    int64
 	// recent holds message counts for intervals of stepMillis, beginning with the interval of the latest
 	// call.
-	recent [steps + 1][verbs]uint32
+	recent  [steps + 1][verbs]uint32
+	sources []source
+}
+
+// source is one of a caller's machines. A machine with several programs or sessions has several sources.
+type source struct {
+	who  unique.Handle[Who]
+	last [verbs]int64
 	// late counts the current run of late deletes, and redelivered counts the punctual deletes of
 	// redelivered messages during that run.
 	late        diagnose.LateDeleteCount
 	redelivered int64
 }
 
-func (c *caller) latest() int64 { return max(c.last[sent], c.last[received], c.last[deleted]) }
+func (s *source) latest() int64 { return max(s.last[moved], s.last[deleted]) }
 
 // advance shifts the sliding window of recent counts so that it begins with the interval that contains
 // now.
 func (c *caller) advance(now int64) {
-	if elapsed := min(now/stepMillis-c.latest()/stepMillis, steps+1); elapsed > 0 {
+	if elapsed := min(now/stepMillis-c.last/stepMillis, steps+1); elapsed > 0 {
 		copy(c.recent[elapsed:], c.recent[:])
 		clear(c.recent[:elapsed])
 	}
@@ -87,22 +94,24 @@ func (c *caller) lastMinute(v verb, now int64) int64 {
 	return n
 }
 
-// callers tracks the callers of each queue in a cache with two generations. Using a queue moves it to the
-// young generation. When that generation is full, it replaces the old generation, which evicts unused
-// queues without a timer or a scan.
+// callers holds the lists in a cache with two generations. Using a list moves it to the young generation. When
+// that generation is full, it replaces the old generation, which evicts unused lists without a timer or a scan.
 type callers struct {
 	mu    sync.Mutex
-	young map[engine.QueueID][]caller
-	old   map[engine.QueueID][]caller
-	// size counts the callers in young.
+	young map[listKey]*callerList
+	old   map[listKey]*callerList
+	// size counts the sources in young.
 	size int
+	// youngSince is when the young generation began. No evicted list had a call after since.
+	youngSince int64
+	since      int64
 }
 
-// record records that a caller sent, received or deleted n messages.
-func (cs *callers) record(queue engine.QueueID, who unique.Handle[Who], now int64, v verb, n int) {
+// record records that a caller sent, published or received n messages.
+func (cs *callers) record(key listKey, who unique.Handle[Who], now int64, n int) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	cs.find(queue, who).count(now, v, n)
+	cs.count(key, who, now, moved, n)
 }
 
 // deleteTiming sorts the deletes of one request by whether they arrived within the visibility timeout.
@@ -118,136 +127,128 @@ type deleteTiming struct {
 func (cs *callers) recordDeletes(queue engine.QueueID, who unique.Handle[Who], now int64, n int, timing deleteTiming) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	c := cs.find(queue, who)
-	c.count(now, deleted, n)
-	c.late.Add(timing.late)
-	c.redelivered += timing.redelivered
+	s := cs.count(receiversOf(queue), who, now, deleted, n)
+	s.late.Add(timing.late)
+	s.redelivered += timing.redelivered
 
 	// A worker that holds a job until a set time, as Celery does for a countdown, runs every copy and deletes
 	// the last copy in time. So each late delete accounts for one punctual delete of a redelivered message.
-	if timing.first > 0 || c.redelivered > c.late.Count {
-		c.late = diagnose.LateDeleteCount{}
-		c.redelivered = 0
+	if timing.first > 0 || s.redelivered > s.late.Count {
+		s.late = diagnose.LateDeleteCount{}
+		s.redelivered = 0
 	}
 }
 
-func (c *caller) count(now int64, v verb, n int) {
+// count adds a call with n messages to a list, and returns the call's source. cs.mu must be held.
+func (cs *callers) count(key listKey, who unique.Handle[Who], now int64, v verb, n int) *source {
+	list := cs.use(key, now)
+	sizeBefore := list.size
+	c := list.callerFor(who.Value())
+	s := list.sourceFor(c, who)
+	cs.size += list.size - sizeBefore
+
 	c.advance(now)
-	c.last[v] = max(c.last[v], now)
+	c.last = max(c.last, now)
 	c.total[v] += int64(n)
 	c.recent[0][v] += uint32(n)
+	s.last[v] = max(s.last[v], now)
+	return s
 }
 
-// find returns a caller's entry for a queue, and creates it if necessary. At MaxCallers it replaces the
-// least recently active caller. cs.mu must be held.
-func (cs *callers) find(queue engine.QueueID, who unique.Handle[Who]) *caller {
+// use returns a list in the young generation, and creates the list if necessary. cs.mu must be held.
+func (cs *callers) use(key listKey, now int64) *callerList {
 	if cs.size >= generationSize {
+		if len(cs.old) > 0 {
+			cs.since = cs.youngSince
+		}
 		cs.old = cs.young
-		cs.young = map[engine.QueueID][]caller{}
+		cs.young = map[listKey]*callerList{}
+		cs.youngSince = now
 		cs.size = 0
 	}
 
-	list, ok := cs.young[queue]
-	if !ok {
-		list = cs.old[queue]
-		delete(cs.old, queue)
-		cs.young[queue] = list
-		cs.size += len(list)
+	list := cs.young[key]
+	if list == nil {
+		list = cs.peek(key)
+		delete(cs.old, key)
+		cs.young[key] = list
+		cs.size += list.size
 	}
+	return list
+}
 
+// peek returns a list without using it. If there is none, the result is a new, empty list. cs.mu must be held.
+func (cs *callers) peek(key listKey) *callerList {
+	if list := cs.young[key]; list != nil {
+		return list
+	}
+	if list := cs.old[key]; list != nil {
+		return list
+	}
+	return &callerList{since: cs.since}
+}
+
+// callerFor returns the entry of who's principal, and creates it if necessary. At MaxCallers it replaces the
+// least recently active caller.
+func (l *callerList) callerFor(who Who) *caller {
 	oldest := 0
-	for i := range list {
-		if list[i].who == who {
-			return &list[i]
+	for i := range l.callers {
+		c := &l.callers[i]
+		if c.name == who.Name && c.account == who.Account {
+			return c
 		}
-		if list[i].latest() < list[oldest].latest() {
+		if c.last < l.callers[oldest].last {
 			oldest = i
 		}
 	}
 
-	if len(list) == MaxCallers {
-		list[oldest] = caller{who: who}
-		return &list[oldest]
+	added := caller{name: who.Name, account: who.Account}
+	if len(l.callers) < MaxCallers {
+		l.callers = append(l.callers, added)
+		return &l.callers[len(l.callers)-1]
 	}
-	list = append(list, caller{who: who})
-	cs.young[queue] = list
-	cs.size++
-	return &list[len(list)-1]
+
+	c := &l.callers[oldest]
+	l.since = max(l.since, c.last)
+	l.cut = true
+	l.size -= len(c.sources)
+	*c = added
+	return c
+}
+
+// sourceFor returns c's source for who, and creates it if necessary. At MaxAddresses it replaces the least recently
+// active source.
+func (l *callerList) sourceFor(c *caller, who unique.Handle[Who]) *source {
+	for i := range c.sources {
+		if c.sources[i].who == who {
+			return &c.sources[i]
+		}
+	}
+
+	if len(c.sources) < MaxAddresses {
+		c.sources = append(c.sources, source{who: who})
+		l.size++
+		return &c.sources[len(c.sources)-1]
+	}
+
+	oldest := &c.sources[0]
+	for i := range c.sources {
+		if c.sources[i].latest() < oldest.latest() {
+			oldest = &c.sources[i]
+		}
+	}
+	*oldest = source{who: who}
+	return oldest
 }
 
 func (cs *callers) forget(queue engine.QueueID) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
-	cs.size -= len(cs.young[queue])
-	delete(cs.young, queue)
-	delete(cs.old, queue)
-}
-
-// of returns the callers of a queue. cs.mu is held.
-func (cs *callers) of(queue engine.QueueID) []caller {
-	if list, ok := cs.young[queue]; ok {
-		return list
-	}
-	return cs.old[queue]
-}
-
-// Callers returns the recent callers of a queue, sorted by name and address. It returns nil if l is nil.
-func (l *Log) Callers(queue engine.QueueID) []Caller {
-	if l == nil {
-		return nil
-	}
-	l.callers.mu.Lock()
-	kept := slices.Clone(l.callers.of(queue))
-	l.callers.mu.Unlock()
-
-	now := l.clock.Now().UnixMilli()
-	var list []Caller
-	for _, c := range kept {
-		c.advance(now)
-		list = append(list, Caller{
-			Who:         c.who.Value(),
-			Total:       Counts{Sends: c.total[sent], Receives: c.total[received], Deletes: c.total[deleted]},
-			Minute:      Counts{Sends: c.lastMinute(sent, now), Receives: c.lastMinute(received, now), Deletes: c.lastMinute(deleted, now)},
-			Last:        timeOf(c.latest()),
-			LastSend:    timeOf(c.last[sent]),
-			LastReceive: timeOf(c.last[received]),
-		})
-	}
-
-	slices.SortStableFunc(list, func(a, b Caller) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address))
-	})
-	return list
-}
-
-// LastReceive returns the time of the last receive from a queue, including empty receives. It returns the
-// zero time if none is recorded or l is nil.
-func (l *Log) LastReceive(queue engine.QueueID) time.Time {
-	if l == nil {
-		return time.Time{}
-	}
-	l.callers.mu.Lock()
-	defer l.callers.mu.Unlock()
-	var last int64
-	for _, c := range l.callers.of(queue) {
-		last = max(last, c.last[received])
-	}
-	return timeOf(last)
-}
-
-// LateDeletes counts the consecutive deletes that arrived after the visibility timeout, for the callers
-// that were processing messages at the given time or later. A nil log returns zero.
-func (l *Log) LateDeletes(queue engine.QueueID, since time.Time) (late diagnose.LateDeleteCount) {
-	if l == nil {
-		return late
-	}
-
-	l.callers.mu.Lock()
-	defer l.callers.mu.Unlock()
-	for _, c := range l.callers.of(queue) {
-		if nextDelete := timeOf(c.last[deleted]).Add(c.late.Longest); nextDelete.After(since) {
-			late.Add(c.late)
+	for _, key := range []listKey{sendersOf(queue), receiversOf(queue)} {
+		if list := cs.young[key]; list != nil {
+			cs.size -= list.size
 		}
+		delete(cs.young, key)
+		delete(cs.old, key)
 	}
-	return late
 }

@@ -1,5 +1,5 @@
 // Package requestlog records recent client activity on this node: the latest calls, the calls that keep
-// failing, the callers of each queue, and the receives that were not followed by a timely delete.
+// failing, the callers of each queue and topic, and the receives that were not followed by a timely delete.
 //
 // The data is only for diagnosis. It is bounded, kept in memory, lost on restart and not shared between
 // nodes. It includes no message bodies, receipt handles or secrets, and no string that shares memory with

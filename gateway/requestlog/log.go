@@ -68,7 +68,7 @@ func New(clock engine.Clock) *Log {
 		ring:     make([]slot, MaxCalls),
 		merged:   map[mergeKey]*slot{},
 		actions:  map[string]*ActionTotals{},
-		callers:  callers{young: map[engine.QueueID][]caller{}},
+		callers:  callers{young: map[listKey]*callerList{}, since: int64(first / 1000)},
 		failures: failures{authenticated: map[callKey][]streak{}, anonymous: map[callKey][]streak{}},
 		receives: receives{seed: maphash.MakeSeed(), byRef: map[uint64]int32{}},
 	}

@@ -2,7 +2,6 @@ package requestlog_test
 
 import (
 	"fmt"
-	"strconv"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -89,7 +88,7 @@ func TestLongPollCountsAsActiveButNotSlow(t *testing.T) {
 		go e.do("worker", "ReceiveMessage", "q", `"WaitTimeSeconds":20`)
 		synctest.Wait()
 		wantEqual(t, "last asked", e.LastReceive(q), e.clock.Now())
-		wantEqual(t, "caller", e.Callers(q)[0].Name, "worker")
+		wantEqual(t, "caller", e.Receivers(q).List[0].Name, "worker")
 
 		time.Sleep(20 * time.Second)
 		e.clock.Advance(20 * time.Second)
@@ -99,47 +98,6 @@ func TestLongPollCountsAsActiveButNotSlow(t *testing.T) {
 		wantEqual(t, "took and waited", []time.Duration{c.Took, c.Waited}, []time.Duration{0, 20 * time.Second})
 		wantEqual(t, "calls within 0.1 ms", totals.Buckets()[0.0001], 1)
 	})
-}
-
-func TestCallersCountTheLastMinute(t *testing.T) {
-	t.Parallel()
-	e := newEnv(t, gatewaytest.Options{})
-	q := e.create("q", "")
-	for range 95 {
-		e.do("shop", "SendMessage", "q", body)
-		e.clock.Advance(time.Second)
-	}
-	_, handle := e.receive("worker", "q")
-	e.do("worker", "DeleteMessage", "q", handle)
-
-	got := e.Callers(q)
-	wantEqual(t, "the counts in Callers()", []requestlog.Counts{got[0].Total, got[0].Minute, got[1].Minute}, []requestlog.Counts{{Sends: 95}, {Sends: 60}, {Receives: 1, Deletes: 1}})
-	wantEqual(t, "times", []time.Time{got[0].Last, got[0].LastReceive}, []time.Time{e.clock.Now().Add(-time.Second), {}})
-
-	e.clock.Advance(time.Hour)
-	wantEqual(t, "an hour later", e.Callers(q)[0].Minute, requestlog.Counts{})
-	e.do("admin", "DeleteQueue", "q")
-	wantEqual(t, "callers of a deleted queue", e.Callers(q), nil)
-}
-
-func TestCallersAreBounded(t *testing.T) {
-	t.Parallel()
-	e := newEnv(t, gatewaytest.Options{})
-	for i := range 20 {
-		e.clock.Advance(time.Second)
-		e.trace(strconv.Itoa(100+i), engine.ActionReceive, idOf(0))
-	}
-	for i := range 70_000 {
-		e.trace("119", engine.ActionReceive, idOf(i))
-		if i%10_000 == 0 {
-			e.trace("119", engine.ActionReceive, idOf(0))
-		}
-	}
-
-	got := e.Callers(idOf(0))
-	wantEqual(t, "callers of a queue in use", len(got), requestlog.MaxCallers)
-	wantEqual(t, "the oldest of them", got[0].Name, "104")
-	wantEqual(t, "callers of an old and a newer queue", []int{len(e.Callers(idOf(1))), len(e.Callers(idOf(40_000)))}, []int{0, 1})
 }
 
 func TestConcurrentCallsAreAllCounted(t *testing.T) {
@@ -154,11 +112,12 @@ func TestConcurrentCallsAreAllCounted(t *testing.T) {
 				e.do("a", "ReceiveMessage", "q")
 				_ = e.Recent()
 				_ = e.Actions()
-				_ = e.Callers(q)
+				_ = e.Receivers(q)
 				_ = e.Receives(idOf(1))
 			}
 		})
 	}
 	wg.Wait()
-	wantEqual(t, "the counts in Callers()", e.Callers(q)[0].Total, requestlog.Counts{Sends: 40, Receives: 40})
+	wantEqual(t, "the sender's total", e.Senders(q).List[0].Total.Messages, 40)
+	wantEqual(t, "the receiver's total", e.Receivers(q).List[0].Total.Messages, 40)
 }

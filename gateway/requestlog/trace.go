@@ -67,7 +67,7 @@ func (t *Trace) Opened(action engine.Action, name engine.QueueName, q *engine.Qu
 	}
 	if action == engine.ActionReceive { // a consumer counts as active during its long poll
 		t.askedMS = t.now()
-		t.log.callers.record(q.ID, t.who, t.askedMS, received, 0)
+		t.log.callers.record(receiversOf(q.ID), t.who, t.askedMS, 0)
 	}
 }
 
@@ -122,14 +122,28 @@ func (t *Trace) Sent(messages []engine.NewMessage) {
 	if len(messages) > 0 && messages[0].Delay != nil {
 		t.span = *messages[0].Delay
 	}
-	t.log.callers.record(t.queue.ID, t.who, t.atMS, sent, t.messages)
+	t.log.callers.record(sendersOf(t.queue.ID), t.who, t.atMS, t.messages)
+}
+
+// RecordSend records the sender of a request that has no trace. It does nothing if l is nil.
+func (l *Log) RecordSend(queue engine.QueueID, who Who, messages int) {
+	if l != nil {
+		l.callers.record(sendersOf(queue), unique.Make(who), l.clock.Now().UnixMilli(), messages)
+	}
+}
+
+// RecordPublish records that a caller has published to a topic. It does nothing if l is nil.
+func (l *Log) RecordPublish(topic engine.QueueName, who Who, messages int) {
+	if l != nil {
+		l.callers.record(listKey{topic: unique.Make(topic)}, unique.Make(who), l.clock.Now().UnixMilli(), messages)
+	}
 }
 
 // Received records the messages that the request received.
 func (t *Trace) Received(deliveries []engine.Delivery) {
 	t.atMS = t.now()
 	t.messages = len(deliveries)
-	t.log.callers.record(t.queue.ID, t.who, t.atMS, received, t.messages)
+	t.log.callers.record(receiversOf(t.queue.ID), t.who, t.atMS, t.messages)
 	for i := range deliveries {
 		if deliveries[i].Ref != "" { // the outcome of an upstream's delivery is unknown
 			t.log.receives.add(t.queue.ID, t.who, t.atMS, &deliveries[i])

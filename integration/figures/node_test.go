@@ -82,14 +82,36 @@ func (l *nodeLedger) count(q *queue, verb string, n int) {
 	u.last[verb] = now
 }
 
-type callerList struct{ Callers []caller }
+type queueCallers struct {
+	Senders   callerList
+	Receivers callerList
+}
+
+type callerList struct{ Clients []caller }
 
 type caller struct {
-	Sends       int64
-	Receives    int64
-	Deletes     int64
-	LastSend    time.Time
-	LastReceive time.Time
+	Messages int64
+	Deletes  int64
+	Last     time.Time
+}
+
+// callersAt returns the callers of a queue that a single client has used.
+func (u *use) callersAt(now time.Time) (want queueCallers) {
+	lastMinute := u.minutes[minuteNumber(now)-1]
+	if last := u.last["sends"]; !last.IsZero() {
+		want.Senders.Clients = []caller{{Messages: lastMinute["sends"], Last: last}}
+	}
+	if last := u.lastAsReceiver(); !last.IsZero() {
+		want.Receivers.Clients = []caller{{Messages: lastMinute["receives"], Deletes: lastMinute["deletes"], Last: last}}
+	}
+	return want
+}
+
+func (u *use) lastAsReceiver() time.Time {
+	if u.last["deletes"].After(u.last["receives"]) {
+		return u.last["deletes"]
+	}
+	return u.last["receives"]
 }
 
 type consumerList struct {
@@ -140,20 +162,13 @@ func (c *cluster) wantNodeFigures(n *node) {
 	for _, q := range c.ledger.queues {
 		u := n.ledger.uses[q]
 		if u == nil {
-			wantFromNode(c, n, "/api/queues/"+q.name, callerList{})
+			wantFromNode(c, n, "/api/queues/"+q.name, queueCallers{})
 			continue
 		}
 
-		lastMinute := u.minutes[minuteNumber(now)-1]
-		wantFromNode(c, n, "/api/queues/"+q.name, callerList{Callers: []caller{{
-			Sends:       lastMinute["sends"],
-			Receives:    lastMinute["receives"],
-			Deletes:     lastMinute["deletes"],
-			LastSend:    u.last["sends"],
-			LastReceive: u.last["receives"],
-		}}})
+		wantFromNode(c, n, "/api/queues/"+q.name, u.callersAt(now))
 
-		if now.Sub(u.last["receives"]) < time.Hour {
+		if now.Sub(u.lastAsReceiver()) < time.Hour {
 			gauges := q.gauges(now)
 			pollers.Total++
 			pollers.Consumers = append(pollers.Consumers, consumerRow{

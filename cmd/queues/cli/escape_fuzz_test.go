@@ -17,7 +17,7 @@ import (
 // the same value.
 func FuzzAnswers(f *testing.F) {
 	f.Add([]byte(`{"name":"\u001b]0;x\u0007","body":"a\r\nb\u009b","notice":{"text":"at 2026-01-01T00:00:00Z \u202e"},"events":[{"what":"\b"}]}`), uint8(20))
-	f.Add([]byte("{\"start\":\"\xff\u009b\U000e0041 日本\",\"callers\":[{\"name\":\"\\u001b\"}]}"), uint8(1))
+	f.Add([]byte("{\"start\":\"\xff\u009b\U000e0041 日本\",\"senders\":{\"clients\":[{\"name\":\"\\u001b\"}]}}"), uint8(1))
 	f.Fuzz(func(t *testing.T, answer []byte, width uint8) {
 		var q apitypes.QueueDetail
 		var m verbatim[apitypes.MessageDetail]
@@ -34,7 +34,7 @@ func FuzzAnswers(f *testing.F) {
 		}
 
 		s.printQueue(&q, nil, "")
-		s.printCallers(&q)
+		s.printCallers(queueRoles(&q)...)
 		s.printMessages(&q, []verbatim[apitypes.Message]{{value: m.value.Message}}, true)
 		var recent apitypes.RecentRow
 		if json.Unmarshal(answer, &recent) == nil {

@@ -15,6 +15,7 @@ func JSONTypes() map[string]reflect.Type {
 		"queues show --save":     reflect.TypeFor[savedMessages](),
 		"queues purge PATTERN":   reflect.TypeFor[erasureResult](),
 		"Queue details":          reflect.TypeFor[apitypes.QueueDetail](),
+		"Clients":                reflect.TypeFor[apitypes.Callers](),
 		"queues status":          reflect.TypeFor[serverStatus](),
 		"Messages":               reflect.TypeFor[apitypes.ExportedMessage](),
 		"queues consumer create": reflect.TypeFor[apitypes.ConsumerDetail](),

@@ -76,7 +76,7 @@ func (s *session) printMessage(m *apitypes.MessageDetail, raw bool) {
 	s.out.BlankLine()
 	facts := []terminal.Row{
 		terminal.Cells("ID", m.Sequence), terminal.Cells("MessageId", m.MessageID), terminal.Cells("Size", count(m.Size, "byte", "bytes")), terminal.Cells("Receives", number(m.ReceiveCount)),
-		terminal.Cells("Sender", m.Sender), terminal.Cells("Group", m.GroupID), terminal.Cells("Deduplication ID", m.DedupID), terminal.Cells("Source", m.DeadLetterSourceName),
+		terminal.Cells("Sender", senderText(m)), terminal.Cells("Group", m.GroupID), terminal.Cells("Deduplication ID", m.DedupID), terminal.Cells("Source", m.DeadLetterSourceName),
 	}
 	if m.LargeBody != nil {
 		facts = append(facts, terminal.Cells("SHA-256", m.LargeBody.SHA256))
@@ -89,6 +89,14 @@ func (s *session) printMessage(m *apitypes.MessageDetail, raw bool) {
 		rows = append(rows, terminal.Cells(s.clock(e.At.Time), eventText(e)))
 	}
 	s.out.Table([]terminal.Column{{Right: true}, {}}, rows)
+}
+
+// senderText returns a message's SenderId, after the sender's name if the server knows it.
+func senderText(m *apitypes.MessageDetail) string {
+	if len(m.Events) > 0 && m.Events[0].Who != m.Sender {
+		return m.Events[0].Who + " (" + m.Sender + ")"
+	}
+	return m.Sender
 }
 
 // printDecodedBody prints a message's body without its encodings, or as it was sent if raw is set.

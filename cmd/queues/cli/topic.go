@@ -205,6 +205,7 @@ func (s *session) printTopic(t *apitypes.TopicDetail, keepsRecent bool) {
 		terminal.Cells("Published", published),
 		terminal.Cells("Last publish", s.clock(t.LastPublish.Time)),
 	)
+	s.printCallers(callerRole{Callers: t.Publishers, verb: "publishes", past: "published", plural: "publishers"})
 
 	s.out.BlankLine()
 	if len(t.Subscriptions) == 0 {

@@ -117,6 +117,7 @@ func checkHintsAboutTopics(w *fixture) {
 func checkCallsOfSNS(w *fixture) {
 	w.sns("Publish", "TopicArn="+ordersARN, "Message=m")
 	w.sns("Publish", "TopicArn="+ordersARN+"-none", "Message=m")
+	w.run(piped(""), "topic show orders").wantExit(0, `"publishers":{"clients":[{`, `"program":"Go-http-client/1.1"`)
 
 	type row struct {
 		Topic    string

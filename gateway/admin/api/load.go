@@ -336,6 +336,8 @@ func (l *load) flush() error {
 		if err != nil {
 			return l.errorAt(l.places[0], err)
 		}
+
+		l.r.recordSend(l.grant.ID, len(sent))
 		for i, s := range sent {
 			l.record(&l.batch[i], s)
 		}

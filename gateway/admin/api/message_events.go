@@ -70,17 +70,6 @@ func knownReceives(r *request, g engine.Grant, m *engine.Peeked) map[int]apitype
 	return receives
 }
 
-// senderName looks up the display name for a principal ID among the queue's recent callers. It falls back
-// to the ID.
-func senderName(r *request, g engine.Grant, id string) string {
-	for _, c := range r.api.options.Calls.Callers(g.ID) {
-		if id != "" && c.ID == id {
-			return cmp.Or(c.Name, id)
-		}
-	}
-	return id
-}
-
 func receiverName(who requestlog.Who) string {
 	if who.Name != "" && who.Address != "" {
 		return who.Name + " (" + who.Address + ")"

@@ -125,10 +125,10 @@ func TestTimelineShowsOnlyKnownEvents(t *testing.T) {
 	e.create("q", redrive("dead", 5))
 	path := pathOf("q", e.as("sqs:SendMessage").post("q", `{"body":"a"}`).at("messages.0.sequence"))
 	e.timeOut("q", 3)
-	e.get(path).wantFields("events.*.what", "[sent received not_kept received returned expires]", "maxReceiveCount", 5, "events.0.who", "AIDAJORDAN")
+	e.get(path).wantFields("events.*.what", "[sent received not_kept received returned expires]", "maxReceiveCount", 5, "events.0.who", "jordan")
 
 	e.workerReceives("q")
-	e.get(path).wantFields("events.0.who", "worker", "events.3.ended", nil, "events.4.what", "returns", "events.4.at", "2026-03-04T03:02:00.000Z")
+	e.get(path).wantFields("events.3.ended", nil, "events.4.what", "returns", "events.4.at", "2026-03-04T03:02:00.000Z")
 
 	e.clock.Advance(30 * time.Second)
 	e.timeOut("q", 2)

@@ -25,7 +25,8 @@ func (v *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 		Sources:        v.sources(q),
 		Topics:         v.feeds(q),
 		ArrivedHour:    v.arrivedLastHour(q),
-		Callers:        []apitypes.Caller{},
+		Senders:        v.callers(v.api.options.Calls.Senders(q.Queue.ID)),
+		Receivers:      v.callers(v.api.options.Calls.Receivers(q.Queue.ID)),
 		Can:            v.permissions(q.Queue),
 		Partitions:     q.Queue.Partitions(),
 		FailingCalls:   v.failingCallsTo(q.Queue.Name),
@@ -52,19 +53,6 @@ func (v *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 		h.Dead = v.series(target, monitor.Visible)
 	}
 
-	for _, c := range v.api.options.Calls.Callers(q.Queue.ID) {
-		d.Callers = append(d.Callers, apitypes.Caller{
-			Name:        c.Name,
-			Address:     c.Address,
-			Client:      c.Client,
-			Sends:       c.Minute.Sends,
-			Receives:    c.Minute.Receives,
-			Deletes:     c.Minute.Deletes,
-			Last:        stamp(c.Last),
-			LastSend:    stamp(c.LastSend),
-			LastReceive: stamp(c.LastReceive),
-		})
-	}
 	for _, c := range q.Consumers {
 		d.Consumers = append(d.Consumers, v.consumerDetail(q, c))
 	}

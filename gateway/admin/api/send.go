@@ -30,6 +30,7 @@ func sendMessages(r *request) (any, error) {
 		return nil, err
 	}
 
+	r.recordSend(g.ID, len(sent))
 	r.audit("%d sent", len(sent))
 	results := make([]jsonapi.SentMessage, len(sent))
 	for i, s := range sent {
@@ -56,6 +57,7 @@ func sendBytes(r *request) (any, error) {
 		return nil, err
 	}
 
+	r.recordSend(g.ID, 1)
 	r.audit("1 sent")
 	r.exchange.AuditMessage(sent.MessageID)
 	return sent, nil

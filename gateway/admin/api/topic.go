@@ -50,6 +50,7 @@ func (v *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
 		MaxMessageBytes:   t.MaxMessageBytes,
 		ContentBasedDedup: t.Attributes[topic.ContentBasedDeduplication] == "true",
 		Subscriptions:     []apitypes.TopicSubscription{},
+		Publishers:        v.callers(v.api.options.Calls.Publishers(engine.QueueName(t.Name))),
 		OtherNodes:        v.otherNodes(),
 		Can:               v.topicPermissions(t.Topic),
 		Attributes:        t.Attributes,

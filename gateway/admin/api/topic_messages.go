@@ -73,6 +73,7 @@ func publish(r *request) (any, error) {
 		return nil, err
 	}
 
+	r.api.options.Calls.RecordPublish(engine.QueueName(g.Name), r.exchange.Who(), 1)
 	out := r.publishedOf(g.Name, published)
 	r.exchange.AuditMessage(out.MessageID)
 	if !r.seesTopic(g.Topic) {

@@ -8,6 +8,7 @@ import (
 
 	"queues/engine/monitor"
 	"queues/gateway/admin/apitypes"
+	"queues/gateway/requestlog"
 )
 
 func getTopology(r *request) (any, error) {
@@ -109,18 +110,9 @@ func (v *callerView) fault(q *monitor.Queue, code monitor.Misconfiguration) apit
 
 // wire returns a queue's topology row, with the producers and consumers of the last hour.
 func (v *callerView) wire(q *monitor.Queue) apitypes.TopologyQueue {
-	sends := map[string]int64{}
-	receives := map[string]int64{}
 	from := v.view.Now.Add(-time.Hour)
-	for _, c := range v.api.options.Calls.Callers(q.Queue.ID) {
-		name := cmp.Or(c.Name, c.Address)
-		if c.LastSend.After(from) {
-			sends[name] += c.Total.Sends
-		}
-		if c.LastReceive.After(from) {
-			receives[name] += c.Total.Receives
-		}
-	}
+	sends := messagesByCaller(v.api.options.Calls.Senders(q.Queue.ID), from)
+	receives := messagesByCaller(v.api.options.Calls.Receivers(q.Queue.ID), from)
 	for _, c := range q.Consumers {
 		receives[c.Label()] += c.Totals.Acked + c.Totals.Retried
 	}
@@ -140,6 +132,17 @@ func (v *callerView) wire(q *monitor.Queue) apitypes.TopologyQueue {
 		Target:           v.target(q),
 		Problems:         v.problemsOf(q),
 	}
+}
+
+// messagesByCaller returns the total messages of each caller that has called after the given time.
+func messagesByCaller(callers requestlog.Callers, after time.Time) map[string]int64 {
+	counts := map[string]int64{}
+	for _, c := range callers.List {
+		if c.Last.After(after) {
+			counts[c.Label()] += c.Total.Messages
+		}
+	}
+	return counts
 }
 
 func busiestFirst(counts map[string]int64) []string {

@@ -85,7 +85,8 @@ type QueueDetail struct {
 	Sources        []string            `json:"sources"`
 	Topics         []Feed              `json:"topics,omitempty"`
 	ArrivedHour    int64               `json:"arrivedHour"`
-	Callers        []Caller            `json:"callers"`
+	Senders        Callers             `json:"senders"`
+	Receivers      Callers             `json:"receivers"`
 	FailingCalls   *FailingCalls       `json:"failingCalls,omitempty"`
 	Consumers      []ConsumerDetail    `json:"consumers,omitempty"`
 	Declared       *reconcile.Declared `json:"declared,omitempty"`
@@ -93,18 +94,33 @@ type QueueDetail struct {
 	Can            Permissions         `json:"can"`
 }
 
-// Caller is somebody who has used a queue through this node. The counts are messages
-// in the last minute.
+// Callers lists the senders or receivers of a queue, or the publishers of a topic, that this node has seen.
+type Callers struct {
+	Clients []Caller `json:"clients"`
+	// Since is the time after which no client is missing. Cut is true if older clients were dropped to make room.
+	Since      Time `json:"since"`
+	Cut        bool `json:"cut,omitempty"`
+	OtherNodes int  `json:"otherNodes,omitempty"`
+}
+
+// Caller is one principal, whatever the number of its machines.
 type Caller struct {
-	Name        string `json:"name"`
-	Address     string `json:"address"`
-	Client      string `json:"client"`
-	Sends       int64  `json:"sends"`
-	Receives    int64  `json:"receives"`
-	Deletes     int64  `json:"deletes"`
-	Last        Time   `json:"last"`
-	LastSend    Time   `json:"lastSend,omitzero"`
-	LastReceive Time   `json:"lastReceive,omitzero"`
+	Name    string `json:"name"`
+	Account string `json:"account"`
+	// Addresses has the most recent of the AddressCount addresses. If HasMoreAddresses is true, the count may be too low.
+	Addresses        []CallerAddress `json:"addresses"`
+	AddressCount     int             `json:"addressCount"`
+	HasMoreAddresses bool            `json:"hasMoreAddresses,omitempty"`
+	// Messages counts the messages that were sent, published or received in the last minute, and Deletes the deleted ones.
+	Messages int64 `json:"messages"`
+	Deletes  int64 `json:"deletes"`
+	Last     Time  `json:"last"`
+}
+
+// CallerAddress is an IP address, and the program or SDK that last called from it.
+type CallerAddress struct {
+	Address string `json:"address"`
+	Program string `json:"program"`
 }
 
 // NewQueue is the request to create a queue. A name that ends in .fifo creates a FIFO queue.

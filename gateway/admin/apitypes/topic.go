@@ -93,6 +93,7 @@ type TopicDetail struct {
 	KeyIgnored bool `json:"keyIgnored,omitempty"`
 	// Subscriptions lists all subscriptions, in the same order as Subscribers.
 	Subscriptions []TopicSubscription `json:"subscriptions"`
+	Publishers    Callers             `json:"publishers"`
 	// OtherNodes is the number of other running nodes, whose deliveries are not counted.
 	OtherNodes int              `json:"otherNodes,omitempty"`
 	Rev        string           `json:"rev"`

@@ -1,12 +1,11 @@
-import type { Schema } from '../../api/client'
 import { SetUpstream } from '../../dialogs/SetUpstream'
 import { openSettings } from '../../dialogs/Dialog'
 import { Export } from '../../dialogs/Export'
-import { Time } from '../../parts/values'
+import { Callers } from '../../parts/Callers'
 import { IgnoredKey, PolicyButton, TagSection } from '../../parts/sidebar'
 import { dialog, useOwnsConfiguration } from '../../state/frame'
 import { href, queuePath } from '../../state/route'
-import { pluralize, formatCompact, formatPeriod, formatExactSize } from '../../text/format'
+import { pluralize, formatPeriod, formatExactSize } from '../../text/format'
 import { QueueTriggers } from '../consumers/QueueTriggers'
 import { ManagedByAWS } from '../migration/ManagedByAWS'
 import { QueueSubscriptions } from '../topics/QueueSubscriptions'
@@ -15,24 +14,28 @@ import { Declared, managedSuffix } from './Declared'
 import { DURATIONS, messageCount, type Queue } from './queue'
 import { Upstream } from './Upstream'
 
-type Caller = Schema['Caller']
-
 /** The sidebar beside a queue's messages. */
 export function QueueSidebar({ queue }: { queue: Queue }) {
   const { name, can, settings, extendedLimits, deadLetters } = queue
   const canEdit = useOwnsConfiguration() && (can.configure || can.delete)
   const takesUpstream = !queue.stage && messageCount(queue) === 0 && can.operate && can.configure
+  const hasNoConsumer = queue.problems?.some(({ code }) => code === 'no_consumer')
   return (
     <aside aria-label="Queue details">
       {queue.stage && <Upstream key={name} queue={queue} />}
       <QueueSubscriptions queue={queue} />
-      <section>
-        <div class="bar">
-          <h2 class="grow">Clients</h2>
-          <span class="soft">on this node</span>
-        </div>
-        <Callers queue={queue} />
-      </section>
+      <Callers
+        roles={[
+          { callers: queue.senders, verb: 'sends', past: 'sent', plural: 'senders' },
+          {
+            callers: queue.receivers,
+            verb: 'receives',
+            past: 'received',
+            plural: 'receivers',
+            isInactive: hasNoConsumer,
+          },
+        ]}
+      />
       <QueueTriggers queue={queue} />
       <section>
         <div class="bar">
@@ -123,55 +126,5 @@ export function QueueSidebar({ queue }: { queue: Queue }) {
         </section>
       )}
     </aside>
-  )
-}
-
-/** Returns one row for each client name that sends or receives, combining all of the client's addresses. */
-function clientRows(callers: Caller[], role: 'sends' | 'receives') {
-  const lastOf = (caller: Caller) => (role === 'sends' ? caller.lastSend : caller.lastReceive)
-  const nameOf = (caller: Caller) => caller.name || caller.address
-  const active = callers.filter(lastOf)
-  return [...new Set(active.map(nameOf))].sort().map(name => {
-    const same = active.filter(caller => nameOf(caller) === name)
-    return {
-      name,
-      role,
-      addresses: new Set(same.map(caller => caller.address)).size,
-      details: same.map(caller => `${caller.address} ${caller.client}`).join('\n'),
-      rate: same.reduce((sum, caller) => sum + caller[role], 0),
-      last: same.map(lastOf).sort().at(-1)!,
-    }
-  })
-}
-
-function Callers({ queue }: { queue: Queue }) {
-  const rows = [...clientRows(queue.callers, 'sends'), ...clientRows(queue.callers, 'receives')]
-  if (!rows.length) return <p class="soft above-1">Clients appear here after their first successful call.</p>
-  const isInactive = (role: string) =>
-    role === 'receives' && queue.problems?.some(({ code }) => code === 'no_consumer')
-  return (
-    <table class="callers">
-      <caption class="sr-only">Producers and consumers</caption>
-      <tbody>
-        {rows.map(({ name, role, addresses, details, rate, last }) => (
-          <tr key={role + name} title={details}>
-            <th scope="row">{name}</th>
-            <td class="soft">
-              {role}
-              {addresses > 1 && `, ${addresses} addresses`}
-            </td>
-            <td class="num">
-              {rate ? (
-                `${formatCompact(rate)}/min`
-              ) : (
-                <span class={isInactive(role) ? 'warn' : 'soft'}>
-                  {isInactive(role) ? 'inactive since' : 'last'} <Time short at={last} />
-                </span>
-              )}
-            </td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
   )
 }

@@ -1,4 +1,5 @@
 import { TopicSettings } from '../../dialogs/MoreSettings'
+import { Callers } from '../../parts/Callers'
 import { DetailList } from '../../parts/DetailList'
 import { Count, Time } from '../../parts/values'
 import { IgnoredKey, PolicyButton, TagSection } from '../../parts/sidebar'
@@ -27,6 +28,9 @@ export function TopicSidebar({ topic }: { topic: Topic }) {
           }}
         />
       </section>
+      <Callers
+        roles={[{ callers: topic.publishers, verb: 'publishes', past: 'published', plural: 'publishers' }]}
+      />
       <section>
         <div class="bar">
           <h2 class="grow">Configuration</h2>
