@@ -35,6 +35,8 @@ type Update struct {
 	InitialPolicy string
 	// KeepStored applies a shorter retention period only to later messages. In SQS it also applies to stored messages.
 	KeepStored bool
+	// ArchiveStored lets a queue that holds messages become an archive; see [engine.Grant.ArchivingStored].
+	ArchiveStored bool
 	// Precondition, unless nil, sees the stored queue inside the transaction, and refuses the update by returning an
 	// error. It may run more than once, and must neither change the queue nor call the engine.
 	Precondition func(*engine.Queue) error
@@ -241,8 +243,14 @@ func (s *Service) UpdateOpened(ctx context.Context, grant engine.Grant, update U
 		return s.engine.CheckSecurity(&original.Settings, q)
 	}
 
+	if update.ArchiveStored {
+		grant = grant.ArchivingStored()
+	}
 	if update.DryRun {
 		if err := change(new(*grant.Queue)); err != nil {
+			return nil, nil, err
+		}
+		if err := grant.CheckArchiveChange(ctx, &original, &updated); err != nil {
 			return nil, nil, err
 		}
 		if err := s.engine.CheckUpdate(ctx, &original, &updated); err != nil {

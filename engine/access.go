@@ -175,8 +175,9 @@ type Grant struct {
 	// updater is the principal for whom [Grant.Update] authorizes a new dead-letter queue.
 	// It is nil if the action allows no update, and for the server's background work.
 	updater *Principal
-	// keepsStored is set by [Grant.KeepingStored].
-	keepsStored bool
+	// keepsStored is set by [Grant.KeepingStored], and archivesStored by [Grant.ArchivingStored].
+	keepsStored    bool
+	archivesStored bool
 }
 
 // Open looks up a queue by name and authorizes the principal to perform the action on it. It returns

@@ -7,7 +7,12 @@ const AllBytes = 1 << 50
 
 // Exempt returns how many of the queue's bytes count toward neither of the [ByteLimits], apart from what it inherits as
 // a dead-letter queue.
-func (q *Queue) Exempt() int64 { return q.ExemptBytes }
+func (q *Queue) Exempt() int64 {
+	if q.IsArchive() { // it has its own size
+		return AllBytes
+	}
+	return q.ExemptBytes
+}
 
 // Exemptions returns how many bytes count toward no limit, for each of the queues that has an exemption. A dead-letter
 // queue inherits the ExemptBytes of its sources, because failing consumers can move those bytes into it. byName returns

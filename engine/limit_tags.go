@@ -121,7 +121,11 @@ func (q *Queue) DedupWindow() time.Duration {
 // delay exceeds [Queue.MaxDelay]. old holds the previous tags, or nil for a new queue. Unchanged tags are
 // not checked, because they may predate the version that gave them a meaning.
 func (q *Queue) CheckLimits(old map[string]string) error {
-	for _, t := range []*limitTag{&maxDelayTag, &maxSizeTag, &dedupWindowTag, &partitionsTag} {
+	if err := q.checkArchiveTag(old); err != nil {
+		return err
+	}
+
+	for _, t := range []*limitTag{&maxDelayTag, &maxSizeTag, &dedupWindowTag, &partitionsTag, &archiveSizeTag} {
 		for key := range q.Tags {
 			if _, had := old[key]; !had && t.misspelledAs(key) {
 				return invalidLimit("The tag %s would have no effect. Name it %s.", key, t.key)

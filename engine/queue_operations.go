@@ -10,8 +10,8 @@ import (
 
 // CreateQueue creates a queue. If a queue with that name exists, it returns that queue without comparing
 // settings. It returns AccessDenied, InvalidLimit, StrictViolation, RegionNotAllowed, NotLocal, or an error of
-// [Engine.CheckNewRedrive] or [Store].CreateQueue. The engine sets params.Cooldown, params.MaxQueues and
-// params.MaxMemory.
+// [Engine.CheckNewRedrive] or [Store].CreateQueue. The engine sets params.Cooldown, params.MaxQueues,
+// params.MaxMemory and params.MaxBytes.
 func (e *Engine) CreateQueue(ctx context.Context, who Principal, params CreateQueueParams) (CreateQueueResult, error) {
 	existing, err := e.prepareCreation(ctx, who, &params)
 	if err != nil {
@@ -57,7 +57,11 @@ func (e *Engine) prepareCreation(ctx context.Context, who Principal, params *Cre
 		return nil, err
 	}
 
-	if err := (&Queue{Kind: params.Kind, Settings: params.Settings, Tags: params.Tags}).CheckLimits(nil); err != nil {
+	wanted := &Queue{Name: params.Name, Kind: params.Kind, Settings: params.Settings, Tags: params.Tags}
+	if err := wanted.CheckLimits(nil); err != nil {
+		return nil, err
+	}
+	if err := e.checkArchiveTags(ctx, &who, &Queue{}, wanted); err != nil {
 		return nil, err
 	}
 	if r := params.Settings.Redrive; r != nil && r.Target != params.Name {
@@ -74,6 +78,7 @@ func (e *Engine) prepareCreation(ctx context.Context, who Principal, params *Cre
 	params.Cooldown = e.options.NameCooldown
 	params.MaxQueues = e.options.MaxQueues
 	params.MaxMemory = e.options.MaxQueueMemory
+	params.MaxBytes = e.options.MaxBytes
 
 	if err := e.CheckSecurity(&Settings{}, &Queue{Name: params.Name, Settings: params.Settings}); err != nil {
 		return nil, err
@@ -112,8 +117,8 @@ func (e *Engine) ConfirmCreated(ctx context.Context, name QueueName) error {
 }
 
 // CheckRedrive checks that source may use target as its dead-letter queue. The target must exist in the
-// same region, be of the same kind, and allow the source. It returns NoTarget, TargetKindMismatch or
-// TargetDeniesSource.
+// same region, be of the same kind, and allow the source. It returns NoTarget, TargetKindMismatch,
+// TargetDeniesSource or, for an archive, InvalidLimit.
 func (e *Engine) CheckRedrive(ctx context.Context, source QueueName, kind Kind, target QueueName) error {
 	if target.Region != source.Region {
 		return &Error{Code: NoTarget, Text: "the dead-letter queue is in another region"}
@@ -129,6 +134,8 @@ func (e *Engine) CheckRedrive(ctx context.Context, source QueueName, kind Kind, 
 		return &Error{Code: TargetKindMismatch, Text: "the dead-letter queue must have the same type (standard or FIFO) as its source"}
 	case !q.RedriveAllow.Allows(source):
 		return &Error{Code: TargetDeniesSource, Text: "the dead-letter queue's redrive allow policy does not allow this queue"}
+	case q.IsArchive():
+		return errArchiveForDeadLetters(q)
 	}
 	return nil
 }
@@ -180,9 +187,12 @@ func allQueues(list func(after string) (ListQueuesResult, error)) ([]*Queue, err
 	}
 }
 
-// errTargetUnchecked aborts an update that sets a new dead-letter queue, so that [Grant.Update] can validate the
-// queue and retry.
-var errTargetUnchecked = errors.New("the dead-letter queue was not checked")
+// These errors abort an update that sets a new dead-letter queue or changes the archive tags, so that [Grant.Update] can
+// validate the change and retry.
+var (
+	errTargetUnchecked  = errors.New("the dead-letter queue was not checked")
+	errArchiveUnchecked = errors.New("the archive tags were not checked")
+)
 
 // allowsUpdate reports whether a grant for the action may call [Grant.Update].
 func (a Action) allowsUpdate() bool {
@@ -203,7 +213,7 @@ const (
 // fast, must not call the engine, and may run more than once. If it fails, Update returns its error. If
 // touch is true, Update also sets Modified.
 //
-// The result must pass [Queue.CheckLimits], [Engine.CheckSecurity] and [Engine.CheckUpdate]. A new
+// The result must pass [Queue.CheckLimits], [Engine.CheckSecurity], [Engine.CheckUpdate] and [Grant.CheckArchiveChange]. A new
 // dead-letter queue must also pass [Engine.AuthorizeTarget] and [Engine.CheckNewRedrive].
 func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error) error {
 	if !g.action.allowsUpdate() {
@@ -214,6 +224,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 	// checks that queue and tries again.
 	var checked, required, target QueueName
 	var oldTexts map[string]string
+	var old, checkedArchive, newArchive *Queue
 	checkUpstream := g.engine.updateCheck(ctx, g.Queue)
 	for {
 		updated, err := g.engine.updateQueue(ctx, UpdateQueueParams{
@@ -227,7 +238,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 					before = q.Redrive.Target
 				}
 				oldTexts = settingTexts(q)
-				old := &Queue{Settings: q.Clone(), Tags: maps.Clone(q.Tags)}
+				old = &Queue{Name: q.Name, Settings: q.Clone(), Tags: maps.Clone(q.Tags)}
 
 				if err := change(q); err != nil {
 					return err
@@ -236,6 +247,11 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 					return err
 				}
 
+				isChecked := checkedArchive != nil && sameArchiveTags(checkedArchive, q)
+				if !sameArchiveTags(old, q) && !isChecked {
+					newArchive = q
+					return errArchiveUnchecked
+				}
 				if q.Redrive != nil && q.Redrive.Target != before && q.Redrive.Target != checked {
 					target = q.Redrive.Target
 					return errTargetUnchecked
@@ -248,6 +264,13 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 			g.engine.sweeper.kick() // a shorter retention may have expired many messages
 			g.engine.LogChanges(ctx, "queue", g.Name, oldTexts, settingTexts(updated))
 			return nil
+		}
+		if errors.Is(err, errArchiveUnchecked) {
+			if err := g.CheckArchiveChange(ctx, old, newArchive); err != nil {
+				return err
+			}
+			checkedArchive = newArchive
+			continue
 		}
 		if !errors.Is(err, errTargetUnchecked) {
 			return err

@@ -58,6 +58,8 @@ type Dismissed struct {
 	NoConsumer time.Time
 	// Expired dismisses expired messages up to this value of [Totals].Expired.
 	Expired int64
+	// NotArchived dismisses this many of the messages in the gaps of [GapSkipped].
+	NotArchived int64
 }
 
 // The keys of [Settings].Extra that choose a queue's encryption key, and the alias of the

@@ -59,6 +59,7 @@ func (e *Engine) CheckSecurity(before *Settings, after *Queue) error {
 // it rejects a change that would make the queue unencrypted or public (see [Engine.CheckSecurity]).
 func (e *Engine) updateQueue(ctx context.Context, p UpdateQueueParams) (*Queue, error) {
 	p.MaxMemory = e.options.MaxQueueMemory
+	p.MaxBytes = e.options.MaxBytes
 	change := p.Change
 	p.Change = func(q *Queue) error {
 		before := q.Settings.Clone()

@@ -25,7 +25,7 @@ type Totals struct {
 	// the dead letters that arrived from source queues.
 	DeadLettered int64
 	DeadArrived  int64
-	// Expired counts the messages removed at the end of their retention.
+	// Expired counts the messages removed at the end of their retention, and the messages that an archive drops.
 	Expired int64
 	// SentBytes is the sum of [Message.SentSize] over the messages in Sent.
 	SentBytes int64
@@ -92,6 +92,9 @@ type QueueStats struct {
 	Bytes    int64
 	Totals   Totals
 	Lifetime LifetimeTotals
+	// Gaps lists the messages that the queue has deleted without archiving them or, if it is an archive, no longer has.
+	// Each partition has its own gaps, so they may overlap.
+	Gaps []Gap
 	// LastSend and LastReceive are when Sent and Received last grew; zero for never.
 	LastSend    time.Time
 	LastReceive time.Time

@@ -18,6 +18,8 @@ type CreateQueueParams struct {
 	MaxInNamespace int
 	// MaxMemory makes the call fail with MemoryLimit if the queues would take too much memory.
 	MaxMemory QueueMemoryLimit
+	// MaxBytes limits the sizes of an account's archives; see [ByteLimits.CheckArchives].
+	MaxBytes ByteLimits
 	// Requires optionally names a queue that must exist at commit time. If it does not, the call returns
 	// NoTarget.
 	Requires QueueName
@@ -83,6 +85,8 @@ type UpdateQueueParams struct {
 	KeepStored bool
 	// MaxMemory makes the call fail with MemoryLimit if the queues would take too much memory.
 	MaxMemory QueueMemoryLimit
+	// MaxBytes limits the sizes of an account's archives; see [ByteLimits.CheckArchives].
+	MaxBytes ByteLimits
 	// Requires optionally names a queue that must exist at commit time. If it does not, the call returns
 	// NoTarget.
 	Requires QueueName

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"maps"
 )
@@ -120,11 +121,13 @@ func configurationOf(q *Queue) map[string]string {
 }
 
 // ImportQueue gives an attached queue the settings and tags of wanted. It checks neither
-// permissions nor the dead-letter queue, because AWS has accepted the configuration.
+// permissions nor the dead-letter queue, because AWS has accepted the configuration. It ignores the archive tags.
 //
 // before is the local queue from before AWS was read, or nil to create the queue. If the queue has
 // changed since then, the newer configuration is kept.
 func (e *Engine) ImportQueue(ctx context.Context, before, wanted *Queue) (*Queue, error) {
+	// On AWS, the right to tag a queue is enough to set the archive tags.
+	wanted = wanted.withArchiveTagsOf(cmp.Or(before, &Queue{}))
 	if err := wanted.CheckLimits(nil); err != nil {
 		return nil, err
 	}

@@ -141,6 +141,7 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 	v.takeHidden(&res, minutes)
 	if v.merge(res, minutes) {
 		v.linkSources()
+		v.linkArchives()
 	}
 	if mon.engine.MaxBytes() != (engine.ByteLimits{}) {
 		v.setExemptions()
@@ -190,8 +191,8 @@ func (mon *Monitor) update(ctx context.Context, old *View) (*View, error) {
 }
 
 // merge replaces v.Queues with a copy that reflects the changed and deleted queues in res. It reports
-// whether a queue was added, deleted or given a different dead-letter queue, in which case the caller must
-// call linkSources.
+// whether a queue was added, deleted or given a different dead-letter queue or archive, in which case the caller must
+// call linkSources and linkArchives.
 func (v *View) merge(res engine.StatsResult, minutes map[engine.QueueID]hour) (relink bool) {
 	if !res.Partial {
 		v.Queues = nil
@@ -209,13 +210,16 @@ func (v *View) merge(res engine.StatsResult, minutes map[engine.QueueID]hour) (r
 			v.Queues[i] = q
 			q.Sources = old.Sources
 			q.redriveFault = old.redriveFault
+			q.ArchivedQueues = old.ArchivedQueues
+			q.archiveFault = old.archiveFault
 			if old.Queue.ID == stats.Queue.ID {
 				q.hour = old.hour
 				q.probed = old.probed
 				q.unreadableVersion = old.unreadableVersion
 				q.deadLetters = old.deadLetters
 			}
-			relink = relink || old.target() != q.target()
+			changesArchive := old.Queue.ArchiveName() != q.Queue.ArchiveName() || old.Queue.IsArchive() != q.Queue.IsArchive()
+			relink = relink || old.target() != q.target() || changesArchive || old.Queue.Damage != q.Queue.Damage
 		}
 		q.hour = q.hour.merge(minutes[stats.Queue.ID])
 	}

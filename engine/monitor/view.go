@@ -78,6 +78,9 @@ type Queue struct {
 	pulled    pulledAge
 	// redriveFault is the result of [View.redriveFault].
 	redriveFault string
+	// ArchivedQueues names the queues whose tag names this queue as their archive.
+	ArchivedQueues []string
+	archiveFault   string
 	// unreadableVersion is [Keys.UnreadableVersion] when it was last classified.
 	unreadableVersion uint64
 	// dlq is the state of its dead-letter queue.
@@ -135,6 +138,8 @@ func (q *Queue) Dismiss(code diagnose.Code, d engine.Dismissed, now time.Time) e
 		d.NoConsumer = now
 	case diagnose.Expired:
 		d.Expired = q.Totals.Expired
+	case diagnose.NotArchived:
+		d.NotArchived = q.Missing(engine.GapSkipped)
 	}
 	return d
 }

@@ -192,7 +192,11 @@ func submitRefs[T any](ctx context.Context, s *Store, entry *Entry, name string,
 		}
 		return outcomes, nil
 	}
+	return byPartition(s, entry, name, items, refOf, submit)
+}
 
+// byPartition calls submit for the items of each partition, and returns one outcome per item.
+func byPartition[T any](s *Store, entry *Entry, name string, items []T, refOf func(T) engine.Ref, submit func(rules.Number, []T) ([]error, error)) ([]error, error) {
 	isElsewhere := func(item T) bool { return entry.numberOfRef(refOf(item)) != entry.Number }
 	if !s.options.inCluster() || !slices.ContainsFunc(items, isElsewhere) {
 		return submit(entry.Number, items)

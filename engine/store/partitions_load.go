@@ -29,6 +29,8 @@ type traffic struct {
 	load      loadMeter
 	// sawCorruption is true once this node has seen a partition with a corrupt state.
 	sawCorruption atomic.Bool
+	// retryArchiveAt is when deletes try an archive again that has made one fail, in Unix nanoseconds, or zero.
+	retryArchiveAt atomic.Int64
 
 	mu sync.Mutex
 	// active is how many partitions take sends, and sends is the round-robin counter.

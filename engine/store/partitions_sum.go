@@ -13,6 +13,7 @@ func addStats(sum *engine.QueueStats, o engine.QueueStats) {
 	sum.Bytes += o.Bytes
 	sum.Totals.Add(o.Totals)
 	sum.Lifetime.Add(o.Lifetime)
+	sum.Gaps = append(sum.Gaps, o.Gaps...)
 	sum.LastSend = engine.Latest(sum.LastSend, o.LastSend)
 	sum.LastReceive = engine.Latest(sum.LastReceive, o.LastReceive)
 }

@@ -137,7 +137,11 @@ func (c catalog) createQueue(params *engine.CreateQueueParams) (engine.CreateQue
 	if err := params.CheckQuotas(c.count(params.Name.Namespace)); err != nil {
 		return engine.CreateQueueResult{}, err
 	}
-	if err := params.MaxMemory.Check(c.memory(), nil, &engine.Queue{Name: params.Name, Settings: params.Settings, Tags: params.Tags}); err != nil {
+	wanted := &engine.Queue{Name: params.Name, Settings: params.Settings, Tags: params.Tags}
+	if err := params.MaxMemory.Check(c.memory(), nil, wanted); err != nil {
+		return engine.CreateQueueResult{}, err
+	}
+	if err := c.checkArchiveSizes(params.MaxBytes, &engine.Queue{}, wanted); err != nil {
 		return engine.CreateQueueResult{}, err
 	}
 
@@ -208,6 +212,9 @@ func (c catalog) updateQueue(queue *rules.Queue, params *engine.UpdateQueueParam
 
 	updated := withSettingsOf(queue.Queue, edited)
 	if err := params.MaxMemory.Check(c.memory(), queue.Queue, updated); err != nil {
+		return nil, err
+	}
+	if err := c.checkArchiveSizes(params.MaxBytes, queue.Queue, updated); err != nil {
 		return nil, err
 	}
 

@@ -39,6 +39,7 @@ type Registry struct {
 	// exempt has the queues with an exemption of their own, and exemptions has all [engine.Exemptions] by account.
 	exempt     map[rules.Number]*engine.Queue
 	exemptions map[string]map[*Entry]int64
+	archives   map[rules.Number]*Entry
 	// memoryBytes is the sum of [engine.Queue.ResidentBytes].
 	memoryBytes int64
 	// traffics maps queue numbers to [*traffic], for queues that are busy, corrupt or partitioned.
@@ -55,6 +56,7 @@ func newRegistry(changes *ChangeLog, cluster Cluster) *Registry {
 		namespaces: map[engine.Namespace][]*Entry{},
 		namesakes:  map[string][]*Entry{},
 		exempt:     map[rules.Number]*engine.Queue{},
+		archives:   map[rules.Number]*Entry{},
 	}
 }
 
@@ -108,6 +110,13 @@ func (r *Registry) All() []*Entry {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return slices.Collect(maps.Values(r.numbers))
+}
+
+// Archives returns all archives in unspecified order.
+func (r *Registry) Archives() []*Entry {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return slices.Collect(maps.Values(r.archives))
 }
 
 // traffic returns the load observations for the queue that a partition belongs to, creating them on first
@@ -256,6 +265,9 @@ func (r *Registry) add(e *Entry) {
 	if e.Exempt() > 0 {
 		r.exempt[e.Number] = e.Queue
 	}
+	if e.IsArchive() {
+		r.archives[e.Number] = e
+	}
 	sorted := r.namespaces[e.Name.Namespace]
 	i, _ := indexOf(sorted, e.Name.Name)
 	r.namespaces[e.Name.Namespace] = slices.Insert(sorted, i, e)
@@ -268,6 +280,7 @@ func (r *Registry) remove(e *Entry) {
 	delete(r.ids, e.ID)
 	delete(r.slugs, e.Slug)
 	delete(r.exempt, e.Number)
+	delete(r.archives, e.Number)
 	i, _ := indexOf(r.namespaces[e.Name.Namespace], e.Name.Name)
 	removeAt(r.namespaces, e.Name.Namespace, i)
 	removeAt(r.namesakes, e.Name.Name, slices.Index(r.namesakes[e.Name.Name], e))

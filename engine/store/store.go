@@ -28,6 +28,8 @@ type Options struct {
 	// Compress compresses large bodies. The driver must then store [rules.Message].SavedBytes.
 	Compress bool
 	Limits   rules.Limits
+	// SpaceIsShort reports whether the disk is so nearly full that archives must give up space. It must not block.
+	SpaceIsShort func() bool
 	// Report is called after commits, to wake waiting receivers and schedule sweeps.
 	Report engine.ReportFunc
 	// Wakeups has the long polls that a transaction hands its messages to.

@@ -20,7 +20,7 @@ func (s *Store) readDue(ctx context.Context, p Purpose, limit int) (due Due, err
 }
 
 // Sweep does one bounded step of background work: it applies expirations and timeouts, moves pending dead
-// letters, compacts statistics and deletes garbage rows.
+// letters, shrinks archives, compacts statistics and deletes garbage rows.
 func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
 	if err := s.Enter(ctx); err != nil {
 		return engine.SweepResult{}, err
@@ -28,10 +28,12 @@ func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
 	defer s.Leave()
 
 	swept, failure := s.sweepDue(ctx)
+	shrunk, err := s.shrinkArchives(ctx)
+	failure = errors.Join(failure, err)
 
 	// Collect garbage even after a failure, so that a corrupt queue cannot cause the disk to fill up.
 	var collected engine.SweepResult
-	err := s.submit(ctx, &call{
+	err = s.submit(ctx, &call{
 		name: "a sweep",
 		run: func(t *Transaction, _ *rules.Queue) error {
 			idle := !swept.More && t.changes.Calls == 1
@@ -43,7 +45,7 @@ func (s *Store) Sweep(ctx context.Context) (engine.SweepResult, error) {
 	switch {
 	case err != nil:
 		return engine.SweepResult{}, errors.Join(failure, err)
-	case swept.More || collected.More:
+	case swept.More || shrunk || collected.More:
 		return engine.SweepResult{More: true}, nil // a persistent failure is returned once no other work is left
 	}
 	return engine.SweepResult{Next: engine.Earliest(swept.Next, collected.Next)}, failure

@@ -32,7 +32,7 @@ type Transaction struct {
 	// addedMemory is how many bytes the changes to the catalog add to the memory of all queues.
 	addedMemory int64
 	changes     Changes
-	// collectAt is when a sweep will find chunks to remove; zero if this transaction leaves none.
+	// collectAt is when a sweep will find chunks to remove or archives to shrink, or zero.
 	collectAt rules.Time
 	// deletedWithQueues counts the messages that this transaction deletes along with their queues.
 	deletedWithQueues int64
@@ -308,6 +308,9 @@ func (t *Transaction) commit() error {
 		}
 	}
 
+	if len(all.Reports) > 0 && t.store.archivesMustShrink() {
+		t.scheduleCollection(t.rules.Now)
+	}
 	return t.driver.Commit(all)
 }
 

@@ -71,6 +71,7 @@ type storedDismissed struct {
 	DeadLetters time.Time `json:"dead_letters,omitzero"`
 	NoConsumer  time.Time `json:"no_consumer,omitzero"`
 	Expired     int64     `json:"expired,omitzero"`
+	NotArchived int64     `json:"not_archived,omitzero"`
 }
 
 func storeName(n engine.QueueName) storedName {

@@ -129,7 +129,8 @@ func (e *evaluator) breaches(a Alarm, view *monitor.View, isFirstEvaluation bool
 	}
 	for _, q := range view.In(a.Name.Namespace) {
 		subject := Subject{Kind: KindQueue, Name: q.Queue.Name.Name}
-		if !a.Rule.Covers(subject.Name) {
+		isExempt := q.Queue.IsArchive() && a.Rule.Queues != subject.Name // its messages are meant to wait
+		if !a.Rule.Covers(subject.Name) || isExempt {
 			continue
 		}
 

@@ -14,6 +14,9 @@ const (
 	deleteOnlyBytes = 4 << 20
 	// reserveRetry is the wait before retrying a failed refill, in milliseconds.
 	reserveRetry = 1000
+	// shortSpaceBytes is the space below which archives shrink. It includes the reserve, and leaves senders enough
+	// for the time until the sweeps have caught up.
+	shortSpaceBytes = 64 << 20
 )
 
 // reserve tracks the space that deletions need on a full disk. The store
@@ -35,6 +38,7 @@ type reserve struct {
 func (w *writer) openReserve() {
 	w.reserve = reserve{Reserve: &w.store.file.Reserve, held: true}
 	w.noteFullDisk(w.reserve.Take())
+	w.measureSpace()
 }
 
 // noteFullDisk reports whether err means a full disk. If so, the store rejects new
@@ -80,6 +84,24 @@ func (w *writer) maintainReserve() {
 		w.store.diskFull.Store(false)
 		w.log.Info("the disk has free space again")
 	}
+}
+
+// measureSpace records whether archives must give up space. Free pages within the data file count as space.
+func (w *writer) measureSpace() {
+	isShort := false
+	if free := w.store.freeSpace(); free >= 0 && free < shortSpaceBytes {
+		w.reserve.UpdateLeft()
+		isShort = free+w.reserve.Left() < shortSpaceBytes
+	}
+	w.store.spaceIsShort.Store(isShort)
+}
+
+// freeSpace returns the free bytes on the disk, or -1 if that is unknown.
+func (s *Store) freeSpace() int64 {
+	if measure := s.options.freeSpace; measure != nil {
+		return measure()
+	}
+	return s.file.FreeSpace()
 }
 
 // reclaimWALSpace resets the WAL if err means a full disk, and reports whether to

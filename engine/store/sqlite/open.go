@@ -58,6 +58,7 @@ type Store struct {
 	backingUp      atomic.Bool
 	backupHoldsWAL atomic.Bool
 	diskFull       atomic.Bool
+	spaceIsShort   atomic.Bool
 	// shuttingDown is true once shutdown has begun.
 	shuttingDown atomic.Bool
 }
@@ -84,6 +85,7 @@ func Open(ctx context.Context, options Options) (*Store, error) {
 		Wakeups:    options.Wakeups,
 		Log:        options.Log,
 	}
+	core.SpaceIsShort = s.spaceIsShort.Load
 	core.Limits.ExactExpiry = options.ExactExpiry
 	if options.adjust != nil {
 		options.adjust(&core)

@@ -85,6 +85,8 @@ type Options struct {
 
 	// adjust, if not nil, lets a test change the limits and the cache.
 	adjust func(*store.Options)
+	// freeSpace lets tests replace the measurement of the disk's free bytes.
+	freeSpace func() int64
 }
 
 // cacheSize returns the pragma that limits a connection's page cache to CacheBytes divided by share.

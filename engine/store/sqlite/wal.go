@@ -70,7 +70,7 @@ func (w *writer) noteCommit(pages int) {
 // maintenanceDue reports whether file maintenance is due.
 func (w *writer) maintenanceDue() bool {
 	walGrew := w.grown >= maintainGrown && !w.store.backupHoldsWAL.Load()
-	reserveIsDue := !w.reserve.held || w.reserve.grown >= maintainGrown
+	reserveIsDue := !w.reserve.held || w.reserve.grown >= maintainGrown || w.store.spaceIsShort.Load()
 	fileCheckIsDue := w.latest.Load() >= w.filesCheckedAt+fileCheckPauseMS
 	return w.unmaintained >= maintainAfter || walGrew || reserveIsDue || fileCheckIsDue || w.checkpointer.hasResult()
 }
@@ -129,6 +129,7 @@ func (w *writer) maintain() {
 	w.checkFilesIfDue()
 	w.maintainWAL()
 	w.maintainReserve()
+	w.measureSpace()
 	w.unmaintained = 0
 }
 

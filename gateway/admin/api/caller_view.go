@@ -96,8 +96,8 @@ func (v *callerView) noticeWithLink(q *monitor.Queue, n *diagnose.Notice) *apity
 	case diagnose.Alarm:
 		link = "/alarms"
 	case diagnose.Misconfigured:
-		if n.Consumer == "" {
-			fix = new(v.fault(q, v.view.Misconfiguration(q)).Fix)
+		if problem := v.view.Misconfiguration(q); n.Consumer == "" && (problem == monitor.TargetMissing || problem == monitor.RedriveLoop) {
+			fix = new(v.fault(q, problem).Fix)
 		}
 	case diagnose.GroupBlocked, diagnose.PoisonMessages:
 		link += "/m/" + strconv.FormatUint(n.Message, 10)

@@ -23,7 +23,7 @@ func dismissNotice(r *request) (*action, error) {
 		return nil, err
 	}
 	if !in.Code.Dismissible() {
-		return nil, jsonapi.Invalid("Only the notices no_consumer, dead_letters and expired can be dismissed. Other notices disappear when their cause is fixed.")
+		return nil, jsonapi.Invalid("Only the notices no_consumer, dead_letters, expired and not_archived can be dismissed. Other notices disappear when their cause is fixed.")
 	}
 	r.audit("notice %s", in.Code)
 

@@ -73,13 +73,19 @@ func (o *Options) queues(s sink) {
 	total("queues_messages_purged_total", func(q queue) int64 { return q.Lifetime.Purged })
 	total("queues_messages_removed_total", func(q queue) int64 { return q.Lifetime.Removed })
 	total("queues_messages_redriven_total", func(q queue) int64 { return q.Lifetime.Redriven })
+	missing := func(name string, has func(*engine.Queue) bool, cause engine.GapCause) {
+		each(name, func(q queue) bool { return has(q.Queue) }, func(q queue) float64 { return float64(q.Missing(cause)) })
+	}
+	missing("queues_messages_not_archived_total", (*engine.Queue).HasArchive, engine.GapSkipped)
+	missing("queues_archive_dropped_total", (*engine.Queue).IsArchive, engine.GapDropped)
 	total("queues_sent_bytes_total", func(q queue) int64 { return q.Totals.SentBytes })
 
 	count("queues_messages_visible", func(c engine.Counts) int64 { return c.Visible })
 	count("queues_messages_in_flight", func(c engine.Counts) int64 { return c.InFlight })
 	count("queues_messages_delayed", func(c engine.Counts) int64 { return c.Delayed })
 	gauge("queues_stored_bytes", func(q queue) float64 { return float64(q.Bytes) })
-	traffic("queues_oldest_message_age_seconds", func(q queue) float64 {
+	hasAge := func(q queue) bool { return !q.IsProxy() && !q.Queue.IsArchive() } // an archive would fire every alert on age
+	each("queues_oldest_message_age_seconds", hasAge, func(q queue) float64 {
 		return max(0, now.Sub(cmp.Or(q.WaitsSince(now), now)).Seconds())
 	})
 	traffic("queues_last_send_timestamp_seconds", func(q queue) float64 { return unix(view.Skew.Wall(q.LastSend)) })

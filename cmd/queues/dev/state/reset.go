@@ -239,14 +239,14 @@ func cancelMove(ctx context.Context, store engine.Store, source engine.QueueID) 
 	return err
 }
 
-// resetNotices dismisses the queue's notice about expired messages and clears all other dismissals.
+// resetNotices dismisses the queue's notices about expired and unarchived messages, and clears all other dismissals.
 func resetNotices(ctx context.Context, store engine.Store, q *engine.Queue) error {
 	stats, err := store.Stats(ctx, engine.StatsParams{Queue: q.ID})
 	if err != nil {
 		return err
 	}
 
-	clean := engine.Dismissed{Expired: stats.Queues[0].Totals.Expired}
+	clean := engine.Dismissed{Expired: stats.Queues[0].Totals.Expired, NotArchived: stats.Queues[0].Missing(engine.GapSkipped)}
 	if q.Dismissed == clean {
 		return nil
 	}

@@ -85,6 +85,8 @@ func (q *Queue) Changes(replicated bool) Changes {
 		q.retention().findOldest()
 	}
 
+	q.recordDepartures()
+
 	rows := &q.rows
 	minute := q.History().record()
 	changes := Changes{

@@ -22,6 +22,10 @@ func (q *Queue) Configure(settings *engine.Queue, revision int64) {
 	q.Queue = settings
 	q.State.Revision = revision
 
+	if q.HasArchive() && q.ArchiveName() != old.ArchiveName() && q.State.Ledger.Totals.Deleted > 0 {
+		q.State.addGaps(gap{cause: engine.GapNotSetUp, first: TimeOf(q.Created), last: q.now})
+	}
+
 	if q.fifo() && q.Delay != old.Delay && q.State.Lists[AllList].Size > 0 {
 		longest := max(q.State.Redelay.LongestMS, millis(old.Delay), millis(q.Delay))
 		q.State.Redelay = Redelay{Below: q.State.LastID + 1, LongestMS: longest}
@@ -40,12 +44,13 @@ func (q *Queue) Configure(settings *engine.Queue, revision int64) {
 // PurgeInProgress error if the last purge was less than cooldown ago. No call on messages may share its
 // transaction.
 func (q *Queue) Purge(epoch Epoch, cooldown time.Duration) error {
-	old := q.State
-	left := old.Purged.Add(cooldown).Sub(q.now)
-	if old.Purged != 0 && left > 0 {
+	left := q.State.Purged.Add(cooldown).Sub(q.now)
+	if q.State.Purged != 0 && left > 0 {
 		return &engine.Error{Code: engine.PurgeInProgress, Text: "the queue was purged a moment ago", RetryAfter: left}
 	}
 
+	q.recordDepartures() // the purge discards the transaction's changed messages
+	old := q.State
 	q.State = NewState(epoch, old.Revision, old.Committed)
 	q.State.Version = old.Version
 	q.State.Purged = q.now
@@ -53,6 +58,10 @@ func (q *Queue) Purge(epoch Epoch, cooldown time.Duration) error {
 	q.State.Ledger = old.Ledger
 	q.State.Lifetime = old.Lifetime
 	q.State.Lifetime.Purged += old.Messages()
+	q.State.Gaps = old.Gaps
+	if q.IsArchive() && old.Messages() > 0 {
+		q.State.addGaps(gap{cause: engine.GapRemoved, first: old.Oldest, last: q.now, messages: old.Messages()})
+	}
 
 	q.pending = pending{tx: q.tx, now: q.now, totals: q.totals, marks: q.marks | engine.Purged}
 	q.report.Ready = int(old.Count[InFlight]) // wake receivers that were blocked by the in-flight limit

@@ -19,6 +19,8 @@ type expected struct {
 	// receives lists how many messages each receive requests. It is set only for FIFO queues.
 	receives   []int
 	unreadable dataKeys
+	// archive is where the messages in ids may move, or nil.
+	archive *Queue
 }
 
 // ExpectSend tells [Prefetch] to load the groups and deduplication entries needed to send the messages.
@@ -128,6 +130,10 @@ func (p *prefetch) referenced(q *Queue) {
 		p.message(w, id)
 		if m := w.messages[id]; m != nil {
 			p.group(w, m.Group)
+			if to := q.expected.archive; to != nil && m.Size <= smallBytes {
+				p.content(w, m)
+				p.group(&to.rows, m.Group)
+			}
 		}
 	}
 	for _, key := range q.expected.groups {

@@ -106,6 +106,8 @@ type Message struct {
 	changed bool
 	// originChanged is true if Origin differs from the stored value.
 	originChanged bool
+	// leftBecause is set if the message has expired or was dropped. It matters only in an archive.
+	leftBecause engine.GapCause
 }
 
 // Bytes returns the size that counts toward byte limits, including a large body.

@@ -8,7 +8,7 @@ import (
 )
 
 // Settle brings the queue up to the transaction's time, with a bounded amount of work. It removes expired
-// messages, applies a FIFO queue's changed delay, and makes due messages visible.
+// messages, trims an archive, applies a FIFO queue's changed delay, and makes due messages visible.
 func (q *Queue) Settle() {
 	period := q.period()
 	q.retention().removeExpired()
@@ -16,6 +16,7 @@ func (q *Queue) Settle() {
 		q.retention().removeExpired()
 	}
 
+	q.trimArchive()
 	delays{q}.redelay()
 	delays{q}.promote()
 }
@@ -88,6 +89,7 @@ func (r retention) removeExpired() {
 		q.rows.loadGroups(expired)
 		for _, m := range expired {
 			q.remove(m)
+			m.leftBecause = engine.GapExpired
 		}
 		q.totals.Expired += int64(len(expired))
 		q.tx.settled += len(expired)
@@ -171,7 +173,7 @@ func (r retention) nextSweep() Time {
 	)
 
 	q := r.q
-	if q.State.HasWork() {
+	if q.State.HasWork() || q.isOverfullArchive() {
 		return q.now
 	}
 

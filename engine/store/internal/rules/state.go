@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"bytes"
 	"errors"
 
 	"queues/engine"
@@ -49,6 +50,8 @@ type State struct {
 	Lifetime engine.LifetimeTotals
 	// Parked has the extents of the lists of parked messages: see [State.Parkings].
 	Parked string
+	// Gaps lists the messages that the queue has not archived or, as an archive, no longer has: see [State.addGaps].
+	Gaps string
 }
 
 // Extent records the start and length of a list, so that reads can skip the deleted rows around it.
@@ -183,6 +186,10 @@ func (s *State) eachNumber(pending *int64, visit func(*int64)) {
 	}
 }
 
+// gapsMarker begins a state that has gaps, which format 4 added. It is a longer spelling of zero, so no other state
+// begins with it.
+const gapsMarker = "\x80\x00"
+
 // Encode serializes the queue's state for storage. [DecodeState] is its inverse.
 func (s *State) Encode() []byte {
 	var pending int64
@@ -190,6 +197,9 @@ func (s *State) Encode() []byte {
 		pending = 1
 	}
 	b := make([]byte, 0, 256)
+	if s.Gaps != "" {
+		b = appendText(append(b, gapsMarker...), s.Gaps)
+	}
 	s.eachNumber(&pending, func(n *int64) { b = appendNumbers(b, *n) })
 	return s.Ledger.Append(appendText(b, s.Parked))
 }
@@ -198,7 +208,11 @@ func (s *State) Encode() []byte {
 func DecodeState(b []byte) (State, error) {
 	var s State
 	var pending int64
+	b, hasGaps := bytes.CutPrefix(b, []byte(gapsMarker))
 	d := decoder{rest: b}
+	if hasGaps {
+		s.Gaps = d.text()
+	}
 	s.eachNumber(&pending, func(n *int64) { *n = d.number() })
 	s.DeadLettersPending = pending != 0
 	s.Parked = d.text()

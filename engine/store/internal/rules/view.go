@@ -233,5 +233,8 @@ func (s *State) Stats(oldest []*Query, agesFrom Time) engine.QueueStats {
 		LastReceive: Time(s.Ledger.LastReceiveMS).UTC(),
 	}
 	stats.Counts.Oldest = max(first, agesFrom).UTC()
+	for _, g := range s.gaps() {
+		stats.Gaps = append(stats.Gaps, engine.Gap{Cause: g.cause, First: g.first.UTC(), Last: g.last.UTC(), Messages: g.messages})
+	}
 	return stats
 }

@@ -1,0 +1,41 @@
+package engine
+
+import "time"
+
+// GapCause says why an archive lacks deleted messages. The values are stored.
+type GapCause uint8
+
+// The causes of gaps. The first two are recorded with the source queue, and the others with the archive.
+const (
+	// GapNotSetUp covers the time before the queue had its archive. Its messages are not counted.
+	GapNotSetUp GapCause = iota
+	// GapSkipped means that messages were deleted without a copy, because the archive was missing, unavailable or
+	// smaller than the message, or the disk was full.
+	GapSkipped
+	// GapDropped means that the archive dropped its oldest messages, to stay within its size or to free disk space.
+	GapDropped
+	// GapExpired means that the archive's retention period has ended.
+	GapExpired
+	// GapRemoved means that somebody has redriven, deleted or purged the messages in the archive.
+	GapRemoved
+)
+
+// Gap is a period for which an archive lacks some or all of the deleted messages. A store keeps only a few gaps of each
+// cause. It joins the others, so a gap may be longer than necessary, but every missing message is in one.
+type Gap struct {
+	Cause GapCause
+	// First and Last are the times at which the first and the last of the missing messages were deleted from their queue.
+	First    time.Time
+	Last     time.Time
+	Messages int64
+}
+
+// Missing returns the number of messages in the queue's gaps with the given cause. It never decreases.
+func (q *QueueStats) Missing(cause GapCause) (messages int64) {
+	for _, gap := range q.Gaps {
+		if gap.Cause == cause {
+			messages += gap.Messages
+		}
+	}
+	return messages
+}

@@ -1,0 +1,59 @@
+//go:build postgres
+
+package postgres
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+	"queues/engine/base/polltest"
+	"queues/engine/store"
+)
+
+func TestLockedArchiveDoesNotFailDeletes(t *testing.T) {
+	for name, lock := range map[string]func(b *manualNode, archive *store.Entry){
+		"QueueLock": func(b *manualNode, archive *store.Entry) {
+			b.sql.do("select pg_advisory_lock($1)", b.driver.lockKey(archive.Number))
+		},
+		"RowLock": func(b *manualNode, archive *store.Entry) {
+			b.sql.do("begin").do("select from states where queue = $1 for update", int64(archive.Number))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newManualNode(t)
+			archive := b.create("archive", func(p *engine.CreateQueueParams) { p.Tags = map[string]string{engine.TagArchiveSize: "1GiB"} })
+			q := b.create("q", func(p *engine.CreateQueueParams) { p.Tags = map[string]string{engine.TagArchive: "archive"} })
+			deleteOne := func() {
+				t.Helper()
+				b.fill(q, 1, nil)
+				got, err := b.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: 1, Visibility: new(time.Hour)})
+				b.wantOK(err)
+				outcomes, err := b.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{got.Messages[0].Ref}})
+				b.wantOK(err)
+				b.wantOK(outcomes[0])
+			}
+			statsOf := func(e *store.Entry) *engine.QueueStats {
+				t.Helper()
+				result, err := b.Stats(t.Context(), engine.StatsParams{Queue: e.ID})
+				b.wantOK(err)
+				return &result.Queues[0]
+			}
+
+			lock(b, archive)
+			for range 3 {
+				deleteOne()
+			}
+			if got := statsOf(q).Missing(engine.GapSkipped); got != 3 {
+				t.Errorf("the queue counts %d skipped copies, want 3", got)
+			}
+
+			b.sql.do("rollback").do("select pg_advisory_unlock_all()")
+			polltest.Until(t, "the archive gets copies again", func() bool {
+				deleteOne()
+				return statsOf(archive).Messages() > 0
+			})
+		})
+	}
+}

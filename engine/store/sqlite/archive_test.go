@@ -1,0 +1,116 @@
+package sqlite
+
+import (
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+// createWithArchive makes a standard queue and its archive.
+func (f *fixture) createWithArchive() (q, archive *engine.Queue) {
+	tagged := func(key, value string) func(*engine.CreateQueueParams) {
+		return func(p *engine.CreateQueueParams) {
+			p.Kind = engine.Standard
+			p.Tags = map[string]string{key: value}
+		}
+	}
+	return f.createFIFO("q", tagged(engine.TagArchive, "archive")), f.createFIFO("archive", tagged(engine.TagArchiveSize, "1GiB"))
+}
+
+func TestArchiveGivesUpSpaceBeforeDiskIsFull(t *testing.T) {
+	t.Parallel()
+	var free atomic.Int64
+	free.Store(1 << 40)
+	var sweepIsDue atomic.Bool
+	f := open(t, func(o *Options) {
+		o.freeSpace = free.Load
+		o.Report = func(reports []engine.Report) {
+			for _, r := range reports {
+				if r.Queue == (engine.QueueID{}) && !r.Due.IsZero() {
+					sweepIsDue.Store(true)
+				}
+			}
+		}
+	})
+	sweep := func() {
+		t.Helper()
+		for more := true; more; {
+			result, err := f.Sweep(t.Context())
+			if err != nil {
+				t.Fatalf("Sweep: %v", err)
+			}
+			more = result.More
+		}
+	}
+
+	q, archive := f.createWithArchive()
+	f.send(q, 600)
+	f.ack(q, f.receive(q, 600)...)
+	sweep()
+	f.wantCounts(archive, counts{Visible: 600})
+
+	free.Store(1 << 20)
+	f.clock.advance(time.Minute)
+	f.send(q, 1)
+	f.send(q, 1)
+	if !sweepIsDue.Load() {
+		t.Error("sends to a nearly full disk did not ask for a sweep")
+	}
+	sweep()
+
+	f.wantCounts(q, counts{Visible: 2})
+	f.wantCounts(archive, counts{})
+	if got := new(f.stats(archive)).Missing(engine.GapDropped); got != 600 {
+		t.Errorf("the archive counts %d dropped messages, want 600", got)
+	}
+}
+
+func TestFullDiskSkipsCopyButNotDelete(t *testing.T) {
+	t.Parallel()
+	fs := &faults{}
+	f := open(t, withFaults(fs))
+	q, archive := f.createWithArchive()
+	f.send(q, 2)
+	got := f.receive(q, 2)
+
+	fs.arm("commit", syscall.ENOSPC)
+	_, err := f.Send(t.Context(), engine.SendParams{Queue: q.ID, Messages: messages(1, "")})
+	wantCode(t, "a send", err, engine.Unavailable)
+	fs.arm("", nil)
+	f.ack(q, got...)
+
+	f.wantCounts(archive, counts{})
+	if got := new(f.stats(q)).Missing(engine.GapSkipped); got != 2 {
+		t.Errorf("the queue counts %d skipped copies, want 2", got)
+	}
+}
+
+func TestConcurrentDeletesOfLargeMessagesAreAllArchived(t *testing.T) {
+	t.Parallel()
+	const count = 30 // more than one transaction may copy
+	f := open(t)
+	q, archive := f.createWithArchive()
+	for range count {
+		f.sendAll(q, engine.Message{Body: strings.Repeat("x", 1<<20)})
+	}
+
+	errs := make(chan error)
+	for _, ref := range refs(f.receive(q, count)) {
+		go func() {
+			_, err := f.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{ref}})
+			errs <- err
+		}()
+	}
+	for range count {
+		if err := <-errs; err != nil {
+			t.Errorf("Acknowledge: %v", err)
+		}
+	}
+
+	f.wantCounts(q, counts{})
+	f.wantCounts(archive, counts{Visible: count})
+}
