@@ -172,6 +172,19 @@ func (p *PolicyDocument) Remove(label string) {
 	p.statements = slices.DeleteFunc(p.statements, func(s json.RawMessage) bool { return sid(s) == label })
 }
 
+// Statements returns the statements as they were written.
+func (p *PolicyDocument) Statements() (texts []string) {
+	for _, s := range p.statements {
+		texts = append(texts, string(s))
+	}
+	return texts
+}
+
+// RemoveStatements deletes statements that [PolicyDocument.Statements] has returned.
+func (p *PolicyDocument) RemoveStatements(texts ...string) {
+	p.statements = slices.DeleteFunc(p.statements, func(s json.RawMessage) bool { return slices.Contains(texts, string(s)) })
+}
+
 // Permission is what AddPermission grants. Callers must validate its strings, because they are written to
 // JSON without escaping.
 type Permission struct {

@@ -26,7 +26,7 @@ type fileFlags struct {
 	Flags
 	File      string            `arg:"" default:"queues.yaml" help:"Configuration file, or a project directory or file (see \"queues help projects\") (default: ${default})."`
 	Parameter map[string]string `mapsep:"none" placeholder:"NAME=VALUE" help:"Parameter for a template or serverless.yml. Can be repeated."`
-	Prune     bool              `help:"Delete resources and settings that were removed from the file since it was last applied. The file must have an owner."`
+	Prune     bool              `help:"Also delete the queues, topics, alarms and settings that were removed from the file. The file must have an owner."`
 	Force     bool              `help:"Allow changes that lose messages, such as pruning a non-empty queue, shortening its retention period, or a policy that shuts out a subscribed topic."`
 
 	// named has the values of --account and --region, if they are on the command line.
@@ -100,7 +100,7 @@ func (c *configPlanCommand) Run(ctx context.Context, s *session) error {
 }
 
 func (*configApplyCommand) Help() string {
-	return "Resources are created and updated to match the file. They are deleted only with --prune." +
+	return "Resources are created and updated to match the file. Subscribers, consumers and Allow statements that were removed from the file end. Anything else is deleted only with --prune." +
 		examples("queues config apply queues.yaml", "queues config apply template.yaml --parameter Stage=dev")
 }
 

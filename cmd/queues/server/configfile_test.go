@@ -195,25 +195,31 @@ func TestSeedsOfTheConfigFile(t *testing.T) {
 	wantExit(t, exitFailed, "MessageGroupId", "dev", "--dry-run", "--declare", "queues: {a.fifo: {messages: [{body: b}]}}")
 }
 
-func TestReloadUnsubscribesOnlyInDevelopment(t *testing.T) {
+func TestReloadEndsRemovedSubscribers(t *testing.T) {
 	t.Parallel()
 	const orders = "arn:aws:sns:us-east-1:000000000000:orders"
-	for _, isDev := range []bool{true, false} {
-		t.Run(fmt.Sprint("dev=", isDev), func(t *testing.T) {
+	for name, test := range map[string]struct {
+		isDev      bool
+		wantCopies string
+	}{
+		"AtOnceInDevelopment": {isDev: true, wantCopies: `"1"`},
+		"AfterTenSeconds":     {wantCopies: `"2"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			c := withConfigFile(t, "queues: {jobs: }\nfunctions: {busy: {}}\ntopics: {orders: {subscriptions: [{queue: jobs}, {function: busy}]}}\n")
-			c.Dev = isDev
+			c.Dev = test.isDev
 			r := run(t, c)
 			wantExit(t, 0, "jobs", "topic", "publish", orders, "first", "--server", r.AdminAddr())
 
 			noErrors(t, servertest.SaveText(c.ConfigFile, "queues: {reloaded: }\ntopics: {orders: }\n"))
 			r.AwaitOutput(t, "create reloaded")
-			// The function stays subscribed because it has a backlog.
+			// The function has a backlog, so it stays for now even in development.
 			wantExit(t, 0, "busy", "topic", "publish", orders, "second", "--server", r.AdminAddr())
-			want := `"2"`
-			if isDev {
-				want = `"1"`
-			}
-			r.WantSQS(t, "GetQueueAttributes", `{"QueueUrl":"jobs","AttributeNames":["ApproximateNumberOfMessages"]}`, 200, want)
+			r.WantSQS(t, "GetQueueAttributes", `{"QueueUrl":"jobs","AttributeNames":["ApproximateNumberOfMessages"]}`, 200, test.wantCopies)
+
+			r.AwaitOutput(t, "delete subscriber function busy")
+			r.WantAdmin(t, "GET /api/topics/orders", "", 200, `"subscriptions":[]`)
 		})
 	}
 }

@@ -193,7 +193,7 @@ func (p *planner) pruneSubscribers(ctx context.Context, pruned []*droppedResourc
 		return err
 	}
 
-	if p.request.DeleteMessages {
+	if p.request.Prune && p.request.DeleteMessages {
 		for _, r := range batch.resources {
 			if err := p.Topics.StopDeliveries(ctx, who, of, r.id); ignoreTopicNotFound(err) != nil {
 				return r.failure(err)

@@ -23,9 +23,13 @@
 // prunes only its own subscribers. Alarms and channels are never shared, so they store their owner
 // themselves.
 //
-// Only a file with an explicit owner may prune, because file names are not unique and an importer may skip
-// a queue that is still needed. The exception is [Watcher.Unsubscribes], which a development server uses
-// to remove subscribers on a reload.
+// Whatever gives access to messages ends when the file stops declaring it: a policy's Allow statements, a push
+// subscription and a subscriber. That applies only to queues and topics that the file still declares, because
+// two files can have the same owner. A [Watcher] acts unattended, so it ends only what a server has read from
+// its own file, and only once that file has settled. [Service.Leftovers] reports the rest.
+//
+// Whatever holds or protects messages must be pruned. Only a file with an explicit owner may prune, because
+// file names are not unique and an importer may skip a queue that is still needed.
 //
 // Functions open ports on a node, so only that node's own file can declare them: see [Watcher].
 package reconcile

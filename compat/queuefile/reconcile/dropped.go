@@ -128,9 +128,10 @@ func (p *planner) droppedSubscriber(ctx context.Context, t *topic.Topic, sub *to
 	}
 
 	return &droppedResource{
-		resource:    p.subscriberResource(ctx, t.Name, p.subscriberName(sub.Protocol, endpoint), sub),
-		unreadable:  !p.Topics.May(ctx, p.caller.Who, engine.ActionInspect, t),
-		planRemoval: func(ctx context.Context) error { return p.planSubscriberRemoval(ctx, sub) },
+		resource:     p.subscriberResource(ctx, t.Name, p.subscriberName(sub.Protocol, endpoint), sub),
+		subscription: sub,
+		unreadable:   !p.Topics.May(ctx, p.caller.Who, engine.ActionInspect, t),
+		planRemoval:  func(ctx context.Context) error { return p.planSubscriberRemoval(ctx, sub) },
 		messages: func(ctx context.Context) (int64, error) {
 			n, err := p.backlogSize(ctx, sub)
 			return n, ignoreTopicNotFound(err)

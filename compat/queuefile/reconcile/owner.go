@@ -9,7 +9,7 @@ import (
 
 // droppedSettings returns the keys of the settings that the configuration file used to declare for r, that
 // are not in declaredKeys, and that still differ from their defaults. They are returned in pruned, to be reset,
-// if the request has Prune set, and otherwise in left.
+// if the request has Prune set. Otherwise they are returned in left, unless [planner.planEndings] ends them.
 func (p *planner) droppedSettings(r *resource, declaredKeys []string, current, defaults settings) (pruned, left []string) {
 	old := p.records[r.id]
 	keys := slices.Clone(old.Left)
@@ -24,7 +24,7 @@ func (p *planner) droppedSettings(r *resource, declaredKeys []string, current, d
 	if p.request.Prune {
 		return keys, nil
 	}
-	return nil, keys
+	return nil, slices.DeleteFunc(keys, func(key string) bool { return p.endsWithoutPruning(r, key, current[key]) })
 }
 
 // claim decides whether the configuration file becomes the owner of a resource or shares it with another
@@ -39,13 +39,19 @@ func (p *planner) claim(res *resource, declared settings, left []string) {
 		Unnamed:  p.unnamed,
 		Home:     p.home,
 		Queue:    res.name,
-		Settings: declared,
+		Settings: declared.withoutSecrets(),
+		Grants:   p.grantsAfter(res, declared),
+		Watched:  res.kind == ofSubscriber && p.isWatched(old.Owner, old.Watched),
 		Left:     left,
 		Sharers:  without(old.Sharers, p.owner),
 		Granted:  old.Granted,
 	}
 	if len(left) > 0 {
-		p.noteLeft(res, strings.Join(left, ", "))
+		names := slices.Clone(left)
+		if i := slices.Index(names, keyPolicy); i >= 0 {
+			names[i] = "the Deny statements of Policy"
+		}
+		p.noteLeft(res, strings.Join(names, ", "))
 	}
 
 	if old.Owner != "" && old.Owner != p.owner && !old.Dropped {
@@ -121,6 +127,7 @@ func (p *planner) release(ctx context.Context, res *resource) error {
 			Sharers: r.Sharers[1:],
 			Home:    r.Home,
 			Queue:   r.Queue,
+			Grants:  r.Grants,
 		}
 	default:
 		r.Dropped = true
@@ -132,7 +139,8 @@ func (p *planner) release(ctx context.Context, res *resource) error {
 // hasDeclared reports whether the ownership record lists the configuration file that is being applied, and
 // the caller may access the resource's account.
 func (p *planner) hasDeclared(r record) bool {
-	return slices.Contains(r.owners(), p.owner) && p.mayAccess(r.Queue)
+	isListed := p.isThisFile(r.Owner, r.Watched) || slices.Contains(r.Sharers, p.owner)
+	return isListed && p.mayAccess(r.Queue)
 }
 
 // owners returns the owner names of all files that declare the resource.

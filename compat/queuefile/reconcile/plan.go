@@ -7,8 +7,8 @@ import (
 	"queues/compat/effects"
 )
 
-// Request holds a file to apply. Prune deletes resources that were removed from the file, and
-// DeleteMessages allows changes that discard messages.
+// Request holds a file to apply. Prune also deletes the removed resources and settings that hold or protect messages,
+// and DeleteMessages allows changes that discard messages.
 type Request struct {
 	Name           string `json:"name"`
 	Text           string `json:"text"`
@@ -22,6 +22,8 @@ type Request struct {
 	repeated bool
 	// unsubscribes prunes only the subscribers that have just left the file and have no backlog.
 	unsubscribes bool
+	// postpones keeps the grants and subscribers that have left the file, because the file may be half-written.
+	postpones bool
 
 	manualChanges manualChanges
 }
@@ -32,6 +34,9 @@ type Plan struct {
 	Notes   []string `json:"notes,omitempty"`
 	// Warnings are the notes about changes that lose messages, or take them from others.
 	Warnings []effects.Effect `json:"-"`
+
+	// hasPostponed is true if the file must be applied again once it has settled.
+	hasPostponed bool
 }
 
 // Change creates, updates or deletes one queue, topic, subscriber of a topic, alarm or channel.

@@ -41,10 +41,16 @@ type planner struct {
 	// pruned resources are deleted. Released resources have left the file too, but stay on the server.
 	pruned   []*droppedResource
 	released []*resource
+	// postponed holds the subscribers whose end waits until the file has settled.
+	postponed map[resourceKey]*droppedResource
+	// endings end the policies and push subscriptions that have left the file.
+	endings []write
 	// orphans are the keys of records whose resources no longer exist.
 	orphans []string
 
-	result   Plan
+	result Plan
+	// listed has the index of each declared resource in result.Changes.
+	listed   map[*resource]int
 	problems []string
 }
 
@@ -83,7 +89,13 @@ func (p *planner) plan(ctx context.Context, f *queuefile.File) (err error) {
 		return err
 	}
 	p.checkUnused()
-	p.checkPolicies(ctx)
+	if err := p.checkPolicies(ctx); err != nil {
+		return err
+	}
+	if err := p.planEndings(ctx); err != nil {
+		return err
+	}
+
 	if p.problems != nil {
 		return invalid("%s", strings.Join(p.problems, "\n"))
 	}
@@ -112,7 +124,12 @@ func (p *planner) addChange(r *resource, diffs []Difference) {
 		p.checkAttached(r, diffs)
 	}
 
-	change := r.subject
+	if _, isListed := p.listed[r]; !isListed {
+		p.listed[r] = len(p.result.Changes)
+		p.result.Changes = append(p.result.Changes, r.subject)
+	}
+
+	change := &p.result.Changes[p.listed[r]]
 	change.Action = "create"
 	if r.exists {
 		change.Action = "update"
@@ -120,7 +137,6 @@ func (p *planner) addChange(r *resource, diffs []Difference) {
 	for _, d := range diffs {
 		change.Differences = append(change.Differences, d.redactedUnless(p.caller.Operator))
 	}
-	p.result.Changes = append(p.result.Changes, change)
 }
 
 func (p *planner) addPermissionCheck(check func(context.Context) error) {

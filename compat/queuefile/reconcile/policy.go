@@ -46,7 +46,7 @@ func (p *planner) allowTopics(ctx context.Context, s *queueStep) {
 // recordGrants plans to store s.granted if the server applies its own file, even if another file owns the queue.
 func (p *planner) recordGrants(s *queueStep) {
 	old := p.records[s.id]
-	if p.request.manualChanges != revertSafely && !slices.Equal(old.Granted, s.granted) {
+	if p.isWatcher() && !slices.Equal(old.Granted, s.granted) {
 		s.newRecord = cmp.Or(s.newRecord, &old)
 		s.newRecord.Granted = s.granted
 	}
@@ -72,8 +72,14 @@ func (s *queueStep) replacesPolicy() bool {
 // requirePlannedPolicy refuses to overwrite a policy that has changed since the plan, because the change may be
 // the statement of a new subscription. Another node may have applied the same file, which is no conflict.
 func (s *queueStep) requirePlannedPolicy(stored *engine.Queue) error {
-	policy := compat.PolicyOf(stored)
-	if !s.replacesPolicy() || policy == compat.PolicyOf(s.before) || policy == compat.PolicyOf(s.after) {
+	if !s.replacesPolicy() {
+		return nil
+	}
+	return requirePolicy(compat.PolicyOf(stored), compat.PolicyOf(s.before), compat.PolicyOf(s.after))
+}
+
+func requirePolicy(stored string, planned ...string) error {
+	if slices.Contains(planned, stored) {
 		return nil
 	}
 	return invalid("Its policy has changed since the plan, so the queue was not updated.")
@@ -81,7 +87,7 @@ func (s *queueStep) requirePlannedPolicy(stored *engine.Queue) error {
 
 // checkPolicies makes the plan fail if a new policy shuts out a topic that delivers to the queue, unless the request
 // allows the loss of messages. It needs the references of all subscriptions.
-func (p *planner) checkPolicies(ctx context.Context) {
+func (p *planner) checkPolicies(ctx context.Context) error {
 	isPruned := p.prunedKeys()
 	for _, s := range p.steps {
 		if !s.replacesPolicy() {
@@ -94,13 +100,26 @@ func (p *planner) checkPolicies(ctx context.Context) {
 			if ref.from.subscriptionID == "" || isPruned[ref.from] || checked[from] {
 				continue
 			}
-			checked[from] = true
-
-			if p.Topics.QueueAllows(ctx, from, s.before) && !p.Topics.QueueAllows(ctx, from, s.after) {
-				p.reportShutOut(ctx, s, from)
+			if !p.Topics.QueueAllows(ctx, from, s.before) || p.Topics.QueueAllows(ctx, from, s.after) {
+				checked[from] = true
+				continue
 			}
+
+			// The new policy confirms that a missing subscriber was removed on purpose.
+			if d := p.postponed[ref.from]; d != nil {
+				delete(p.postponed, ref.from)
+				isPruned[ref.from] = true
+				if err := p.planUnsubscribe(ctx, d); err != nil {
+					return err
+				}
+				continue
+			}
+
+			checked[from] = true
+			p.reportShutOut(ctx, s, from)
 		}
 	}
+	return nil
 }
 
 func (p *planner) reportShutOut(ctx context.Context, s *queueStep, from topic.Name) {

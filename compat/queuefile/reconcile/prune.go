@@ -6,18 +6,21 @@ import (
 	"slices"
 
 	"queues/engine"
+	"queues/engine/topic"
 )
 
 // droppedResource is a resource that this file declared earlier and no longer names.
 type droppedResource struct {
 	*resource
+	// subscription is nil unless the resource is a subscriber.
+	subscription *topic.Subscription
 	// unreadable is true if the resource is corrupt or the caller may not see it. It is then left alone.
 	unreadable bool
 	// planRemoval runs the checks that are specific to the kind, and adds the permission checks and
 	// references that the removal depends on. It may be nil.
 	planRemoval func(context.Context) error
 	// messages counts the messages that the removal would delete: zero if the resource is already
-	// gone. It is nil for kinds that hold none.
+	// gone. It is nil if the removal deletes none.
 	messages func(context.Context) (int64, error)
 	// remove deletes the resource. It succeeds if the resource is already gone. It is nil for a subscriber; see
 	// [planner.pruneSubscribers].
@@ -59,38 +62,50 @@ func (p *planner) planDropped(ctx context.Context, find finder, kinds ...kind) e
 		}
 	}
 
-	slices.SortFunc(dropped, func(a, b *droppedResource) int {
-		return cmp.Or(cmp.Compare(a.subject.Subject(), b.subject.Subject()), cmp.Compare(a.id, b.id))
-	})
+	slices.SortFunc(dropped, compareDropped)
 	return p.drop(ctx, dropped)
 }
 
-// drop handles resources that were removed from the configuration file. It plans to delete each resource
-// that should be pruned. The others stay on the server with a warning, and it plans to end the file's
-// ownership of them.
+func compareDropped(a, b *droppedResource) int {
+	return cmp.Or(cmp.Compare(a.subject.Subject(), b.subject.Subject()), cmp.Compare(a.id, b.id))
+}
+
+// drop handles resources that were removed from the configuration file.
 func (p *planner) drop(ctx context.Context, dropped []*droppedResource) error {
 	for _, d := range dropped {
-		shouldPrune, err := p.shouldPrune(ctx, d)
-		if err != nil {
-			return err
-		}
-		if !shouldPrune {
-			p.noteLeft(d.resource, d.kind.phrase("this"))
-			p.released = append(p.released, d.resource)
-			continue
-		}
-		if err := p.planPrune(ctx, d); err != nil {
+		if err := p.dropOne(ctx, d); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *planner) shouldPrune(ctx context.Context, d *droppedResource) (bool, error) {
-	if p.request.Prune {
-		return true, nil
+// dropOne plans to prune a resource or to end a subscriber. Otherwise the resource stays on the server with a
+// warning, and it plans to end the file's ownership.
+func (p *planner) dropOne(ctx context.Context, d *droppedResource) error {
+	isIdle, err := p.isIdleInDevelopment(ctx, d)
+	if err != nil {
+		return err
+	}
+	stopsDeliveries := p.request.Prune && p.request.DeleteMessages
+	if isIdle || stopsDeliveries {
+		return p.planPrune(ctx, d)
 	}
 
+	if handled, err := p.endSubscriber(ctx, d); handled || err != nil {
+		return err
+	}
+	if p.request.Prune {
+		return p.planPrune(ctx, d)
+	}
+
+	p.noteLeft(d.resource, d.kind.phrase("this"))
+	p.released = append(p.released, d.resource)
+	return nil
+}
+
+// isIdleInDevelopment reports whether [Watcher].Unsubscribes applies to a resource.
+func (p *planner) isIdleInDevelopment(ctx context.Context, d *droppedResource) (bool, error) {
 	// A subscriber that was dropped before this reload may belong to another project with the same file name.
 	isJustRemoved := d.kind == ofSubscriber && !p.records[d.id].Dropped
 	if !p.request.unsubscribes || !isJustRemoved || p.Engine.IsAttached(d.name.Namespace) {
@@ -155,6 +170,7 @@ func (p *planner) addDeletions() {
 	for _, batch := range subscriberBatches(byKind[ofSubscriber]) {
 		p.addInOrder(write{resource: batch[0].resource, run: func(ctx context.Context) error { return p.pruneSubscribers(ctx, batch) }})
 	}
+	p.addConcurrent(p.endings) // a queue allows a topic for as long as it is subscribed
 	p.addConcurrent(p.deletionsOf(byKind[ofTopic]))
 	for _, queues := range p.sourcesFirst(byKind[ofQueue]) {
 		p.addConcurrent(p.deletionsOf(queues))

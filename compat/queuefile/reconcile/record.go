@@ -74,6 +74,11 @@ type record struct {
 	// Queue is the name of the queue, or else of the topic.
 	Queue    engine.QueueName `json:"queue"`
 	Settings settings         `json:"settings,omitempty"`
+	// Grants has an entry for each of [grantKeys] that any file has declared, until the grant has ended. It is absent
+	// only in format 3.
+	Grants map[string]grant `json:"grants"`
+	// Watched is [grant].Watched for a subscriber.
+	Watched bool `json:"watched,omitempty"`
 	// Unnamed is true if Owner is only the name of the file.
 	Unnamed bool `json:"unnamed,omitempty"`
 	// Sharers are the owners of other files that name the queue. They keep it from being pruned.
@@ -85,8 +90,26 @@ type record struct {
 	// Granted lists the ARNs of the topics that the queue's policy allowed after the server last applied its
 	// own file. See [planner.allowTopics].
 	Granted []string `json:"granted,omitempty"`
+	// StoresSecret is set by decoding if the stored form has the path of a push subscription's URL. It is encoded
+	// so that clearing it counts as a change, and the record is written.
+	StoresSecret bool `json:"storesSecret,omitempty"`
 
 	key string
+}
+
+// upgrade converts a record of format 3.
+func (r *record) upgrade() {
+	r.Grants = map[string]grant{}
+	for _, key := range grantKeys {
+		if value, isDeclared := r.Settings[key]; isDeclared {
+			r.Grants[key] = newGrant(r.Owner, r.Queue, key, value)
+		} else if slices.Contains(r.Left, key) {
+			r.Grants[key] = grant{Owner: r.Owner, Unknown: true}
+		}
+	}
+
+	r.StoresSecret = r.Settings[keySubscription] != ""
+	r.Settings = r.Settings.withoutSecrets()
 }
 
 // declarations stores the ownership records by the ID of the queue, topic or subscription. An unreadable
@@ -97,6 +120,9 @@ var declarations = engine.Records[record]{
 		r := record{key: stored.Key}
 		if json.Unmarshal(stored.Value, &r) != nil {
 			return record{key: stored.Key}
+		}
+		if r.Grants == nil {
+			r.upgrade()
 		}
 		return r
 	},
@@ -119,6 +145,37 @@ func (s *Service) readAll(ctx context.Context) (map[string]record, error) {
 func (s *Service) write(ctx context.Context, key string, r *record) error {
 	_, err := declarations.Update(ctx, s.Engine, key, func(record) (*record, error) { return r, nil })
 	return err
+}
+
+// edit atomically changes an ownership record, if it exists.
+func (s *Service) edit(ctx context.Context, key string, change func(*record)) error {
+	_, err := declarations.Update(ctx, s.Engine, key, func(r record) (*record, error) {
+		if r.Owner == "" {
+			return nil, nil
+		}
+		change(&r)
+		return &r, nil
+	})
+	return err
+}
+
+// EraseStoredSecrets rewrites the records of format 3 that contain the path of a push subscription's URL.
+func (s *Service) EraseStoredSecrets(ctx context.Context) error {
+	records, err := s.readAll(ctx)
+	if err != nil {
+		return err
+	}
+
+	var writes []write
+	for key, r := range records {
+		if !r.StoresSecret {
+			continue
+		}
+		writes = append(writes, writeOf(&resource{subject: Change{Queue: r.Queue.Name}}, func(ctx context.Context) error {
+			return s.edit(ctx, key, func(r *record) { r.StoresSecret = false })
+		}))
+	}
+	return concurrently(writes).run(ctx)
 }
 
 // Declared returns the file that owns a queue, the settings that it declares, and their current
@@ -147,6 +204,7 @@ func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.
 	now := settingsOf(q, sub)
 	now[keyUpstream] = upstreamSetting(source)
 
+	asRecorded := now.withoutSecrets()
 	seesEndpoint := s.Engine.May(ctx, who, engine.ActionConfigure, q)
 	seesTags := s.Engine.May(ctx, who, engine.ActionListTags, q)
 	for _, key := range slices.Sorted(maps.Keys(r.Settings)) {
@@ -154,7 +212,8 @@ func (s *Service) Declared(ctx context.Context, who engine.Principal, q *engine.
 			continue
 		}
 		out.Settings = append(out.Settings, key)
-		if now[key] != r.Settings[key] {
+		hasOtherPath := key == keySubscription && !r.Grants[key].includesConsumer(q.Name, now[key])
+		if asRecorded[key] != r.Settings[key] || hasOtherPath {
 			out.Differences = append(out.Differences, Difference{Setting: key, Server: now[key], File: r.Settings[key]}.redactedUnless(seesEndpoint))
 		}
 	}

@@ -107,11 +107,15 @@ func subscriberReferences(subscriber resourceKey, topicPhrase string, queues ...
 
 // addSubscriptionReferences records the queues and dead-letter queues of confirmed SNS subscriptions as in
 // use, so that the plan cannot delete them. That means reading every topic, so it does nothing unless the
-// plan deletes a queue or replaces its policy. Unless the request may delete messages, that includes the dead-letter queues of
+// plan deletes a queue or changes its policy. Unless the request may delete messages, that includes the dead-letter queues of
 // removed subscriptions whose messages are still waiting.
 func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 	prunesQueue := slices.ContainsFunc(p.pruned, func(d *droppedResource) bool { return d.kind == ofQueue })
-	if !prunesQueue && !slices.ContainsFunc(p.steps, (*queueStep).replacesPolicy) {
+	changesPolicy := slices.ContainsFunc(p.steps, func(s *queueStep) bool {
+		_, isRemoved := p.removedGrant(s.resource, keyPolicy, s.Policy != nil)
+		return isRemoved || s.replacesPolicy()
+	})
+	if !prunesQueue && !changesPolicy {
 		return nil
 	}
 
@@ -136,7 +140,7 @@ func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 			}
 		}
 	}
-	if p.request.DeleteMessages {
+	if p.request.Prune && p.request.DeleteMessages {
 		return nil
 	}
 
@@ -146,10 +150,18 @@ func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 	}
 
 	for queue, name := range queues {
-		reason := "a removed subscriber of " + p.topicPhrase(ctx, &topic.Topic{Name: name}) + " may still send dead letters to it: wait for its deliveries, or add --force"
-		p.addReferences(reference{to: queueKey(queue), reason: reason})
+		p.addReferences(removedSubscriberReference(name, p.topicPhrase(ctx, &topic.Topic{Name: name}), queue))
 	}
 	return nil
+}
+
+// removedSubscriberReference says that the waiting messages of a removed subscriber need its dead-letter queue.
+func removedSubscriberReference(of topic.Name, topicPhrase string, deadLetterQueue engine.QueueName) reference {
+	return reference{
+		from:   subscriberKey(of, ""),
+		to:     queueKey(deadLetterQueue),
+		reason: "a removed subscriber of " + topicPhrase + " may still send dead letters to it: wait for its deliveries, or add --force",
+	}
 }
 
 func channelReferences(channel resourceKey, d alarm.Destination) []reference {

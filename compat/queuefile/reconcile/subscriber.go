@@ -197,7 +197,7 @@ func (p *planner) compareSubscriber(ctx context.Context, s *subscriberStep) erro
 	p.declare(s.resource)
 
 	var have settings
-	lapse, err := p.resubscribeReason(ctx, s.existing)
+	lapse, err := p.resubscribeReason(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -257,9 +257,9 @@ func (p *planner) projectSubscriber(s *subscriberStep, diffs []Difference, decla
 	s.wanted.Attributes = after
 }
 
-// resubscribeReason returns the reason why an existing subscription must be subscribed again, or "". A pending
-// subscription needs no second confirmation request.
-func (p *planner) resubscribeReason(ctx context.Context, sub *topic.Subscription) (string, error) {
+// resubscribeReason returns the reason why an existing subscription must be subscribed again, or "".
+func (p *planner) resubscribeReason(ctx context.Context, s *subscriberStep) (string, error) {
+	sub := s.existing
 	if sub == nil {
 		return "", nil
 	}
@@ -273,6 +273,20 @@ func (p *planner) resubscribeReason(ctx context.Context, sub *topic.Subscription
 	}
 	if lacks {
 		return "without its endpoint", nil
+	}
+
+	// A URL may have been down for all attempts to deliver its confirmation request.
+	isPendingURL := sub.State == topic.Pending && sub.Protocol.IsHTTP()
+	if !isPendingURL || s.declared.HasHiddenParts() || p.Engine.IsAttached(sub.Topic.Namespace) {
+		return "", nil
+	}
+
+	requests, err := p.Topics.Waiting(ctx, sub)
+	if err != nil {
+		return "", err
+	}
+	if requests == 0 && p.Topics.CheckConfirmable(sub.Protocol) == nil {
+		return "pending confirmation", nil
 	}
 	return "", nil
 }

@@ -248,8 +248,8 @@ func TestFilesShareATopic(t *testing.T) {
 	s.want(file(fmt.Sprintf(service, "a")), "create a, create topic t, create subscriber queue a of topic t")
 	s.want(file(fmt.Sprintf(service, "b")), "create b, create subscriber queue b of topic t")
 	s.want(pruning(fmt.Sprintf(service, "a")), "none")
-	s.want(file("{owner: a, queues: {a: }, topics: {t: }}"), "none", "no longer declares this subscriber")
-	s.want(pruning("{owner: a}"), "delete subscriber queue a of topic t, delete a", "It is still declared by b.")
+	s.want(file("{owner: a, queues: {a: }, topics: {t: }}"), "delete subscriber queue a of topic t")
+	s.want(pruning("{owner: a}"), "delete a", "It is still declared by b.")
 	s.want(pruning("{owner: b}"), "delete subscriber queue b of topic t, delete topic t, delete b")
 
 	records, err := s.readAll(t.Context())

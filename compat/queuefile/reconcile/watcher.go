@@ -26,12 +26,17 @@ const (
 	maxRetryDelay = 30 * time.Second
 )
 
+// settleTime is how long a file must be unchanged before the grants and subscribers that it lacks are ended. A file
+// that is still being written can be valid, and a subscriber misses the messages that are published in its absence.
+const settleTime = 10 * time.Second
+
 // Watcher applies a server's configuration file at startup and after each change. It never deletes
 // messages, and it keeps a manual change until the file changes that setting.
 type Watcher struct {
 	Service *Service
 	Source  Source
-	// Unsubscribes makes a reload delete the subscribers that have left the file, unless they have a backlog.
+	// Unsubscribes makes a reload delete the subscribers that have left the file at once, and even if their topic has
+	// left too, unless they have a backlog.
 	Unsubscribes bool
 	// SetFunctions replaces the functions of this node.
 	SetFunctions func([]eventsource.Function) error
@@ -58,6 +63,10 @@ type Watcher struct {
 	ending     ending
 	retry      *time.Timer
 	retryDelay time.Duration
+	// latest and latestText are the version that was read last, and changed is when it was first read.
+	latest     loaded
+	latestText string
+	changed    time.Time
 }
 
 // Start applies the file, unless ctx ends first, and then watches it until Close.
@@ -115,9 +124,10 @@ func (watcher *Watcher) Start(ctx context.Context) (err error) {
 }
 
 func (watcher *Watcher) apply(ctx context.Context, w *configfile.Watcher) error {
-	watcher.retry.Stop()
 	l, err := watcher.read(w)
 	if err != nil {
+		watcher.retry.Stop()
+		watcher.latest = loaded{}
 		return err
 	}
 
@@ -127,15 +137,19 @@ func (watcher *Watcher) apply(ctx context.Context, w *configfile.Watcher) error 
 		return nil
 	}
 
+	watcher.retry.Stop()
+	settles := watcher.changed.Add(settleTime)
 	isReload := watcher.applied.file != nil
 	request := Request{
 		Name:          filepath.Base(watcher.Source.Path),
 		repeated:      repeated,
 		manualChanges: keepManual,
 		unsubscribes:  watcher.Unsubscribes && isReload,
+		postpones:     time.Now().Before(settles),
 	}
 	if watcher.reverting.Load() {
 		request.manualChanges = revertAll
+		request.postpones = false
 	}
 	if watcher.AllowRegions != nil {
 		watcher.AllowRegions(l.file.Regions())
@@ -149,6 +163,10 @@ func (watcher *Watcher) apply(ctx context.Context, w *configfile.Watcher) error 
 	if err := watcher.SetFunctions(l.functions); err != nil { // a port may be in use
 		watcher.retryLater()
 		return err
+	}
+
+	if done.hasPostponed {
+		watcher.retry.Reset(time.Until(settles))
 	}
 
 	watcher.Audit.ChangeAll(ctx, "function", functionTexts(watcher.applied.functions), functionTexts(l.functions))
@@ -210,6 +228,11 @@ func (watcher *Watcher) read(w *configfile.Watcher) (loaded, error) {
 	}
 
 	watcher.ending = endingOf(text)
+	if text != watcher.latestText || !reflect.DeepEqual(l, watcher.latest) {
+		watcher.latest = l
+		watcher.latestText = text
+		watcher.changed = time.Now()
+	}
 	return l, nil
 }
 

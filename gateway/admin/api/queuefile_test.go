@@ -107,11 +107,11 @@ queues: {dead: , again: , a: {attributes: {DelaySeconds: 1}, tags: {x: y},
 	e.send("dead", "m")
 
 	const file = "{owner: shop, queues: {a: }}"
-	e.apply(file).wantFields("changes.#", 0).wantText("DelaySeconds, RedrivePolicy, consumer, tags.x", "dead: the file no longer")
+	e.apply(file).wantFields("changes.*.differences.*.setting", "[[consumer]]").wantText("DelaySeconds, RedrivePolicy, tags.x", "dead: the file no longer")
 	e.get("/api/queues/dead").wantFields("declared", nil)
 	e.do("PATCH", "/api/queues/again", `{"settings":{"redrive":{"deadLetterQueue":"dead","maxReceiveCount":1}}}`).wantStatus(200)
 	e.apply(file, "prune").wantStatus(400).wantText("still has messages", "again sends its dead letters")
-	e.get("/api/queues/a").wantFields("settings.delaySeconds", 1, "consumers.#", 1)
+	e.get("/api/queues/a").wantFields("settings.delaySeconds", 1, "consumers", nil)
 
 	e.do("PATCH", "/api/queues/again", `{"settings":{"redrive":null}}`).wantStatus(200)
 	e.apply(file, "prune", "deleteMessages").wantError(409, "not_accepted")

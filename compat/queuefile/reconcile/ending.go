@@ -1,0 +1,218 @@
+package reconcile
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/topic"
+)
+
+// grantEnd is the planned end of a policy's Allow statements or of a push subscription.
+type grantEnd struct {
+	*resource
+	grant grant
+	// difference has equal values if nothing can be ended.
+	difference Difference
+	// isPartial is true if a part of the grant stays, so that a later apply must try again.
+	isPartial bool
+	authorize func(context.Context) error
+	run       func(context.Context) error
+}
+
+// isWatcher reports whether the server applies its own file, so that nobody sees the plan.
+func (p *planner) isWatcher() bool { return p.request.manualChanges != revertSafely }
+
+// isWatched returns whether a declaration counts as read from the server's own file, given its last owner and state.
+func (p *planner) isWatched(owner string, wasWatched bool) bool {
+	return p.isWatcher() || wasWatched && owner == p.owner
+}
+
+// isThisFile reports whether a declaration comes from this file. The server's own file may have gained its
+// "owner" line since.
+func (p *planner) isThisFile(owner string, watched bool) bool {
+	gainedOwner := p.isWatcher() && watched && owner == p.request.Name
+	return owner == p.owner || gainedOwner
+}
+
+// removedGrant returns a grant that the file has declared for a resource, and no longer declares.
+func (p *planner) removedGrant(r *resource, key string, isDeclared bool) (_ grant, ok bool) {
+	g, ok := p.records[r.id].Grants[key]
+	return g, ok && !isDeclared && p.isThisFile(g.Owner, g.Watched)
+}
+
+// endsWithoutPruning reports whether nothing of a removed setting is left for pruning once its grant has ended.
+func (p *planner) endsWithoutPruning(r *resource, key, value string) bool {
+	switch key {
+	case keySubscription:
+		g, ok := p.records[r.id].Grants[key]
+		return ok && g.includesConsumer(r.name, value)
+	case keyPolicy:
+		return !slices.ContainsFunc(statementsOf(value), func(statement string) bool { return !isAllow(statement) })
+	}
+	return false
+}
+
+// planEndings ends the removed grants of the queues and topics that the file still declares. It needs the
+// references of all subscriptions.
+func (p *planner) planEndings(ctx context.Context) error {
+	isPruned := p.prunedKeys()
+	for _, s := range p.steps {
+		if g, ok := p.removedGrant(s.resource, keyPolicy, s.Policy != nil); ok {
+			p.end(p.queuePolicyEnding(ctx, s, g, isPruned))
+		}
+		if g, ok := p.removedGrant(s.resource, keySubscription, s.Subscription != nil); ok {
+			e, err := p.consumerEnding(ctx, s, g)
+			if err != nil {
+				return err
+			}
+			p.end(e)
+		}
+	}
+
+	for _, t := range p.topicSteps {
+		if g, ok := p.removedGrant(t.resource, keyPolicy, t.Policy != nil); ok {
+			p.end(p.topicPolicyEnding(t, g))
+		}
+	}
+
+	for _, d := range slices.SortedFunc(maps.Values(p.postponed), compareDropped) {
+		p.notePostponed(d.resource, "this subscriber")
+	}
+	return nil
+}
+
+// end adds the end of a grant to the plan, unless a [Watcher] must leave it for later or for an operator.
+func (p *planner) end(e grantEnd) {
+	key := e.difference.Setting
+	changes := e.difference.Server != e.difference.File
+	switch {
+	case changes && p.isWatcher() && !e.grant.Watched:
+		p.noteLeftover(e.resource, key)
+		return
+	case changes && p.request.postpones:
+		p.notePostponed(e.resource, key)
+		return
+	case changes:
+		p.addChange(e.resource, []Difference{e.difference})
+		p.addPermissionCheck(e.authorize)
+		if e.grant.Unknown {
+			p.note(e.resource, "%s left the file before an upgrade, so later manual changes to it end too.", key)
+		}
+	}
+
+	p.endings = append(p.endings, writeOf(e.resource, func(ctx context.Context) error {
+		if changes {
+			if err := e.run(ctx); err != nil {
+				return err
+			}
+		}
+		if e.isPartial {
+			return nil
+		}
+		return p.forgetGrant(ctx, e.resource, key, e.grant)
+	}))
+}
+
+func (p *planner) noteLeftover(r *resource, what string) {
+	p.note(r, `the file no longer declares %s. It is kept until "queues config apply".`, what)
+}
+
+func (p *planner) notePostponed(r *resource, what string) {
+	p.result.hasPostponed = true
+	p.note(r, "the file no longer declares %s. It ends when the file has been unchanged for %s.", what, settleTime)
+}
+
+func (p *planner) mayConfigureQueue(name engine.QueueName) func(context.Context) error {
+	return func(ctx context.Context) error {
+		return p.checkQueueAccess(ctx, engine.Access{Who: p.caller.Who, Name: name}, engine.ActionConfigure)
+	}
+}
+
+// consumerEnding deletes a queue's push subscription if it still delivers to the file's endpoint.
+func (p *planner) consumerEnding(ctx context.Context, s *queueStep, g grant) (grantEnd, error) {
+	e := grantEnd{
+		resource:   s.resource,
+		grant:      g,
+		difference: Difference{Setting: keySubscription},
+		authorize:  p.mayConfigureQueue(s.Name),
+	}
+	if s.setsSubscription { // it is pruned
+		return e, nil
+	}
+
+	sub, err := p.Subscriptions.Stored(ctx, s.before)
+	if engine.HasCode(err, engine.InvalidSubscription) {
+		p.note(s.resource, "the file no longer declares consumer. It is kept, because this node cannot read it.")
+		e.isPartial = true
+		return e, nil
+	}
+	if err != nil {
+		return grantEnd{}, err
+	}
+
+	if have := settingsOf(s.before, sub)[keySubscription]; g.includesConsumer(s.Name, have) {
+		e.difference.Server = have
+	}
+	e.run = func(ctx context.Context) error {
+		deletion, err := p.Subscriptions.PlanDelete(ctx, p.caller.Who, s.Name)
+		if err != nil {
+			return ignoreCode(err, engine.SubscriptionNotFound)
+		}
+		if deletion.Before.Endpoint != sub.Endpoint { // it was changed since the plan
+			return nil
+		}
+
+		_, err = deletion.Apply(ctx)
+		return ignoreCode(err, engine.SubscriptionNotFound)
+	}
+	return e, nil
+}
+
+// endSubscriber plans the end of a subscriber that has left a topic which the file still declares. It reports false
+// if the subscriber must be pruned instead.
+func (p *planner) endSubscriber(ctx context.Context, d *droppedResource) (handled bool, err error) {
+	if d.kind != ofSubscriber || p.declared[topicKey(topic.Name(d.name))] == nil || p.Engine.IsAttached(d.name.Namespace) {
+		return false, nil
+	}
+
+	// Files without an owner often have the same name. If the queue is missing too, this is probably another such
+	// file, which subscribes its own queues to the same topic.
+	isOwn := p.isWatcher() && p.records[d.id].Watched
+	if p.unnamed && !isOwn && d.subscription.Protocol == topic.SQS {
+		q, err := p.Engine.LookupName(ctx, d.subscription.Queue)
+		if ignoreCode(err, engine.QueueNotFound) != nil {
+			return false, err
+		}
+		if err == nil && p.named[q.Name] == nil && p.hasDeclared(p.records[q.ID.String()]) {
+			return false, nil
+		}
+	}
+
+	switch {
+	case p.isWatcher() && !isOwn:
+		p.noteLeftover(d.resource, "this subscriber")
+		p.released = append(p.released, d.resource)
+		return true, nil
+	case p.request.postpones:
+		p.postponed[d.resourceKey] = d
+		return true, nil
+	}
+	return true, p.planUnsubscribe(ctx, d)
+}
+
+// planUnsubscribe adds the deletion of a subscriber to the plan. Its waiting messages are still delivered.
+func (p *planner) planUnsubscribe(ctx context.Context, d *droppedResource) error {
+	waiting, err := d.messages(ctx)
+	if err != nil {
+		return err
+	}
+	if waiting > 0 {
+		p.note(d.resource, "it gets no new messages, but its waiting messages (%d) are still delivered.", waiting)
+		p.addReferences(removedSubscriberReference(d.subscription.Topic, "the topic "+d.subject.Topic, d.subscription.DeadLetterQueue))
+	}
+
+	d.messages = nil
+	return p.planPrune(ctx, d)
+}

@@ -1,0 +1,144 @@
+package reconcile
+
+import (
+	"context"
+	"slices"
+
+	"queues/compat"
+	"queues/compat/queuefile"
+	"queues/compat/topics"
+	"queues/engine"
+	"queues/engine/topic"
+)
+
+// queuePolicyEnding removes the file's Allow statements from a queue's policy.
+func (p *planner) queuePolicyEnding(ctx context.Context, s *queueStep, g grant, isPruned map[resourceKey]bool) grantEnd {
+	have := settingsOf(s.after, nil)[keyPolicy]
+	e := grantEnd{
+		resource:  s.resource,
+		grant:     g,
+		authorize: p.mayConfigureQueue(s.Name),
+	}
+
+	var senders []topic.Name
+	for _, ref := range p.references[s.resourceKey] {
+		from := topic.Name(ref.from.name)
+		isSender := ref.from.kind == ofSubscriber && !isPruned[ref.from]
+		if isSender && !slices.Contains(senders, from) && p.Topics.QueueAllowsWithKeys(ctx, from, s.after) {
+			senders = append(senders, from)
+		}
+	}
+
+	after := s.after
+	for _, statement := range g.statementsIn(s.Name, compat.PolicyOf(s.after), have) {
+		narrowed, ok := p.withoutStatement(ctx, after, statement, senders)
+		if !ok {
+			e.isPartial = true
+			continue
+		}
+		after = narrowed
+	}
+	if e.isPartial {
+		p.note(s.resource, "the file no longer declares Policy. The statements that topics need are kept, because the policy has no room for a statement per topic.")
+	}
+
+	// A policy that cannot be changed must not keep the rest of the file from being applied.
+	if after != s.after {
+		if err := p.checkPolicyChange(ctx, s.after, after); err != nil {
+			p.note(s.resource, "the file no longer declares Policy. It is kept, because it cannot be changed: %v", err)
+			e.isPartial = true
+			after = s.after
+		}
+	}
+
+	e.difference = Difference{Setting: keyPolicy, Server: have, File: settingsOf(after, nil)[keyPolicy]}
+	e.run = func(ctx context.Context) error {
+		return p.updateQueue(ctx, s, compat.Update{
+			Attributes: map[string]string{keyPolicy: compat.PolicyOf(after)},
+			Precondition: func(stored *engine.Queue) error {
+				return requirePolicy(compat.PolicyOf(stored), compat.PolicyOf(s.after), compat.PolicyOf(after))
+			},
+		})
+	}
+	return e
+}
+
+// withoutStatement returns a copy of a queue whose policy lacks a statement. Each sender that depended on the
+// statement gets a statement that allows nothing else. It reports false if those do not fit.
+func (p *planner) withoutStatement(ctx context.Context, q *engine.Queue, statement string, senders []topic.Name) (after *engine.Queue, ok bool) {
+	after = new(*q)
+	after.Settings = q.Clone()
+	after.Extra[engine.ExtraPolicy] = withoutStatements(compat.PolicyOf(q), statement)
+	if compat.PolicyOf(after) == "" {
+		delete(after.Extra, engine.ExtraPolicy)
+	}
+
+	for _, from := range senders {
+		if p.Topics.QueueAllowsWithKeys(ctx, from, after) {
+			continue
+		}
+		if after, ok = topics.WithPermission(ctx, p.Topics, from, after); !ok {
+			return nil, false
+		}
+	}
+
+	isAddedAgain := slices.ContainsFunc(statementsOf(compat.PolicyOf(after)), func(other string) bool { return compat.SameJSON(other, statement) })
+	if isAddedAgain {
+		return q, true
+	}
+	return after, true
+}
+
+func (p *planner) checkPolicyChange(ctx context.Context, before, after *engine.Queue) error {
+	if p.Engine.IsAttached(before.Name.Namespace) {
+		return engine.ErrAttached
+	}
+	if _, rejected := compat.WithAttributes(before, map[string]string{keyPolicy: compat.PolicyOf(after)}, p.Engine.HasAuthorizer()); rejected != nil {
+		return rejected
+	}
+	if err := p.Engine.CheckSecurity(&before.Settings, after); err != nil {
+		return err
+	}
+	return p.Engine.CheckUpdate(ctx, before, after)
+}
+
+// topicPolicyEnding removes the file's Allow statements from a topic's policy.
+func (p *planner) topicPolicyEnding(t *topicStep, g grant) grantEnd {
+	e := grantEnd{
+		resource:   t.resource,
+		grant:      g,
+		difference: Difference{Setting: keyPolicy},
+		isPartial:  p.Engine.IsAttached(t.Name.Namespace),
+	}
+	if e.isPartial {
+		return e
+	}
+
+	ended := func(policy string) string {
+		return withoutStatements(policy, g.statementsIn(t.name, policy, queuefile.Canonical(policy))...)
+	}
+	policy := t.after.Attributes[topic.Policy]
+	if len(statementsOf(ended(policy))) < len(statementsOf(policy)) {
+		e.difference.Server = queuefile.Canonical(policy)
+		e.difference.File = queuefile.Canonical(ended(policy))
+	}
+
+	e.authorize = func(ctx context.Context) error {
+		return p.checkTopicAccess(ctx, p.accessTo(t.Name), engine.ActionConfigure)
+	}
+	e.run = func(ctx context.Context) error {
+		opened, err := p.Topics.Open(ctx, p.principalIn(t.Name.Account), engine.ActionConfigure, t.Name)
+		if err != nil {
+			return err
+		}
+
+		return opened.Update(ctx, func(d *topic.Definition) error {
+			d.Attributes[topic.Policy] = ended(d.Attributes[topic.Policy])
+			if d.Attributes[topic.Policy] == "" {
+				delete(d.Attributes, topic.Policy)
+			}
+			return nil
+		})
+	}
+	return e
+}

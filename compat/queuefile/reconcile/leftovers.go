@@ -1,0 +1,100 @@
+package reconcile
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"queues/compat"
+	"queues/compat/queuefile"
+	"queues/engine"
+	"queues/engine/topic"
+)
+
+// Leftovers returns the sorted descriptions of the grants and subscribers that are still in effect although they have
+// left their file, and that no [Watcher] will end. Releases of format 3 kept all of them. It checks no permissions.
+func (s *Service) Leftovers(ctx context.Context) ([]string, error) {
+	records, err := s.readAll(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	var all []string
+	for _, r := range records {
+		maps.DeleteFunc(r.Grants, func(key string, g grant) bool {
+			return g.Watched || g.Owner != r.Owner || r.Dropped || r.Settings[key] != ""
+		})
+		isLeftSubscriber := r.Kind == ofSubscriber && r.Dropped && !r.Watched
+		if len(r.Grants) == 0 && !isLeftSubscriber {
+			continue
+		}
+
+		var found []string
+		if r.Kind == ofQueue {
+			found, err = s.leftoversOfQueue(ctx, r)
+		} else {
+			found, err = s.leftoversOfTopic(ctx, r, records)
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		for _, what := range found {
+			all = append(all, what+" ("+r.Owner+")")
+		}
+	}
+
+	slices.Sort(all)
+	return all, nil
+}
+
+// leftoversOfQueue describes the record's grants that are still in effect.
+func (s *Service) leftoversOfQueue(ctx context.Context, r record) (found []string, _ error) {
+	q, err := s.Engine.LookupName(ctx, r.Queue)
+	if err != nil {
+		return nil, ignoreCode(err, engine.QueueNotFound)
+	}
+	if q.ID.String() != r.key {
+		return nil, nil
+	}
+
+	sub, err := s.readableSubscription(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+
+	now := settingsOf(q, sub)
+	if r.Grants[keyPolicy].statementsIn(q.Name, compat.PolicyOf(q), now[keyPolicy]) != nil {
+		found = append(found, "the policy of the queue "+q.Name.Name)
+	}
+	if r.Grants[keySubscription].includesConsumer(q.Name, now[keySubscription]) {
+		found = append(found, "the consumer of the queue "+q.Name.Name)
+	}
+	return found, nil
+}
+
+// leftoversOfTopic describes the record's topic policy or subscriber, if it is still in effect and the file still
+// declares the topic.
+func (s *Service) leftoversOfTopic(ctx context.Context, r record, records map[string]record) ([]string, error) {
+	t, err := s.lookupTopic(ctx, topic.Name(r.Queue))
+	if err != nil {
+		return nil, err
+	}
+	if t.Topic == nil {
+		return nil, nil
+	}
+
+	declared := records[t.ID.String()]
+	if declared.Dropped || !slices.Contains(declared.owners(), r.Owner) {
+		return nil, nil
+	}
+
+	if sub := t.SubscriptionByID(r.key); sub != nil {
+		return []string{"the subscription of " + sub.Subscriber() + " to the topic " + t.Name.Name}, nil
+	}
+	policy := t.Attributes[topic.Policy]
+	if t.ID.String() == r.key && r.Grants[keyPolicy].statementsIn(r.Queue, policy, queuefile.Canonical(policy)) != nil {
+		return []string{"the policy of the topic " + t.Name.Name}, nil
+	}
+	return nil, nil
+}
