@@ -70,7 +70,7 @@ func removalWarnings(state upstream.Resource, target upstream.Stage, p upstream.
 	}
 
 	for _, removed := range state.Missing {
-		warnings = append(warnings, effects.Warning(upstream.CodeRemoval+removed,
+		warnings = append(warnings, effects.Loss(upstream.CodeRemoval+removed,
 			"Repeating the switch of the %s removes from this server what was removed on AWS: %s.", state.ResourceName, removed))
 	}
 	return warnings

@@ -81,7 +81,7 @@ func (v *View) queueDependents(name engine.QueueName) ([]Effect, error) {
 		return nil, err
 	}
 
-	topics, err := v.topicsSendingTo(name)
+	topics, err := v.TopicsSendingTo(name)
 	if err != nil {
 		return nil, err
 	}
@@ -165,19 +165,26 @@ func consumersOf(q *monitor.Queue) (effects []Effect) {
 	return effects
 }
 
-// topicsSendingTo describes the subscriptions whose queue or dead-letter queue has the name.
-func (v *View) topicsSendingTo(name engine.QueueName) (effects []Effect, _ error) {
-	for _, f := range v.All.Feeds(name) {
-		if f.Subscription.State != topic.Confirmed || !v.SeesTopic(f.Topic.Topic) {
+// TopicsSendingTo describes what deleting a queue does to the subscriptions that have it as their queue or
+// dead-letter queue. It omits the topics that the caller may not see.
+func (s Scope) TopicsSendingTo(name engine.QueueName) (effects []Effect, _ error) {
+	senders, err := s.Topics.Senders(s.ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, sender := range senders[name] {
+		if !s.SeesTopic(sender.Topic) {
 			continue
 		}
 
-		from := v.TopicLabel(f.Topic.Name)
-		switch fallback := f.Subscription.DeadLetterQueue; {
-		case f.DeadLetters:
+		from := s.TopicLabel(sender.Topic.Name)
+		fallback := sender.Subscription.DeadLetterQueue
+		switch {
+		case sender.Subscription.Queue != name:
 			effects = append(effects, Warning("topic-dead-letters:"+from,
 				"A subscription of the topic %s uses %s as its dead-letter queue. Messages that it cannot deliver will be dropped.", from, name.Name))
-		case fallback != name && v.All.Find(fallback) != nil:
+		case fallback != name && s.exists(fallback):
 			effects = append(effects, Warning("topic:"+from,
 				"The topic %s delivers to %s. These messages will go to the subscription's dead-letter queue %s.", from, name.Name, fallback.Name))
 		default:
@@ -185,16 +192,22 @@ func (v *View) topicsSendingTo(name engine.QueueName) (effects []Effect, _ error
 		}
 	}
 
-	removedFrom, err := v.Topics.DeadLetterQueuesOfRemoved(v.ctx)
+	removedFrom, err := s.Topics.DeadLetterQueuesOfRemoved(s.ctx)
 	if err != nil {
 		return nil, err
 	}
-	if from, ok := removedFrom[name]; ok && v.SeesTopic(&topic.Topic{Name: from}) {
-		effects = append(effects, Warning("topic-dead-letters:"+v.TopicLabel(from),
+	if from, ok := removedFrom[name]; ok && s.SeesTopic(&topic.Topic{Name: from}) {
+		effects = append(effects, Warning("topic-dead-letters:"+s.TopicLabel(from),
 			"A removed subscription of the topic %s still has messages to deliver. Those that fail will be dropped instead of going to %s.",
-			v.TopicLabel(from), name.Name))
+			s.TopicLabel(from), name.Name))
 	}
 	return effects, nil
+}
+
+// exists reports whether a queue is known to exist.
+func (s Scope) exists(name engine.QueueName) bool {
+	_, err := s.Engine.LookupName(s.ctx, name)
+	return err == nil
 }
 
 // alarmsCoveringOnly returns the alarms that cover no queue except these. An alarm on all queues does not depend on

@@ -136,7 +136,7 @@ var adviceOfQueuesAPI = map[string]string{
 	"policy_not_found":           "The queue has no access policy, so only the policies of its callers apply.",
 	"method_not_allowed":         "Use a method named in the error.",
 	"invalid_range":              "Request a byte range within the message body.",
-	"queue_in_use":               "Request the queue's dead-letter-sources to see which queues use it.",
+	"queue_in_use":               "Request the queue's dead-letter-sources to see which queues use it, or check its topic subscriptions.",
 	"queue_name_taken":           "Find the queue with ?name=, and change it with PATCH.",
 	"queue_limit_exceeded":       "Delete unused queues, or raise --max-queues. To have more than 1,000 queues in a project, create them through the SQS API.",
 	"subscription_exists":        "A queue can have only one subscription. Change it with PATCH.",

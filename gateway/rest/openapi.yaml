@@ -57,7 +57,7 @@ paths:
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: DeleteQueue
-      summary: Delete a queue, unless another queue uses it as a dead-letter queue
+      summary: Delete a queue, unless another queue or a topic subscription sends to it
       responses:
         '204':
           description: The queue was deleted with its messages and subscription.

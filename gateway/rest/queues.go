@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
@@ -140,13 +141,15 @@ func (api *API) deleteQueue(r *request) (any, error) {
 		return nil, err
 	}
 
-	if isUsed := api.options.TakesTopicDeadLetters; isUsed != nil {
-		used, err := isUsed(r.ctx, g.Name)
+	if api.options.Effects != nil {
+		// The caller may not see every topic, so the error names none.
+		topics, err := api.options.Effects.For(r.ctx, effects.ServerCaller(g.Name.Namespace)).TopicsSendingTo(g.Name)
 		if err != nil {
 			return nil, err
 		}
-		if used {
-			return nil, jsonapi.Errorf(http.StatusConflict, "queue_in_use", "This is the dead-letter queue of a topic subscription. Change that subscription's RedrivePolicy first.")
+		if len(topics) > 0 {
+			return nil, jsonapi.Errorf(http.StatusConflict, "queue_in_use",
+				"A topic subscription sends its messages or dead letters to this queue. Delete or change that subscription first.")
 		}
 	}
 

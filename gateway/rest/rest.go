@@ -2,12 +2,12 @@ package rest
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"net/http"
 	"strings"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/gateway"
@@ -33,8 +33,8 @@ type Options struct {
 	Engine        *engine.Engine
 	Subscriptions *subscription.Service
 	Limits        Limits
-	// TakesTopicDeadLetters reports whether a queue is the dead-letter queue of a topic subscription. It may be nil.
-	TakesTopicDeadLetters func(context.Context, engine.QueueName) (bool, error)
+	// Effects finds the topics that send to a queue. It is nil if there are no topics.
+	Effects *effects.Service
 }
 
 // API serves the Queues API. Create it with [New].

@@ -8,7 +8,10 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/alecthomas/kong"
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
@@ -31,8 +34,6 @@ type action struct {
 
 	// preview receives the response to the dry run, if the command needs its details.
 	preview interface{ Previewed() *apitypes.Preview }
-	// refuse returns the error for a warning that needs a flag, such as --force, or nil. It may be nil.
-	refuse func(warning apitypes.Effect) error
 	// confirm asks the user after the effects have been printed. If it is nil, the command asks nothing,
 	// and only the warnings are printed.
 	confirm func() error
@@ -99,15 +100,7 @@ func (a action) asAgreed() action {
 // agree prints the effects, and returns nil if the user agrees to them.
 func (s *session) agree(a action, effects []apitypes.Effect) error {
 	if a.agreed {
-		return nil
-	}
-
-	for _, effect := range effects {
-		if effect.Warning && a.refuse != nil {
-			if err := a.refuse(effect); err != nil {
-				return err
-			}
-		}
+		return s.acceptLosses(effects)
 	}
 
 	for _, effect := range effects {
@@ -116,10 +109,63 @@ func (s *session) agree(a action, effects []apitypes.Effect) error {
 		}
 	}
 
-	if a.confirm == nil {
-		return nil
+	if err := s.acceptLosses(effects); err != nil || a.confirm == nil {
+		return err
 	}
 	return a.confirm()
+}
+
+// acceptLosses returns nil if the user accepts each printed effect that the server marks as a loss, by a flag or by an
+// answer. --yes is not enough, because it confirms only the action itself.
+func (s *session) acceptLosses(effects []apitypes.Effect) error {
+	var open []apitypes.Effect
+	advice := "answer in a terminal, without --yes"
+	for _, effect := range effects {
+		if !effect.Loss || slices.Contains(s.acceptedLosses, effect) {
+			continue
+		}
+
+		flag := s.flagAccepting(effect)
+		if flag != nil && flag.Target.Bool() {
+			continue
+		}
+		if flag != nil {
+			advice = "add --" + flag.Name
+		}
+		open = append(open, effect)
+	}
+
+	if len(open) == 0 {
+		return nil
+	}
+	isAskable := s.interactive && !slices.ContainsFunc(s.commandFlags, func(f *kong.Flag) bool { return f.Name == "yes" && f.Target.Bool() })
+	if !isAskable || (confirmation{}).confirm(s.streams, "This can lose or reorder messages. Accept that?") != nil {
+		return usage("nothing was changed, because this can lose or reorder messages; to accept that, %s", advice)
+	}
+
+	s.acceptedLosses = append(s.acceptedLosses, open...)
+	return nil
+}
+
+// flagAccepting returns the command's flag that accepts a loss, or nil. That is --force, unless the "accepts" tag of
+// another flag has the start of the loss's code.
+func (s *session) flagAccepting(loss apitypes.Effect) (force *kong.Flag) {
+	for _, flag := range s.commandFlags {
+		if flag.Tag.Has("accepts") && strings.HasPrefix(loss.Code, flag.Tag.Get("accepts")) {
+			return flag
+		}
+		if flag.Name == "force" {
+			force = flag
+		}
+	}
+	return force
+}
+
+// printWarnings prints the warnings of dry runs.
+func (s *session) printWarnings(previews ...apitypes.Preview) {
+	for _, warning := range warningsOf(previews...) {
+		printEffect(s.errOut, warning)
+	}
 }
 
 // warningsOf returns the distinct warnings of previews, so that a command on many queues prints each warning once.

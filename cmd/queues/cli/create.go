@@ -11,8 +11,9 @@ import (
 
 // createCommand is "queues create".
 type createCommand struct {
-	Name string `arg:"" queue:"" name:"queue" help:"Name of the queue. A name ending in .fifo creates a FIFO queue."`
-	FIFO bool   `name:"fifo" help:"Create a FIFO queue, adding .fifo to the name if necessary."`
+	Name  string `arg:"" queue:"" name:"queue" help:"Name of the queue. A name ending in .fifo creates a FIFO queue."`
+	FIFO  bool   `name:"fifo" help:"Create a FIFO queue, adding .fifo to the name if necessary."`
+	Force bool   `help:"Create the queue even if its messages would expire before their delay ends."`
 	settingFlags
 	Flags
 }

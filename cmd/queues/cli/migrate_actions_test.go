@@ -247,7 +247,7 @@ func TestRepeatedSwitchAppliesARemovalOnlyWithItsFlag(t *testing.T) {
 	m.clock.Advance(2 * time.Minute) // a sync does not overwrite a recent change
 	m.mustRun(attach)
 
-	m.run(typed(""), "migrate switch jobs --to local --yes").wantExit(1, "the queue itself", "add --accept-removals")
+	m.run(piped(""), "migrate switch jobs --to local --yes --force").wantExit(2, "the queue itself", "add --accept-removals")
 	m.run(typed(""), "migrate switch --queue * --to local --yes").wantExit(0, "Already in stage local")
 	m.wantListed("jobs local")
 

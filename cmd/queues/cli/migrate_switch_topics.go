@@ -22,14 +22,16 @@ func (c *migrateSwitchCommand) switchTopics(ctx context.Context, s *session, nam
 		return refusals
 	}
 
+	if c.DryRun {
+		s.printWarnings(slices.Collect(maps.Values(previews))...)
+		return refusals
+	}
+
 	all := c.action(s, "")
 	if !c.SendersPaused {
 		all.confirm = nil
 	}
-	if c.DryRun {
-		all = action{}
-	}
-	if err := s.agree(all, warningsOf(slices.Collect(maps.Values(previews))...)); err != nil || c.DryRun {
+	if err := s.agree(all, warningsOf(slices.Collect(maps.Values(previews))...)); err != nil {
 		return errors.Join(refusals, err)
 	}
 

@@ -1,12 +1,10 @@
 package cli_test
 
 import (
-	"net/http"
 	"strings"
 	"testing"
 
 	"queues/cmd/queues/server"
-	"queues/gateway/gatewaytest"
 )
 
 // queueExists reports whether the server has a queue.
@@ -171,23 +169,6 @@ func TestListOfIdleQueuesShowsTheirLastUse(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "unused")
 	w.run(typed(""), "list --only idle").wantExit(0, "last send", "last receive", "unused")
-}
-
-func TestQueuesAPIKeepsTheDeadLetterQueueOfASubscription(t *testing.T) {
-	t.Parallel()
-	w := newFixture(t, server.Config{}, "billing", "dead")
-	w.mustRun("topic create orders", "topic subscribe orders billing --dead-letter-queue dead")
-
-	request, err := http.NewRequest(http.MethodDelete, "http://"+w.app.Load().Addr()+"/v1/projects/000000000000/queues/dead", nil)
-	w.must(err)
-	request.Close = true
-	response, err := w.proxy.Client().Do(request)
-	w.must(err)
-
-	if got := gatewaytest.ReadResponse(t, response); got.StatusCode != http.StatusConflict || !strings.Contains(got.Text, "queue_in_use") {
-		t.Errorf("the deletion returned %d %s, want 409 queue_in_use", got.StatusCode, got.Text)
-	}
-	w.wantQueues("billing dead")
 }
 
 // Deleting a corrupt queue is the documented repair, so its preview must not depend on the queue's data.

@@ -95,6 +95,10 @@ type session struct {
 	*adminclient.Client
 	timeFormat
 	*streams
+	// commandFlags are the flags of the running command.
+	commandFlags []*kong.Flag
+	// acceptedLosses are the losses that the user has accepted by an answer.
+	acceptedLosses []apitypes.Effect
 }
 
 // withSession calls run with a session for the flags. The text of its error is safe to print.

@@ -60,7 +60,7 @@ func TestTopicChangesAfterPreview(t *testing.T) {
 		given:      topicAndQueues,
 		command:    "topic subscribe orders jobs",
 		change:     runsCommands("delete jobs --yes"),
-		wantExit:   1,
+		wantExit:   2,
 		wantOutput: []string{"queue jobs does not exist"},
 		check:      wantsOutput("topic show orders", `"subscriptionCount":0`),
 	}, {

@@ -29,7 +29,7 @@ type topicSubscribeCommand struct {
 	DeliveryPolicy    *string `group:"Settings" placeholder:"JSON" help:"SNS delivery policy, which sets the retries of an HTTP endpoint."`
 	DeadLetterQueue   *string `group:"Settings" aliases:"dlq" xor:"dead" placeholder:"QUEUE" help:"Queue for messages that cannot be delivered to the subscriber."`
 	NoDeadLetterQueue bool    `group:"Settings" xor:"dead" help:"Remove the dead-letter queue from an existing subscription."`
-	Force             bool    `help:"Subscribe even if a queue does not exist yet. Messages for a missing queue are dropped."`
+	Force             bool    `help:"Subscribe even if a queue does not exist yet or rejects the topic, which drops its messages."`
 	Flags
 }
 
@@ -81,7 +81,6 @@ func (c *topicSubscribeCommand) Run(ctx context.Context, s *session) error {
 
 	var preview apitypes.Preview
 	a.preview = &preview
-	a.refuse = c.refuseMissingQueue
 
 	var after verbatim[apitypes.TopicDetail]
 	if err := s.act(ctx, a, &after); err != nil {
@@ -136,16 +135,6 @@ func (c *topicSubscribeCommand) action(t *apitypes.TopicDetail) (action, error) 
 		TopicSubscriptionSettings: settings,
 	}
 	return action{method: http.MethodPost, path: topicPath(t.Name) + "/subscriptions", body: request}, nil
-}
-
-// refuseMissingQueue makes a queue that does not exist need --force, because its name may be misspelled.
-func (c *topicSubscribeCommand) refuseMissingQueue(warning apitypes.Effect) error {
-	queue, isMissing := strings.CutPrefix(warning.Code, apitypes.EffectMissingQueue+":")
-	if !isMissing || c.Force {
-		return nil
-	}
-	return fmt.Errorf(`%s Create it with "queues create %s%s", pass --force to subscribe anyway, or use --url for an HTTP endpoint`,
-		warning.Text, queue, c.namespaceFlags())
 }
 
 // report prints which subscription the topic has gained or changed, and why it may not get messages yet.

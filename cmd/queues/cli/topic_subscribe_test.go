@@ -39,8 +39,8 @@ func TestQueuesSubscribeToATopic(t *testing.T) {
 	w := newFixture(t, server.Config{}, "all", "europe", "dead")
 	w.run(typed(""), "topic create orders").wantExit(0)
 
-	w.run(typed(""), "topic subscribe orders typo").wantExit(1, "queue typo does not exist", "--force")
-	w.run(typed(""), "topic subscribe orders all --dead-letter-queue typo").wantExit(1, "queue typo does not exist")
+	w.run(typed(""), "topic subscribe orders typo").wantExit(2, "queue typo does not exist", "--force")
+	w.run(typed(""), "topic subscribe orders all --dead-letter-queue typo").wantExit(2, "queue typo does not exist")
 	w.run(typed(""), "topic subscribe orders later --force --dead-letter-queue dead").wantExit(0)
 
 	w.run(typed(""), "topic subscribe orders --queue all").wantExit(0, "Subscribed queue all to topic orders.")

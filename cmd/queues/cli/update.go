@@ -13,7 +13,7 @@ import (
 type updateCommand struct {
 	Name   string `arg:"" queue:"" name:"queue" help:"Name, URL or ARN of the queue."`
 	DryRun bool   `help:"Show what would change, without changing it."`
-	Force  bool   `help:"Shorten the retention period even if that deletes existing messages."`
+	Force  bool   `help:"Make the change even if messages would be lost, for example to a shorter retention period or a longer delay."`
 	settingFlags
 	Untag             []string `group:"Settings" sep:"none" placeholder:"KEY" help:"Tag to remove. Can be repeated."`
 	NoDeadLetterQueue bool     `group:"Dead letters" xor:"target,count" help:"Remove the redrive policy. The dead-letter queue itself is kept."`
@@ -42,12 +42,6 @@ func (c *updateCommand) Run(ctx context.Context, s *session) error {
 		return nil
 	}
 
-	a.refuse = func(warning apitypes.Effect) error {
-		if warning.Field != "retentionSeconds" || c.Force {
-			return nil
-		}
-		return usage("%s\nnothing was changed; pass --force to accept that these messages can be lost", terminal.Escape(warning.Text))
-	}
 	_, err = s.updateQueue(ctx, a)
 	return err
 }

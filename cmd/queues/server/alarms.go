@@ -4,10 +4,12 @@ import (
 	"context"
 	"net/url"
 
+	"queues/compat/effects"
 	"queues/engine/consumer"
 	"queues/engine/monitor"
 	"queues/engine/monitor/alarm"
 	"queues/engine/upstream"
+	"queues/gateway/requestlog"
 )
 
 // newAlarms creates the alarm service, which is idle until startConsumers runs.
@@ -36,8 +38,13 @@ func (c *Config) linkHost() string {
 	return "localhost"
 }
 
-// newMonitor creates the queue monitor for the admin API and the alarms. It does no work until it is read.
-func (s *Server) newMonitor() *monitor.Monitor {
+// openMonitor creates the monitor, with the request log that it reads and the rules that read it.
+// It does no work until it is read.
+func (s *Server) openMonitor() {
+	if s.config.Admin != off || s.audit != nil { // otherwise nobody could read it
+		s.calls = requestlog.New(s.config.Clock)
+	}
+
 	consumers := func() []consumer.Status { return s.cluster.WithConsumers(s.subscriptions.Consumers()) }
 	mon := monitor.New(s.engine, s.calls, consumers, s.log) // a nil call log is valid
 	mon.Alarms = s.alarms.Firing
@@ -45,5 +52,8 @@ func (s *Server) newMonitor() *monitor.Monitor {
 	mon.Topics = s.topics
 	mon.Upstreams = func() []upstream.Status { return s.cluster.WithHeldBack(s.upstreams.All()) }
 	mon.WithOtherNodes = s.cluster.WithFailingCalls
-	return mon
+	s.monitor = mon
+
+	s.effects = &effects.Service{Engine: s.engine, Monitor: mon, Topics: s.topics, Triage: s.triage, Alarms: s.alarms}
+	s.effects.OwnerOf = s.reconciler().OwnerOf
 }

@@ -63,9 +63,9 @@ func (s *Server) queuesAPI() gateway.API {
 		limits = rest.DefaultLimits()
 	}
 	return rest.New(rest.Options{
-		Engine:                s.engine,
-		Subscriptions:         s.subscriptions,
-		Limits:                limits,
-		TakesTopicDeadLetters: s.topics.IsDeadLetterQueue,
+		Engine:        s.engine,
+		Subscriptions: s.subscriptions,
+		Limits:        limits,
+		Effects:       s.effects,
 	})
 }

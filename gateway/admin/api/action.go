@@ -36,7 +36,7 @@ var (
 
 // scope returns the rules that decide what the request's changes do.
 func (r *request) scope() effects.Scope {
-	return r.api.effects.For(r.ctx, effects.Caller{Who: r.who, Home: r.space, Operator: r.operator})
+	return r.api.options.Effects.For(r.ctx, effects.Caller{Who: r.who, Home: r.space, Operator: r.operator})
 }
 
 // act plans an action. It then returns the preview for a dry run, and otherwise applies the action if the

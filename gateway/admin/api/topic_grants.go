@@ -44,7 +44,7 @@ func (g *topicGrants) planQueue(name engine.QueueName) error {
 	// Other errors do not matter, because subscribing needs no permission to inspect the queue.
 	if _, err := g.api.engine.Open(g.ctx, g.callerIn(name).Who(), engine.ActionInspect, name); engine.HasCode(err, engine.QueueNotFound) {
 		g.effects = append(g.effects, loss(apitypes.EffectMissingQueue+":"+name.Name,
-			"The queue %s does not exist in %s, so the topic cannot send messages to it.", name.Name, name.Region))
+			"The queue %s does not exist in %s, so the topic cannot send messages to it. Check the name, or create the queue first.", name.Name, name.Region))
 		return nil
 	}
 

@@ -99,7 +99,7 @@ export function ActionDialog<T>(props: Look & (WithPreview<T> | WithoutPreview))
         {button && (
           <button
             type="submit"
-            class={destroys ? 'destroy' : 'main'}
+            class={destroys || preview.effects.some(effect => effect.loss) ? 'destroy' : 'main'}
             disabled={disabled}
             aria-disabled={preview.isFresh || undefined}
             aria-busy={busy}

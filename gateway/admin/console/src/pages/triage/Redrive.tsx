@@ -57,7 +57,8 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   const dryRun = useDryRun(queue, hasTarget ? request : undefined)
   const plan = hasTarget && dryRun.phase !== 'partial' && dryRun.phase !== 'stopped' ? dryRun.data : undefined
   const n = plan?.count ?? 0
-  const accept = warningCodes(plan?.effects ?? [])
+  // A loss is left for the dialog of actAtOnce, because the button confirms only the redrive.
+  const accept = warningCodes(plan?.effects.filter(effect => !effect.loss) ?? [])
   const isFresh = useIsFresh(accept)
   const isReady = dryRun.phase === 'done' && n > 0 && !isFresh && !changes.some(lacksField)
   const trial = useTrial(JSON.stringify(request))
