@@ -78,7 +78,7 @@ func (s *Service) CopyForwarded(ctx context.Context, t *Topic, m Forwarded, queu
 
 func (s *Service) sendCopy(ctx context.Context, q *engine.Queue, m engine.NewMessage, existsOnAWS bool) error {
 	if !existsOnAWS {
-		_, err := s.engine.Local(q).Store(ctx, []engine.NewMessage{m}, nil)
+		_, err := s.engine.Local(q).Store(ctx, []engine.NewMessage{m})
 		return engine.RejectedBy(q, err)
 	}
 

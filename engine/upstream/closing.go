@@ -8,12 +8,14 @@ import (
 )
 
 // advanceToLocal runs until this node stops pulling. Whenever a switch to the Local stage is pending, it
-// moves the FIFO queue from Pull through Closing to Local as each step becomes safe.
+// moves the queue forward as each step becomes safe.
 func (p *puller) advanceToLocal(ctx context.Context) {
+	var checked time.Time
 	for p.term.Err() == nil {
 		changed := p.followed.next()
 		cached, _ := p.cached()
 		if !cached.isSwitchingToLocal() {
+			checked = time.Time{}
 			select {
 			case <-changed:
 			case <-p.term.Done():
@@ -21,26 +23,94 @@ func (p *puller) advanceToLocal(ctx context.Context) {
 			continue
 		}
 
+		// Looking for an obstacle costs reads, so it happens only before a step, and now and then for the status.
 		next := cached
-		p.advance(&next)
-		if next != cached {
-			_, _ = p.update(ctx, p.advance) // the next round tries again
+		p.advance(&next, readiness{obstacle: cached.Obstacle})
+		if next != cached || p.clock.Now().Sub(checked) >= p.options.Waits.Arrival {
+			checked = p.clock.Now()
+			p.takeStep(ctx, cached)
 		}
 		p.sleep(p.term, p.options.Waits.Arrival/10)
 	}
 }
 
-// advance updates the stage in s for a pending switch to Local, based on when this puller last saw a
-// backlog upstream and last caught up (see [state.advance]). It does nothing if pulling has stopped.
-func (p *puller) advance(s *state) {
+// readiness is what a step toward Local depends on, apart from the polls.
+type readiness struct {
+	obstacle string
+	// isEmpty is true if the upstream of a standard queue reports no available messages. The polls alone cannot show that
+	// such a queue has caught up, because delayed messages are always old.
+	isEmpty bool
+}
+
+// takeStep stores the next stage and the obstacle, if either has changed. After a failure, the next round tries again.
+func (p *puller) takeStep(ctx context.Context, cached state) {
+	r := readiness{obstacle: p.findObstacle(ctx, cached)}
+	if !p.isFIFO && r.obstacle == "" {
+		d, err := p.describe(ctx, p.options.Waits.Arrival)
+		r.isEmpty = err == nil && d.Counts.Visible == 0
+	}
+
+	next := cached
+	if p.advance(&next, r); next == cached {
+		return
+	}
+
+	_, _ = p.update(ctx, func(s *state) { p.advance(s, r) })
+	_, _ = p.refresh(ctx, p.id)
+	p.committer.refreshExemption(ctx)
+}
+
+// findObstacle repeats the checks of [Service.Switch] whose result can change while the switch is pending, and returns the
+// value of [state].Obstacle.
+func (p *puller) findObstacle(ctx context.Context, cached state) string {
+	q, err := p.engine.Lookup(ctx, engine.QueueKey{ID: p.id})
+	if err != nil {
+		return "the store to work again"
+	}
+
+	maxAge := p.options.Waits.Quiet
+	if cached.Stage == Closing {
+		maxAge = CountsTTL
+	}
+	var remote Description
+	if p.isFIFO {
+		remote, _ = p.describe(ctx, maxAge) // if the upstream fails, so do the polls that the switch depends on
+	}
+
+	switch {
+	case p.CannotPull(q) != "":
+		return "the queue's encryption key, which this server lacks"
+	case NeedsPause(q, &remote.Queue):
+		return "paused senders, because the FIFO queue has a delay now"
+	case !p.hasSpace(ctx, 0):
+		return "free space in the store, without which it cannot pull"
+	case !p.hasRoom(ctx, q):
+		return "consumers to bring the queue and its account under half of --max-queue-bytes and --max-account-bytes"
+	}
+	return ""
+}
+
+// advance updates s for a pending switch to Local, based on when this puller last saw a backlog upstream and last
+// caught up (see [state.advance]). It does nothing if pulling has stopped.
+func (p *puller) advance(s *state, r readiness) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if s.pulls() && p.term.Err() == nil {
+	if !s.pulls() || !s.isSwitchingToLocal() || p.term.Err() != nil {
+		return
+	}
+
+	s.Obstacle = r.obstacle
+	switch {
+	case s.Obstacle != "":
+		s.enter(Pull, p.clock.Now())
+	case p.isFIFO:
 		s.advance(p.options.Waits, p.clock.Now(), p.lastBacklog, p.lastCaughtUp)
+	case r.isEmpty, p.lastCaughtUp.Sub(p.lastBacklog) >= 2*p.options.Waits.Arrival:
+		s.enter(Local, p.clock.Now())
 	}
 }
 
-// noteBacklog records that an old message may still be upstream, which restarts the wait before a FIFO
+// noteBacklog records that an old message may still be upstream, which restarts the wait before the
 // queue may switch to the Local stage.
 func (p *puller) noteBacklog() {
 	p.mu.Lock()
@@ -48,7 +118,7 @@ func (p *puller) noteBacklog() {
 	p.lastBacklog = p.clock.Now()
 }
 
-// noteCaughtUp records that a poll at the given time found no backlog upstream, which lets a FIFO queue's
+// noteCaughtUp records that a poll at the given time found no backlog upstream, which lets the queue's
 // switch to the Local stage proceed.
 func (p *puller) noteCaughtUp(at time.Time) {
 	p.mu.Lock()

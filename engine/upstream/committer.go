@@ -23,13 +23,11 @@ type batch struct {
 	receivedAt time.Time
 	// claimEnds is the earliest time at which the messages can become visible upstream again.
 	claimEnds time.Time
-	// isPassing is true for a single FIFO message that was polled without room; see [puller.mayPass].
-	isPassing bool
 
 	// isSettled and err are guarded by the committer's committing semaphore.
 	isSettled bool
 	err       error
-	// stored are the messages that the commit has added to the queue, with their local sequence numbers.
+	// stored are the messages that the commit has added to the queue.
 	stored []Received
 }
 
@@ -76,6 +74,8 @@ type committer struct {
 	*link
 	// committing serializes commits, because each commit replaces the record of pulled IDs.
 	committing background.Semaphore
+	// prepaid is how many more bytes the queue's exemption covers. It is guarded by committing.
+	prepaid int64
 
 	mu      sync.Mutex
 	waiting []*batch
@@ -102,7 +102,7 @@ func (c *committer) commit(ctx context.Context, b *batch) error {
 		err := c.commitAll(ctx, group)
 		for _, member := range group {
 			failure := err
-			if failure != nil && len(group) > 1 { // a single batch may still fit within the queue's limit
+			if failure != nil && len(group) > 1 { // another batch may be at fault
 				failure = c.commitAll(ctx, []*batch{member})
 			}
 			if failure != nil { // otherwise keep any error that commitAll has set
@@ -191,7 +191,6 @@ func (c *committer) commitOnto(ctx context.Context, record engine.Record, group 
 	stored := 0
 	for i := range sent {
 		if !sent[i].Duplicate {
-			originals[i].Sequence = sent[i].Sequence
 			owners[i].stored = append(owners[i].stored, originals[i])
 			stored++
 		}
@@ -216,16 +215,17 @@ func (c *committer) store(ctx context.Context, messages []engine.NewMessage, ids
 	}
 
 	record.Value = ids.without(dropped, c.clock.Now()).encode()
-	sent, err := c.storeWithinShare(ctx, messages, &record)
-	c.noteHeldBack(isFull(err))
-	if isFull(err) {
+	if err := c.exempt(ctx, messages); err != nil {
+		c.noteOutcome(stepStore, err)
 		return nil, err
 	}
 
+	sent, err := c.local().StorePulled(ctx, messages, &record)
 	c.noteOutcome(stepStore, err)
 	if err != nil {
 		return nil, err
 	}
+	c.space.take(storedSize(messages))
 
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -80,14 +80,15 @@ func TestIdleUpstreamCostsOnePollAtATime(t *testing.T) {
 	})
 }
 
-func TestFullQueueCostsNoReceives(t *testing.T) {
+func TestFullDiskCostsNoReceives(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.limits.Queue = 1500
+		w.limitSpace(1000, 0)
 		n := w.start()
 		local, remote := n.pair("q", nil)
 		n.completeSwitch("q", upstream.Local)
 
 		local.send(strings.Repeat("a", 1000))
+		time.Sleep(time.Minute) // for the open poll to end
 		remote.send(strings.Repeat("b", 1000))
 		time.Sleep(time.Hour)
 		remote.wantCount(1)
@@ -249,7 +250,7 @@ func TestCheck(t *testing.T) {
 			},
 			{want: "stop Only one of the two is a FIFO", local: func(s *upstream.Subject) { s.Queue.Kind = engine.FIFO }},
 			{want: "stop The DeduplicationScope", suffix: ".fifo", local: func(s *upstream.Subject) { s.Queue.DedupPerGroup = true }},
-			{want: "note Pulling uses half of each storage limit", local: func(s *upstream.Subject) { s.HasStorageLimit = true }},
+			{want: "note The pull ignores the storage limits", local: func(s *upstream.Subject) { s.HasStorageLimit = true }},
 			{want: "stop Its dead letters would not be migrated. Give dead", remote: redriveTo("dead", upstreamtest.Home, 3)},
 			{want: "stop Its maxReceiveCount is 2", remote: redriveTo("dead", upstreamtest.Home, 2)},
 			{want: "stop It is a FIFO queue with a delay", suffix: ".fifo", remote: func(s *engine.Settings) { s.Delay = time.Second }},
@@ -350,18 +351,6 @@ func TestLagAndFailureOfAPullEndWithItsLease(t *testing.T) {
 		if got := n.status("q"); got.Lag != 0 || got.Failure != nil {
 			w.Errorf("got the lag %v and the failure %+v, want neither", got.Lag, got.Failure)
 		}
-	})
-}
-
-func TestBatchBeyondTheByteLimitArrivesInParts(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.limits.Queue = 5000
-		n := w.start()
-		local, remote := n.pair("q.fifo", nil)
-		bodies := fmt.Sprintf("a1%s a2%[1]s a3%[1]s a4%[1]s", strings.Repeat("x", 2000))
-		remote.send(bodies)
-		n.startSwitch("q.fifo", upstream.Pull)
-		local.wantDrain(bodies)
 	})
 }
 

@@ -4,17 +4,10 @@ import (
 	"context"
 	"errors"
 	"time"
-
-	"queues/engine"
 )
 
 // A batch that cannot be committed is held: it stays hidden upstream while the commit is retried, because each new
 // receive would count toward the upstream's maxReceiveCount.
-
-// endsRetries reports whether a commit's error makes another attempt pointless.
-func endsRetries(err error) bool {
-	return errors.Is(err, errClaimEnded) || engine.HasCode(err, engine.QueueNotFound)
-}
 
 // sleepWithClaim extends a batch's claim if that is due, and then waits for d. It returns false if holding has ended.
 //
@@ -28,7 +21,7 @@ func (l *link) sleepWithClaim(ctx, holding context.Context, b *batch, d time.Dur
 }
 
 // sleepBeforeCommit is like [link.sleepWithClaim], but then ends the claim if the upstream no longer has a message of the
-// batch. Otherwise the room that a purge makes would go to messages that it has deleted upstream.
+// batch. Otherwise the commit would store messages that a purge has deleted upstream.
 func (l *link) sleepBeforeCommit(ctx, holding context.Context, b *batch, d time.Duration) bool {
 	if !l.sleepWithClaim(ctx, holding, b, d) {
 		return false
@@ -41,23 +34,6 @@ func (l *link) sleepBeforeCommit(ctx, holding context.Context, b *batch, d time.
 		b.claimEnds = l.clock.Now()
 	}
 	return true
-}
-
-// commitIndividually moves a batch's messages individually until a commit fails or one message is left, because
-// the whole batch may exceed a storage limit. It reports whether it has moved any.
-func (l *link) commitIndividually(ctx context.Context, b *batch, deleteStored func(*batch)) (hasMoved bool) {
-	for len(b.messages) > 1 {
-		first := &batch{messages: b.messages[:1], receivedAt: b.receivedAt, claimEnds: b.claimEnds}
-		if l.committer.commit(ctx, first) != nil {
-			break
-		}
-
-		deleteStored(first)
-		b.messages = b.messages[1:]
-		b.stored = append(b.stored, first.stored...)
-		hasMoved = true
-	}
-	return hasMoved
 }
 
 // hold retries the commit of a batch that was polled in Proxy. It works in the background, so that the receive can
@@ -82,12 +58,11 @@ func (l *link) hold(b *batch) {
 }
 
 // retryPolled commits a held batch, and leaves the messages that must be released in b. A group whose local messages
-// run out is delivered from the upstream instead, so it never waits for room that another group has taken.
+// run out is delivered from the upstream instead, so it never waits for space that another group has taken.
 func (l *link) retryPolled(ctx context.Context, b *batch) {
 	defer l.noteHeldBack(false)
 
-	deleteStored := func(stored *batch) { l.committer.deleteUpstream(stored) }
-	for delay := minRetryDelay; len(b.messages) > 0; delay = min(2*delay, maxRoomDelay) {
+	for delay := minRetryDelay; len(b.messages) > 0; delay = min(2*delay, sizeInterval) {
 		// The batch hides its groups from the pull, so Closing must wait for it.
 		current, err := l.current(ctx)
 		if err == nil && (!current.exists() || current.Paused) {
@@ -107,10 +82,23 @@ func (l *link) retryPolled(ctx context.Context, b *batch) {
 		b.messages = local
 		l.buffer(ctx, pollResult{messages: free, receivedAt: b.receivedAt, isPulled: true})
 
-		l.commitIndividually(ctx, b, deleteStored)
-		if len(b.messages) == 1 && l.committer.commit(ctx, b) == nil {
-			deleteStored(b)
+		if len(b.messages) > 0 && l.moveToLocal(ctx, b) == nil {
 			b.messages = nil
 		}
 	}
+}
+
+// moveToLocal commits a batch that was polled in Proxy, and deletes it upstream.
+func (l *link) moveToLocal(ctx context.Context, b *batch) error {
+	hasSpace := l.hasSpace(ctx, 0)
+	l.noteHeldBack(!hasSpace)
+	if !hasSpace {
+		return errNoSpace
+	}
+
+	if err := l.committer.commit(ctx, b); err != nil {
+		return err
+	}
+	l.committer.deleteUpstream(b)
+	return nil
 }

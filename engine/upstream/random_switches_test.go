@@ -3,6 +3,7 @@ package upstream_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -30,7 +31,16 @@ type switchTest struct {
 	kills    atomic.Int64
 	// beforeSwitch runs before each switch. It may be nil.
 	beforeSwitch func()
+
+	// slow has the bodies of the slow groups' messages that have not been processed. Consumers fail on them while the
+	// producers are sending.
+	slow sync.Map
+	// redrive is the local queue's redrive policy, or nil.
+	redrive *engine.Redrive
 }
+
+// slowRetry is how long a consumer hides a message of a slow group.
+const slowRetry = 20 * time.Minute
 
 func (t *switchTest) anyNode() *node { return t.slots[t.random.IntN(len(t.slots))].Load() }
 
@@ -71,6 +81,7 @@ func (t *switchTest) consume() {
 		until := time.Now().Add(visibility)
 		p := engine.ReceiveParams{Max: 1 + t.random.IntN(10), Wait: time.Duration(t.random.IntN(3)) * 10 * time.Second, Visibility: &visibility}
 		res, err := t.anyNode().queue(t.name).open(engine.ActionReceive).Receive(t.Context(), p)
+		res.Messages = slices.DeleteFunc(res.Messages, t.handleSlow)
 		var batch []upstreamtest.Delivery
 		for _, d := range res.Messages {
 			batch = append(batch, upstreamtest.Delivery{Body: d.Body, ID: d.ID.String()})
@@ -93,6 +104,23 @@ func (t *switchTest) consume() {
 			t.failures.Add(1)
 		}
 	}
+}
+
+// handleSlow reports whether a message belongs to a slow group, and then postpones or deletes it.
+func (t *switchTest) handleSlow(d engine.Delivery) bool {
+	if !strings.HasSuffix(d.Body, " slow") {
+		return false
+	}
+
+	// After a failed call, the message returns.
+	q := t.anyNode().queue(t.name)
+	if t.sending.Load() {
+		q.open(engine.ActionChangeVisibility).ChangeVisibility(t.Context(), engine.ChangeHandlesParams{Changes: []engine.HandleChange{{Handle: d.Handle, Timeout: slowRetry}}})
+		return true
+	}
+	t.slow.Delete(d.Body)
+	q.open(engine.ActionAcknowledge).Acknowledge(t.Context(), engine.AcknowledgeHandlesParams{Handles: []string{d.Handle}})
+	return true
 }
 
 // replace kills a node, at once or at its next commit of pulled messages, and starts another.
@@ -141,7 +169,15 @@ func (t *switchTest) run(switches int, withFaults bool) (cutovers int) {
 	for i := range t.slots {
 		t.slots[i].Store(t.start())
 	}
-	local, _ := t.anyNode().pair(t.name, nil)
+	if t.redrive != nil {
+		t.anyNode().create(t.redrive.Target.Name)
+		t.anyNode().create("bystander")
+	}
+	address := t.aws.Create(t.name, nil)
+	upstreamtest.Create(t, t.anyNode().engine, named(t.name), func(s *engine.Settings) { s.Redrive = t.redrive })
+	_, err := t.anyNode().Add(t.Context(), anybody, named(t.name), address, upstream.Proxy)
+	t.check(err)
+	local := t.anyNode().queue(t.name)
 	t.ledger.Ordered = local.open(engine.ActionSend).Kind == engine.FIFO
 	t.aws.SetHook(t.unreliable(withFaults))
 
@@ -178,6 +214,9 @@ func (t *switchTest) run(switches int, withFaults bool) (cutovers int) {
 
 	t.sending.Store(false)
 	time.Sleep(5 * time.Minute)
+	if t.redrive != nil {
+		time.Sleep(slowRetry)
+	}
 	t.working.Store(false)
 	clients.Wait()
 	return cutovers
@@ -216,6 +255,61 @@ func TestRandomSwitchesWithLimitsAndChangingSettings(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+func TestRandomSwitchesWithSlowGroupsAndFailingConsumers(t *testing.T) {
+	switches := 100
+	if testing.Short() {
+		switches = 25
+	}
+	for name, dead := range map[string]string{"orders.fifo": "dead.fifo", "mails": "dead"} {
+		for _, withFaults := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ",faults=", withFaults), func(t *testing.T) {
+				inWorld(t, func(w *world) {
+					w.limits = engine.ByteLimits{Queue: 30_000, Account: 40_000}
+					test := &switchTest{world: w, name: name, random: seedtest.New(t), redrive: &engine.Redrive{Target: named(dead), MaxReceives: 3}}
+					round := 0
+					test.beforeSwitch = func() {
+						if round%20 == 5 {
+							test.sendSlowGroups(round)
+						}
+						round++
+
+						bystander := test.anyNode().queue("bystander")
+						bystander.send(numberedBodies("s", 10, 1000))
+						bystander.wantFirstReceives(10)
+					}
+
+					test.runAndVerify(switches, withFaults)
+					test.wantSlowMessagesKept()
+				})
+			})
+		}
+	}
+}
+
+// sendSlowGroups sends the upstream a message for each of 200 slow groups, which together exceed the limits.
+func (t *switchTest) sendSlowGroups(round int) {
+	remote := queue{w: t.world, engine: t.aws.Engine, name: engine.QueueName{Namespace: upstreamtest.Home, Name: t.name}}
+	text := fmt.Sprint(round, strings.Repeat("x", 500), " slow")
+	for group := range 200 {
+		t.slow.Store(fmt.Sprint(group, "-", text), true)
+	}
+	remote.sendToSlowGroups(200, text)
+}
+
+// wantSlowMessagesKept checks that each message of the slow groups was processed or is a dead letter.
+func (t *switchTest) wantSlowMessagesKept() {
+	dead := t.anyNode().queue(t.redrive.Target.Name)
+	for got := dead.receive(0); len(got) > 0; got = dead.receive(0) {
+		dead.delete(got)
+		for _, d := range got {
+			t.slow.Delete(d.Body)
+		}
+	}
+	for body := range t.slow.Range {
+		t.Fatalf("the message %.12q was neither processed nor dead-lettered", body)
 	}
 }
 

@@ -53,7 +53,7 @@ func (n *node) wantReturn(name string, sendersPaused bool, moved, remaining int6
 // store adds messages to the local queue in any stage.
 func (q queue) store(messages ...engine.NewMessage) {
 	q.w.Helper()
-	_, err := q.engine.Local(q.open(engine.ActionSend).Queue).Store(q.w.Context(), messages, nil)
+	_, err := q.engine.Local(q.open(engine.ActionSend).Queue).Store(q.w.Context(), messages)
 	q.w.check(err)
 }
 

@@ -1,125 +1,166 @@
 package upstream
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"queues/engine"
+	"queues/engine/internal/codec"
 )
 
-// A backlog can wait upstream, but a send cannot wait, so pulled messages get only a share of each storage limit.
-// The shares are in sixteenths.
-const (
-	// pollShare is where polling stops.
-	pollShare = 8
-	// commitShare leaves room for the polls that were open, whose batches would otherwise have to stay hidden upstream.
-	commitShare = 12
-	// consumerShare is how much of the account's limit a queue with consumers may pull after the account has
-	// reached pollShare, so that other queues' backlogs do not starve it.
-	consumerShare = 1
-	// passingShare is how much a FIFO queue may pull beyond pollShare, so that its groups get past a slow group.
-	passingShare = 1
-	// deadLetterShare is where even an emptied queue stops if its dead-letter queue holds more than consumerShare,
-	// because failing consumers would otherwise move the whole backlog into the account.
-	deadLetterShare = 14
-)
+// The pull ignores the storage limits, and an exemption ([engine.Settings].ExemptBytes) keeps its messages from taking the
+// room of senders. The exemption covers the whole queue until it is Local, and it becomes Local only when it has room.
 
-// maxRoomDelay is the longest time between two checks for room.
-const maxRoomDelay = time.Second
+// sizeInterval is how often a queue's size is read while something depends on it.
+const sizeInterval = time.Second
 
-// shareOf returns sixteenths of each limit, less the reserved bytes. A limit never becomes zero, which means no limit.
-func shareOf(limits engine.ByteLimits, sixteenths, reserved int64) engine.ByteLimits {
-	share := func(limit int64) int64 {
-		if limit == 0 {
-			return 0
-		}
-		return max(1, limit/16*sixteenths-reserved)
+// size holds the stored bytes of a queue, and of the dead-letter queues that depend on its exemption.
+type size struct {
+	own  int64
+	dead int64
+	// exemption is the queue's ExemptBytes.
+	exemption int64
+}
+
+func (s *Service) sizeOfQueue(ctx context.Context, id engine.QueueID) (size, error) {
+	stats, err := s.engine.Hidden().Stats(ctx, engine.StatsParams{Queue: id})
+	if err != nil {
+		return size{}, err
 	}
-	return engine.ByteLimits{Queue: share(limits.Queue), Account: share(limits.Account)}
+	q := stats.Queues[0].Queue
+	z := size{own: stats.Queues[0].Bytes, exemption: q.ExemptBytes}
+
+	byName := func(name engine.QueueName) *engine.Queue {
+		dead, _ := s.engine.LookupName(ctx, name) // a queue that cannot be found gets no dead letters
+		return dead
+	}
+	for dead := range q.DeadLetterQueues(byName) {
+		if dead.Exempt() == engine.AllBytes {
+			continue
+		}
+
+		stats, err := s.engine.Hidden().Stats(ctx, engine.StatsParams{Queue: dead.ID})
+		if err != nil {
+			return size{}, err
+		}
+		z.dead += stats.Queues[0].Bytes
+	}
+	return z, nil
 }
 
-func isFull(err error) bool {
-	return engine.HasCode(err, engine.QueueFull) || engine.HasCode(err, engine.AccountFull)
+// fits reports whether a queue would leave half of each limit to senders without its exemption, after it has stored
+// incoming bytes. A queue that is nearly empty needs only an account that is not nearly full.
+func (s *Service) fits(ctx context.Context, q *engine.Queue, z size, incoming int64) bool {
+	limits := s.engine.MaxBytes()
+	if limits.Queue > 0 && z.own+incoming > limits.Queue/2 {
+		return false
+	}
+	if limits.Account == 0 {
+		return true
+	}
+
+	added := min(z.own, z.exemption) + min(z.dead, z.exemption) + incoming
+	room := limits.Account/2 - added
+	if added <= limits.Account/100 {
+		room = limits.Account / 10 * 9
+	}
+	return room > 0 && s.engine.Local(q).CheckSize(ctx, engine.ByteLimits{Account: room}) == nil
 }
 
-// checkRoom returns QueueFull or AccountFull unless polls that bring expectedBytes fit in the pull's share.
-func (l *link) checkRoom(ctx context.Context, expectedBytes int64) error {
-	limits := l.engine.MaxBytes()
-	if limits == (engine.ByteLimits{}) {
+// hasRoom reports whether a queue is small enough to become Local. Its dead letters do not hold it back.
+func (s *Service) hasRoom(ctx context.Context, q *engine.Queue) bool {
+	if !s.hasLimits() {
+		return true
+	}
+
+	z, err := s.sizeOfQueue(ctx, q.ID)
+	return err == nil && s.fits(ctx, q, size{own: z.own, exemption: z.exemption}, 0)
+}
+
+func (s *Service) hasLimits() bool { return s.engine.MaxBytes() != engine.ByteLimits{} }
+
+// followSize keeps the exemption up to date until the lease ends, and once more for a rollback that has ended it.
+func (p *puller) followSize(ctx context.Context) {
+	for p.sleep(p.term, sizeInterval) {
+		p.committer.refreshExemption(ctx)
+	}
+	p.committer.refreshExemption(ctx)
+}
+
+// refreshExemption adjusts the exemption to the stage and the size. After a failure, the next commit or refresh does that.
+func (c *committer) refreshExemption(ctx context.Context) {
+	select {
+	case c.committing <- struct{}{}:
+		defer c.committing.Release()
+		_ = c.exempt(ctx, nil)
+	case <-ctx.Done():
+	}
+}
+
+// exempt stores the exemption that the queue needs before it gets messages. The caller must hold c.committing.
+func (c *committer) exempt(ctx context.Context, messages []engine.NewMessage) error {
+	cached, _ := c.cached()
+	if !c.hasLimits() || !cached.exists() {
 		return nil
 	}
 
-	err := l.local().CheckSize(ctx, shareOf(limits, pollShare, expectedBytes))
-	if !engine.HasCode(err, engine.AccountFull) || !l.hasConsumers() {
+	q, err := c.engine.Lookup(ctx, engine.QueueKey{ID: c.id})
+	if err != nil {
 		return err
 	}
-	return l.local().CheckSize(ctx, engine.ByteLimits{
-		Queue:   shareOf(limits, consumerShare, expectedBytes).Account,
-		Account: shareOf(limits, commitShare, expectedBytes).Account,
-	})
-}
 
-// hasConsumers reports whether anything consumes the queue through this server.
-func (l *link) hasConsumers() bool {
-	cached, _ := l.cached()
-	return cached.HasReceived || l.HasConsumer(l.name)
-}
-
-// isEmptied reports whether the queue has consumers, and no local message is left for them. Moving messages to the
-// dead-letter queue frees no space, so it does not count in an account that is almost full.
-func (l *link) isEmptied(ctx context.Context) bool {
-	if !l.hasConsumers() {
-		return false
-	}
-	counts, err := l.local().Counts(ctx)
-	return err == nil && total(counts) == 0 && !l.deadLettersFillAccount(ctx)
-}
-
-func (l *link) deadLettersFillAccount(ctx context.Context) bool {
-	limits := engine.ByteLimits{Account: l.engine.MaxBytes().Account}
-	redrive := l.currentQueue().Redrive
-	if limits.Account == 0 || redrive == nil || !isFull(l.local().CheckSize(ctx, shareOf(limits, deadLetterShare, 0))) {
-		return false
-	}
-
-	dead, err := l.engine.LookupName(ctx, redrive.Target)
-	if err != nil { // without that queue, no message is dead-lettered
-		return false
-	}
-	return isFull(l.engine.Local(dead).CheckSize(ctx, engine.ByteLimits{Queue: shareOf(limits, consumerShare, 0).Account}))
-}
-
-// storeWithinShare stores pulled messages and their record. An emptied queue gets a single message beyond the limits,
-// because neither a large message nor a full account may stop its consumers.
-func (l *link) storeWithinShare(ctx context.Context, messages []engine.NewMessage, record *engine.Record) ([]engine.Sent, error) {
-	sent, err := l.local().StoreWithin(ctx, shareOf(l.engine.MaxBytes(), commitShare, 0), messages, record)
-	if isFull(err) && len(messages) == 1 && l.isEmptied(ctx) {
-		return l.local().StoreWithin(ctx, engine.ByteLimits{}, messages, record)
-	}
-	return sent, err
-}
-
-// awaitRoom waits until the steady poll may start or the lease ends. Meanwhile the messages stay visible upstream,
-// which costs them no receive. isPassing is true if the poll has no room, and may take only a single message.
-func (p *puller) awaitRoom(ctx context.Context) (isPassing bool) {
-	defer p.noteHeldBack(false)
-
-	for delay := minRetryDelay; ; delay = min(2*delay, maxRoomDelay) {
-		// Any other error is left to the commit, which reports it.
-		if !isFull(p.checkRoom(ctx, p.lastBatchBytes.Load())) || p.isEmptied(ctx) {
-			return false
-		}
-		if p.mayPass(ctx) {
-			return true
-		}
-
-		d, err := p.describe(ctx, p.options.Waits.Poll)
-		p.noteHeldBack(err != nil || total(d.Counts) > 0)
-
-		isAwake := p.sleep(p.term, delay)
-		p.noteBacklog()
-		if !isAwake {
-			return false
+	wanted := int64(engine.AllBytes)
+	if cached.Stage == Local {
+		if wanted, err = c.exemptionInLocal(ctx, q, storedSize(messages)); err != nil {
+			return err
 		}
 	}
+	if wanted == q.ExemptBytes {
+		return nil
+	}
+
+	if err := c.engine.Local(q).SetExemptBytes(ctx, wanted); err != nil {
+		c.prepaid = 0
+		return err
+	}
+	return nil
+}
+
+// exemptionInLocal returns zero for a queue that fits. Otherwise the exemption grows by what is pulled, and shrinks with the
+// queue. It moves in steps of an eighth of a limit, because each change is a write.
+func (c *committer) exemptionInLocal(ctx context.Context, q *engine.Queue, incoming int64) (int64, error) {
+	if incoming == 0 && q.ExemptBytes == 0 {
+		return 0, nil
+	}
+
+	z, err := c.sizeOfQueue(ctx, q.ID)
+	if err != nil {
+		return 0, err
+	}
+	if c.fits(ctx, q, z, incoming) {
+		c.prepaid = 0
+		return 0, nil
+	}
+
+	limits := c.engine.MaxBytes()
+	step := 1 + min(cmp.Or(limits.Queue, limits.Account), cmp.Or(limits.Account, limits.Queue))/8
+	exemption := min(z.exemption, ((z.own+z.dead)/step+1)*step)
+	if c.prepaid -= incoming; c.prepaid < 0 {
+		exemption += step - c.prepaid
+		c.prepaid = step
+	}
+	return exemption, nil
+}
+
+// encryptionOverhead is more than encryption adds to a stored message.
+const encryptionOverhead = 128
+
+// storedSize returns at least the bytes that messages add to their queue.
+func storedSize(messages []engine.NewMessage) (bytes int64) {
+	for i := range messages {
+		m := &messages[i].Message
+		bytes += int64(len(codec.EncodeMessage(m)) + m.BodySize() + encryptionOverhead)
+	}
+	return bytes
 }

@@ -1,6 +1,7 @@
 package upstream_test
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -52,115 +53,316 @@ func (q queue) wantFirstReceives(count int) {
 	}
 }
 
-// pullDeadLetters switches queues that nobody consumes, each with a backlog of 75 kB, and returns their stored size.
-func (n *node) pullDeadLetters(names ...string) (bytes int64) {
-	for _, name := range names {
-		_, remote := n.pair(name, nil)
-		remote.send(numberedBodies("d", 75, 1000))
-		n.completeSwitch(name, upstream.Local)
-		time.Sleep(time.Minute)
-		bytes += n.queue(name).storedBytes()
+// limitSpace gives the store a size, which only the pull respects.
+func (w *world) limitSpace(bytes, margin int64) {
+	w.options.Space = func(ctx context.Context) (upstream.Space, error) {
+		stats, err := w.model.Stats(ctx, engine.StatsParams{})
+		space := upstream.Space{Free: bytes, Margin: margin}
+		for _, q := range stats.Queues {
+			space.Free -= q.Bytes
+		}
+		return space, err
 	}
-	return bytes
 }
 
-func TestBacklogLeavesHalfOfEachLimitToSenders(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.limits = engine.ByteLimits{Queue: 80_000, Account: 200_000}
+func (n *node) create(name string) queue {
+	upstreamtest.Create(n.w, n.engine, named(name), nil)
+	return n.queue(name)
+}
+
+// wantPending checks that a switch to local is blocked in pull, and what it waits for.
+func (n *node) wantPending(name, text string) {
+	n.w.Helper()
+	if s := n.status(name); s.Stage != upstream.Pull || !s.IsBlocked || !strings.Contains(s.WaitsFor, text) {
+		n.w.Fatalf("%s is in %s, waits for %q, and has IsBlocked %t; want it blocked in pull, waiting for %q", name, s.Stage, s.WaitsFor, s.IsBlocked, text)
+	}
+}
+
+// fill sends messages of 1 kB until the queue rejects one with the code, and returns how many it has accepted.
+func (q queue) fill(code engine.Code) int {
+	q.w.Helper()
+	for i := range 1000 {
+		if _, err := q.trySend(fmt.Sprint("f", i, strings.Repeat("x", 1000))); err != nil {
+			q.w.wantError(err, code, "full")
+			return i
+		}
+	}
+	q.w.Fatalf("%s has accepted 1,000 messages, want it to enforce its limit", q.name.Name)
+	return 0
+}
+
+func hideForTwelveHours(s *engine.Settings) { s.VisibilityTimeout = 12 * time.Hour }
+
+func TestQueueStaysInPullUntilItHasRoom(t *testing.T) {
+	forBothQueueTypes(t, func(w *world, name string) {
+		w.limits = engine.ByteLimits{Queue: 40_000, Account: 60_000}
 		n := w.start()
-		upstreamtest.Create(w, n.engine, named("unrelated"), nil)
+		local, remote := n.pair(name, nil)
+		remote.send(numberedBodies("a", 200, 1000))
 
-		// Polling stops at half of a limit, which the last batch can exceed.
-		const batchBytes = 11_000
-		if got := n.pullDeadLetters("a", "b", "c", "d", "e"); got > 100_000+batchBytes {
-			w.Errorf("the account has pulled %d bytes, want about half of its 200,000", got)
-		}
-		if got := n.queue("a").storedBytes(); got == 0 || got > 40_000 {
-			w.Errorf("a queue has pulled %d bytes, want up to half of its 80,000", got)
-		}
-		n.wantHeldBack("a", true)
-		n.wantHeldBack("e", true)
+		n.startSwitch(name, upstream.Local)
+		time.Sleep(time.Hour)
 
-		n.queue("a").send(numberedBodies("s", 35, 1000))
-		n.queue("unrelated").send(numberedBodies("s", 45, 1000))
+		n.wantPending(name, "under half of --max-queue-bytes")
+		remote.wantCount(0)
+		local.send("a-last")
+		other := n.create("other")
+		other.send(numberedBodies("s", 35, 1000))
+		other.wantFirstReceives(35)
+
+		local.wantFirstReceives(201)
+		n.completeSwitch(name, upstream.Local)
+		if got := local.fill(engine.QueueFull); got < 35 || got > 40 {
+			w.Errorf("the local queue has accepted %d messages of 1 kB, want its limit of 40 kB", got)
+		}
 	})
 }
 
-func TestHeldBackBacklogUsesNoReceivesAcrossRestarts(t *testing.T) {
+func TestSteadySendsDoNotLetABacklogExpire(t *testing.T) {
+	for _, isLocalFirst := range []bool{false, true} {
+		t.Run(fmt.Sprint("isLocalFirst=", isLocalFirst), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.limits = engine.ByteLimits{Queue: 40_000, Account: 60_000}
+				n := w.start()
+				local, remote := n.pair("q", nil)
+				remote.configure(func(q *engine.Queue) { q.Retention = time.Minute })
+				waiting := 0
+				if isLocalFirst {
+					n.completeSwitch("q", upstream.Local)
+					waiting = 30
+					local.send(numberedBodies("w", waiting, 1000))
+				}
+				remote.send(numberedBodies("b", 200, 1000))
+				n.startSwitch("q", upstream.Local)
+
+				for range 120 {
+					time.Sleep(time.Second)
+					got := local.receive(0)
+					local.delete(got)
+					local.send(numberedBodies("s", len(got), 1000))
+				}
+
+				local.wantFirstReceives(waiting + 200)
+			})
+		})
+	}
+}
+
+func TestPullOfALocalQueueLeavesSendersTheirRoomAndTheirLimit(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.limits.Queue = 80_000
+		w.limits = engine.ByteLimits{Queue: 40_000, Account: 100_000}
 		n := w.start()
-		n.pullDeadLetters("q")
+		local, remote := n.pair("q", nil)
+		n.completeSwitch("q", upstream.Local)
+
+		remote.send(numberedBodies("b", 200, 1000))
+		time.Sleep(time.Minute)
+
+		remote.wantCount(0)
+		sent := local.fill(engine.QueueFull)
+		if sent < 19 || sent > 50 {
+			w.Errorf("the queue has accepted %d messages of 1 kB, want between half of its 40 kB and a little more than all", sent)
+		}
+		n.create("other").send(numberedBodies("s", 35, 1000))
+
+		// The exemption ends with the backlog.
+		local.wantFirstReceives(200 + sent)
+		time.Sleep(time.Minute)
+		if got := local.fill(engine.QueueFull); got > 40 {
+			w.Errorf("the emptied queue has accepted %d messages of 1 kB, want its limit of 40 kB", got)
+		}
+	})
+}
+
+func TestLargeQueueEscapesAnOutageWithoutRejectingSends(t *testing.T) {
+	forBothQueueTypes(t, func(w *world, name string) {
+		w.limits = engine.ByteLimits{Queue: 40_000, Account: 60_000}
+		n := w.start()
+		local, remote := n.pair(name, nil)
+		remote.send(numberedBodies("a", 200, 1000))
+		n.startSwitch(name, upstream.Local)
+		time.Sleep(time.Minute)
+		w.aws.SetHook(func(upstream.Action, bool) error { return upstreamtest.ErrLost })
+
+		w.check(n.trySwitch(name, upstream.SwitchParams{To: upstream.Local, SendersPaused: name == "q.fifo"}))
+
+		local.send(numberedBodies("s", 35, 1000))
+		local.fill(engine.QueueFull)
+	})
+}
+
+func TestEmptyQueueBecomesLocalUnlessItsAccountIsNearlyFull(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Account = 100_000
+		n := w.start()
+		other := n.create("other")
+		n.pair("first", nil)
+		n.pair("second", nil)
+
+		other.send(strings.Repeat("x", 76_000))
+		n.completeSwitch("first", upstream.Local)
+
+		other.send(strings.Repeat("x", 20_000))
+		n.startSwitch("second", upstream.Local)
+		time.Sleep(time.Minute)
+		n.wantPending("second", "--max-account-bytes")
+	})
+}
+
+func TestDelayedStandardQueueCatchesUpUnderSteadySends(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Queue = 1_000_000
+		n := w.start()
+		local, _ := n.pair("q", func(s *engine.Settings) { s.Delay = 10 * time.Second })
+
+		for i := range 40 {
+			local.send("m")
+			time.Sleep(time.Second)
+			if i == 20 {
+				n.startSwitch("q", upstream.Local)
+			}
+		}
+
+		if got := n.status("q").Stage; got != upstream.Local {
+			w.Errorf("the stage is %s, want local", got)
+		}
+	})
+}
+
+func TestDelayThatAppearsDuringASwitchKeepsAFIFOQueueInPull(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.start()
+		_, remote := n.pair("q.fifo", nil)
+		n.startSwitch("q.fifo", upstream.Local)
+		for n.status("q.fifo").Stage != upstream.Closing {
+			time.Sleep(time.Second)
+		}
+
+		time.Sleep(40 * time.Second)
+		remote.configure(func(q *engine.Queue) { q.Delay = 15 * time.Minute })
+		time.Sleep(time.Hour)
+
+		n.wantPending("q.fifo", "has a delay")
+	})
+}
+
+func TestSlowGroupsBeyondTheLimitHoldBackOnlyThemselves(t *testing.T) {
+	for _, stage := range []upstream.Stage{upstream.Proxy, upstream.Pull} {
+		t.Run(string(stage), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.limits = engine.ByteLimits{Queue: 40_000, Account: 60_000}
+				n := w.start()
+				local, _ := n.pair("q.fifo", hideForTwelveHours)
+				n.completeSwitch("q.fifo", upstream.Pull)
+				held := local.holdSlowGroups(200)
+				n.completeSwitch("q.fifo", stage)
+				time.Sleep(time.Minute)
+
+				// Restarts must not use up the receives of the slow groups' messages.
+				for round := range 4 {
+					local.sendToSlowGroups(200, fmt.Sprint(round, strings.Repeat("x", 500)))
+					local.send(fmt.Sprint("a", round))
+					local.wantFirstReceives(1)
+					n.stop()
+					n = w.start()
+					local = n.queue("q.fifo")
+				}
+
+				n.create("other").send(numberedBodies("s", 35, 1000))
+				local.delete(held)
+				local.wantFirstReceives(800)
+			})
+		})
+	}
+}
+
+// sendToSlowGroups sends a message to each of count numbered groups.
+func (q queue) sendToSlowGroups(count int, text string) {
+	q.w.Helper()
+	for i := range count {
+		m := engine.Message{Body: fmt.Sprint(i, "-", text), Group: fmt.Sprint("slow", i)}
+		_, err := q.open(engine.ActionSend).Send(q.w.Context(), []engine.NewMessage{{Message: m}})
+		q.w.check(err)
+	}
+}
+
+// holdSlowGroups sends and receives the first message of count numbered groups.
+func (q queue) holdSlowGroups(count int) (held []engine.Delivery) {
+	q.sendToSlowGroups(count, "first")
+	for len(held) < count {
+		held = append(held, q.receive(20*time.Second)...)
+	}
+	return held
+}
+
+func TestDeadLettersOfABacklogDoNotStopOtherQueues(t *testing.T) {
+	for _, stage := range []upstream.Stage{upstream.Pull, upstream.Local} {
+		t.Run(string(stage), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.limits.Account = 100_000
+				n := w.start()
+				dead, _ := n.pair("dead", nil)
+				n.completeSwitch("dead", upstream.Local)
+				local, remote := n.pair("q", nil)
+				n.completeSwitch("q", stage)
+				local.configure(func(q *engine.Queue) {
+					q.VisibilityTimeout = time.Second
+					q.Redrive = &engine.Redrive{Target: named("dead"), MaxReceives: 1}
+				})
+
+				for range 20 {
+					remote.send(numberedBodies("m", 15, 1000))
+					for range 10 {
+						local.receive(2 * time.Second)
+					}
+				}
+				n.completeSwitch("q", upstream.Local)
+				time.Sleep(time.Minute)
+
+				dead.wantCount(300)
+				n.create("other").send(numberedBodies("s", 40, 1000))
+			})
+		})
+	}
+}
+
+func TestPullStopsBeforeTheDiskIsFullAndUsesNoReceives(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limitSpace(50_000, 25_000)
+		n := w.start()
+		_, remote := n.pair("q.fifo", nil)
+		remote.send(numberedBodies("a", 200, 1000))
+		n.startSwitch("q.fifo", upstream.Local)
 
 		for range 4 {
+			time.Sleep(5 * time.Minute)
 			n.kill()
 			n = w.start()
-			time.Sleep(5 * time.Minute)
+		}
+		time.Sleep(time.Minute)
+
+		n.wantHeldBack("q.fifo", true)
+		n.wantPending("q.fifo", "free space")
+		if got := n.queue("q.fifo").storedBytes(); got > 50_000+2*11_500 {
+			w.Errorf("the queue has pulled %d bytes, want at most two batches more than 50,000", got)
 		}
 
-		n.queue("q").wantFirstReceives(75)
-		n.wantHeldBack("q", false)
-	})
-}
-
-func TestLiveQueueFlowsWhileDeadLettersHoldHalfOfTheAccount(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.limits.Account = 200_000
-		n := w.start()
-		n.pullDeadLetters("a", "b", "c")
-		local, _ := n.pair("live.fifo", func(s *engine.Settings) { s.VisibilityTimeout = time.Hour })
-		n.completeSwitch("live.fifo", upstream.Pull)
-
-		// A consumer keeps one group's message, so the queue is never empty.
-		local.send("poison")
-		local.wantReceive("poison")
-		local.send(numberedBodies("m", 200, 1000))
-
-		began := time.Now()
-		local.wantFirstReceives(200)
-		if took := time.Since(began); took > 10*time.Second {
-			w.Errorf("200 messages took %v, want at most 10s", took)
-		}
-		n.wantHeldBack("c", true)
-	})
-}
-
-func TestEmptiedQueueFlowsInAFullAccount(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.limits = engine.ByteLimits{Queue: 20_000, Account: 20_000}
-		n := w.start()
-		upstreamtest.Create(w, n.engine, named("full"), nil)
-		n.queue("full").send(strings.Repeat("x", 19_000))
-		local, remote := n.pair("live", nil)
-		remote.send(numberedBodies("m", 25, 1000))
-		remote.send(strings.Repeat("y", 30_000))
-
+		// A queue whose consumers keep up is not held back.
+		live, _ := n.pair("live", nil)
 		n.completeSwitch("live", upstream.Pull)
+		live.send(numberedBodies("m", 50, 1000))
+		live.wantFirstReceives(50)
 
-		local.wantFirstReceives(26)
+		n.queue("q.fifo").wantFirstReceives(200)
+		time.Sleep(time.Minute)
+		n.wantHeldBack("q.fifo", false)
 	})
 }
 
-func TestFIFOQueueStaysInPullWhileItsBacklogIsHeldBack(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.limits.Queue = 40_000
-		n := w.start()
-		local, remote := n.pair("q.fifo", nil)
-		backlog := numberedBodies("a", 60, 1000)
-		remote.send(backlog)
-
-		n.startSwitch("q.fifo", upstream.Local)
-		time.Sleep(time.Hour)
-		local.send("a-last")
-
-		local.wantDrain(backlog + " a-last")
-	})
-}
-
-// rollBackFull returns a FIFO queue in proxy, which is nearly full of the local messages of the groups a and b. A
-// consumer holds the first message of each group.
-func rollBackFull(w *world) (n *node, local queue, held []engine.Delivery) {
-	w.limits.Queue = 10_000
+// rollBackWithoutSpace returns a FIFO queue in proxy, whose local messages of the groups a and b have taken the store's
+// space. A consumer holds the first message of each group.
+func rollBackWithoutSpace(w *world) (n *node, local queue, held []engine.Delivery) {
+	w.limitSpace(9000, 0)
 	n = w.start()
 	local, _ = n.pair("q.fifo", nil)
 	n.completeSwitch("q.fifo", upstream.Local)
@@ -174,9 +376,9 @@ func rollBackFull(w *world) (n *node, local queue, held []engine.Delivery) {
 	return n, local, held
 }
 
-func TestRollbackOfAFullQueueCostsNoReceives(t *testing.T) {
+func TestRollbackWithoutSpaceCostsNoReceives(t *testing.T) {
 	inWorld(t, func(w *world) {
-		n, local, held := rollBackFull(w)
+		n, local, held := rollBackWithoutSpace(w)
 		local.send(numberedBodies("a", 3, 1000))
 		for range 30 {
 			if got := local.receive(20 * time.Second); len(got) > 0 {
@@ -188,16 +390,49 @@ func TestRollbackOfAFullQueueCostsNoReceives(t *testing.T) {
 		local.send("c0")
 		local.wantFirstReceives(1)
 
-		// The group b still fills the queue.
+		// The group b still takes the space.
 		local.delete(held[:1])
 		local.wantFirstReceives(3)
 		n.wantHeldBack("q.fifo", false)
 	})
 }
 
+func TestStoreFailureAfterARollbackCostsNoReceives(t *testing.T) {
+	failing := map[string]func(engine.SendParams) bool{
+		"Commits": func(p engine.SendParams) bool { return p.Record != nil },
+		"Probes":  func(p engine.SendParams) bool { return p.Probe },
+	}
+	for name, fails := range failing {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				n := w.start()
+				local, remote := n.pair("q.fifo", hideForTwelveHours)
+				n.completeSwitch("q.fifo", upstream.Pull)
+				local.send("a0")
+				held := local.wantReceive("a0")
+				n.completeSwitch("q.fifo", upstream.Proxy)
+				time.Sleep(time.Minute)
+				remote.send("a1 a2")
+
+				n.failsSend.Store(&fails)
+				for range 30 {
+					res, err := local.open(engine.ActionReceive).Receive(w.Context(), engine.ReceiveParams{Max: 10, Wait: 20 * time.Second})
+					if len(res.Messages) > 0 {
+						w.Fatalf("Receive = %q, %v; want no messages while a consumer holds their group", bodiesOf(res.Messages), err)
+					}
+				}
+				n.failsSend.Store(nil)
+
+				local.delete(held)
+				local.wantFirstReceives(2)
+			})
+		})
+	}
+}
+
 func TestBatchThatIsHeldInProxyIsPulledInOrder(t *testing.T) {
 	inWorld(t, func(w *world) {
-		n, local, held := rollBackFull(w)
+		n, local, held := rollBackWithoutSpace(w)
 		later := numberedBodies("a", 3, 1000)
 		local.send(later)
 		local.wantReceive("")
@@ -211,41 +446,18 @@ func TestBatchThatIsHeldInProxyIsPulledInOrder(t *testing.T) {
 	})
 }
 
-func TestFailingConsumersCannotPullABacklogIntoTheDeadLetterQueue(t *testing.T) {
+func TestPurgeAlsoRemovesABatchThatWaitsForTheStore(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.limits.Account = 100_000
-		n := w.start()
-		upstreamtest.Create(w, n.engine, named("unrelated"), nil)
-		upstreamtest.Create(w, n.engine, named("dead"), nil)
-		local, remote := n.pair("q", nil)
-		remote.send(numberedBodies("m", 200, 1000))
-		n.completeSwitch("q", upstream.Local)
-		local.configure(func(q *engine.Queue) {
-			q.VisibilityTimeout = time.Second
-			q.Redrive = &engine.Redrive{Target: named("dead"), MaxReceives: 1}
-		})
-
-		for range 500 {
-			local.receive(2 * time.Second)
-		}
-
-		n.wantHeldBack("q", true)
-		n.queue("unrelated").send(numberedBodies("s", 10, 1000))
-	})
-}
-
-func TestPurgeAlsoRemovesABatchThatWaitsForRoom(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.limits.Queue = 10_000
 		n := w.start()
 		local, remote := n.pair("q", nil)
-		remote.send(numberedBodies("m", 10, 1000))
+		remote.send("a b c")
+		n.failsSend.Store(new(func(p engine.SendParams) bool { return p.Record != nil }))
 		n.completeSwitch("q", upstream.Pull)
 		time.Sleep(time.Minute)
-		n.wantHeldBack("q", true)
 
 		w.check(remote.open(engine.ActionPurge).Purge(w.Context()))
 		w.check(local.open(engine.ActionPurge).Purge(w.Context()))
+		n.failsSend.Store(nil)
 
 		time.Sleep(5 * time.Minute)
 		local.wantReceive("")

@@ -55,6 +55,8 @@ type Options struct {
 	MaxPolls int
 	// Memory bounds the messages that are being pulled, or are buffered in Proxy. Nil means no limit.
 	Memory Memory
+	// Space measures how much more the pull may store. Nil means no limit.
+	Space func(context.Context) (Space, error)
 }
 
 // Service routes calls and pulls messages for all queues with an upstream on one node. It is safe for
@@ -65,6 +67,7 @@ type Service struct {
 	clock      engine.Clock
 	leases     *lease.Set
 	proxyPolls chan struct{}
+	space      spaceCache
 
 	reconciler *background.Reconciler
 	attachment *Attachment

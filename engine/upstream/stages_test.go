@@ -245,7 +245,7 @@ func TestSizeLimitDoesNotApplyToPulledMessages(t *testing.T) {
 		large := engine.NewMessage{Message: engine.Message{ID: engine.MessageID{1}, Body: strings.Repeat("a", 3*engine.ChunkBytes)}}
 		q := *local.open(engine.ActionInspect).Queue
 		q.MaxMessageBytes = 1024
-		_, err := n.engine.Local(&q).Store(w.Context(), []engine.NewMessage{large}, nil)
+		_, err := n.engine.Local(&q).Store(w.Context(), []engine.NewMessage{large})
 		w.check(err)
 		local.wantCount(1)
 	})

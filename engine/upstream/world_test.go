@@ -90,6 +90,8 @@ type node struct {
 	losesLeases atomic.Bool
 	// atCommit, if set, runs before and after each commit of pulled messages.
 	atCommit atomic.Pointer[func(isDone bool)]
+	// failsSend, if set, selects the store's sends that fail.
+	failsSend atomic.Pointer[func(engine.SendParams) bool]
 }
 
 func (w *world) start() *node {
@@ -165,6 +167,10 @@ func (s *nodeStore) Send(ctx context.Context, p engine.SendParams) ([]engine.Sen
 		if at := s.n.atCommit.Load(); at != nil && p.Record != nil {
 			(*at)(isDone)
 		}
+	}
+
+	if fails := s.n.failsSend.Load(); fails != nil && (*fails)(p) {
+		return nil, &engine.Error{Code: engine.Unavailable, Text: "the store has failed"}
 	}
 
 	hook(false)

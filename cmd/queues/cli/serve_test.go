@@ -56,6 +56,7 @@ var settings = []struct {
 	{"--max-queues", "QUEUES_MAX_QUEUES", "7", func(c *server.Config) { c.MaxQueues = 7 }},
 	{"--max-queue-bytes", "QUEUES_MAX_QUEUE_BYTES", "2GiB", func(c *server.Config) { c.MaxQueueBytes = 2 << 30 }},
 	{"--max-account-bytes", "QUEUES_MAX_ACCOUNT_BYTES", "20GiB", func(c *server.Config) { c.MaxAccountBytes = 20 << 30 }},
+	{"--max-pull-bytes", "QUEUES_MAX_PULL_BYTES", "30GiB", func(c *server.Config) { c.MaxPullBytes = 30 << 30 }},
 }
 
 // defaults is the configuration without any flags.

@@ -28,6 +28,7 @@ func (s *Server) newUpstreams() *upstream.Service {
 		StartsPaused:          func(ctx context.Context) (bool, error) { return consumer.IsRestored(ctx, s.engine) },
 		Waits:                 upstreamWaits(),
 		Memory:                gatewayMemory{s},
+		Space:                 s.pullSpace,
 		Unprotected:           s.config.Insecure && s.credentials.keys == nil,
 		MaxPolls:              thisMachine().upstreamPolls(),
 	}
