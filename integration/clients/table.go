@@ -242,6 +242,13 @@ var clients = []client{
 		run:         []string{"node", "$home/js/v2.mjs"},
 	},
 	{
+		name:     "js-v2-profile",
+		protocol: "JSON",
+		operator: true,
+		npm:      []string{"aws-sdk@2.1693.0"},
+		run:      []string{"node", "$home/js/v2_profile.mjs"},
+	},
+	{
 		name:        "sqs-consumer",
 		protocol:    "JSON",
 		example:     sqsConsumerExample,

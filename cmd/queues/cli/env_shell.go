@@ -19,6 +19,8 @@ type shellSyntax struct {
 	set string
 	// unset formats a name. It is empty for fish, which cannot unset a universal variable for only one shell.
 	unset string
+	// escaper escapes a value between single quotes. A value may be a path in the user's home directory.
+	escaper *strings.Replacer
 	// fail makes the shell report that the script has failed.
 	fail string
 	// apply is the command line that runs the script.
@@ -27,21 +29,24 @@ type shellSyntax struct {
 
 var shells = map[string]shellSyntax{
 	"sh": {
-		set:   "export %s='%s'\n",
-		unset: "unset %s\n",
-		fail:  "false\n",
-		apply: `eval "$(queues env)"`,
+		set:     "export %s='%s'\n",
+		unset:   "unset %s\n",
+		escaper: strings.NewReplacer(`'`, `'\''`),
+		fail:    "false\n",
+		apply:   `eval "$(queues env)"`,
 	},
 	"fish": {
-		set:   "set -gx %s '%s'\n",
-		fail:  "false\n",
-		apply: "queues env --shell fish | source",
+		set:     "set -gx %s '%s'\n",
+		escaper: strings.NewReplacer(`\`, `\\`, `'`, `\'`),
+		fail:    "false\n",
+		apply:   "queues env --shell fish | source",
 	},
 	"powershell": {
-		set:   "$env:%s = '%s'\n",
-		unset: "$env:%s = $null\n",
-		fail:  "throw 'queues env failed'\n",
-		apply: "queues env --shell powershell | Invoke-Expression",
+		set:     "$env:%s = '%s'\n",
+		unset:   "$env:%s = $null\n",
+		escaper: strings.NewReplacer(`'`, `''`, "‘", "‘‘", "’", "’’"),
+		fail:    "throw 'queues env failed'\n",
+		apply:   "queues env --shell powershell | Invoke-Expression",
 	},
 }
 
@@ -59,9 +64,6 @@ func shellNamed(name string) shellSyntax {
 // shellVariableName matches the names that a shell can set. The environment may have others.
 var shellVariableName = regexp.MustCompile(`^[A-Za-z]\w*$`)
 
-// fishEscaper escapes text between single quotes in fish.
-var fishEscaper = strings.NewReplacer(`\`, `\\`, `'`, `\'`)
-
 // script returns the commands that point a shell's AWS clients at server, whose values must be [quotable].
 func (s shellSyntax) script(server apitypes.Environment) string {
 	changes := s.changes(server)
@@ -75,20 +77,16 @@ func (s shellSyntax) script(server apitypes.Environment) string {
 		if changes[name] == "" && s.unset != "" {
 			fmt.Fprintf(&script, s.unset, name)
 		} else {
-			fmt.Fprintf(&script, s.set, name, changes[name])
+			fmt.Fprintf(&script, s.set, name, s.escaper.Replace(changes[name]))
 		}
 	}
 	return script.String()
 }
 
-// changes returns the variables for the script, with values that are safe between single quotes.
+// changes returns the variables for the script.
 func (s shellSyntax) changes(server apitypes.Environment) awsenv.Variables {
 	if s.unset == "" {
-		changes := awsenv.Overlay(awsenv.Current(), server)
-		for name, value := range changes {
-			changes[name] = fishEscaper.Replace(value) // an overlay may have a path
-		}
-		return changes
+		return awsenv.Overlay(awsenv.Current(), server)
 	}
 
 	// This process does not see the shell's variables if it runs through "docker exec" or ssh.

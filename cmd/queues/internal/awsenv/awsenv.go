@@ -50,7 +50,7 @@ func (v Variables) Entries() []string {
 }
 
 // Changes returns what must change in the environment shell so that its AWS clients call the server, and find none
-// of the user's credentials. An empty value means that the variable must be unset. The result has no text from
+// of the user's credentials. An empty value means that the variable must be unset. The result has no secret from
 // shell, so it is safe to print.
 func Changes(shell Variables, server apitypes.Environment) Variables {
 	hidden := maps.Clone(shell)
@@ -65,7 +65,7 @@ func Changes(shell Variables, server apitypes.Environment) Variables {
 	}
 
 	// Include the settings that shell already has, because the result may be applied to another environment.
-	maps.Copy(changes, closedSources)
+	maps.Copy(changes, fixedSettings())
 	maps.Copy(changes, keyFor(shell, server))
 
 	changes[DefaultEndpoint] = server.Endpoint

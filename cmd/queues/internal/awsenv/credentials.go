@@ -3,8 +3,8 @@ package awsenv
 import (
 	"cmp"
 	"maps"
-	"os"
 	"regexp"
+	"runtime"
 	"strings"
 
 	"queues/gateway/admin/apitypes"
@@ -27,14 +27,24 @@ var ProfileVariables = []string{"AWS_DEFAULT_PROFILE", "AWS_PROFILE"}
 var sourceVariable = regexp.MustCompile(`(?i)^(AMAZON_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN)|BOTO_PATH|` +
 	`AWS_((DEFAULT_)?PROFILE|(ACCESS|SECRET)_KEY|SECURITY_TOKEN|ROLE_ARN|WEB_IDENTITY_TOKEN_FILE|(CONTAINER|BEARER_TOKEN|CREDENTIAL)_.*))$`)
 
-// closedSources turns off the sources that clients use even if no variable names them: the files in the home
-// directory, and the instance metadata service.
-var closedSources = Variables{
-	configFile:                     os.DevNull,
-	"AWS_SHARED_CREDENTIALS_FILE":  os.DevNull,
-	"AWS_CREDENTIAL_PROFILES_FILE": os.DevNull,
-	"BOTO_CONFIG":                  os.DevNull,
-	"AWS_EC2_METADATA_DISABLED":    "true",
+// fixedSettings turns off the sources that clients use even if no variable names them: the files in the home
+// directory, and the instance metadata service. It also turns off the variants of AWS's endpoints.
+func fixedSettings() Variables {
+	empty := emptyFile(runtime.GOOS)
+	return Variables{
+		configFile:                     empty,
+		"AWS_SHARED_CREDENTIALS_FILE":  empty,
+		"AWS_CREDENTIAL_PROFILES_FILE": empty,
+		"BOTO_CONFIG":                  empty,
+		"AWS_EC2_METADATA_DISABLED":    "true",
+
+		// Without this variable, version 2 of the SDK for JavaScript ignores the paths above.
+		"AWS_SDK_LOAD_CONFIG": "1",
+
+		// The SDKs refuse to combine these settings with a custom endpoint.
+		"AWS_USE_FIPS_ENDPOINT":      "false",
+		"AWS_USE_DUALSTACK_ENDPOINT": "false",
+	}
 }
 
 // DummyKey returns a placeholder for an access key. It works only on a server without access keys, where a 12-digit
@@ -53,7 +63,7 @@ func (v Variables) HasKeyOf(server apitypes.Environment) bool {
 func (v Variables) HideCredentials(shell Variables, server apitypes.Environment) {
 	maps.DeleteFunc(v, func(name, _ string) bool { return sourceVariable.MatchString(name) })
 	v.ReplaceKey(shell, server)
-	maps.Copy(v, closedSources)
+	maps.Copy(v, fixedSettings())
 }
 
 // ReplaceKey replaces the access key in v with a dummy key, unless that key is the server's own. It does the same

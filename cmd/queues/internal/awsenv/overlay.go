@@ -1,10 +1,7 @@
 package awsenv
 
 import (
-	"errors"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"queues/gateway/admin/apitypes"
@@ -25,7 +22,7 @@ func Overlay(shell Variables, server apitypes.Environment) Variables {
 	})
 	if selectsProfile {
 		// Without the file, the credentials are hidden all the same, and boto3 reports a missing profile.
-		if path, err := saveDummyProfiles(); err == nil {
+		if path, err := saveInCache("aws-config", dummyProfiles); err == nil {
 			changes[configFile] = path
 		}
 	}
@@ -43,33 +40,3 @@ aws_secret_access_key = test
 aws_access_key_id = test
 aws_secret_access_key = test
 `
-
-// saveDummyProfiles returns the path of a file with dummyProfiles. All tests share the file, and it outlives them,
-// because a test's variables may outlive its server.
-func saveDummyProfiles() (string, error) {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return "", err
-	}
-
-	path := filepath.Join(cache, "queues", "aws-config")
-	if saved, err := os.ReadFile(path); err == nil && string(saved) == dummyProfiles {
-		return path, nil
-	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return "", err
-	}
-
-	// Rename a complete file into place, because a parallel test may be reading it.
-	file, err := os.CreateTemp(filepath.Dir(path), "aws-config-*")
-	if err != nil {
-		return "", err
-	}
-	defer func() { _ = os.Remove(file.Name()) }()
-
-	_, err = file.WriteString(dummyProfiles)
-	if err := errors.Join(err, file.Close()); err != nil {
-		return "", err
-	}
-	return path, os.Rename(file.Name(), path)
-}
