@@ -34,6 +34,9 @@ type countedConn struct {
 	// writeTimeout is the time allowed for a write.
 	writeTimeout time.Duration
 
+	// isReused is true once a request on the connection has finished.
+	isReused bool
+
 	// lastKey and lastPrincipal cache the last result of principalOf.
 	lastKey       string
 	lastPrincipal string

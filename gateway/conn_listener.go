@@ -158,9 +158,19 @@ func (ex *Exchange) HoldConnection() bool {
 	return held
 }
 
+// CloseIfFirstRequest closes a connection without TLS after the response, if this is its first request. Use it for
+// a call that programs make before they fork. Their processes would otherwise share the connection and read each
+// other's responses. With TLS, a shared connection fails instead, and the clients reconnect.
+func (ex *Exchange) CloseIfFirstRequest() {
+	if ex.conn != nil {
+		_, isTLS := ex.conn.Conn.(*secureConn)
+		ex.closesConnection = !isTLS && !ex.conn.isReused
+	}
+}
+
 // keepsConnection reports whether the connection stays open after the response.
 func (ex *Exchange) keepsConnection() bool {
-	if ex.Request.Close {
+	if ex.Request.Close || ex.closesConnection {
 		return false
 	}
 	if c := ex.server.conns; ex.isUnverified() {

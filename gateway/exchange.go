@@ -89,6 +89,8 @@ type Exchange struct {
 	ended bool
 	// dropsResponse simulates a lost response: Write closes the connection without calling Undo.
 	dropsResponse bool
+	// closesConnection is true if the API wants the connection closed after the response.
+	closesConnection bool
 	// aborted is true if the API has cut off its response.
 	aborted bool
 	// hasEndpointToken is true if a token was removed from the URL or the form of Request.
@@ -288,6 +290,9 @@ func (ex *Exchange) recoverPanic() {
 // finish releases the request's resources and logs it.
 func (ex *Exchange) finish() {
 	ex.conn.watch()
+	if ex.conn != nil {
+		ex.conn.isReused = true
+	}
 	ex.Waiting(true) // in case a panic skipped Write
 
 	ex.memoryMu.Lock()

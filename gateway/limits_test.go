@@ -28,9 +28,9 @@ func TestBodyLimit(t *testing.T) {
 		status int
 		want   string
 	}{
-		"AtLimit":         {jsonHead + "GetQueueUrl\nContent-Length: 64", fits, 200, "QueueUrl"},
+		"AtLimit":         {jsonHead + "ListQueues\nContent-Length: 64", fits, 200, ""},
 		"Over":            {jsonHead + "GetQueueUrl\nContent-Length: 65", fits + " ", 400, `"__type":"com.amazon.coral.service#InvalidParameterValueException"`},
-		"ChunkedAtLimit":  {jsonHead + "GetQueueUrl\nTransfer-Encoding: chunked", "40\r\n" + fits + "\r\n0\r\n\r\n", 200, "QueueUrl"},
+		"ChunkedAtLimit":  {jsonHead + "ListQueues\nTransfer-Encoding: chunked", "40\r\n" + fits + "\r\n0\r\n\r\n", 200, ""},
 		"ChunkedOver":     {jsonHead + "GetQueueUrl\nTransfer-Encoding: chunked", "41\r\n" + fits + " \r\n0\r\n\r\n", 400, "InvalidParameterValueException"},
 		"QueryOver":       {"POST / HTTP/1.1\nHost: h:1\nContent-Type: application/x-www-form-urlencoded\nContent-Length: 100", strings.Repeat("a", 100), 400, "<Code>InvalidParameterValue</Code>"},
 		"NothingSent":     {jsonHead + "GetQueueUrl\nContent-Length: 100000000000", "", 400, "InvalidParameterValueException"},

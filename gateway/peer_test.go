@@ -137,6 +137,16 @@ func TestBaseURLOfConnection(t *testing.T) {
 	c := srv.Dial(t)
 	answers := bufio.NewReader(c)
 
+	// A connection would close if it began with a lookup.
+	if _, err := io.WriteString(c, "GET /?Action=ListQueues HTTP/1.1\r\nHost: a:1\r\n\r\n"); err != nil {
+		t.Fatal(err)
+	}
+	first, err := http.ReadResponse(answers, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	gatewaytest.ReadResponse(t, first)
+
 	for _, test := range []struct {
 		headers string
 		want    string

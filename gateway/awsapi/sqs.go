@@ -138,6 +138,11 @@ func (s *SQS) respond(c *call) protocol.Response {
 		return c.fail(err)
 	}
 
+	// Frameworks such as Django Q2 look up or create their queue, and then fork their workers.
+	if op := c.decoded.Operation; op == sqs.GetQueueURL || op == sqs.CreateQueue {
+		c.CloseIfFirstRequest()
+	}
+
 	caller := s.callerOf(c)
 	result, err := s.options.Service.Do(c.Request.Context(), caller, c.decoded)
 	if s.options.Like == LocalStack {

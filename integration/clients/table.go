@@ -150,6 +150,15 @@ var clients = []client{
 		env:         []string{"PYTHONPATH=$home/python"},
 	},
 	{
+		name:        "django-q2",
+		protocol:    "JSON",
+		slow:        true,
+		permissions: grant{basics + "GetQueueAttributes GetQueueUrl", "jobs"},
+		pip:         []string{"django-q2==1.11.1", "django==5.2.20", "boto3==1.45.11"},
+		run:         []string{"python3", "$scripts/python/roundtrip_django_q.py"},
+		env:         []string{"PYTHONPATH=$home/python"},
+	},
+	{
 		name:        "perl-sqs-simple",
 		protocol:    "Query",
 		full:        true,
