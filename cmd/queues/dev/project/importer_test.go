@@ -167,9 +167,8 @@ func TestUnusedParameterOfAServiceIsNamed(t *testing.T) {
 func TestUnsetVariablesOfDotEnvAreReported(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"serverless.yml": "service: a\nprovider: {name: aws}\nresources: {Resources: {Q: {Type: 'AWS::SQS::Queue', Properties: {QueueName: '${env:NAME}'}}}}",
-		".env":           "BASE=jobs\nPASSWORD=a$secret\nLITERAL=\\$b\nOPTIONAL=${C:-}",
-		".env.dev":       "NAME=${BASE}-${STAGE}${SUFFIX}",
+		"serverless.yml": "service: a\nframeworkVersion: '3'\nprovider: {name: aws}\nresources: {Resources: {Q: {Type: 'AWS::SQS::Queue', Properties: {QueueName: '${env:NAME}'}}}}",
+		".env":           "BASE=jobs\nPASSWORD=a$secret\nLITERAL=\\$b\nOPTIONAL=${C:-}\nNAME=${BASE}-${STAGE}${SUFFIX}",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -88,12 +88,34 @@ func TestTemplatesHaveTheBooleansOfYAML11(t *testing.T) {
 }
 
 func TestStageFileReplacesDotEnvOnlyInServerless3(t *testing.T) {
-	for version, want := range map[string]string{"^3.38.0": "unset-stage", "4": "base-stage"} {
+	for version, want := range map[string]string{
+		"^3.38.0":    "unset-stage",
+		"2 || 3":     "unset-stage",
+		">=2 <4.0.0": "unset-stage",
+		"3 || 4":     "base-stage",
+		"4":          "base-stage",
+	} {
 		wantImportedQueues(t, map[string]string{
 			"serverless.yml": "service: a\nprovider: {name: aws}\nframeworkVersion: '" + version + "'\n" +
 				"resources:\n  " + templateWithQueue(`QueueName: "${env:FIRST, 'unset'}-${env:SECOND}"`),
 			".env":     "FIRST=base\nSECOND=base",
 			".env.dev": "SECOND=stage",
+		}, want)
+	}
+}
+
+func TestOnlyServerless3ExpandsDotEnv(t *testing.T) {
+	for setting, want := range map[string]string{
+		"frameworkVersion: '3'": "expanded",
+		"frameworkVersion: '4'": "literal",
+		"useDotenv: true":       "literal",
+		"useDotenv: false":      "unread",
+	} {
+		wantImportedQueues(t, map[string]string{
+			"serverless.yml": "service: a\nprovider: {name: aws}\n" + setting + "\n" +
+				"custom: {pa: expanded, pa$sword1: literal, none: unread}\n" +
+				"resources:\n  " + templateWithQueue(`QueueName: "${self:custom.${env:PASSWORD, 'none'}}"`),
+			".env": "PASSWORD='pa$sword1'",
 		}, want)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A .env file gets the values that dotenv 16 and dotenv-expand 10 give it, because Serverless uses those libraries.
+// A .env file gets the values that dotenv gives it, because Serverless uses that library. Versions 16 to 18 agree.
 // The Go libraries for .env files follow the shell instead, and differ on quotes, comments, escapes and references.
 
 var (
@@ -30,33 +30,34 @@ type assignment struct {
 	value string
 }
 
-// ReadVariables adds the assignments of a .env file to variables, and reports whether the file exists. A value may
-// refer to the environment, to the file's other variables, and to the variables that were given.
-func (d *Draft) ReadVariables(path string, variables map[string]string) (exists bool) {
+// ReadVariables returns the variables of a .env file, or nil if the file does not exist. If expands is true, a value
+// may refer to the environment and to the file's other variables, as with dotenv-expand 10.
+func (d *Draft) ReadVariables(path string, expands bool) map[string]string {
 	data, err := d.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrWithheld) {
-		return false
+		return nil
 	}
 	if err != nil {
 		d.Note(Place{File: path}, "skipped its variables: %v", err)
-		return true
+		return map[string]string{}
 	}
 
-	known := map[string]string{}
-	for name, value := range variables {
-		known[name] = strings.ReplaceAll(value, "$", `\$`) // it has been expanded already
-	}
+	written := map[string]string{}
 	assignments := d.parseAssignments(path, lineEndings.Replace(string(data)))
 	for _, a := range assignments {
-		known[a.name] = a.value
+		written[a.name] = a.value
+	}
+	if !expands {
+		return written
 	}
 
+	expanded := map[string]string{}
 	for _, a := range assignments {
-		if a.value == known[a.name] { // the last assignment wins
-			variables[a.name] = d.expandReferences(a, known)
+		if a.value == written[a.name] { // the last assignment wins
+			expanded[a.name] = d.expandReferences(a, written)
 		}
 	}
-	return true
+	return expanded
 }
 
 func (d *Draft) parseAssignments(path, text string) (all []assignment) {

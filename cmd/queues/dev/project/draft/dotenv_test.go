@@ -6,18 +6,17 @@ import (
 	"testing"
 )
 
-func readDotEnv(text string) (variables map[string]string, notes string) {
+func readDotEnv(text string, expands bool) (variables map[string]string, notes string) {
 	d := &Draft{
 		ReadFile:  func(string) ([]byte, error) { return []byte(text), nil },
 		LookupEnv: func(string) (string, bool) { return "", false },
 	}
-	variables = map[string]string{}
-	d.ReadVariables(".env", variables)
+	variables = d.ReadVariables(".env", expands)
 	return variables, fmt.Sprint(d.notes)
 }
 
 // The expected values were recorded from dotenv 16 and dotenv-expand 10, called as Serverless 3 calls them.
-func TestDotEnvHasTheValuesOfServerless(t *testing.T) {
+func TestDotEnvHasTheValuesOfServerless3(t *testing.T) {
 	for text, want := range map[string]string{
 		"A=plain":                 "plain",
 		"A=\"a\\nb\"":             "a\nb",
@@ -54,9 +53,26 @@ func TestDotEnvHasTheValuesOfServerless(t *testing.T) {
 		"b=1\nA=$b":               "1",
 		"A=a=b":                   "a=b",
 	} {
-		variables, _ := readDotEnv(text)
+		variables, _ := readDotEnv(text, true)
 		if got, isSet := variables["A"]; !isSet || got != want {
 			t.Errorf("the file %q gives %q, want A to be %q", text, variables, want)
+		}
+	}
+}
+
+// The expected values were recorded from dotenv 18, called as Serverless 4 calls it.
+func TestDotEnvHasTheValuesOfServerless4(t *testing.T) {
+	for text, want := range map[string]string{
+		"A='pa$sword1'": "pa$sword1",
+		"A=pa$$word":    "pa$$word",
+		"B=1\nA=$B":     "$B",
+		"A=${N:-d}":     "${N:-d}",
+		"A=\\$B":        "\\$B",
+		"A=a#b":         "a",
+		"A=1\nA=2":      "2",
+	} {
+		if variables, notes := readDotEnv(text, false); variables["A"] != want || notes != "" {
+			t.Errorf("the file %q gives %q and the notes %s, want A to be %q without notes", text, variables, notes, want)
 		}
 	}
 }
@@ -66,7 +82,7 @@ func TestDotEnvReportsWhatItCannotUse(t *testing.T) {
 		"A='1\n2'\n\n# comment\nsecret": ".env:5: skipped this line",
 		"A=$B\nB=$A":                    "A is empty, because its references form a cycle",
 	} {
-		if _, notes := readDotEnv(text); !strings.Contains(notes, want) || strings.Contains(notes, "secret") {
+		if _, notes := readDotEnv(text, true); !strings.Contains(notes, want) || strings.Contains(notes, "secret") {
 			t.Errorf("the file %q has the notes %s, want %q without the line's text", text, notes, want)
 		}
 	}

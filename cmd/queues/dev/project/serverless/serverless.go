@@ -10,7 +10,6 @@ package serverless
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -245,25 +244,4 @@ func typed(kind string, properties *yaml.Node) *yaml.Node {
 	n := singleField("Type", scalar(properties, kind))
 	set(n, "Properties", properties)
 	return n
-}
-
-// version3 matches a frameworkVersion that selects Serverless 2 or 3, such as "3" or "^3.38.0".
-var version3 = regexp.MustCompile(`^[=^~ ]*[23](\.|$)`)
-
-// readDotEnv reads the .env files and returns the stage, which may depend on them. The stage's file overrides .env
-// in Serverless 4, and replaces it in earlier versions.
-func (s *service) readDotEnv() (stage string) {
-	top := draft.Place{File: s.path}
-	s.dotEnv = map[string]string{}
-	s.ReadVariables(top.Beside(".env"), s.dotEnv)
-	stage = s.stage()
-
-	variables := s.dotEnv
-	if version3.MatchString(configfile.Text(s.root, "frameworkVersion")) {
-		variables = map[string]string{}
-	}
-	if s.ReadVariables(top.Beside(".env."+stage), variables) {
-		s.dotEnv = variables
-	}
-	return stage
 }
