@@ -190,7 +190,7 @@ func Decide(r *policy.Request) Decision {
 			s.Judgement += ": " + e.Condition
 		}
 		if e.Unknown != nil {
-			s.Judgement += ", because the keys file does not state " + namesOf(e.Unknown)
+			s.Judgement += unknownReason(e.Unknown)
 		}
 
 		decision.Statements = append(decision.Statements, s)
@@ -198,11 +198,16 @@ func Decide(r *policy.Request) Decision {
 	return decision
 }
 
-func namesOf(keys []policy.MissingKey) string {
+// unknownReason returns the end of the judgement of a statement that depends on the keys.
+func unknownReason(keys []policy.MissingKey) string {
+	if keys[0].IsUnsupported { // such keys come first
+		return fmt.Sprintf(", because this server does not support the condition key %.200q", keys[0].Name)
+	}
+
 	names := make([]string, len(keys))
 	for i, key := range keys {
 		names[i] = key.Name
 	}
 	slices.Sort(names)
-	return strings.Join(slices.Compact(names), ", ")
+	return ", because the keys file does not state " + strings.Join(slices.Compact(names), ", ")
 }

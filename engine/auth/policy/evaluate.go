@@ -1,5 +1,7 @@
 package policy
 
+import "slices"
+
 // Verdict is whether a statement applies to a request, or why not.
 type Verdict uint8
 
@@ -90,7 +92,7 @@ func (s *Statement) evaluateElements(r *Request, a Actions) outcome {
 	if !s.coversAction(a, r.Resource.Service) {
 		return outcome{Verdict: OtherAction}
 	}
-	if s.invalid && !s.Deny {
+	if s.invalid && !s.Deny && s.unsupportedKeys == nil {
 		return outcome{Verdict: NotUnderstood}
 	}
 
@@ -100,7 +102,8 @@ func (s *Statement) evaluateElements(r *Request, a Actions) outcome {
 		}
 	}
 
-	result := outcome{Verdict: Applies}
+	// An unsupported key is a fact that always stays unknown.
+	result := outcome{Verdict: Applies, Unknown: slices.Clip(s.unsupportedKeys)}
 	if s.resources != nil {
 		switch covers, unknown := s.coversResource(r); {
 		case unknown.Name != "":

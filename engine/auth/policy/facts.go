@@ -81,6 +81,8 @@ type MissingKey struct {
 	Name string
 	// Account is the account whose [Facts] would supply the value. It is empty if no account's would.
 	Account string
+	// IsUnsupported is true if the server does not recognize the key, so that the keys file cannot state it.
+	IsUnsupported bool
 }
 
 // fact returns the value of a key that only the operator could state, and reports whether it has one.

@@ -54,6 +54,7 @@ func (k key) isAboutMFA() bool { return k.name == MFAPresentKey || k.name == MFA
 //
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_condition-keys.html
 var keys = []key{
+	{name: "aws:CalledViaAWSMCP"}, // never has a value, because AWS's MCP servers do not call this server
 	{name: "aws:CurrentTime"},
 	{name: "aws:EpochTime"},
 	{name: "aws:PrincipalAccount", trait: caller},
@@ -76,6 +77,7 @@ var keys = []key{
 	{name: "aws:TagKeys", list: true},
 	{name: "aws:TokenIssueTime"},
 	{name: "aws:UserAgent"},
+	{name: "aws:ViaAWSMCPService"},
 	{name: "aws:ViaAWSService"},
 	{name: "aws:userid", trait: caller},
 	{name: "aws:username", trait: caller},
@@ -100,6 +102,7 @@ var keys = []key{
 	{name: "aws:FederatedProvider", trait: ofPrincipal},
 	{name: MFAAgeKey, trait: ofPrincipal},
 	{name: MFAPresentKey, trait: ofPrincipal},
+	{name: "aws:SignInSessionArn", trait: ofPrincipal},
 	{name: "aws:SourceIdentity", trait: ofPrincipal},
 	{name: "aws:SourceVpc", trait: ofPrincipal},
 	{name: "aws:SourceVpcArn", trait: ofPrincipal},
@@ -108,6 +111,24 @@ var keys = []key{
 	{name: "aws:VpceAccount", trait: ofPrincipal},
 	{name: "aws:VpceOrgID", trait: ofPrincipal},
 	{name: "aws:VpceOrgPaths", trait: ofPrincipal},
+
+	// These keys describe a role session. Despite their prefixes, they apply to requests to any service.
+	{name: "codebuild:BuildArn", trait: ofPrincipal},
+	{name: "codebuild:ProjectArn", trait: ofPrincipal},
+	{name: "ec2:RoleDelivery", trait: ofPrincipal},
+	{name: "ec2:SourceInstanceArn", trait: ofPrincipal},
+	{name: "glue:CredentialIssuingService", trait: ofPrincipal},
+	{name: "glue:RoleAssumedBy", trait: ofPrincipal},
+	{name: "identitystore:UserId", trait: ofPrincipal},
+	{name: "lambda:SourceFunctionArn", trait: ofPrincipal},
+	{name: "ssm:SourceInstanceArn", trait: ofPrincipal},
+}
+
+// unsupportedKeyError is the name of a condition key that is not in keys.
+type unsupportedKeyError string
+
+func (e unsupportedKeyError) Error() string {
+	return fmt.Sprintf("%q is not a condition key that applies to queues", string(e))
 }
 
 // findKey returns the condition key with the given name, ignoring case, or an error if the key is unknown.
@@ -127,7 +148,7 @@ func findKey(name string, s syntax) (key, error) {
 			return k, nil
 		}
 	}
-	return key{}, fmt.Errorf("%q is not a condition key that applies to queues", name)
+	return key{}, unsupportedKeyError(name)
 }
 
 // value returns the value of a single-valued condition key, and reports whether the request has that key.
@@ -185,7 +206,7 @@ func (r *Request) value(k key) (string, bool) {
 			return "", false
 		}
 		return r.supplied("aws:SourceAccount")
-	case "aws:ViaAWSService":
+	case "aws:ViaAWSService", "aws:ViaAWSMCPService":
 		return "false", true
 	}
 	return r.supplied(k.name)

@@ -20,6 +20,8 @@ type Statement struct {
 
 	// invalid is true if the statement has an invalid or unknown part.
 	invalid bool
+	// unsupportedKeys are the condition keys among those parts.
+	unsupportedKeys []MissingKey
 	// actions are the actions that the statement covers. exceptActions is true if NotAction has listed the others.
 	actions       Actions
 	exceptActions bool
@@ -95,6 +97,9 @@ type compiler struct {
 func (c *compiler) ok(err error) bool {
 	if err != nil {
 		c.errs = append(c.errs, fmt.Errorf("statement %d: %w", c.Number, err))
+	}
+	if name, ok := errors.AsType[unsupportedKeyError](err); ok {
+		c.unsupportedKeys = append(c.unsupportedKeys, MissingKey{Name: string(name), IsUnsupported: true})
 	}
 	return err == nil
 }

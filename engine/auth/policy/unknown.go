@@ -116,6 +116,10 @@ func (p *Policy) TestsFacts() bool {
 }
 
 func (s *Statement) testsFacts() bool {
+	if s.unsupportedKeys != nil {
+		return true
+	}
+
 	for i := range s.resources {
 		if s.resources[i].name.hasFactVariable() {
 			return true
@@ -150,10 +154,13 @@ func hasFactVariable(o operand) bool {
 }
 
 // plainKey matches the condition keys that YAML accepts without quotes.
-var plainKey = regexp.MustCompile(`^aws:[\w/.-]+$`)
+var plainKey = regexp.MustCompile(`^\w+:[\w/.-]+$`)
 
 // Explain returns sentences that name an unknown fact, and give the line of the keys file that states it for a caller.
 func (k MissingKey) Explain(who *Principal) string {
+	if k.IsUnsupported {
+		return fmt.Sprintf("A policy depends on the condition key %.200q, which this server does not support. Remove it from the policy.", k.Name)
+	}
 	return "A policy depends on " + k.Name + ", which this server does not know. " + k.remedy(who)
 }
 

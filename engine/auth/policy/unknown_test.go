@@ -2,6 +2,7 @@ package policy_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -56,7 +57,7 @@ func TestUnknownFactAdmitsNobodyUntilItsAbsenceIsStated(t *testing.T) {
 		"aws:MultiFactorAuthPresent", "aws:MultiFactorAuthAge", "aws:AssumedRoot", "aws:CalledVia", "aws:CalledViaFirst",
 		"aws:CalledViaLast", "aws:ChatbotSourceArn", "aws:Ec2InstanceSourcePrivateIPv4", "aws:Ec2InstanceSourceVpc",
 		"aws:FederatedProvider", "aws:SourceIdentity", "aws:SourceVpc", "aws:SourceVpcArn", "aws:SourceVpce", "aws:VpcSourceIp",
-		"aws:VpceAccount", "aws:VpceOrgID", "aws:VpceOrgPaths",
+		"aws:VpceAccount", "aws:VpceOrgID", "aws:VpceOrgPaths", "lambda:SourceFunctionArn", "ec2:SourceInstanceArn",
 	}
 	// Each operator maps to whether it holds on AWS if the key is absent and the policy's value is "true".
 	operators := map[string]bool{
@@ -188,5 +189,49 @@ func TestConditionOnMFALeavesAPolicyPublic(t *testing.T) {
 	r := sendToJobs(t, statementWith("Allow", `"Condition":{"Bool":{"aws:MultiFactorAuthPresent":"true"}}`))
 	if got := r.Queue.Public(); len(got) != 1 {
 		t.Errorf("Public() = %v, want the statement", got)
+	}
+}
+
+// AWS documents that aws:ViaAWSMCPService is false for a direct call, which has no aws:CalledViaAWSMCP.
+func TestDenyForMCPServersSparesDirectCalls(t *testing.T) {
+	t.Parallel()
+	for condition, allowed := range map[string]bool{
+		`{"Bool":{"aws:ViaAWSMCPService":"true"}}`:                         true,
+		`{"Bool":{"aws:ViaAWSMCPService":"false"}}`:                        false,
+		`{"StringEquals":{"aws:CalledViaAWSMCP":"aws-mcp.amazonaws.com"}}`: true,
+		`{"Null":{"aws:CalledViaAWSMCP":"true"}}`:                          false,
+	} {
+		t.Run(condition, func(t *testing.T) {
+			wantDecision(t, sendToJobs(t, allowAll+","+statementWith("Deny", `"Condition":`+condition)), allowed)
+		})
+	}
+}
+
+func TestStoredPolicyNamesItsUnsupportedKey(t *testing.T) {
+	t.Parallel()
+	const (
+		key       = "aws:FutureKey"
+		condition = `"Condition":{"StringEquals":{"` + key + `":"a"}}`
+		variable  = `"Resource":"arn:aws:sqs:*:*:${` + key + `}"`
+	)
+	for name, statements := range map[string]string{
+		"Deny":           allowAll + "," + statementWith("Deny", condition),
+		"Allow":          statementWith("Allow", condition),
+		"DenyByVariable": allowAll + "," + statementWith("Deny", variable),
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := sendToJobs(t, allowAll)
+			var err error
+			r.Queue, err = policy.CompileQueue(document([]byte("[" + statements + "]")))
+			if err == nil {
+				t.Error("CompileQueue() returned no error, want a new policy with the key to be refused")
+			}
+
+			wantDecision(t, r, false, key)
+			advice := policy.Advice(&r.Principal, policy.UnknownFacts(r, r.Actions))
+			if !strings.Contains(advice, key) || strings.Contains(advice, "keys file") {
+				t.Errorf("Advice() = %q, want it to name %s, which the keys file cannot state", advice, key)
+			}
+		})
 	}
 }
