@@ -5,7 +5,6 @@ package consumers
 import (
 	"encoding/json"
 	"net/http"
-	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -17,24 +16,74 @@ import (
 	"queues/gateway/push/verify"
 )
 
-// The receivers are taken from the guide, so what people copy is what is tested.
+// startRecipe starts a guide's endpoint, so that what people copy is what is tested. jobs gets the jobs that begin with "/jobs/".
+func (m *mapping) startRecipe(language, secret string, jobs chan<- string) (endpoint string) {
+	m.t.Helper()
+	pages := map[string]string{"python": "develop/push.md", "js": "reference/delivery.md"}
+	interpreters := map[string]string{"python": "python3 -c", "js": "node --input-type=module -e"}
+	command := strings.Fields("env PORT=0 PYTHONUTF8=1 QUEUES_SIGNING_SECRET=" + secret + " " + interpreters[language])
+
+	lines := make(chan string, 1000)
+	m.run("", lines, append(command, firstExample(m.t, pages[language], language))...)
+	port, isListening := strings.CutPrefix(m.await(lines), "listening on ")
+	if !isListening {
+		m.t.Fatalf("the endpoint printed %q, want its port", port)
+	}
+
+	go func() {
+		for {
+			select {
+			case line := <-lines:
+				if job, isJob := strings.CutPrefix(line, "/jobs/"); isJob {
+					jobs <- job
+				}
+			case <-m.t.Context().Done():
+				return
+			}
+		}
+	}()
+	return "http://127.0.0.1:" + port
+}
+
+// firstExample returns the first code block in a language on a page of the manual.
+func firstExample(t *testing.T, page, language string) string {
+	t.Helper()
+	for _, block := range codeBlocks(t, "cmd/queues/docs/"+page) {
+		if block[1] == language {
+			return block[2]
+		}
+	}
+	t.Fatalf("%s has no example in %s", page, language)
+	return ""
+}
+
+func TestPushRecipesKeepTheOrderOfAFIFOGroup(t *testing.T) {
+	t.Parallel()
+	for _, language := range []string{"python", "js"} {
+		t.Run(language, func(t *testing.T) {
+			m := startMapping(t, "q.fifo", "")
+			secret := subscription.NewSecret().Value
+			endpoint := m.startRecipe(language, secret, m.batches)
+			m.send("/jobs/first", "/jobs/fail", "/jobs/last")
+
+			path := "/" + m.native("GET", "?name=q.fifo", "").Queues[0].Slug + "/subscription"
+			m.native("POST", path, `{"endpoint":"`+endpoint+`","batchTimeoutSeconds":0,"retryDelaySeconds":1,"signingSecret":"`+secret+`"}`)
+
+			for _, job := range []string{"first", "fail", "fail", "last"} {
+				m.wantBatch(job)
+			}
+			m.wantEnd(1)
+		})
+	}
+}
+
 func TestPushRecipes(t *testing.T) {
 	t.Parallel()
-	pages := map[string]string{"python": "develop/push.md", "js": "reference/delivery.md"}
-	for language, interpreter := range map[string]string{"python": "python3 -c", "js": "node --input-type=module -e"} {
+	for _, language := range []string{"python", "js"} {
 		t.Run(language, func(t *testing.T) {
-			guide, err := os.ReadFile("../../cmd/queues/docs/" + pages[language])
-			if err != nil {
-				t.Fatal(err)
-			}
-
-			_, recipe, _ := strings.Cut(string(guide), "```"+language+"\n")
-			recipe, _, _ = strings.Cut(recipe, "```")
 			m := startMapping(t, "q", "") // its function has no worker, and so takes nothing
 			secret := subscription.NewSecret().Value
-			ports := make(chan string, 1)
-			m.run("listening on ", ports, append(strings.Fields("env PORT=0 PYTHONUTF8=1 QUEUES_SIGNING_SECRET="+secret+" "+interpreter), recipe)...)
-			endpoint := "http://127.0.0.1:" + m.await(ports)
+			endpoint := m.startRecipe(language, secret, make(chan string, 1000))
 
 			path := "/" + m.native("GET", "?name=q", "").Queues[0].Slug + "/subscription"
 			m.native("POST", path, `{"endpoint":"`+endpoint+`","batchTimeoutSeconds":0,"retryDelaySeconds":1,"signingSecret":"`+secret+`"}`)
