@@ -41,6 +41,14 @@ func (s *Service) setQueueAttributes(ctx context.Context, c Caller, in *sqs.SetQ
 		return Result{}, err
 	}
 
+	// Managed encryption is refused even if the queue has stored it, because the server reports it as off. Terraform
+	// would wait for the value to change.
+	if managed, _ := parseBool(in.Attributes[attrSqsManagedSseEnabled]); managed {
+		if err := s.engine.CheckEncryption(q.Name.Namespace, nil, map[string]string{attrSqsManagedSseEnabled: "true"}); err != nil {
+			return Result{}, translate(err, errorContext{Queue: q.Name.Name})
+		}
+	}
+
 	failure := q.Update(ctx, engine.SetModified, func(q *engine.Queue) error {
 		if err := edit.apply(&q.Settings); err != nil {
 			return err

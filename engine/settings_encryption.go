@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"strings"
+
+	"queues/engine/base/shell"
 )
 
 // RejectsEncryption returns [Options].RejectsEncryption.
@@ -28,8 +31,27 @@ func (e *Engine) CheckEncryption(space Namespace, before, after map[string]strin
 	}
 
 	const text = `%s asks for encryption, but the server has no key file and would store the messages in plain text. ` +
-		`Create a key with "queues admin encryption create" and restart the server with --encryption-keys, or omit the attribute.`
-	return &Error{Code: StrictViolation, Text: fmt.Sprintf(text, attribute)}
+		`Run "%s" in the server's directory, and restart the server with "--encryption-keys encryption.yaml". ` +
+		`Otherwise turn encryption off in the request, or develop with "queues dev", which accepts the attribute.`
+	wanted := Settings{Extra: after}
+	return &Error{Code: StrictViolation, Text: fmt.Sprintf(text, attribute, CreateKeyCommand(wanted.EncryptionKey()))}
+}
+
+// CreateKeyCommand returns the command that adds an encryption key with this name or alias to the key file, and
+// creates the file if necessary.
+func CreateKeyCommand(id string) string {
+	const command = "queues admin encryption create"
+	alias, isAlias := strings.CutPrefix(id, "alias/")
+	switch {
+	case id == ServerKey:
+		return command
+	case !isAlias:
+		return command + " " + shell.Quote(id)
+	}
+
+	// A key needs a name, which is shorter than an alias and has no slashes.
+	name := strings.TrimLeft(strings.ReplaceAll(alias, "/", "-"), "-_")
+	return fmt.Sprintf("%s %s --alias %s", command, shell.Quote(fmt.Sprintf("%.64s", name)), shell.Quote(id))
 }
 
 // AsReported returns the queue as clients must see it. If [Options].RejectsEncryption is set, that is a copy without

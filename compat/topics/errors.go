@@ -34,7 +34,7 @@ var translations = map[engine.Code]translation{
 	engine.TopicNotFound:             {kind: sns.TopicNotFound},
 	engine.TopicSubscriptionNotFound: {kind: sns.SubscriptionNotFound},
 	engine.InvalidTopic:              {sns.InvalidParameter, "Invalid parameter: "},
-	engine.StrictViolation:           {sns.InvalidParameter, "Invalid parameter: "},
+	engine.StrictViolation:           {sns.ValidationError, "Invalid parameter: "}, // Terraform would retry InvalidParameter for minutes
 	engine.RegionNotAllowed:          {sns.InvalidParameter, "Invalid parameter: "},
 	engine.MessageTooLong:            {sns.InvalidParameter, "Invalid parameter: Message too long: "},
 	engine.TooManyQueues:             {sns.TopicLimitExceeded, "Topics and their HTTP and function subscriptions count as queues, and "},

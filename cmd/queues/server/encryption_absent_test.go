@@ -2,6 +2,7 @@ package server
 
 import (
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -27,8 +28,10 @@ func TestWithoutKeyFileNewRequestsForEncryptionFail(t *testing.T) {
 	r.WantSQS(t, "CreateQueue", `{"QueueName":"jobs","Attributes":{"SqsManagedSseEnabled":"true"}}`, http.StatusBadRequest, createKeyAdvice)
 	r.WantAt(t, r.Addr(), "POST /v1/projects/default/queues", `{"name":"new","encryptionKey":"prod"}`, http.StatusBadRequest, createKeyAdvice)
 	r.WantResponse(t, createKeyAdvice, "GET /?Action=CreateTopic&Name=new&Attributes.entry.1.key=KmsMasterKeyId&Attributes.entry.1.value=alias/aws/sns")
-	r.WantResponse(t, createKeyAdvice,
-		"GET /?Action=SetTopicAttributes&TopicArn=arn:aws:sns:us-east-1:000000000000:news&AttributeName=KmsMasterKeyId&AttributeValue=alias/prod")
+
+	const setTopicKey = "GET /?Action=SetTopicAttributes&TopicArn=arn:aws:sns:us-east-1:000000000000:news&AttributeName=KmsMasterKeyId&AttributeValue=alias/prod"
+	r.WantResponse(t, createKeyAdvice, setTopicKey)
+	r.WantResponse(t, "<Code>ValidationError</Code>", setTopicKey) // which Terraform does not retry
 
 	r.WantSQS(t, "GetQueueUrl", `{"QueueName":"new"}`, http.StatusBadRequest, "QueueDoesNotExist")
 }
@@ -82,6 +85,9 @@ topics:
 	r.WantSQS(t, "SetQueueAttributes", `{"QueueUrl":"billing","Attributes":{"KmsMasterKeyId":"alias/prod","DelaySeconds":"1"}}`, http.StatusOK, "")
 	r.WantSQS(t, "GetQueueAttributes", askManagedSSE, http.StatusOK, `"false"`)
 
+	// Terraform sees that difference, sets the attribute, and would wait for it to change.
+	r.WantSQS(t, "SetQueueAttributes", `{"QueueUrl":"jobs","Attributes":{"SqsManagedSseEnabled":"true"}}`, http.StatusBadRequest, createKeyAdvice)
+
 	r.WantAt(t, r.Addr(), "PATCH /v1/projects/default/queues/billing", `{"encryptionKey":null}`, http.StatusOK, "")
 	r.WantSQS(t, "GetQueueAttributes", `{"QueueUrl":"billing","AttributeNames":["KmsMasterKeyId"]}`, http.StatusOK, "{}")
 }
@@ -98,4 +104,33 @@ func TestWithoutKeyFileAConfigurationFileCannotAskForEncryption(t *testing.T) {
 	apply(exitOK, "SqsManagedSseEnabled", "queues: {jobs: {}}")
 	apply(exitFailed, createKeyAdvice, "queues: {jobs: {attributes: {SqsManagedSseEnabled: true}}}")
 	apply(exitFailed, createKeyAdvice, "topics: {news: {attributes: {KmsMasterKeyId: alias/prod}}}")
+}
+
+func TestFollowingTheAdviceEncryptsTheQueue(t *testing.T) {
+	t.Parallel()
+	for id, arguments := range map[string]string{
+		"alias/aws/sqs":   "",
+		"alias/team/prod": " team-prod --alias alias/team/prod",
+		"arn:aws:kms:us-east-1:000000000000:key/1234abcd-12ab": " 1234abcd-12ab",
+	} {
+		t.Run(id, func(t *testing.T) {
+			t.Parallel()
+			create := `{"QueueName":"jobs","Attributes":{"KmsMasterKeyId":"` + id + `"}}`
+			c := onFreePorts(t)
+			r := run(t, c)
+			r.WantSQS(t, "CreateQueue", create, http.StatusBadRequest, createKeyAdvice+arguments+`\"`)
+			r.WantSQS(t, "CreateQueue", create, http.StatusBadRequest, "queues dev")
+			noErrors(t, r.End(t))
+
+			c.EncryptionKeys = filepath.Join(t.TempDir(), "encryption.yaml")
+			command := strings.Fields(createKeyAdvice + arguments)[1:]
+			wantExit(t, exitOK, "", append(command, "--encryption-keys", c.EncryptionKeys)...)
+
+			r = run(t, c)
+			r.WantSQS(t, "CreateQueue", create, http.StatusOK, "")
+			r.WantSQS(t, "SendMessage", `{"QueueUrl":"jobs","MessageBody":"a"}`, http.StatusOK, "")
+			r.WantSQS(t, "CreateQueue", `{"QueueName":"other","Attributes":{"KmsMasterKeyId":"alias/other"}}`, http.StatusOK, "")
+			r.WantSQS(t, "SendMessage", `{"QueueUrl":"other","MessageBody":"a"}`, http.StatusBadRequest, createKeyAdvice+" other --alias alias/other")
+		})
+	}
 }

@@ -63,7 +63,9 @@ func (f *File) find(id string) (*Key, error) {
 	if k := f.byID[id]; k != nil {
 		return k, nil
 	}
-	return nil, keyError(engine.KeyNotFound, "The key file has no encryption key %.100q.", id)
+
+	const text = `The key file has no encryption key %.100q. Restore the key if messages were encrypted with it. Otherwise add it with "%.400s".`
+	return nil, keyError(engine.KeyNotFound, text, id, engine.CreateKeyCommand(id))
 }
 
 // server returns the server's own key, which every file has.
