@@ -51,6 +51,20 @@ func TestFailingHook(t *testing.T) {
 	wantContains(t, c.log(), "1-broken.sh", "no such table")
 }
 
+func TestReadOnlyContainerBecomesHealthy(t *testing.T) {
+	t.Parallel()
+	for name, s := range map[string]service{
+		"DefaultPort": {options: "--read-only --tmpfs /tmp"},
+		"OtherPort":   {options: "--read-only --tmpfs /tmp --tmpfs /run", env: []string{"GATEWAY_LISTEN=0.0.0.0:4600"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := launch(t, s)
+			c.awaitHealth("healthy")
+			c.shell("awslocal sqs create-queue --queue-name jobs")
+		})
+	}
+}
+
 func TestUnhealthyAfterMiniStackExits(t *testing.T) {
 	t.Parallel()
 	c := start(t, service{hook: "awslocal s3 ls", options: "--health-retries 1"})

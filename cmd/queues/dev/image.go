@@ -71,7 +71,9 @@ func (s *session) openImage() (err error) {
 	_, port, _ := net.SplitHostPort(s.Addr()) // a listener's address has a port
 	endpoint := s.URLOf(server.Reachable(s.Addr(), "localhost"))
 	settings := fmt.Appendf(nil, "endpoint=%s\nregion=%s\naccount=%s\n", endpoint, c.Region, c.Account)
-	if err := os.WriteFile(filepath.Join(c.Root, imageEnvFile), settings, 0o644); err != nil {
+	path := filepath.Join(c.Root, imageEnvFile)
+	_ = os.MkdirAll(filepath.Dir(path), 0o755) // a tmpfs on /run hides the image's directory; the write reports a failure
+	if err := os.WriteFile(path, settings, 0o644); err != nil {
 		s.Log.Warn("the image's tools will assume the default port and region", slog.Any("error", err))
 	}
 

@@ -616,6 +616,28 @@ Outputs: {Q: {Value: !Ref Q}, T: {Value: !Ref T}, S: {Value: !Ref S}}
         self.deploy(plain)
         self.assertEqual(state(), before)
 
+    def test_removed_redrive_policy_of_a_subscription(self) -> None:
+        template = """
+Resources:
+  Q: {Type: AWS::SQS::Queue}
+  T: {Type: AWS::SNS::Topic}
+  S: {Type: AWS::SNS::Subscription, Properties: {TopicArn: !Ref T, Protocol: sqs, Endpoint: !GetAtt Q.Arn, %s}}
+Outputs: {S: {Value: !Ref S}}
+"""
+        arn = self.deploy(template % f"RedrivePolicy: {{deadLetterTargetArn: '{self.queue_arn}'}}")["S"]
+        self.assertIn("RedrivePolicy", sns.get_subscription_attributes(SubscriptionArn=arn)["Attributes"])
+        self.deploy(template % "")
+        self.assertNotIn("RedrivePolicy", sns.get_subscription_attributes(SubscriptionArn=arn)["Attributes"])
+
+    def test_pending_subscription_does_not_block_the_deletion(self) -> None:
+        self.deploy("""
+Resources:
+  T: {Type: AWS::SNS::Topic, Properties: {TopicName: !Ref AWS::StackName}}
+  S: {Type: AWS::SNS::Subscription, Properties: {TopicArn: !Ref T, Protocol: email, Endpoint: ops@example.com}}
+""")
+        finish(cloudformation.delete_stack, StackName=self.name)
+        self.assertNotIn(self.name, str(sns.list_topics()["Topics"]))
+
     def test_sam_function_follows_its_queue(self):
         url = self.deploy(self.worker.replace("pass", "return {'statusCode': 418}"))["Url"]
         self.assertRegex(url, r"^http://\w+\.execute-api\.localhost\.localstack\.cloud:4566/Prod/$")

@@ -134,8 +134,19 @@ def apply_subscription(arn, old, new, generated_name):
     else:
         # A nested filter policy is valid only while the scope is the body.
         for key in sorted(changed, reverse=changed.get("FilterPolicyScope") == "MessageBody"):
-            client.set_subscription_attributes(SubscriptionArn=arn, AttributeName=key, AttributeValue=changed[key])
+            # SNS rejects an empty redrive policy, and removes the policy if the value is absent.
+            value = {} if (key, changed[key]) == ("RedrivePolicy", "") else {"AttributeValue": changed[key]}
+            client.set_subscription_attributes(SubscriptionArn=arn, AttributeName=key, **value)
     return arn, {"Arn": arn}
+
+
+def remove_subscription(arn: str) -> None:
+    """Unsubscribes. SNS cannot remove a pending subscription, so that only leaves its stack, as on AWS."""
+    try:
+        client_of(arn).unsubscribe(SubscriptionArn=arn)
+    except ClientError as error:
+        if "pending confirmation" not in error.response["Error"]["Message"]:
+            raise
 
 
 def handlers(apply, remove, *identity):
@@ -264,7 +275,7 @@ def install():
     apply_ignored_properties(types["AWS::Scheduler::Schedule"], complete_schedule)
     types["AWS::SQS::Queue"] = handlers(apply_queue, lambda url: delivery.client("sqs").delete_queue(QueueUrl=url), "QueueName", "FifoQueue")
     types["AWS::SNS::Topic"] = handlers(apply_topic, lambda arn: client_of(arn).delete_topic(TopicArn=arn), "TopicName", "FifoTopic")
-    types["AWS::SNS::Subscription"] = handlers(apply_subscription, lambda arn: client_of(arn).unsubscribe(SubscriptionArn=arn), "TopicArn", "Protocol", "Endpoint")
+    types["AWS::SNS::Subscription"] = handlers(apply_subscription, remove_subscription, "TopicArn", "Protocol", "Endpoint")
 
     def update_mapping(physical_id, old, new, stack):
         # MiniStack would keep removed properties, and a filter that stays deletes messages.
