@@ -1,11 +1,9 @@
 package awsapi
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"log/slog"
 	"maps"
 	"net"
@@ -102,7 +100,7 @@ type Emulator interface {
 }
 
 // NewForwarder returns a forwarder to the targets, which it takes ownership of. If bundled is not
-// nil, it gets STS and all services that have no target.
+// nil, it gets STS, SNS's calls for phones, and all services that have no target.
 func NewForwarder(targets Targets, bundled Emulator, log *slog.Logger) *Forwarder {
 	transport := &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 64, IdleConnTimeout: idleTimeout}
 	f := &Forwarder{
@@ -114,7 +112,7 @@ func NewForwarder(targets Targets, bundled Emulator, log *slog.Logger) *Forwarde
 	}
 	if bundled != nil {
 		f.bundledURL = bundled.URL()
-		for _, service := range []string{AnyService, "sts"} {
+		for _, service := range []string{AnyService, "sts", "sns"} {
 			targets[service] = cmp.Or(targets[service], f.bundledURL)
 		}
 	}
@@ -159,6 +157,9 @@ func (f *Forwarder) Route(r *http.Request) *gateway.Route {
 	}
 
 	service := serviceToForward(r)
+	if service == "" && f.bundled != nil && isForPhone(r) {
+		service = "sns"
+	}
 	if f.targets.Of(service) == nil {
 		return nil
 	}
@@ -195,21 +196,6 @@ func (f *Forwarder) handler(service string, r *http.Request, edits ...func(http.
 // isUnused reports whether a service belongs to the bundled emulator, which has not started and so has no resources.
 func (f *Forwarder) isUnused(service string) bool {
 	return f.isBundled(service) && !f.bundled.Started()
-}
-
-// asksForAccount reports whether a request is a GetCallerIdentity call without an assumed role.
-// We handle that call ourselves, because many SQS and SNS clients need nothing else from the emulator.
-func asksForAccount(r *http.Request) bool {
-	const maxBodyBytes = 256
-	if r.Header["X-Amz-Security-Token"] != nil || r.ContentLength <= 0 || r.ContentLength > maxBodyBytes {
-		return false
-	}
-	buffered := bufio.NewReaderSize(r.Body, maxBodyBytes)
-	// If the body is incomplete, the handler that reads it next reports the error.
-	form, _ := buffered.Peek(int(r.ContentLength))
-	r.Body = io.NopCloser(buffered)
-	action, _ := gateway.Param(form, "Action")
-	return action == "GetCallerIdentity"
 }
 
 // prepare detects forwarding loops and starts the bundled emulator if the service needs it. It runs after
@@ -290,10 +276,11 @@ func (f *Forwarder) fail(w http.ResponseWriter, r *http.Request, service string,
 // the Queues API, certificates, and queue URLs for their preflights.
 var ownPath = regexp.MustCompile(`^/($|favicon\.ico$|health$|_localstack/|_floci/|_ministack/|_aws/sqs/|(live/)?v1/|SimpleNotificationService-|queue/|[0-9]{12}/)`)
 
-// emulatorPaths are the paths of LocalStack and MiniStack that clients call without a signature: the list of sent
-// mail, the callbacks of custom resources and wait conditions, and the download links of functions and layers.
+// emulatorPaths are the paths of LocalStack and MiniStack that clients call without a signature: the lists of sent
+// mail and SMS, the callbacks of custom resources and wait conditions, and the download links of functions and layers.
 var emulatorPaths = map[string]string{
 	"/_aws/ses":                 "ses",
+	"/_aws/sns/sms-messages":    "sns",
 	"/_ministack/ses/messages":  "ses",
 	"/_ministack/cfn-response":  "cloudformation",
 	"/_ministack/cfn-signal":    "cloudformation",

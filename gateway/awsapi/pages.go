@@ -47,7 +47,7 @@ var (
 	// plainAuthorization matches a signature whose scope every emulator reads in the same way.
 	plainAuthorization = regexp.MustCompile(`^AWS4-HMAC-SHA256 Credential=[\w-]+/[0-9]{8}/[a-z0-9-]+/([a-z0-9-]+)/aws4_request,`)
 	// reservedHost matches the hosts that MiniStack gives to another service, whatever the signature says.
-	reservedHost = regexp.MustCompile(`\.(alb|aoss|appsync-[a-z-]+|cloudfront|elb|execute-api|lambda-url)\.`)
+	reservedHost = regexp.MustCompile(`\.(alb|aoss|appsync-[a-z-]+|cloudfront|elb|execute-api|lambda-url|lambda-web)\.`)
 	// reservedPath matches the paths that MiniStack or moto can give to another service although they are under an
 	// existing bucket.
 	reservedPath = regexp.MustCompile(`(?is)^/+(` + strings.Join([]string{

@@ -138,6 +138,7 @@ func (p *Probes) health(ctx context.Context, status InitStatus) string {
 		services = append(services, p.Forwarded(ctx)...)
 	}
 	slices.Sort(services)
+	services = slices.Compact(services)
 
 	each := func(state string) string {
 		return `"` + strings.Join(services, `": "`+state+`", "`) + `": "` + state + `"`

@@ -223,6 +223,32 @@ func TestImageStartsMiniStackOnFirstUse(t *testing.T) {
 	s.WantResponse(t, "200 ", "GET /?Action=ListQueues")
 }
 
+func TestImageForwardsOnlySMSAndMobilePushOfSNS(t *testing.T) {
+	t.Parallel()
+	const (
+		form  = "Content-Type: application/x-www-form-urlencoded"
+		topic = "arn:aws:sns:us-east-1:000000000000:news"
+	)
+	s := run(t, imageConfig(t))
+	s.WantResponse(t, "200 ", "GET /?Action=CreateTopic&Name=news")
+
+	for call, want := range map[string]string{
+		"Publish&Message=a&PhoneNumber=%2B15555550100":                               "MiniStack for",
+		"Publish&Message=a&TargetArn=arn:aws:sns:us-east-1:000000000000:app/GCM/a/1": "MiniStack for",
+		"CreatePlatformApplication&Name=a&Platform=GCM":                              "MiniStack for",
+		"Publish&Message=a&TopicArn=" + topic:                                        "<MessageId>",
+		"Publish&Message=a&TargetArn=" + topic:                                       "<MessageId>",
+		"Publish&Message=a&PhoneNumber=%2B15555550100&TopicArn=" + topic:             "<Code>InvalidParameter",
+		"SetSMSAttributes": "<Code>InvalidAction",
+	} {
+		s.WantResponse(t, want, "POST / Action="+call, servertest.SignedFor("sns"), form)
+	}
+
+	s.WantResponse(t, "MiniStack for", "GET /_aws/sns/sms-messages")
+	s.WantResponse(t, "403 ", "GET /_aws/sns/sms-messages", "Origin: https://other.example")
+	s.WantResponse(t, `"ses": "running", "sns": "running", "sqs"`, "GET /_localstack/health")
+}
+
 func TestImageWithAccessKeysForwardsNothing(t *testing.T) {
 	t.Parallel()
 	c := imageConfig(t)

@@ -284,6 +284,13 @@ class OtherRoutes(Case):
         self.assertEqual(attribute(self.name, "ApproximateNumberOfMessagesDelayed"), "1")
         self.assertEqual(self.call_api("missing-for-api", ""), 400)
 
+    def test_api_gateway_to_topic(self) -> None:
+        topic = self.subscribed_topic()
+        for arn, status in (topic, 200), (topic + "-invalid!", 400):
+            template = {"application/json": f"TopicArn={arn}&Message=$util.urlEncode($input.body)"}
+            self.assertEqual(self.call_integration("sns:action/Publish", requestTemplates=template), status)
+        self.assertEqual(receive(self.name), {"a": 1})
+
     def test_api_invokes_asynchronously(self):
         arn = self.failing_function(DeadLetterConfig={"TargetArn": self.queue_arn})
         header = {"integration.request.header.X-Amz-Invocation-Type": "'Event'"}
@@ -752,6 +759,27 @@ def handler(event, context):
                 resources[name] = {"Type": "Custom::Echo", "Properties": {"ServiceToken": {"Fn::GetAtt": [name + "Provider", "Arn"]}, "Value": value}}
             outputs = {name: {"Value": {"Fn::GetAtt": [name, "Value"]}} for name in providers}
             self.assertEqual(self.deploy(json.dumps({"Resources": resources, "Outputs": outputs})), {"Python": value, "Node": value, "Broken": "unknown"})
+
+
+class Phones(Case):
+    def test_sms_is_listed(self) -> None:
+        sns.publish(PhoneNumber="+15555550100", Message=self.name)
+        listing = requests.get(ENDPOINT + "/_aws/sns/sms-messages", {"region": REGION}).json()
+        self.assertEqual(listing["sms_messages"]["+15555550100"][-1]["Message"], self.name)
+
+    def test_mobile_push(self) -> None:
+        application = sns.create_platform_application(Name=self.name, Platform="GCM", Attributes={"PlatformCredential": "key"})["PlatformApplicationArn"]
+        endpoint = sns.create_platform_endpoint(PlatformApplicationArn=application, Token="device")["EndpointArn"]
+        sns.subscribe(TopicArn=self.subscribed_topic(), Protocol="application", Endpoint=endpoint)
+        self.assertIn("MessageId", sns.publish(TargetArn=endpoint, Message="hello"))
+
+        sns.delete_endpoint(EndpointArn=endpoint)
+        with self.assertRaises(sns.exceptions.NotFoundException):
+            sns.publish(TargetArn=endpoint, Message="hello")
+
+    def test_topic_as_target_stays_in_queues(self) -> None:
+        sns.publish(TargetArn=self.subscribed_topic(), Message="1")
+        self.assertEqual(receive(self.name), 1)
 
 
 class LikeLocalStack(Case):

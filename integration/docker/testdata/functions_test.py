@@ -137,7 +137,8 @@ class Mappings(Case):
         self.create()
         self.assert_fails("InvalidParameterValueException", self.map, EventSourceArn=self.source + ".fifo", BatchSize=11)
         mapping = self.map()
-        for settings in {"BatchSize": 10_001}, {"MaximumBatchingWindowInSeconds": 301}, {"FilterCriteria": {"Filters": [{"Pattern": "{"}]}}:
+        self.assert_fails("ValidationException", functions.update_event_source_mapping, UUID=mapping, BatchSize=10_001)
+        for settings in {"MaximumBatchingWindowInSeconds": 301}, {"FilterCriteria": {"Filters": [{"Pattern": "{"}]}}:
             self.assert_fails("InvalidParameterValueException", functions.update_event_source_mapping, UUID=mapping, **settings)
         self.process()
 

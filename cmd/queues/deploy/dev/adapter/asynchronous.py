@@ -178,7 +178,7 @@ def patch_apis():
 def install():
     patch_state_machines()
     patch_apis()
-    lambda_svc.invoke_async_with_retry = lambda function, event: invoke(function["config"]["FunctionArn"], event)
+    lambda_svc.invoke_async_with_retry = lambda function, event, request_id=None: invoke(function["config"]["FunctionArn"], event)
     eventbridge._dispatch_to_lambda = invoke_by_arn
     s3._deliver_event_to_lambda = lambda arn, event, region: invoke_by_arn(arn, json.dumps(event))
     throttle = lambda_svc._throttle_response

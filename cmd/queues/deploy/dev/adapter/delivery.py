@@ -3,15 +3,19 @@
 Each route has a test in integration/docker/testdata/adapter_test.py.
 """
 
+import asyncio
 import base64
 import functools
 import json
 import logging
 import os
+import urllib.error
 import urllib.parse
+import urllib.request
 import zoneinfo
 from datetime import UTC, datetime
 
+from ministack import app
 from ministack.core import responses
 from ministack.services import eventbridge, pipes, s3, scheduler, sns, sqs, stepfunctions
 
@@ -70,6 +74,26 @@ class EveryTopic(responses.AccountRegionScopedDict):
     def __contains__(self, arn):
         return True
 
+    def contains_scoped(self, account: str, region: str, arn: str) -> bool:
+        return True
+
+
+async def call_sns(method: str, path: str, headers: dict[str, str], form: bytes, query: object) -> tuple[int, dict[str, str], bytes]:
+    """Passes the form of an API's integration with SNS to Queues, which reads only the scope of the signature."""
+    scope = f"{responses.get_account_id()}/{datetime.now(UTC):%Y%m%d}/{responses.get_region()}/sns/aws4_request"
+    signed = headers | {"Authorization": f"AWS4-HMAC-SHA256 Credential={scope}, SignedHeaders=host, Signature=0"}
+
+    def post() -> tuple[int, dict[str, str], bytes]:
+        try:
+            response = urllib.request.urlopen(urllib.request.Request(os.environ["AWS_ENDPOINT_URL"], form, signed), timeout=30)
+        except urllib.error.HTTPError as error:
+            log.error("could not deliver an API's request to SNS: %s", error)
+            response = error
+        with response:
+            return response.status, {}, response.read()
+
+    return await asyncio.to_thread(post)
+
 
 def from_form(value, name=""):
     """Gives the parameters of an SQS call their types, which API Gateway has parsed as text."""
@@ -100,14 +124,8 @@ class Expression(str):
 
 
 def patch_schedules():
-    invoke_target, tick = eventbridge._invoke_target, scheduler._tick_schedules
+    tick = scheduler._tick_schedules
     parse_time, parse_cron, next_time = scheduler._at_time_epoch, eventbridge._parse_cron_fields, eventbridge._cron_next_fire
-
-    def invoke_with_parameters(target, event, rule, *view):
-        """Gives a schedule's event for a bus its Source and DetailType, without which no rule would match it."""
-        if parameters := target.get("EventBridgeParameters"):
-            event, rule = event | parameters, rule | {"Name": rule["Arn"]}  # MiniStack would skip a rule of the same name
-        return invoke_target(target, event, rule, *view)
 
     def tick_in_time_zones():
         for schedule in list(scheduler._schedules._data.values()):
@@ -121,7 +139,7 @@ def patch_schedules():
     def zone_of(expression):
         return getattr(expression, "zone", UTC)
 
-    eventbridge._invoke_target, scheduler._tick_schedules = invoke_with_parameters, tick_in_time_zones
+    scheduler._tick_schedules = tick_in_time_zones
     scheduler._at_time_epoch = lambda text: (epoch := parse_time(text)) and datetime.fromtimestamp(epoch, UTC).replace(tzinfo=zone_of(text)).timestamp()
     eventbridge._parse_cron_fields = lambda text: (fields := parse_cron(text)) and (fields, zone_of(text))
     eventbridge._cron_next_fire = lambda cron, after: next_time(cron[0], after.astimezone(cron[1]))
@@ -135,15 +153,17 @@ def install():
     sqs._queue_by_arn = lambda arn: {"messages": Outbox(arn), "attributes": {}}
     sqs._ensure_msg_fields = lambda message: None
 
+    # MiniStack's SNS gets only the requests for SMS and mobile push, which the server forwards. An endpoint's ARN has slashes.
+    app.SERVICE_HANDLERS["sns"], sns.handle_request = sns.handle_request, call_sns
     sns._topics = EveryTopic()
-    sns._topic_by_arn_any_scope = lambda arn: {"attributes": {}}
+    sns._topic_by_arn_any_scope = lambda arn: None if "/" in arn else {"attributes": {}}
     sns._fanout = lambda arn, message_id, message, subject, *empty: deliver(arn, message, Subject=subject)
     sns.publish_internal = lambda arn, message, subject="": deliver(arn, message, Subject=subject)
 
     # Rules and schedules. Their targets may be in any account and region.
-    eventbridge._dispatch_to_sqs = lambda arn, body, options: deliver(str(arn), body, MessageGroupId=options.get("MessageGroupId"))
+    eventbridge._dispatch_to_sqs = lambda arn, body, options, attributes=None: deliver(str(arn), body, MessageGroupId=options.get("MessageGroupId"), MessageAttributes=attributes)
     eventbridge._dispatch_to_sns = deliver
-    eventbridge._target_matches_request_scope = lambda arn: True
+    eventbridge._target_matches_request_scope = lambda arn, target=None: True
     patch_schedules()
 
     dispatch_query = stepfunctions._dispatch_aws_sdk_query

@@ -184,6 +184,8 @@ def running(deployment):
     try:
         lambda_runtime.ensure_spawned(worker)
         yield worker
+    except lambda_runtime.RuntimeExitError as error:
+        raise RuntimeError(f"{error}\n{error.log}") from error  # only the output has the reason
     finally:
         worker.last_used = time.time()
         with idle_lock:
@@ -222,6 +224,7 @@ def install():
     lambda_svc._execute_function_warm = lambda_svc._execute_function_docker = execute
     lambda_svc._execute_function_provided_warm = lambda_svc._execute_function_provided = execute
     lambda_svc._provided_runtime_code_dir = lambda directory: directory
+    lambda_svc.host_process_env = os.environ.copy  # the server has chosen these variables, such as those that trust its certificate
     provided_environment = lambda_svc._provided_worker_env
     lambda_svc._provided_worker_env = lambda config, root, port: environment(provided_environment(config, root, port), config, root)
     lambda_runtime._PROVIDED_INIT_TIMEOUT = 60  # instead of Lambda's 10 s, because a laptop may be busy

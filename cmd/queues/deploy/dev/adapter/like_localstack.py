@@ -5,7 +5,8 @@ import logging
 import os
 import re
 
-from ministack.services import apigateway, apigateway_v1, kms, lambda_svc, s3
+from ministack.core import responses
+from ministack.services import apigateway, apigateway_v1, eventbridge, kms, lambda_svc, s3
 
 log = logging.getLogger("adapter")
 
@@ -44,7 +45,16 @@ def patch_kms():
     kms._create_key = create_key_with_custom_id
 
 
+def with_role(target: dict[str, object]) -> dict[str, object]:
+    """Gives a rule's target the role that AWS requires for a bus or another account. Roles have no effect in the image."""
+    return {"RoleArn": f"arn:aws:iam::{responses.get_account_id()}:role/unused", **target}
+
+
 def install():
+    check_target, check_buses = eventbridge._validate_target_arn, eventbridge._validate_event_bus_targets
+    eventbridge._validate_target_arn = lambda target: check_target(with_role(target))
+    eventbridge._validate_event_bus_targets = lambda bus, targets: check_buses(bus, list(map(with_role, targets)))
+
     # Presigned URLs work with any credentials, and with boto3's default signature, which MiniStack takes for no signature.
     s3._verify_presigned_sigv4 = s3._reject_response_overrides_if_unsigned = lambda *request: None
 

@@ -105,6 +105,8 @@ def install():
             return await call_s3(*request, bucket)
         if path.rstrip("/") == "/_aws/ses" and method in ("GET", "DELETE"):
             return sent_mail(method, query)
+        if path.rstrip("/") == "/_aws/sns/sms-messages" and method == "GET":
+            return await before_body(method, "/_ministack/sns/sms-messages", headers, query, request_id)
         if DOWNLOAD.fullmatch(path) and method == "GET":
             return await before_body(method, path, headers, query, request_id) or error(404, "NotFoundException", "Not Found")
         if STACK_CALLBACK.match(path) and method == "PUT" and not may_be_page:
@@ -118,4 +120,4 @@ def install():
 
     app._handle_pre_body_request = app._handle_s3_vhost_request = skip
     app._handle_post_body_shortcuts = route
-    del app.SERVICE_HANDLERS["sqs"], app.SERVICE_HANDLERS["sns"]
+    del app.SERVICE_HANDLERS["sqs"]

@@ -225,12 +225,12 @@ def patch_custom_resources():
             generated_id, attributes = skip(kind, logical_id, stack, f"its {action} request failed: {error}")
             return physical_id or generated_id, attributes
 
-    def execute_and_respond(function, event):
+    def execute_and_respond(function, event, *request_id):
         callback = re.search(r"/_ministack/cfn-response/(.+)", str(event.get("ResponseURL"))) if isinstance(event, dict) else None
         if callback and function["config"]["Runtime"].startswith("nodejs"):
             # Node's providers always use HTTPS on port 443. Our runtime redirects AWS's hosts to the server.
             event = event | {"ResponseURL": "https://cloudformation.amazonaws.com" + callback[0]}
-        result = execute(function, event)
+        result = execute(function, event, *request_id)
         has_responded = callback and custom_resource._pending.get(callback[1], {}).get("result")
         if callback and result.get("error") and not has_responded:  # MiniStack would wait for an hour
             custom_resource.deliver_response(callback[1], {"Status": "FAILED", "Reason": as_text(result["body"])})

@@ -270,8 +270,8 @@ def patch_streams():
         batch.mapping = mapping
         return batch
 
-    def fail_whole_batch(function, event):
-        result = execute(function, event)
+    def fail_whole_batch(function, event, *request_id):
+        result = execute(function, event, *request_id)
         batch, response = event.get("Records") if isinstance(event, dict) else None, result.get("body")
         if isinstance(batch, Batch) and reports_item_failures(batch.mapping) and isinstance(response, dict) and response.get("batchItemFailures"):
             return result | {"error": True, "body": {"errorType": "BatchItemFailures", "errorMessage": json.dumps(response)}}
