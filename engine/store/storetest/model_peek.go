@@ -110,7 +110,8 @@ func (m *Model) DeliveryStatus(ctx context.Context, queue engine.QueueID, sequen
 	}
 
 	st.Late = !fifo && q.messages[i].isLate()
-	st.Noisy, st.Ahead, st.More = q.noisy(now)[group], min(st.Ahead, engine.MaxCounted), st.Ahead > engine.MaxCounted
+	st.Noisy = q.noisy(now)[group] || q.flooding(now)[group]
+	st.Ahead, st.More = min(st.Ahead, engine.MaxCounted), st.Ahead > engine.MaxCounted
 	return st, nil
 }
 

@@ -11,6 +11,7 @@ var onePartitionTests = []string{
 	// Fairness between groups
 	"Fair/QuietGoFirst", "Fair/GroupsComeLate", "Fair/ManyQuietGroups", "Fair/OldestFirstWithinClass", "Fair/TwoNoisyGroups",
 	"Fair/BecomesNoisyAgain", "Fair/QuietAgainWhenNotInFlight", "Fair/NoisyFromThirtyInFlight", "Fair/NoisyAboveOneTenth", "ReopenFIFO/Fair", "Unreadable/NoisyGroup",
+	"Flood/FromAHundredVisible", "Flood/AboveOneTenth", "Flood/NeverStarves", "Flood/FloodsAlternate", "Flood/GoesBeforeFailingMessages",
 	// Limits
 	"ByteLimits/ConcurrentSends", "Reports/InFlightCapacityFreed", "Receive/Memory",
 	// The peaks of a history

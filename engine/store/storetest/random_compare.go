@@ -204,7 +204,7 @@ func (c *comparer) sameBlockingKey(mq *modelQueue, p engine.ReceiveParams, got, 
 		return
 	}
 	others := slices.DeleteFunc(slices.Clone(p.Unreadable), func(key engine.KeyID) bool { return key == got.BlockingKey })
-	offered, _ := c.view.model.offer(mq, c.view.now())
+	offered := c.view.model.offer(mq, 0, c.view.now())
 	if left, _ := c.view.model.data.readable(mq, offered, others); len(left) == 0 || want.BlockingKey == 0 || got.More || got.Limited {
 		c.log.failf("the store says %+v, the model passes by %d", got, want.BlockingKey)
 	}

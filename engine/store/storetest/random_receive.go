@@ -26,7 +26,7 @@ func (rt *randomTest) receive(q *queuePair, p engine.ReceiveParams) int {
 
 	p.Queue = q.real
 	got, err := rt.e.store.Receive(rt.t.Context(), p)
-	rt.follow(q, got.Messages)
+	rt.follow(q, p, got.Messages)
 	p.Queue = q.model
 	want, wantErr := rt.model.Receive(rt.t.Context(), p)
 	if !rt.compare.sameError(err, wantErr) {
@@ -67,7 +67,7 @@ func (rt *randomTest) receive(q *queuePair, p engine.ReceiveParams) int {
 }
 
 // follow makes the model adopt the store's choices wherever the contract leaves the order unspecified.
-func (rt *randomTest) follow(q *queuePair, got []engine.Delivery) {
+func (rt *randomTest) follow(q *queuePair, p engine.ReceiveParams, got []engine.Delivery) {
 	gone := rt.deadLettered(q)
 	rt.model.rank = func(msg *modelMessage) int {
 		if gone[msg.arrival] {
@@ -86,7 +86,8 @@ func (rt *randomTest) follow(q *queuePair, got []engine.Delivery) {
 		return
 	}
 
-	offered, _ := rt.model.offer(mq, rt.e.clock.Now())
+	now := rt.e.clock.Now()
+	offered := rt.model.offer(mq, mq.capacity(p, now), now)
 	offered, _ = rt.model.data.readable(mq, offered, rt.unreadable(q))
 	i := slices.IndexFunc(offered, func(msg *modelMessage) bool { return rt.model.data.deadLetterTarget(mq, msg) == nil })
 	rt.model.returnedLast = i >= 0 && offered[i].Body != got[0].Body

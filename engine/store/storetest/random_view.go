@@ -149,7 +149,7 @@ func (v modelView) sharesTarget(target *engine.QueueName) bool {
 // beside what one has just returned.
 func (v modelView) returnable(q *queuePair, returned []engine.Delivery) bool {
 	mq := v.queue(q)
-	offered, _ := v.model.offer(mq, v.now())
+	offered := v.model.offer(mq, 0, v.now())
 	return slices.ContainsFunc(offered, func(msg *modelMessage) bool {
 		now := slices.ContainsFunc(returned, func(d engine.Delivery) bool { return d.ID == msg.ID })
 		return !now && v.model.data.deadLetterTarget(mq, msg) == nil && msg.source != mq.Name

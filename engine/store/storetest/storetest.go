@@ -106,6 +106,7 @@ func areas(f Features) []area {
 		{"Edit", editTests()},
 		{"Pause", pauseTests()},
 		{"Fair", fairTests()},
+		{"Flood", floodTests(f)},
 		{"Uploads", uploadTests()},
 		{"Bodies", bodyTests()},
 		{"Unreadable", unreadableTests()},

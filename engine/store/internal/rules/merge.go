@@ -5,7 +5,8 @@ import (
 	"sort"
 )
 
-// merge scans several lists of a standard queue as one list, in ascending order of message ID.
+// merge scans several lists of a standard queue as one list, in ascending order of message ID. Only the
+// messages of flooding groups leave that order; see [State.floods].
 type merge struct {
 	q *Queue
 	// unread holds the cursors that have yet to find their next message. sorted holds the other cursors,
@@ -17,6 +18,10 @@ type merge struct {
 	withReadyGroups bool
 	joined          int
 	noisy           []cursor
+	// floodTurns is how many more messages of flooding groups keep their place. flooding then collects the cursors of
+	// these groups, ordered like sorted.
+	floodTurns int
+	flooding   []cursor
 	// horizon is the lowest ID at which a list exhausted the read budget, or Never. The merge stops there.
 	horizon ID
 }
@@ -27,6 +32,8 @@ type cursor struct {
 	index int
 	head  *Message
 	class groupClass
+	// floods is true for the list of a flooding group.
+	floods bool
 }
 
 // groupClass selects the messages of quiet groups, of noisy groups or of both. To bound the search, all messages
@@ -50,7 +57,7 @@ func (m *merge) addParked(place Place, class groupClass, unreadable dataKeys) {
 	}
 }
 
-// walk visits the merged messages in ID order, and reports whether it reached the end of all lists.
+// walk visits the merged messages in order, and reports whether it reached the end of all lists.
 func (m *merge) walk(visit visitor) bool {
 	m.horizon = Never
 	for {
@@ -64,18 +71,31 @@ func (m *merge) walk(visit visitor) bool {
 			continue
 		}
 		if next == m.horizon {
-			return m.horizon == Never
+			return m.walkFloods(visit) && m.horizon == Never
 		}
 
-		c := m.sorted[0]
-		m.sorted = slices.Delete(m.sorted, 0, 1)
-		switch visit(c.head) {
-		case stopScan:
+		if c := m.pop(0); !m.yields(c) && !m.advance(c, visit) {
 			return false
-		case continueScan:
-			m.unread = append(m.unread, cursor{list: c.list, index: c.index + 1, class: c.class})
 		}
 	}
+}
+
+// pop removes a cursor from m.sorted.
+func (m *merge) pop(i int) cursor {
+	c := m.sorted[i]
+	m.sorted = slices.Delete(m.sorted, i, i+1)
+	return c
+}
+
+// advance visits a cursor's message, and moves the cursor on. It returns false if the visitor stops the scan.
+func (m *merge) advance(c cursor, visit visitor) bool {
+	action := visit(c.head)
+	if action == continueScan {
+		c.index++
+		c.head = nil
+		m.unread = append(m.unread, c)
+	}
+	return action != stopScan
 }
 
 // sort finds the next message of each unread cursor and inserts the cursor into m.sorted. It drops
@@ -151,7 +171,7 @@ func (m *merge) joinGroup(before ID) bool {
 	if w.state.isNoisy(&e.group.Group) {
 		m.noisy = append(m.noisy, cursor{list: &e.group.members})
 	} else {
-		m.unread = append(m.unread, cursor{list: readyGroups{m.q}.members(m.joined)})
+		m.unread = append(m.unread, cursor{list: readyGroups{m.q}.members(m.joined), floods: w.state.floods(&e.group.Group)})
 	}
 	m.joined++
 	return true

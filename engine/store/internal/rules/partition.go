@@ -116,10 +116,11 @@ func (s *State) Receivable(now Time) (messages int64, nextDue Time) {
 	return s.visible(), Time(hidden.Floor)
 }
 
-// MayHaveNoisyGroup reports whether any group has visible messages while the queue has enough messages in
-// flight for a group to be noisy.
+// MayHaveNoisyGroup reports whether any group has visible messages while the queue has enough messages
+// for a group to be noisy or to flood it.
 func (s *State) MayHaveNoisyGroup() bool {
-	return s.Lists[ReadyGroupList].Size > 0 && s.Count[InFlight] >= noisyInFlight
+	isBusy := s.Count[InFlight] >= noisyInFlight || s.Count[Ready] >= floodBacklog
+	return isBusy && s.Lists[ReadyGroupList].Size > 0
 }
 
 // Head returns a lower bound for the ID of the next message to be received. It ignores parked messages.

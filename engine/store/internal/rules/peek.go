@@ -179,7 +179,8 @@ func (v View) Standing(sequence uint64) (engine.DeliveryStatus, error) {
 			status.WaitsFor = uint64(members[i].ID)
 		}
 	case m.Group != Key{}:
-		status.Noisy = v.q.State.isNoisy(new(v.group(m.Group)))
+		group := v.group(m.Group)
+		status.Noisy = v.q.State.isNoisy(&group) || v.q.State.floods(&group)
 	}
 
 	return status, nil

@@ -22,6 +22,8 @@ type scanner struct {
 	unreadable dataKeys
 	// receives is true if the visitor takes the messages, so that the scan advances the queue's [LateRounds].
 	receives bool
+	// floodTurns is how many messages of flooding groups keep their place by age; see [Queue.floodTurns].
+	floodTurns int
 }
 
 // hasReceivable reports whether a receive may find a message, assuming that all messages can be decrypted.
@@ -63,7 +65,12 @@ func (s scanner) walkStandard(visit visitor) bool {
 		visit:   visit,
 		visited: map[*Message]bool{},
 	}
-	quiet := merge{q: s.q, withReadyGroups: true, unread: []cursor{{list: &rows.lists[FreshList]}, {list: &rows.lists[ReadyList]}}}
+	quiet := merge{
+		q:               s.q,
+		unread:          []cursor{{list: &rows.lists[FreshList]}, {list: &rows.lists[ReadyList]}},
+		withReadyGroups: true,
+		floodTurns:      s.floodTurns,
+	}
 	quiet.addParked(Ready, quietGroups, s.unreadable)
 	if !late.walkWith(&quiet) {
 		return false
