@@ -94,6 +94,8 @@ type modelQueue struct {
 	deadLetters *engine.DeadLetters
 	// points holds the queue's per-minute statistics.
 	points []engine.Point
+	// missing lists the messages that the gaps in stats count.
+	missing []missingMessage
 
 	// groups, turns and orderedAt track the order in which a FIFO queue serves its groups.
 	groups    map[string]*modelGroup
@@ -313,6 +315,7 @@ func (m *Model) settle(q *modelQueue, now time.Time) int {
 				ready++
 			}
 			q.uncommitted.Expired++
+			q.recordDeparture(engine.GapExpired, msg)
 			q.oldestRemoved = earlier(q.oldestRemoved, msg.sent)
 			continue
 		}
@@ -389,7 +392,9 @@ func (m *Model) Sweep(ctx context.Context) (engine.SweepResult, error) {
 
 	var result engine.SweepResult
 	for _, q := range m.data.queues {
-		m.data.commit(m.settleAndReport(q, now))
+		report := m.settleAndReport(q, now)
+		m.trim(q, &report, now)
+		m.data.commit(report)
 		result.More = m.movePendingDeadLetters(q, now) || result.More
 		result.Next = earlier(result.Next, q.nextDue(now))
 		for _, msg := range q.messages {

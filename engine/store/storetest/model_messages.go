@@ -152,7 +152,11 @@ func (q *modelQueue) postpone(msg *modelMessage, delay time.Duration, report *en
 }
 
 // remove takes a message out of a queue.
-func (q *modelQueue) remove(msg *modelMessage) {
+func (q *modelQueue) remove(msg *modelMessage) { q.removeBecause(engine.GapRemoved, msg) }
+
+// removeBecause is like remove, with the cause that an archive records.
+func (q *modelQueue) removeBecause(cause engine.GapCause, msg *modelMessage) {
+	q.recordDeparture(cause, msg)
 	q.oldestRemoved = earlier(q.oldestRemoved, msg.sent)
 	q.messages = slices.DeleteFunc(q.messages, func(other *modelMessage) bool { return other == msg })
 }

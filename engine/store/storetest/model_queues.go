@@ -57,6 +57,9 @@ func (m *Model) CreateQueue(ctx context.Context, p engine.CreateQueueParams) (en
 	if err := p.MaxMemory.Check(m.data.memory(), nil, q); err != nil {
 		return engine.CreateQueueResult{}, err
 	}
+	if err := m.data.checkArchiveSizes(p.MaxBytes, &engine.Queue{}, q); err != nil {
+		return engine.CreateQueueResult{}, err
+	}
 
 	m.data.queues[q.ID] = &modelQueue{
 		Queue:    q,
@@ -177,8 +180,14 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 	if err := p.MaxMemory.Check(m.data.memory(), q.Queue, changed); err != nil {
 		return nil, err
 	}
+	if err := m.data.checkArchiveSizes(p.MaxBytes, q.Queue, changed); err != nil {
+		return nil, err
+	}
 
 	report := m.settleAndReport(q, now)
+	if changed.HasArchive() && changed.ArchiveName() != q.ArchiveName() && q.stats.Totals.Deleted > 0 {
+		q.addGap(engine.Gap{Cause: engine.GapNotSetUp, First: q.Created, Last: now})
+	}
 	if q.Paused && !changed.Paused {
 		report.Ready = len(q.messages)
 		report.Due = q.nextDue(now)
@@ -275,6 +284,7 @@ func (m *Model) PurgeQueue(ctx context.Context, p engine.PurgeQueueParams) error
 		}
 	}
 
+	q.recordPurge(now)
 	q.uncommittedLifetime.Purged += int64(len(q.messages))
 	q.messages = nil
 	clear(q.groups)

@@ -155,6 +155,7 @@ func (m *Model) Stats(ctx context.Context, p engine.StatsParams) (engine.StatsRe
 func (q *modelQueue) statsAt(minutes bool, now time.Time) engine.QueueStats {
 	s := q.stats
 	s.Queue = copyQueue(q.Queue)
+	s.Gaps = slices.Clone(s.Gaps)
 	if minutes {
 		s.Minutes = slices.DeleteFunc(slices.Clone(q.points), func(p engine.Point) bool {
 			return p.Start.Before(firstKeptMinute(now)) || !p.MessagesChanged()

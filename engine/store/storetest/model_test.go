@@ -21,7 +21,7 @@ func models(nodes int) storetest.Harness {
 			known.Store(data, model)
 			return model
 		},
-		Features: storetest.Features{Persistent: true, Nodes: nodes, NoLargeTests: testing.Short(), NoArchives: true},
+		Features: storetest.Features{Persistent: true, Nodes: nodes, NoLargeTests: testing.Short()},
 	}
 }
 

@@ -137,6 +137,7 @@ func runRandomTest(t testing.TB, h Harness, seed uint64, steps int) {
 		}
 
 		w.sweepEarlierRetention()
+		w.sweepOverfullArchives()
 		w.checkWaiters()
 		w.spotCheck()
 	}

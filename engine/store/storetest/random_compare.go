@@ -225,6 +225,7 @@ func (c *comparer) sameStats(q *queuePair) {
 	if n := unaccounted(got); n != 0 {
 		c.log.failf("%d messages are neither stored nor counted under an outcome: %+v", n, got)
 	}
+	c.sameGaps(model, got)
 
 	// A timeout or an expiry counts only if the store applied it before a call removed or
 	// hid the message, and stores may apply them at different times.

@@ -37,8 +37,6 @@ type Features struct {
 	// NoLargeTests skips the tests that need more messages than a store handles in one step. It is for the
 	// model, which is slow at that size.
 	NoLargeTests bool
-	// NoArchives skips the tests of archives.
-	NoArchives bool
 	// Bounded is true if each call does a bounded amount of work regardless of the queue's size. It
 	// enables the Bounds tests.
 	Bounded bool
@@ -107,6 +105,7 @@ func areas(f Features) []area {
 		{"Pause", pauseTests()},
 		{"Fair", fairTests()},
 		{"Flood", floodTests(f)},
+		{"Archive", archiveTests()},
 		{"Uploads", uploadTests()},
 		{"Bodies", bodyTests()},
 		{"Unreadable", unreadableTests()},
@@ -122,9 +121,6 @@ func areas(f Features) []area {
 
 	if !f.NoLargeTests {
 		all = append(all, area{"Steps", stepTests()})
-	}
-	if !f.NoArchives {
-		all = append(all, area{"Archive", archiveTests()})
 	}
 	if f.Bounded {
 		all = append(all, area{"Bounds", boundTests(f)})
