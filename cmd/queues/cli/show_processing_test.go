@@ -19,10 +19,13 @@ func TestShowReportsSlowerConsumer(t *testing.T) {
 
 	process(150 * time.Millisecond)
 	w.clock.Advance(5 * time.Minute)
+	w.run(typed(""), "show jobs").wantExit(0).wantOccurrences("Processing time", 0)
+
 	process(time.Second)
 	process(2 * time.Second)
 	w.send("jobs", "deleted by an operator")
 	w.run(piped(""), "receive jobs --delete").wantExit(0)
 
+	w.run(typed(""), "show jobs").wantExit(0, "Processing time: 1.5 s from receive to delete")
 	w.run(typed(""), "show jobs --since 30m").wantExit(0, "Processing time", "150 ms to 1.5 s, latest 1.5 s")
 }

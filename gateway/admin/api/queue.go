@@ -31,6 +31,9 @@ func (v *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 		Partitions:     q.Queue.Partitions(),
 		FailingCalls:   v.failingCallsTo(q.Queue.Name),
 	}
+	if mean, ok := q.ProcessingTime(v.view.Now); ok {
+		d.ProcessingMS = new(mean.Milliseconds())
+	}
 	if on, unusable := v.api.engine.Encrypts(q.Queue); on || unusable != nil {
 		d.EncryptedBy = q.Queue.EncryptionKey()
 	} else {

@@ -85,6 +85,7 @@ type QueueDetail struct {
 	Sources        []string            `json:"sources"`
 	Topics         []Feed              `json:"topics,omitempty"`
 	ArrivedHour    int64               `json:"arrivedHour"`
+	ProcessingMS   *int64              `json:"processingMs,omitempty"`
 	Senders        Callers             `json:"senders"`
 	Receivers      Callers             `json:"receivers"`
 	FailingCalls   *FailingCalls       `json:"failingCalls,omitempty"`
