@@ -57,7 +57,8 @@ func (q *modelQueue) flooding(now time.Time) map[string]bool {
 
 	flooding := make(map[string]bool)
 	for group, n := range waiting {
-		flooding[group] = q.Kind == engine.Standard && group != "" && n >= floodBacklog && n*floodShare > total
+		hasRivals := q.Kind == engine.Standard && group != "" && len(waiting) > 1
+		flooding[group] = hasRivals && n >= floodBacklog && n*floodShare > total
 	}
 	return flooding
 }

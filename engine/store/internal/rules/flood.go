@@ -12,7 +12,8 @@ const (
 
 // floods reports whether a standard queue's group has so many messages waiting that other groups are served first.
 func (s *State) floods(g *Group) bool {
-	return g.Members.Size >= floodBacklog && g.Members.Size*floodShare > s.visible()
+	othersWait := g.Members.Size < s.Count[Fresh]+s.Count[Ready]
+	return othersWait && g.Members.Size >= floodBacklog && g.Members.Size*floodShare > s.visible()
 }
 
 // deliveries returns how many deliveries the queue has made, including this transaction's.
