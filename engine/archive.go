@@ -1,9 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"context"
-	"maps"
-	"regexp"
+	"fmt"
+	"slices"
 )
 
 // The queue tags for archives. TagArchiveSize makes a queue an archive, and limits its size. TagArchive names the
@@ -32,6 +33,17 @@ func (q *Queue) ArchiveSize() int64 {
 	return size
 }
 
+// DefaultArchiveSize returns the value of [TagArchiveSize] for an archive whose size nobody has chosen. It leaves most of
+// an account's limit to other archives.
+func DefaultArchiveSize(limits ByteLimits) string {
+	const usual = 2 << 30
+	size := min(usual, cmp.Or(limits.Queue, usual), cmp.Or(limits.Account/4, usual))
+	if size == usual {
+		return "2GiB"
+	}
+	return fmt.Sprintf("%dMiB", max(size>>20, 1))
+}
+
 // IsArchive reports whether the queue keeps deleted messages, so that nobody is expected to receive them.
 func (q *Queue) IsArchive() bool { return q.ArchiveSize() > 0 }
 
@@ -53,159 +65,17 @@ func (q *Queue) ArchivesTo(other *Queue) bool {
 	return other.Name == q.ArchiveName() && other.Kind == q.Kind && other.IsArchive() && !q.IsArchive() && isIntact
 }
 
-func sameArchiveTags(a, b *Queue) bool {
-	return a.Tags[TagArchive] == b.Tags[TagArchive] && a.Tags[TagArchiveSize] == b.Tags[TagArchiveSize]
-}
-
-// withArchiveTagsOf returns a copy of q that has the archive tags of other.
-func (q *Queue) withArchiveTagsOf(other *Queue) *Queue {
-	copied := *q
-	copied.Tags = maps.Collect(maps.All(q.Tags))
-	for _, key := range [...]string{TagArchive, TagArchiveSize} {
-		delete(copied.Tags, key)
-		if value, has := other.Tags[key]; has {
-			copied.Tags[key] = value
-		}
-	}
-	return &copied
-}
-
-// checkArchiveTag returns InvalidLimit if [TagArchive] is new, and is misspelled or cannot be the name of a queue.
-func (q *Queue) checkArchiveTag(old map[string]string) error {
-	for key, name := range q.Tags {
-		if oldName, had := old[key]; had && oldName == name {
-			continue
-		}
-
-		switch {
-		case key == TagArchive && !queueNamePattern.MatchString(name):
-			return invalidLimit("The tag %s must be the name of a queue in the same account and region, such as orders-archive.", key)
-		case key != TagArchive && letters(key) == archiveTagLetters:
-			return invalidLimit("The tag %s would have no effect. Name it %s.", key, TagArchive)
-		}
-	}
-	return nil
-}
-
-var (
-	archiveTagLetters = letters(TagArchive)
-	queueNamePattern  = regexp.MustCompile(`^[\w-]+(\.fifo)?$`)
-)
-
-// CheckArchiveChange checks a change of the grant's queue from before to after, if it changes the archive tags. That
-// needs the same permissions as a new redrive policy, because the right to tag a queue must not be enough to read or
-// drop its messages. [Grant.Update] makes the same check, so only dry runs need to call it.
-func (g Grant) CheckArchiveChange(ctx context.Context, before, after *Queue) error {
-	if sameArchiveTags(before, after) {
-		return nil
-	}
-	if g.updater != nil && g.action != ActionConfigure {
-		if _, err := g.engine.Open(ctx, *g.updater, ActionConfigure, g.Name); err != nil {
-			return err
-		}
-	}
-	if err := g.engine.checkArchiveTags(ctx, g.updater, before, after); err != nil {
-		return err
-	}
-	if !after.IsArchive() || before.IsArchive() || g.archivesStored {
-		return nil
+// ArchivedQueues returns the queues whose deleted messages move to the grant's queue.
+func (g Grant) ArchivedQueues(ctx context.Context) ([]*Queue, error) {
+	if err := g.requireAction(ActionListSources); err != nil {
+		return nil, err
 	}
 
-	counts, err := g.engine.store.Counts(ctx, g.ID)
+	all, err := allQueues(func(after string) (ListQueuesResult, error) {
+		return g.engine.store.ListQueues(ctx, ListQueuesParams{Namespace: g.Name.Namespace, After: after, Limit: queuePageSize})
+	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if !counts.SameSizes(Counts{}) {
-		return invalidLimit(`The queue %s holds messages, which an archive would drop when it fills up. Empty it first, or run "queues update %[1]s --tag %s=%s".`,
-			g.Name.Name, TagArchiveSize, after.Tags[TagArchiveSize])
-	}
-	return nil
-}
-
-// ArchivingStored returns a grant whose [Grant.Update] may turn a queue that holds messages into an archive. It is for
-// callers that have warned their user.
-func (g Grant) ArchivingStored() Grant {
-	g.archivesStored = true
-	return g
-}
-
-// checkArchiveTags returns an error if the principal may not give a queue the archive tags of after, or if they would not
-// work. before has no tags for a new queue. who is nil for the server itself.
-func (e *Engine) checkArchiveTags(ctx context.Context, who *Principal, before, after *Queue) error {
-	if after.IsArchive() {
-		return e.checkNewArchive(ctx, before, after)
-	}
-
-	name := after.ArchiveName()
-	if !after.HasArchive() || name == before.ArchiveName() {
-		return nil
-	}
-	if who != nil {
-		if err := e.AuthorizeDeadLetterQueue(ctx, *who, after.Name, name); err != nil {
-			return err
-		}
-	}
-
-	archive, err := e.store.FindQueue(ctx, name)
-	switch {
-	case name == after.Name:
-		return invalidLimit("The queue %s cannot be its own archive.", name.Name)
-	case HasCode(err, QueueNotFound):
-		return nil // deployment tools create queues in any order, and a notice reports the missing archive
-	case err != nil:
-		return err
-	case archive.Kind != after.Kind:
-		return invalidLimit("The archive %s must have the same type (standard or FIFO) as %s.", name.Name, after.Name.Name)
-	case !archive.IsArchive():
-		return invalidLimit("The queue %s is not an archive. Give it the tag %s first, or name another queue.", name.Name, TagArchiveSize)
-	case !archive.RedriveAllow.Allows(after.Name):
-		return invalidLimit("The redrive allow policy of the archive %s does not allow %s.", name.Name, after.Name.Name)
-	}
-	return nil
-}
-
-// checkNewArchive returns an error if a queue cannot be an archive, or not of that size.
-func (e *Engine) checkNewArchive(ctx context.Context, before, after *Queue) error {
-	name := after.Name.Name
-	limit := e.options.MaxBytes.Queue
-	switch {
-	case after.HasArchive():
-		return invalidLimit("The queue %s cannot both be an archive and have an archive. Remove the tag %s or %s.", name, TagArchive, TagArchiveSize)
-	case after.HasUpstream || e.IsAttached(after.Name.Namespace):
-		return after.RejectUpstreamOfArchive()
-	case limit > 0 && after.ArchiveSize() > limit:
-		return invalidLimit("The archive %s cannot be larger than a queue, which is limited to %d bytes. Choose a smaller size, or raise --max-queue-bytes.", name, limit)
-	case before.IsArchive():
-		return nil
-	}
-
-	sources, err := e.store.ListSources(ctx, ListSourcesParams{Target: after.Name, Limit: 1})
-	if err != nil {
-		return err
-	}
-	if len(sources.Queues) > 0 {
-		return errArchiveForDeadLetters(after)
-	}
-	return nil
-}
-
-func errArchiveForDeadLetters(q *Queue) error {
-	return invalidLimit("The queue %s cannot be both an archive and a dead-letter queue, because an archive drops its oldest messages. Use two queues.", q.Name.Name)
-}
-
-// RejectUpstreamOfArchive returns InvalidLimit if the queue is an archive, which must not have an upstream.
-func (q *Queue) RejectUpstreamOfArchive() error {
-	if !q.IsArchive() {
-		return nil
-	}
-	return invalidLimit("The queue %s cannot both be an archive and have an upstream or belong to an attached account, "+
-		"because deleted messages would go to AWS. Set up the archive after the migration.", q.Name.Name)
-}
-
-// CheckArchives returns InvalidLimit if an account's archives, whose sizes add up to total bytes, exceed its limit.
-func (l ByteLimits) CheckArchives(total int64) error {
-	if l.Account == 0 || total <= l.Account {
-		return nil
-	}
-	return invalidLimit("The account's archives would have %d bytes together, but are limited to %d. Choose a smaller size, or raise --max-account-bytes.", total, l.Account)
+	return slices.DeleteFunc(all, func(q *Queue) bool { return !q.ArchivesTo(g.Queue) }), nil
 }

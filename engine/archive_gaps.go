@@ -20,6 +20,14 @@ const (
 	GapRemoved
 )
 
+// String returns the name of the cause in the admin API.
+func (c GapCause) String() string {
+	return [...]string{"not_set_up", "skipped", "dropped", "expired", "removed"}[min(c, GapRemoved)]
+}
+
+// IsOfSource reports whether the source queue records the gaps with this cause.
+func (c GapCause) IsOfSource() bool { return c <= GapSkipped }
+
 // Gap is a period for which an archive lacks some or all of the deleted messages. A store keeps only a few gaps of each
 // cause. It joins the others, so a gap may be longer than necessary, but every missing message is in one.
 type Gap struct {

@@ -25,6 +25,10 @@ func (g Grant) StartMove(ctx context.Context, who Principal, target *Grant, rate
 		return MoveTask{}, err
 	}
 
+	if g.IsArchive() {
+		return MoveTask{}, invalidLimit(`A move task would replay all of the archive %s. Run "queues redrive %[1]s --after TIME --before TIME" instead.`, g.Name.Name)
+	}
+
 	p := StartMoveParams{Source: g.ID, Rate: rate}
 	if target != nil {
 		p.Target = &target.Name

@@ -44,6 +44,9 @@ type PeekParams struct {
 	Sequences []uint64
 	// State selects only the messages in this state.
 	State State
+	// Arrival selects only the messages that arrived in this range. The page starts at the range, so its cost does not
+	// depend on the messages outside.
+	Arrival TimeRange
 	// Limit is the page size, from 1 to [MaxPeek].
 	Limit int
 	// BodyBytes truncates each body to this length, possibly in the middle of a character.
@@ -51,6 +54,17 @@ type PeekParams struct {
 	// Barrier guarantees that messages committed later have higher sequence numbers than the returned
 	// messages. It requires a write if the queue has several partitions.
 	Barrier bool
+}
+
+// TimeRange includes From and excludes Before. A zero time leaves that end open.
+type TimeRange struct {
+	From   time.Time
+	Before time.Time
+}
+
+// Contains reports whether t is in the range.
+func (r TimeRange) Contains(t time.Time) bool {
+	return !t.Before(r.From) && (r.Before.IsZero() || t.Before(r.Before))
 }
 
 // PeekResult is one page of a queue's messages.

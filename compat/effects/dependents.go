@@ -90,7 +90,7 @@ func (v *View) queueDependents(name engine.QueueName) ([]Effect, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(sources, consumersOf(q), topics, users.of(q), declared), nil
+	return slices.Concat(sources, v.archivedQueues(q), consumersOf(q), topics, users.of(q), declared), nil
 }
 
 // queueUsers has the alarms and tasks that may depend on some queues. They are read once for all of these queues,

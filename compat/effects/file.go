@@ -44,6 +44,7 @@ func (v *View) File(f File) (warnings []Effect, _ error) {
 	var queues []*engine.Queue
 	for _, u := range f.Queues {
 		queues = append(queues, u.After)
+		add(u.Subject, slices.DeleteFunc(v.Archive(u.Before, u.After), func(e Effect) bool { return e.Loss })) // the plan has refused or reported a loss
 		if u.Before != nil {
 			add(u.Subject, settingEffects(u.Before, u.After))
 			add(u.Subject, attributeEffects(v.Engine, u.Before, u.After))

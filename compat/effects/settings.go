@@ -14,13 +14,13 @@ import (
 	"queues/engine/topic"
 )
 
-// QueueUpdate describes how a queue differs after an update, except for its tags and its [View.Expiry].
+// QueueUpdate describes how a queue differs after an update, except for its [Tags] and its [View.Expiry].
 func (v *View) QueueUpdate(was, is *engine.Queue) ([]Effect, error) {
 	retention, err := v.retentionEffects(was, is)
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(retention, settingEffects(was, is), attributeEffects(v.Engine, was, is), v.pauseEffects(was, is), v.lockedOutTopics(was, is)), nil
+	return slices.Concat(retention, settingEffects(was, is), v.Archive(was, is), attributeEffects(v.Engine, was, is), v.pauseEffects(was, is), v.lockedOutTopics(was, is)), nil
 }
 
 // pauseEffects describes the consumers that pausing or resuming a queue does not reach.

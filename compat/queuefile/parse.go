@@ -72,6 +72,7 @@ func (d Document) parse(spent int) (*File, error) {
 	if err := json.Unmarshal(encode(r.value(d.Root, grammar(), nil)), f); err != nil {
 		r.Fail(d.Root, "%v", err)
 	}
+	r.expandArchives(f)
 	r.check(f)
 
 	if r.expanded > maxExpanded {

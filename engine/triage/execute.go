@@ -3,10 +3,12 @@ package triage
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/google/uuid"
 
 	"queues/engine"
+	"queues/engine/triage/search"
 )
 
 // Do redrives or deletes the selected messages. If they fit in one commit, it returns the result and a nil
@@ -15,7 +17,7 @@ import (
 // It requires ActionEdit on the queue and ActionSend on each target. Filtering by content, editing bodies
 // and naming a target also require ActionPeek. No policy may deny the action of SQS that has the same effect.
 //
-// It returns ErrNotConfirmed, ErrTooLong, ErrTooManyTasks, ErrRecreated, ErrNoTrial,
+// It returns ErrNotConfirmed, ErrOpenRange, ErrTooLong, ErrTooManyTasks, ErrRecreated, ErrNoTrial,
 // ErrStalePreview, MoveInProgress if the queue already has a running task, and NoTarget or TargetKindMismatch
 // if req.To is unusable. It returns NotLocal if the stage of a migrating queue forbids the request.
 func (s *Service) Do(ctx context.Context, who engine.Principal, req Request, approval Approval) (Plan, *Task, error) {
@@ -150,6 +152,9 @@ func (s *Service) selectorFor(ctx context.Context, who engine.Principal, req Req
 	if err := req.Filter.Check(st.read); err != nil {
 		return nil, err
 	}
+	if req.Kind == Redrive && st.read.IsArchive() && !s.hasClosedRange(&req.Filter) {
+		return nil, ErrOpenRange
+	}
 	if err := s.checkStage(ctx, req, st.read); err != nil {
 		return nil, err
 	}
@@ -170,6 +175,13 @@ func (s *Service) selectorFor(ctx context.Context, who engine.Principal, req Req
 
 	st.targets[req.To] = to
 	return st, nil
+}
+
+// hasClosedRange reports whether no later arrival can match the filter, so that repeating a replay repeats no message.
+func (s *Service) hasClosedRange(f *search.Filter) bool {
+	const skew = time.Second // another node may have told the caller the time
+	isPast := !f.ArrivedFrom.IsZero() && !f.ArrivedBefore.IsZero() && !f.ArrivedBefore.After(s.clock.Now().Add(skew))
+	return isPast || len(f.Sequences) > 0
 }
 
 // checkStage returns NotLocal if a request would report success although the queue's messages are in its upstream. A
@@ -256,7 +268,7 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, selector 
 	return &task, nil
 }
 
-// openSources adds the dead-letter queue's source queues to the selector's targets. Messages that were not
+// openSources adds the source queues of a dead-letter queue or an archive to the selector's targets. Messages that were not
 // scanned yet may need them, and the caller's permissions cannot be checked after the task has started.
 func (s *Service) openSources(ctx context.Context, selector *selector) error {
 	if selector.Kind != Redrive || selector.To.Name != "" {
@@ -271,6 +283,12 @@ func (s *Service) openSources(ctx context.Context, selector *selector) error {
 	sources, err := g.Sources(ctx, "", maxTargets)
 	if err != nil {
 		return err
+	}
+
+	if g.IsArchive() {
+		if sources.Queues, err = g.ArchivedQueues(ctx); err != nil {
+			return err
+		}
 	}
 
 	for _, q := range sources.Queues {

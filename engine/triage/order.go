@@ -60,7 +60,11 @@ type orderCheck struct {
 // watches reports whether the order of a message's group is checked.
 func (o *orderCheck) watches(m *engine.Peeked) bool { return isDeadLetter(m) || o.passed != nil }
 
-func (s *selector) hasOrder() bool { return s.Kind == Redrive && s.read.Kind == engine.FIFO }
+// hasOrder reports whether a message must not overtake the messages of its group that stay. In an archive it may, because
+// those have been processed.
+func (s *selector) hasOrder() bool {
+	return s.Kind == Redrive && s.read.Kind == engine.FIFO && !s.read.IsArchive()
+}
 
 // prepareOrder reads what the selector must know about the queue's groups before its first step.
 func (s *selector) prepareOrder(ctx context.Context) error {

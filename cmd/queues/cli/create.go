@@ -37,7 +37,13 @@ func (c *createCommand) Run(ctx context.Context, s *session) error {
 		return err
 	}
 
-	request := &apitypes.NewQueue{Name: c.Name, Settings: settings, Tags: c.Tag, CreateDeadLetterQueue: c.DeadLetterQueue != ""}
+	request := &apitypes.NewQueue{
+		Name:                  c.Name,
+		Settings:              settings,
+		Tags:                  c.tags(c.Name),
+		CreateDeadLetterQueue: c.DeadLetterQueue != "",
+		CreateArchive:         c.Archive != "",
+	}
 	var preview apitypes.Preview
 	var made verbatim[apitypes.QueueDetail]
 	if err := s.act(ctx, action{method: http.MethodPost, path: "/queues", body: request, preview: &preview}, &made); err != nil {

@@ -30,6 +30,9 @@ func (c *purgeCommand) erase(ctx context.Context, s *session) error {
 	if len(c.Where) == 0 || c.Find != "" || len(c.IDs) > 0 {
 		return usage("a pattern requires --where, and cannot be combined with --find or --id, which would match unrelated messages")
 	}
+	if c.hasRange() {
+		return usage("a pattern cannot be combined with --after or --before; name one queue")
+	}
 	if len(c.Source) > 0 {
 		return usage("a pattern cannot be combined with --source, because the source queue would keep its copies in Recent; omit --source, or name one dead-letter queue")
 	}

@@ -20,7 +20,7 @@ type selection struct {
 }
 
 func (sel *selection) isAll() bool {
-	return len(sel.IDs)+len(sel.Find)+len(sel.Where)+len(sel.Source) == 0
+	return len(sel.IDs)+len(sel.Find)+len(sel.Where)+len(sel.Source) == 0 && !sel.hasRange()
 }
 
 // rejectEmptyFlags rejects a flag without text, because a script with an unset variable would otherwise act on
@@ -28,7 +28,7 @@ func (sel *selection) isAll() bool {
 func rejectEmptyFlags(line *kong.Context) error {
 	isBlank := func(text string) bool { return strings.TrimSpace(text) == "" }
 	for _, given := range line.Path {
-		if given.Flag == nil || !slices.Contains([]string{"id", "find", "where", "source", "to", "set", "save"}, given.Flag.Name) {
+		if given.Flag == nil || !slices.Contains([]string{"id", "find", "where", "source", "after", "before", "to", "set", "save"}, given.Flag.Name) {
 			continue
 		}
 
@@ -45,7 +45,12 @@ func rejectEmptyFlags(line *kong.Context) error {
 
 // resolve returns the request for the selected messages of a queue. It fails if an ID names no message.
 func (sel *selection) resolve(ctx context.Context, s *session, queue string) (apitypes.DeleteRequest, error) {
-	request := apitypes.DeleteRequest{Selection: apitypes.Selection{Find: sel.Find, From: sel.Source, Where: sel.Where}, All: sel.isAll()}
+	if err := sel.resolveRange(ctx, s); err != nil {
+		return apitypes.DeleteRequest{}, err
+	}
+
+	selected := apitypes.Selection{Find: sel.Find, From: sel.Source, Where: sel.Where, ArrivedFrom: sel.After, ArrivedBefore: sel.Before}
+	request := apitypes.DeleteRequest{Selection: selected, All: sel.isAll()}
 	if len(sel.IDs) == 0 {
 		return request, nil
 	}

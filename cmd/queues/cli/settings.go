@@ -3,11 +3,13 @@ package cli
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"reflect"
 	"strings"
 
 	"queues/cmd/queues/server"
 	"queues/compat"
+	"queues/engine"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -20,6 +22,7 @@ type settingFlags struct {
 	Tag             map[string]string `group:"Settings" mapsep:"none" placeholder:"KEY=VALUE" help:"Tag to set. Can be repeated."`
 	DeadLetterQueue string            `group:"Dead letters" aliases:"dlq" queue:"" xor:"target" placeholder:"QUEUE" help:"Queue for messages that exceed the maximum receive count. It is created if it does not exist."`
 	MaxReceiveCount *int              `group:"Dead letters" aliases:"max-receives" xor:"count" placeholder:"N" help:"Number of times a message can be received before it moves to the dead-letter queue (default: 5)."`
+	Archive         string            `group:"Archive" queue:"" xor:"archive" placeholder:"QUEUE" help:"Queue that keeps the messages that consumers delete, so that \"queues redrive\" can replay them. It is created if it does not exist."`
 }
 
 // newValueFlags returns a pointer to a generated struct that declares a command-line flag for each queue
@@ -83,6 +86,20 @@ func (f *settingFlags) settings(queue string) (settings apitypes.Settings, err e
 	settings.Redrive.Given = true
 	settings.Redrive.Value = &redrive
 	return settings, nil
+}
+
+// tags returns the tags of --tag and --archive.
+func (f *settingFlags) tags(queue string) map[string]string {
+	tags := maps.Collect(maps.All(f.Tag))
+	if f.Archive == "" {
+		return tags
+	}
+
+	tags[engine.TagArchive] = f.Archive
+	if strings.HasSuffix(queue, fifoSuffix) {
+		tags[engine.TagArchive] = asFIFO(f.Archive)
+	}
+	return tags
 }
 
 // asFIFO adds the .fifo suffix to name unless it is present.

@@ -162,6 +162,8 @@ func eventText(e apitypes.Event) string {
 		return "Became available again."
 	case "dead_lettered":
 		return "Moved to the dead-letter queue."
+	case "archived":
+		return "Deleted by a consumer, and moved to this archive."
 	case "due":
 		return "Delay ends."
 	case "returns":

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/engine"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -17,6 +18,7 @@ type updateCommand struct {
 	settingFlags
 	Untag             []string `group:"Settings" sep:"none" placeholder:"KEY" help:"Tag to remove. Can be repeated."`
 	NoDeadLetterQueue bool     `group:"Dead letters" xor:"target,count" help:"Remove the redrive policy. The dead-letter queue itself is kept."`
+	NoArchive         bool     `group:"Archive" xor:"archive" help:"Stop archiving deleted messages. The archive itself is kept."`
 	Flags
 }
 
@@ -49,7 +51,14 @@ func (c *updateCommand) Run(ctx context.Context, s *session) error {
 // update converts the flags to a request that updates the settings and tags. It returns a usage error
 // if the flags specify no change.
 func (c *updateCommand) update() (update apitypes.QueueUpdate, err error) {
-	update = apitypes.QueueUpdate{Tags: tagChanges(c.Tag, c.Untag), CreateDeadLetterQueue: c.DeadLetterQueue != ""}
+	update = apitypes.QueueUpdate{
+		Tags:                  tagChanges(c.tags(c.Name), c.Untag),
+		CreateDeadLetterQueue: c.DeadLetterQueue != "",
+		CreateArchive:         c.Archive != "",
+	}
+	if c.NoArchive {
+		update.Tags[engine.TagArchive] = nil
+	}
 	if update.Settings, err = c.settings(c.Name); err != nil {
 		return update, err
 	}

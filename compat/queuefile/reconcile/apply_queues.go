@@ -19,7 +19,9 @@ func queueWrites(steps []*queueStep, phase func(context.Context, *queueStep) err
 
 // addQueueWrites schedules the writes of the file's queues. All queues complete a phase before the next phase begins.
 func (p *planner) addQueueWrites() {
-	p.addConcurrent(queueWrites(p.steps, p.putQueue))
+	archives, others := p.archivesFirst()
+	p.addConcurrent(queueWrites(archives, p.putQueue))
+	p.addConcurrent(queueWrites(others, p.putQueue))
 	p.addConcurrent(queueWrites(p.steps, p.putGrants))
 	p.addInOrder(queueWrites(p.steps, p.putMessages)...)
 	p.addConcurrent(queueWrites(p.steps, p.putRedrive))
@@ -36,7 +38,7 @@ func (p *planner) authorizeQueue(ctx context.Context, s *queueStep) error {
 	}
 
 	var actions []engine.Action
-	if s.setsRedrive || s.setsSubscription || s.setsUpstream || len(s.newGrants) > 0 {
+	if s.setsRedrive || s.setsSubscription || s.setsUpstream || len(s.newGrants) > 0 || s.changesArchive() {
 		actions = append(actions, engine.ActionConfigure)
 	}
 	if s.seeds {
@@ -49,6 +51,11 @@ func (p *planner) authorizeQueue(ctx context.Context, s *queueStep) error {
 		return err
 	}
 
+	if s.after.HasArchive() && s.changesArchive() {
+		if err := p.Engine.AuthorizeDeadLetterQueue(ctx, p.caller.Who, s.Name, s.after.ArchiveName()); err != nil {
+			return err
+		}
+	}
 	return compat.New(p.Engine).AuthorizeRedrive(ctx, p.callerOf(s), s.Name, s.before.Redrive, s.after.Redrive)
 }
 

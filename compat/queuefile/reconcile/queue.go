@@ -77,7 +77,11 @@ func (p *planner) planQueues(ctx context.Context, f *queuefile.File) error {
 
 	for _, s := range p.steps {
 		p.checkRedrive(s)
+		if err := p.checkArchiveSize(ctx, s); err != nil {
+			return err
+		}
 		p.addReferences(redriveReferences(s.after)...)
+		p.addReferences(archiveReferences(s.after)...)
 		p.addPermissionCheck(func(ctx context.Context) error { return p.authorizeQueue(ctx, s) })
 	}
 

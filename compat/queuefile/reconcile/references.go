@@ -61,7 +61,7 @@ func (p *planner) checkUnused() {
 	}
 }
 
-// addRedriveReferences records the dead-letter queues of a namespace's existing queues as in use, unless it has done so.
+// addRedriveReferences records the dead-letter queues and archives of a namespace's existing queues as in use, unless it has done so.
 func (p *planner) addRedriveReferences(ctx context.Context, space engine.Namespace) error {
 	if slices.Contains(p.listedSpaces, space) {
 		return nil
@@ -74,6 +74,7 @@ func (p *planner) addRedriveReferences(ctx context.Context, space engine.Namespa
 	}
 	for _, q := range all.Queues {
 		p.addStoredReferences(redriveReferences(q)...)
+		p.addStoredReferences(archiveReferences(q)...)
 	}
 	return nil
 }

@@ -64,7 +64,7 @@ func (m *Model) Peek(ctx context.Context, p engine.PeekParams) (res engine.PeekR
 	for _, msg := range order {
 		passed := p.After > 0 && (msg.sequence == p.After || (msg.sequence > p.After) == p.Newest)
 		unwanted := len(p.Sequences) > 0 && !slices.Contains(p.Sequences, msg.sequence)
-		if passed || unwanted {
+		if passed || unwanted || !p.Arrival.Contains(msg.arrived) {
 			continue
 		}
 		if n := len(res.Messages); n == max(p.Limit, 1) || bytes >= engine.MaxPeekBytes {

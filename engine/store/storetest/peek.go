@@ -2,6 +2,7 @@ package storetest
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +14,7 @@ import (
 )
 
 func peekTests() []test {
-	return []test{
+	return append(forKinds([]kindTest{{"ByArrival", testPeekByArrival}}), []test{
 		{"ChangesNothing", testPeekChangesNothing},
 		{"OrderAndPages", testPeekOrderAndPages},
 		{"StatesFollowTheClock", testPeekStatesFollowTheClock},
@@ -24,7 +25,7 @@ func peekTests() []test {
 		{"Ahead", testPeekAhead},
 		{"Noisy", testPeekNoisy},
 		{"BlockedGroups", testPeekBlockedGroups},
-	}
+	}...)
 }
 
 // peekAll returns all pages of a peek, with whole bodies.
@@ -268,4 +269,49 @@ func testPeekBlockedGroups(t testing.TB, e *env) {
 	want(1, a)
 	wantDeliveryStatus(e, q, behind[1], engine.DeliveryStatus{WaitsFor: a.Head, Ahead: 3})
 	wantDeliveryStatus(e, q, behind[2], engine.DeliveryStatus{Ahead: 4})
+}
+
+func testPeekByArrival(t testing.TB, e kindEnv) {
+	q := e.create("q", e.kind)
+	start := e.clock.Now()
+	for _, letters := range []string{"abc", "defg", "", "h", "ijk"} {
+		e.put(q, letters)
+		e.clock.Advance(time.Minute)
+	}
+
+	minute := func(n int) time.Time { return start.Add(time.Duration(n) * time.Minute) }
+	for _, c := range []struct {
+		arrival engine.TimeRange
+		want    string
+	}{
+		{arrival: engine.TimeRange{From: minute(1), Before: minute(4)}, want: "defgh"},
+		{arrival: engine.TimeRange{From: minute(1).Add(time.Microsecond), Before: minute(4).Add(time.Microsecond)}, want: "hijk"},
+		{arrival: engine.TimeRange{From: minute(2)}, want: "hijk"},
+		{arrival: engine.TimeRange{Before: minute(1)}, want: "abc"},
+		{arrival: engine.TimeRange{From: minute(2), Before: minute(3)}, want: ""},
+		{arrival: engine.TimeRange{From: minute(5)}, want: ""},
+		{arrival: engine.TimeRange{Before: minute(0)}, want: ""},
+	} {
+		for _, newest := range []bool{false, true} {
+			var got []string
+			scanned := 0
+			p := engine.PeekParams{Queue: q.ID, Arrival: c.arrival, Newest: newest, Limit: 2, BodyBytes: 1}
+			for more := true; more; more = p.After != 0 {
+				page, err := e.store.Peek(t.Context(), p)
+				if err != nil {
+					t.Fatalf("Peek: %v", err)
+				}
+				for _, m := range page.Messages {
+					got = append(got, m.Body)
+				}
+				scanned += page.Scanned
+				p.After = page.Next
+			}
+
+			slices.Sort(got)
+			if strings.Join(got, "") != c.want || scanned != len(c.want) {
+				t.Errorf("Peek(%v, newest: %t) found %q and scanned %d messages, want only %q", c.arrival, newest, got, scanned, c.want)
+			}
+		}
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/google/uuid"
@@ -33,8 +34,17 @@ type Filter struct {
 	Errors []string `json:"errors,omitempty"`
 	// Sequences selects up to [engine.MaxPeek] messages by sequence number.
 	Sequences []uint64 `json:"sequences,omitempty"`
+	// ArrivedFrom and ArrivedBefore select by the time of arrival in the queue, unless they are zero. A message arrives
+	// in an archive when it is deleted.
+	ArrivedFrom   time.Time `json:"arrived_from,omitzero"`
+	ArrivedBefore time.Time `json:"arrived_before,omitzero"`
 	// Except excludes messages by sequence number.
 	Except []uint64 `json:"except,omitempty"`
+}
+
+// Arrival returns the range of ArrivedFrom and ArrivedBefore.
+func (f *Filter) Arrival() engine.TimeRange {
+	return engine.TimeRange{From: f.ArrivedFrom, Before: f.ArrivedBefore}
 }
 
 // AddCondition accepts value for path, which is [ErrorPath] or a path of Where. Where must not be nil.
@@ -121,8 +131,11 @@ func (match *matcher) matches(m *engine.Peeked) bool {
 	return found && (match.Text == "" || match.hasText(m))
 }
 
-// admits reports whether m passes the Except and From conditions, which do not depend on content.
+// admits reports whether m passes the conditions that do not depend on content.
 func (match *matcher) admits(m *engine.Peeked) bool {
+	if !match.Arrival().Contains(m.Arrived) {
+		return false
+	}
 	return !slices.Contains(match.Except, m.Sequence) && (len(match.From) == 0 || slices.Contains(match.From, m.Source.Name))
 }
 

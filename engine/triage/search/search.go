@@ -57,7 +57,7 @@ type Query struct {
 	BodyBytes int
 	// Want is how many messages the caller expects to take; zero for all.
 	Want int
-	// Missed is called for each message that the filter rejects, unless Sequences or State does. It may be nil.
+	// Missed is called for each message that the filter rejects, unless Sequences, State or ArrivedBefore does. It may be nil.
 	Missed func(*engine.Peeked)
 }
 
@@ -89,8 +89,12 @@ func (s *Searcher) Step(ctx context.Context, g engine.Grant, q Query, visit func
 		After:     q.After,
 		Sequences: q.Sequences,
 		State:     q.State,
+		Arrival:   q.Arrival(),
 		Limit:     pageSize,
 		BodyBytes: q.BodyBytes,
+	}
+	if q.Missed != nil {
+		p.Arrival.From = time.Time{} // earlier messages are missed too
 	}
 	if q.Text != "" || q.hasConditions() {
 		p.BodyBytes = engine.WholeBody
@@ -177,29 +181,4 @@ func LastSequence(ctx context.Context, g engine.Grant) (uint64, error) {
 		return res.Next, nil
 	}
 	return res.Messages[0].Sequence, nil
-}
-
-// SequenceBefore returns a sequence number for Query.After that skips the messages that arrived before at. It uses
-// binary search, because messages arrive in sequence order.
-func SequenceBefore(ctx context.Context, g engine.Grant, at time.Time) (uint64, error) {
-	high, err := LastSequence(ctx, g)
-	if err != nil {
-		return 0, err
-	}
-
-	low := uint64(0)
-	for low < high {
-		middle := low + (high-low)/2
-		res, err := g.Peek(ctx, engine.PeekParams{After: middle, Limit: 1})
-		if err != nil {
-			return 0, err
-		}
-
-		if len(res.Messages) > 0 && res.Messages[0].Arrived.Before(at) {
-			low = res.Messages[0].Sequence
-		} else {
-			high = middle
-		}
-	}
-	return low, nil
 }

@@ -1,8 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"queues/engine"
 	"queues/engine/triage/search"
@@ -17,20 +19,54 @@ const (
 )
 
 func selectsNothing(s *apitypes.Selection) bool {
-	return len(s.Sequences)+len(s.Find)+len(s.State)+len(s.From)+len(s.Where) == 0
+	return len(s.Sequences)+len(s.Find)+len(s.State)+len(s.From)+len(s.Where)+len(s.ArrivedFrom)+len(s.ArrivedBefore) == 0
 }
 
 // queryFilter parses the message filter in the request's query parameters.
 func queryFilter(r *request) (search.Filter, error) {
 	q := r.query.Values
-	return filterOf(&apitypes.Selection{
-		Sequences: q["sequences"],
-		Find:      q.Get("find"),
-		State:     q.Get("state"),
-		From:      q["from"],
-		Where:     q["where"],
-		Except:    q["except"],
+	return r.filterWithRange(&apitypes.Selection{
+		Sequences:     q["sequences"],
+		Find:          q.Get("find"),
+		State:         q.Get("state"),
+		From:          q["from"],
+		Where:         q["where"],
+		Except:        q["except"],
+		ArrivedFrom:   cmp.Or(q.Get("arrivedFrom"), q.Get("sentFrom")),
+		ArrivedBefore: q.Get("arrivedBefore"),
 	})
+}
+
+// filterWithRange is [filterOf] for a selection that may have a range of times, which it converts to the engine's clock.
+func (r *request) filterWithRange(s *apitypes.Selection) (search.Filter, error) {
+	f, err := filterOf(s)
+	if err != nil {
+		return search.Filter{}, err
+	}
+
+	if f.ArrivedFrom, err = r.parseTime(s.ArrivedFrom); err != nil {
+		return search.Filter{}, err
+	}
+	if f.ArrivedBefore, err = r.parseTime(s.ArrivedBefore); err != nil {
+		return search.Filter{}, err
+	}
+	if s.ArrivedBefore != "" && !f.ArrivedFrom.Before(f.ArrivedBefore) {
+		return search.Filter{}, jsonapi.Invalid("The start of the time range must be before its end.")
+	}
+	return f, nil
+}
+
+// parseTime converts a wall time to the engine's clock. It returns zero for an empty text.
+func (r *request) parseTime(text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil || at.Unix() < 0 || at.Year() > 9000 {
+		return time.Time{}, jsonapi.Invalid("%.40q is not a time such as 2026-03-04T05:00:00Z.", text)
+	}
+	return at.Add(r.skew().Ahead).UTC(), nil
 }
 
 func filterOf(s *apitypes.Selection) (search.Filter, error) {

@@ -30,7 +30,7 @@ func getMessage(r *request) (any, error) {
 		FirstReceivedAt: wallStamp(m.FirstReceived),
 		LastReceivedAt:  stamp(m.LastReceived),
 		ExpiresAt:       stamp(m.Expires),
-		Events:          timeline(m, senderName(r, g.ID, m.Sender), receives, m.Expires),
+		Events:          timeline(g.Queue, m, senderName(r, g.ID, m.Sender), receives, m.Expires),
 		Can:             r.permissions(g.Queue),
 	}
 	d.Start, d.FirstBytes = previewLarge(r, g, m)

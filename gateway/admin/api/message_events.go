@@ -54,6 +54,8 @@ func knownReceives(r *request, g engine.Grant, m *engine.Peeked) map[int]apitype
 			e.Ended = "" // this receive is still in flight
 		case !r.api.engine.Embedded():
 			e.Ended = "" // the consumer may have extended or released it through another node
+		case g.IsArchive() && c.Number == m.Receives-m.ReceivesHere:
+			e.Ended = "" // the delete is the next event
 		case c.End == requestlog.InFlight, c.Queue != g.ID && c.Until.After(m.Arrived):
 			// This node did not see the receive end: the message was released in another way, or an operator dead-lettered it.
 			e.Ended = "released"
@@ -79,7 +81,7 @@ func receiverName(who requestlog.Who) string {
 
 // timeline returns a message's past and scheduled events in order. Receives without known details are
 // collapsed into "not_kept" events.
-func timeline(m *engine.Peeked, sender string, known map[int]apitypes.Event, expires time.Time) []apitypes.Event {
+func timeline(q *engine.Queue, m *engine.Peeked, sender string, known map[int]apitypes.Event, expires time.Time) []apitypes.Event {
 	events := []apitypes.Event{{At: wallStamp(m.SentTimestamp), What: "sent", Who: sender}}
 	listed := 0
 	skipTo := func(number int) {
@@ -102,7 +104,11 @@ func timeline(m *engine.Peeked, sender string, known map[int]apitypes.Event, exp
 
 	if m.Source.Name != "" {
 		listUpTo(m.Receives - m.ReceivesHere)
-		events = append(events, apitypes.Event{At: stamp(m.Arrived), What: "dead_lettered"})
+		arrival := apitypes.Event{At: stamp(m.Arrived), What: "dead_lettered"}
+		if q.IsArchive() {
+			arrival.What = "archived"
+		}
+		events = append(events, arrival)
 	}
 	listUpTo(m.Receives)
 

@@ -41,15 +41,22 @@ func createQueue(r *request) (*action, error) {
 		return nil, err
 	}
 
+	if in.CreateArchive {
+		if err := r.addArchive(change, u.Tags); err != nil {
+			return nil, err
+		}
+	}
+
 	effects := slices.Concat(admitted, change.effects)
-	if in.Settings != (apitypes.Settings{}) {
-		q := compat.DefaultQueue(r.queue())
+	q := compat.DefaultQueue(r.queue())
+	q.Tags = in.Tags
+	if in.Settings != (apitypes.Settings{}) || q.IsArchive() || q.HasArchive() {
 		u.Apply(&q.Settings)
 		v, err := r.scope().View(0)
 		if err != nil {
 			return nil, err
 		}
-		effects = append(effects, v.Expiry(q)...)
+		effects = slices.Concat(effects, v.Archive(nil, q), v.Expiry(q))
 	}
 	if to := u.Redrive; to != nil {
 		effects = append(effects, note("redrive", "A message moves to %s when its receive count exceeds %d.", to.Target.Name, to.MaxReceives))

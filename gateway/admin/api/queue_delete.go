@@ -41,6 +41,9 @@ func deleteQueue(r *request) (*action, error) {
 	}
 
 	effects := []apitypes.Effect{note("queue", "The queue and its settings are deleted. Its producers and consumers get the error QueueDoesNotExist."), lost}
+	if lost.Warning {
+		effects = append(effects, notArchived(g.Queue)...)
+	}
 	return &action{effects: append(effects, dependents...), resourceID: g.ID.String(), apply: apply}, nil
 }
 
@@ -82,6 +85,9 @@ func purgeQueue(r *request) (*action, error) {
 	}
 
 	effects := []apitypes.Effect{lost}
+	if lost.Warning {
+		effects = append(effects, notArchived(g.Queue)...)
+	}
 	var out apitypes.Purged
 	if in.Until != nil {
 		effects = append(effects, note("later", "Messages that arrive after saving has begun are kept."))

@@ -16,6 +16,7 @@ func (v *callerView) row(q *monitor.Queue) apitypes.Queue {
 		Type:              wire.Type(q.Queue),
 		Paused:            q.Queue.Paused,
 		IsDeadLetterQueue: len(q.Sources) > 0,
+		IsArchive:         q.Queue.IsArchive(),
 		Visible:           q.Counts.Visible,
 		Delayed:           q.Counts.Delayed,
 		InFlight:          q.Counts.InFlight,

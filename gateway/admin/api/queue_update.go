@@ -40,6 +40,12 @@ func updateQueue(r *request) (*action, error) {
 		return nil, err
 	}
 
+	if in.CreateArchive {
+		if err := r.addArchive(change, u.Tags); err != nil {
+			return nil, err
+		}
+	}
+
 	v, err := r.scope().View(0)
 	if err != nil {
 		return nil, err
@@ -96,6 +102,7 @@ func (r *request) queueUpdateOf(in *apitypes.QueueUpdate, q *engine.Queue) (comp
 		return compat.Update{}, err
 	}
 
+	u.ArchiveStored = true // the effects warn of it
 	u.Paused = in.Paused
 	u.Attributes = in.Attributes
 	u.AllowTopic = in.AllowTopic

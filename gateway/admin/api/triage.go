@@ -65,7 +65,7 @@ func approvalOf(in *apitypes.DeleteRequest) (triage.Approval, error) {
 	approval := triage.Approval{Count: in.Expect, Name: in.Confirm}
 	switch {
 	case selectsNothing(&in.Selection) && !in.All:
-		return triage.Approval{}, jsonapi.Invalid("Choose messages by sequences, find, state, from or where, or set all.")
+		return triage.Approval{}, jsonapi.Invalid("Choose messages by sequences, find, state, from, where, arrivedFrom or arrivedBefore, or set all.")
 	case in.After != "" && !in.DryRun:
 		return triage.Approval{}, jsonapi.Invalid("The field after is valid only in a dry run. To execute a dry run's plan, set until.")
 	case in.Expect < 0:
@@ -119,6 +119,9 @@ func planBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (
 	out.LeftOut = append(out.LeftOut, upstream...)
 
 	effects := append(b.effects(&plan, out), view.rules.ArrivalInTargets(&plan)...)
+	if b.Kind == triage.Redrive && b.source.IsArchive() {
+		effects = append(effects, view.rules.Replay(b.source.Name, archiveRangeOf(&b.Filter))...)
+	}
 	if !in.DryRun && !plan.Complete() {
 		effects = b.withUnexamined(effects)
 	}
@@ -139,7 +142,7 @@ func planBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (
 }
 
 func newBulkRequest(r *request, in *apitypes.DeleteRequest, o triage.Request) (*bulkRequest, error) {
-	filter, err := filterOf(&in.Selection)
+	filter, err := r.filterWithRange(&in.Selection)
 	if err != nil {
 		return nil, err
 	}
@@ -200,7 +203,8 @@ func triageError(to engine.QueueName, err error) error {
 		return errRecreated
 	case errors.Is(err, triage.ErrTooManyTasks):
 		return jsonapi.StatusError(http.StatusTooManyRequests, err.Error())
-	case errors.Is(err, triage.ErrTooLong), errors.Is(err, triage.ErrBadCursor), errors.Is(err, triage.ErrStalePreview), errors.Is(err, triage.ErrNoTrial):
+	case errors.Is(err, triage.ErrTooLong), errors.Is(err, triage.ErrBadCursor), errors.Is(err, triage.ErrStalePreview), errors.Is(err, triage.ErrNoTrial),
+		errors.Is(err, triage.ErrOpenRange):
 		return jsonapi.StatusError(http.StatusBadRequest, err.Error())
 	}
 	return err

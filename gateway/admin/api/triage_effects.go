@@ -18,6 +18,7 @@ func (b *bulkRequest) effects(plan *triage.Plan, out *apitypes.Plan) []apitypes.
 		effects = append(b.effectsOfMoves(plan, out), b.effectsOfChanges(plan)...)
 	} else if plan.Count > 0 {
 		effects = append(effects, warning("messages", "%s will be deleted permanently. Messages that arrive later are kept.", messagesText(plan.Count)))
+		effects = append(effects, notArchived(b.source)...)
 	}
 
 	if plan.InFlight > 0 {
@@ -74,7 +75,11 @@ func (b *bulkRequest) effectsOfMoves(plan *triage.Plan, out *apitypes.Plan) (eff
 	}
 
 	if b.source.Kind == engine.FIFO && plan.Count > 0 {
-		effects = append(effects, endOfGroupEffect)
+		order := endOfGroupEffect
+		if b.source.IsArchive() {
+			order.Text = "The messages go to the end of their FIFO groups, in the order in which they were deleted."
+		}
+		effects = append(effects, order)
 	}
 	if plan.Reordered > 0 {
 		effect := warning("reorder", "%s may be processed out of the order of the FIFO group.", messagesText(plan.Reordered))

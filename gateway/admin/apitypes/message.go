@@ -114,7 +114,18 @@ type MessageList struct {
 	Skipped  int         `json:"skipped,omitempty"`
 	Of       int64       `json:"of"`
 	Next     string      `json:"next,omitempty"`
+	Gaps     []Gap       `json:"gaps,omitempty"`
 	Can      Permissions `json:"can"`
+}
+
+// Gap is a period for which an archive lacks deleted messages. Queue is the archive, or the queue that deleted them.
+type Gap struct {
+	Cause    string `json:"cause"`
+	Queue    string `json:"queue"`
+	First    Time   `json:"first"`
+	Last     Time   `json:"last"`
+	Messages int64  `json:"messages,omitempty"`
+	Text     string `json:"text"`
 }
 
 // TailPage lists the messages sent since a cursor.

@@ -13,6 +13,7 @@ type Queue struct {
 	Type              string  `json:"type"`
 	Paused            bool    `json:"paused"`
 	IsDeadLetterQueue bool    `json:"isDeadLetterQueue"`
+	IsArchive         bool    `json:"isArchive,omitempty"`
 	Visible           int64   `json:"visible"`
 	Delayed           int64   `json:"delayed"`
 	InFlight          int64   `json:"inFlight"`
@@ -83,6 +84,9 @@ type QueueDetail struct {
 	Bytes          int64               `json:"bytes"`
 	FirstExpires   Time                `json:"firstExpires,omitzero"`
 	Sources        []string            `json:"sources"`
+	Archive        string              `json:"archive,omitempty"`
+	ArchiveOf      []string            `json:"archiveOf,omitempty"`
+	ArchiveSize    int64               `json:"archiveSize,omitempty"`
 	Topics         []Feed              `json:"topics,omitempty"`
 	ArrivedHour    int64               `json:"arrivedHour"`
 	ProcessingMS   *int64              `json:"processingMs,omitempty"`
@@ -132,6 +136,8 @@ type NewQueue struct {
 	Tags     map[string]string `json:"tags,omitempty"`
 	// CreateDeadLetterQueue also creates the dead-letter queue in Settings, unless it exists.
 	CreateDeadLetterQueue bool `json:"createDeadLetterQueue,omitempty"`
+	// CreateArchive also creates the archive that Tags names, unless it exists.
+	CreateArchive bool `json:"createArchive,omitempty"`
 }
 
 // QueueUpdate changes a queue. A nil tag is removed.
@@ -144,6 +150,8 @@ type QueueUpdate struct {
 	Paused     *bool              `json:"paused,omitempty"`
 	// CreateDeadLetterQueue also creates the dead-letter queue in Settings, unless it exists.
 	CreateDeadLetterQueue bool `json:"createDeadLetterQueue,omitempty"`
+	// CreateArchive also creates the archive that Tags names, unless it exists.
+	CreateArchive bool `json:"createArchive,omitempty"`
 	// AllowTopic is the ARN of a topic. The queue's policy gets a statement that lets the topic send, unless it has that statement.
 	AllowTopic string `json:"allowTopic,omitempty"`
 }

@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"queues/engine"
 )
@@ -51,7 +52,7 @@ func (vs Views) Peek(params engine.PeekParams) (res engine.PeekResult) {
 	for _, c := range candidates[:min(rows, len(candidates))] {
 		res.Scanned++
 		v := vs.At(PartitionOf(uint64(c.id)))
-		if !v.isLive(c.message) {
+		if !v.isLive(c.message) || !params.Arrival.Contains(c.message.Arrived.UTC()) {
 			continue
 		}
 
@@ -133,9 +134,15 @@ func (v View) candidates(params engine.PeekParams, limit int) (ids []ID, message
 		// The due list finds the hidden messages without scanning a large backlog.
 		ids = v.list(Query{Kind: DueIDs, From: SortKey{Key: hidden.Floor}}, hidden, maxScanIDs).IDs
 	case params.Newest:
-		return withIDs(v.list(Query{Kind: NewestList, From: SortKey{Key: int64(last), ID: first}}, all, limit).Messages)
+		if at := params.Arrival.Before; !at.IsZero() {
+			last = v.firstArrivalFrom(at, first, last+1) - 1
+		}
+		return within(params.Arrival, v.list(Query{Kind: NewestList, From: SortKey{Key: int64(last), ID: first}}, all, limit).Messages)
 	default:
-		return withIDs(v.list(Query{Kind: AllList, From: SortKey{Key: int64(first)}}, all, limit).Messages)
+		if at := params.Arrival.From; !at.IsZero() {
+			first = v.firstArrivalFrom(at, first, last+1)
+		}
+		return within(params.Arrival, v.list(Query{Kind: AllList, From: SortKey{Key: int64(first)}}, all, limit).Messages)
 	}
 
 	ids = slices.DeleteFunc(ids, func(id ID) bool { return id < first || id > last })
@@ -145,7 +152,24 @@ func (v View) candidates(params engine.PeekParams, limit int) (ids []ID, message
 	return ids, v.byIDs(ids)
 }
 
-func withIDs(messages []*Message) ([]ID, []*Message) {
+// firstArrivalFrom returns an ID from low to high that separates the messages that arrived before at from the others. It
+// uses binary search, because a partition's messages arrive in the order of their IDs. It tries low first, which is the
+// answer for every page but the first.
+func (v View) firstArrivalFrom(at time.Time, low, high ID) ID {
+	for probe := low; low < high; probe = low + (high-low)/2 {
+		next := v.list(Query{Kind: AllList, From: SortKey{Key: int64(probe)}}, v.q.State.Lists[AllList], 1).Messages
+		if len(next) > 0 && next[0].Arrived.UTC().Before(at) {
+			low = next[0].ID + 1
+		} else {
+			high = probe
+		}
+	}
+	return min(low, high)
+}
+
+// within returns the messages of a page that arrived in a range, and their IDs. The page must start in the range or beyond it.
+func within(arrival engine.TimeRange, messages []*Message) ([]ID, []*Message) {
+	messages = slices.DeleteFunc(messages, func(m *Message) bool { return !arrival.Contains(m.Arrived.UTC()) })
 	ids := make([]ID, len(messages))
 	for i, m := range messages {
 		ids[i] = m.ID

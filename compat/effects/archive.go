@@ -1,0 +1,148 @@
+package effects
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"queues/compat"
+	"queues/engine"
+	"queues/engine/monitor"
+	"queues/engine/monitor/diagnose"
+)
+
+// Archive describes a change of a queue's archive tags. For a new queue, was is nil.
+func (v *View) Archive(was, is *engine.Queue) []Effect {
+	if was == nil {
+		was = &engine.Queue{}
+	}
+	return slices.Concat(v.archiveSizeEffects(was, is), archiveNameEffects(was, is))
+}
+
+// archiveSizeEffects describes a queue that becomes an archive, changes its size or stops being an archive.
+func (v *View) archiveSizeEffects(was, is *engine.Queue) (effects []Effect) {
+	name := is.Name.Name
+	stored := v.All.Find(is.Name)
+	switch {
+	case was.ArchiveSize() == is.ArchiveSize():
+		return nil
+	case !is.IsArchive():
+		return v.archivedQueues(stored)
+	}
+
+	size := is.Tags[engine.TagArchiveSize]
+	kept := Note("archive-size", "The archive %s keeps deleted messages for %s, and drops the oldest when it exceeds %s. Every backup contains it.",
+		name, diagnose.Period(is.Retention), size)
+	if !v.Engine.Embedded() {
+		kept.Text += " PostgreSQL reports no free space, so make sure that its disk has room for that size."
+	}
+	effects = append(effects, kept)
+
+	switch {
+	case stored == nil:
+		return effects
+	case !was.IsArchive() && stored.Messages() > 0:
+		effects = append(effects, Loss("archive-drops", "%s holds messages. As an archive it drops them when it fills up, and no notice warns that they wait or expire.", name))
+	case is.ArchiveSize() < was.ArchiveSize() && stored.Bytes > is.ArchiveSize():
+		effects = append(effects, Loss("archive-drops", "%s holds %s bytes, so its oldest messages are dropped at once.", name, diagnose.Number(stored.Bytes)))
+	}
+	return effects
+}
+
+// archiveNameEffects describes a queue that gets an archive, gets another one or loses it.
+func archiveNameEffects(was, is *engine.Queue) []Effect {
+	archive := is.ArchiveName().Name
+	switch {
+	case was.ArchiveName() == is.ArchiveName():
+		return nil
+	case !is.HasArchive():
+		return []Effect{Note("archive", "Deleted messages are no longer kept. %s keeps the messages that it has.", was.ArchiveName().Name)}
+	}
+
+	effects := []Effect{Note("archive", "From now on, each message that a consumer deletes moves to %s.", archive)}
+	if compat.PolicyOf(is) != "" {
+		effects = append(effects, Warning("archive-policy", "The policy of %s does not apply to its archive. The policy of %s decides who may read the deleted messages.", is.Name.Name, archive))
+	}
+	if is.HasUpstream {
+		effects = append(effects, Warning("archive-upstream", "%s has an upstream. Messages that are deleted there, as all are in stage proxy, are not archived.", is.Name.Name))
+	}
+	return effects
+}
+
+// archivedQueues describes what the queues that use an archive lose without it. archive may be nil.
+func (v *View) archivedQueues(archive *monitor.Queue) (effects []Effect) {
+	if archive == nil {
+		return nil
+	}
+	for _, name := range archive.ArchivedQueues {
+		if v.Sees(v.All.Find(engine.QueueName{Namespace: archive.Queue.Name.Namespace, Name: name})) {
+			effects = append(effects, Warning("archived:"+name, "The queue %s keeps its deleted messages in %s. They will no longer be kept.", name, archive.Queue.Name.Name))
+		}
+	}
+	return effects
+}
+
+// NotArchived says that an operator's deletion of messages bypasses the queue's archive, if it has one.
+func NotArchived(q *engine.Queue) []Effect {
+	if !q.HasArchive() {
+		return nil
+	}
+	return []Effect{Warning("not-archived", "These messages are not archived, so they cannot be replayed. The archive %s keeps the messages that it already has.", q.ArchiveName().Name)}
+}
+
+// Replay describes a redrive from an archive of the messages that were deleted in a range, which is zero if the messages are named.
+func (v *View) Replay(archive engine.QueueName, r monitor.ArchiveRange) []Effect {
+	effects := []Effect{Note("replay", "Each message gets a new MessageId. It leaves the archive, and returns with a new time when a consumer deletes it again.")}
+	if r.From.IsZero() || r.Before.IsZero() {
+		return effects
+	}
+
+	effects = append(effects, Note("range", "The range covers the messages that were deleted from %s until before %s.", v.timestamp(r.From), v.timestamp(r.Before)))
+	if q := v.All.Find(archive); q != nil && len(q.ArchivedQueues) == 0 {
+		effects = append(effects, Warning("gap:unknown", "No queue uses %s as its archive now, so it is unknown whether the range is complete.", archive.Name))
+	}
+	for _, gap := range v.All.ArchiveGaps(archive, r) {
+		effect := Warning(fmt.Sprintf("gap:%s:%s", gap.Cause, gap.Queue), "%s", v.DescribeGap(gap))
+		effect.Warning = gap.Cause != engine.GapRemoved // a trial, or an earlier part of the replay, has this effect
+		effects = append(effects, effect)
+	}
+	return effects
+}
+
+// DescribeGap says in a sentence which messages an archive lacks, and why.
+func (v *View) DescribeGap(gap monitor.ArchiveGap) string {
+	first, last := v.timestamp(gap.First), v.timestamp(gap.Last)
+	if gap.Cause == engine.GapNotSetUp {
+		return fmt.Sprintf("The archive may lack the messages that were deleted from %s before %s, when it was set up.", gap.Queue, last)
+	}
+
+	when := "between " + first + " and " + last
+	if first == last {
+		when = "at " + first
+	}
+	what := diagnose.Number(gap.Messages) + " messages that were"
+	switch gap.Messages {
+	case 0:
+		what = "the messages that were"
+	case 1:
+		what = "1 message that was"
+	}
+
+	var text strings.Builder
+	fmt.Fprintf(&text, "The archive lacks %s deleted ", what)
+	switch gap.Cause {
+	case engine.GapSkipped:
+		fmt.Fprintf(&text, "from %s %s, because it was missing, locked or too small, or the disk was full.", gap.Queue, when)
+	case engine.GapDropped:
+		fmt.Fprintf(&text, "%s, because it had to drop its oldest messages for space.", when)
+	case engine.GapExpired:
+		fmt.Fprintf(&text, "%s, because its retention period has ended for them.", when)
+	default:
+		fmt.Fprintf(&text, "%s, because of an earlier redrive, purge or delete in the archive.", when)
+	}
+	return text.String()
+}
+
+// timestamp formats a time of the engine's clock so that clients can convert it to local time.
+func (v *View) timestamp(t time.Time) string { return v.All.Skew.Wall(t).UTC().Format(time.RFC3339) }

@@ -1,0 +1,164 @@
+package api_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+// withArchive returns an environment in which the queue q has the archive kept. Consumers have deleted ten messages at
+// each of 03:01, 03:02 and 03:03, and the time is 03:04.
+func withArchive(t *testing.T) *env {
+	t.Helper()
+	e := setup{api: withFiles}.stored(t).start(t)
+	e.do("POST", "/api/queues", `{"name":"q","tags":{"queues:archive":"kept"},"createArchive":true}`).wantStatus(201)
+	for minute := range 3 {
+		e.advance(time.Minute)
+		for i := range 10 {
+			e.send("q", fmt.Sprintf("%d-%d", minute+1, i))
+		}
+		e.deleteAll("q")
+	}
+	e.advance(time.Minute)
+	return e
+}
+
+// deleteAll receives and deletes the available messages of a queue, as a consumer does.
+func (e *env) deleteAll(queue string) {
+	e.t.Helper()
+	var handles []string
+	for _, d := range e.receive(queue, 1000) {
+		handles = append(handles, d.Handle)
+	}
+	_, err := e.open(queue, engine.ActionAcknowledge).Acknowledge(e.t.Context(), engine.AcknowledgeHandlesParams{Handles: handles})
+	e.must(err)
+}
+
+const secondMinute = `"arrivedFrom":"2026-03-04T03:02:00Z","arrivedBefore":"2026-03-04T03:03:00Z"`
+
+func TestArchiveIsCreatedWithItsQueue(t *testing.T) {
+	e := withArchive(t)
+
+	e.get("/api/queues/q").wantFields("archive", "kept")
+	e.get("/api/queues/kept").wantFields("isArchive", true, "archiveOf", "[q]", "tags.queues:archive-size", "2GiB", "visible", 30)
+	e.get("/api/queues/kept/messages/1").wantFields("events.*.what", "[sent received archived expires]")
+}
+
+func TestArchiveIsNotCreatedForARejectedChange(t *testing.T) {
+	e := withArchive(t)
+	e.create("plain")
+
+	e.do("POST", "/api/queues", `{"name":"q","tags":{"queues:archive":"new"},"createArchive":true}`).wantStatus(409)
+	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":"new.fifo"},"createArchive":true}`).wantStatus(400).wantText("same type")
+	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":"plain"},"createArchive":true}`).wantStatus(400).wantText("is not an archive")
+	e.do("PATCH", "/api/queues/q", `{"createArchive":true,"paused":true}`).wantStatus(400).wantText("needs the tag")
+
+	e.get("/api/queues?order=name").wantFields("queues.*.name", "[kept plain q]")
+}
+
+func TestReplayMovesExactlyItsRangeOnce(t *testing.T) {
+	e := withArchive(t)
+
+	e.do("POST", "/api/queues/kept/redrive", `{"dryRun":true,`+secondMinute+`}`).
+		wantFields("count", 10, "scanned", 10, "effects.*.code", "[target:q replay range]").wantText("new MessageId")
+	e.do("POST", "/api/queues/kept/redrive", `{`+secondMinute+`}`).wantStatus(200)
+	e.get("/api/queues/q/messages").wantFields("messages.*.start", "[2-0 2-1 2-2 2-3 2-4 2-5 2-6 2-7 2-8 2-9]")
+
+	e.deleteAll("q")
+	e.do("POST", "/api/queues/kept/redrive", `{"dryRun":true,`+secondMinute+`}`).wantFields("count", 0).wantText("lacks 10 messages", "earlier redrive")
+}
+
+func TestReplayNeedsARangeInThePast(t *testing.T) {
+	e := withArchive(t)
+
+	for _, selection := range []string{
+		`"all":true`,
+		`"arrivedFrom":"2026-03-04T03:02:00Z"`,
+		`"arrivedBefore":"2026-03-04T03:02:00Z"`,
+		`"arrivedFrom":"2026-03-04T03:02:00Z","arrivedBefore":"2026-03-04T04:00:00Z"`,
+	} {
+		e.do("POST", "/api/queues/kept/redrive", `{`+selection+`}`).wantStatus(400).wantText("the start and end")
+	}
+	e.get("/api/queues/kept").wantFields("visible", 30)
+	e.do("POST", "/api/queues/kept/redrive", `{"sequences":["1"]}`).wantStatus(200).wantFields("count", 1)
+}
+
+func TestGapsAreShownOnlyInTheirRange(t *testing.T) {
+	e := withArchive(t)
+	e.advance(time.Hour)
+	e.do("PATCH", "/api/queues/kept", `{"tags":{"queues:archive-size":null},"accept":["archived:q"]}`).wantStatus(200)
+	e.get("/api/queues/q").wantFields("problems.*.code", "[misconfigured]")
+	e.send("q", "a", "b")
+	e.deleteAll("q")
+	e.do("PATCH", "/api/queues/kept", `{"tags":{"queues:archive-size":"1GiB"},"accept":["archive-drops"]}`).wantStatus(200)
+	e.advance(time.Hour)
+
+	e.get("/api/queues/kept/messages?arrivedBefore=2026-03-04T04:04:00Z").wantFields("messages.#", 30).wantLacking("gaps")
+	e.get("/api/queues/kept/messages").wantFields("gaps.*.cause", "[skipped]", "gaps.0.messages", 2, "gaps.0.queue", "q")
+	e.do("POST", "/api/queues/kept/redrive", `{"arrivedFrom":"2026-03-04T03:00:00Z","arrivedBefore":"2026-03-04T05:00:00Z"}`).
+		wantStatus(409).wantText("lacks 2 messages that were deleted from q at 2026-03-04T04:04:00Z")
+
+	e.get("/api/queues/q").wantFields("problems.*.code", "[not_archived]")
+	e.do("POST", "/api/queues/q/dismiss", `{"code":"not_archived"}`).wantStatus(200).wantLacking("not_archived")
+}
+
+func TestReplayWarnsOfExpiredMessagesAndALateArchive(t *testing.T) {
+	e := withArchive(t)
+	e.advance(4*24*time.Hour - 2*time.Minute)
+	e.do("POST", "/api/queues/kept/redrive", `{"dryRun":true,`+secondMinute+`}`).wantFields("count", 0).wantText("gap:expired:kept")
+
+	e.do("DELETE", "/api/queues/kept?confirm=kept&accept=messages&accept=archived:q", nil).wantStatus(204)
+	e.advance(time.Hour)
+	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":"kept"},"createArchive":true}`).wantStatus(200)
+	e.do("POST", "/api/queues/kept/redrive", `{"dryRun":true,`+secondMinute+`}`).wantText("gap:not_set_up:q")
+}
+
+func TestArchiveHasNoNoticesAboutWaitingMessages(t *testing.T) {
+	e := withArchive(t)
+	e.advance(90 * time.Hour)
+
+	e.get("/api/queues/kept").wantFields("visible", 30).wantLacking("problems")
+}
+
+func TestWarningsAboutArchives(t *testing.T) {
+	e := withArchive(t)
+	e.create("busy")
+	e.send("busy", "a")
+	e.send("q", "a")
+
+	e.do("DELETE", "/api/queues/kept?confirm=kept&dryRun=true", nil).wantText("The queue q keeps its deleted messages in kept")
+	e.do("POST", "/api/queues/q/purge", `{"confirm":"q","dryRun":true}`).wantText("are not archived")
+	e.do("POST", "/api/queues/q/delete", `{"all":true,"dryRun":true}`).wantText("are not archived")
+	e.do("PATCH", "/api/queues/busy", `{"tags":{"queues:archive-size":"1MiB"}}`).wantStatus(409).wantText("busy holds messages")
+}
+
+func TestFileDeclaresArchiveWithOneKey(t *testing.T) {
+	e := setup{api: withFiles}.stored(t).start(t)
+	e.create("empty")
+	e.create("busy")
+	e.send("busy", "a")
+	const file = "queues:\n  a: {archive: new}\n  b: {archive: empty}\n  c: {archive: small}\n  small: {tags: {'queues:archive-size': 1MiB}}\n"
+
+	e.apply(file).wantStatus(200)
+	e.apply(file).wantStatus(200).wantFields("changes.#", 0)
+	e.get("/api/queues/new").wantFields("archiveOf", "[a]", "tags.queues:archive-size", "2GiB")
+	e.get("/api/queues/empty").wantFields("archiveOf", "[b]", "isArchive", true)
+	e.get("/api/queues/small").wantFields("archiveOf", "[c]", "tags.queues:archive-size", "1MiB")
+
+	e.apply(file + "  d: {archive: busy}\n").wantStatus(400).wantText("it holds messages")
+	e.apply(file + "  d: {archive: d}\n").wantStatus(400).wantText("its own archive")
+	e.apply(file + "  d.fifo: {archive: new}\n").wantStatus(400).wantText("same type")
+	e.apply(file + "  d: {redrive: {deadLetterQueue: new, maxReceiveCount: 1}}\n").wantStatus(400).wantText("cannot be a dead-letter queue")
+}
+
+// wantLacking checks that the response does not contain the text.
+func (r response) wantLacking(text string) response {
+	r.t.Helper()
+	if body := r.Body.String(); strings.Contains(body, `"`+text+`"`) {
+		r.t.Errorf("%s = %s, want no %q in it", r.call, body, text)
+	}
+	return r
+}
