@@ -5,19 +5,24 @@ import { isFifo } from '../parts/QueuePicker'
 import { navigate, href, queuePath } from '../state/route'
 import { ActionDialog } from './ActionDialog'
 import { closeDialog } from './Dialog'
-import { DEFAULT_MAX_RECEIVES } from '../pages/queue/queue'
+import { ARCHIVE_TAG, archiveName, DEFAULT_MAX_RECEIVES } from '../pages/queue/queue'
 
 export function NewQueue({ name: suggested = '' }: { name?: string }) {
   const [typed, setTyped] = useState(suggested)
   const [kind, setKind] = useState('standard')
   const [withDeadLetters, setWithDeadLetters] = useState(false)
+  const [withArchive, setWithArchive] = useState(false)
   const suffix = kind === 'fifo' || isFifo(typed) ? '.fifo' : ''
   const stem = typed.trim().replace(/\.fifo$/, '')
   const name = stem + suffix
   const dlqName = `${stem}-dlq${suffix}`
 
   const redrive = { deadLetterQueue: dlqName, maxReceiveCount: DEFAULT_MAX_RECEIVES }
-  const body = withDeadLetters ? { name, settings: { redrive }, createDeadLetterQueue: true } : { name }
+  const body = {
+    name,
+    ...(withDeadLetters && { settings: { redrive }, createDeadLetterQueue: true }),
+    ...(withArchive && { tags: { [ARCHIVE_TAG]: archiveName(name) }, createArchive: true }),
+  }
 
   function showQueue() {
     closeDialog()
@@ -59,6 +64,9 @@ export function NewQueue({ name: suggested = '' }: { name?: string }) {
       <Checkbox checked={withDeadLetters} set={setWithDeadLetters}>
         Also create {stem ? dlqName : 'a dead-letter queue'} for messages that are not deleted after{' '}
         {DEFAULT_MAX_RECEIVES} receives
+      </Checkbox>
+      <Checkbox checked={withArchive} set={setWithArchive}>
+        Keep deleted messages in {stem ? archiveName(name) : 'an archive'}, so that they can be replayed
       </Checkbox>
     </ActionDialog>
   )

@@ -3,7 +3,7 @@ import { action } from '../api/action'
 import { api, type Schema } from '../api/client'
 import { useLoad } from '../api/useLoad'
 import { Declared, managedSuffix } from '../pages/queue/Declared'
-import { DURATIONS, DEFAULT_MAX_RECEIVES, type Queue } from '../pages/queue/queue'
+import { ARCHIVE_TAG, archiveName, DURATIONS, DEFAULT_MAX_RECEIVES, type Queue } from '../pages/queue/queue'
 import { Checkbox, Field, Input } from '../parts/controls'
 import { DurationInput } from '../parts/DurationInput'
 import { QueuePicker } from '../parts/QueuePicker'
@@ -51,7 +51,13 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
     tags: Object.fromEntries(limits),
   }
   const was = { settings: queue.settings, attributes: queue.attributes, tags: queue.tags }
-  const body = { ...changes, was, createDeadLetterQueue: !!settings.redrive?.deadLetterQueue }
+  const body = {
+    ...changes,
+    was,
+    createDeadLetterQueue: !!settings.redrive?.deadLetterQueue,
+    createArchive: !!changes.tags[ARCHIVE_TAG],
+  }
+  const archive = queue.archive ?? archiveName(name)
 
   const lacksNumber = [...Object.values(settings), redrive?.maxReceiveCount].some(Number.isNaN)
   const lacksKey = encryption === 'named' && !attributes.KmsMasterKeyId?.trim()
@@ -111,6 +117,17 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
           </Field>
         )}
       </div>
+      {!queue.isArchive && (
+        <Checkbox
+          checked={!!(tags[ARCHIVE_TAG] ?? queue.archive)}
+          set={isOn => {
+            const { [ARCHIVE_TAG]: _, ...others } = tags
+            setTags(isOn || queue.archive ? { ...tags, [ARCHIVE_TAG]: isOn ? archive : '' } : others)
+          }}
+        >
+          Keep deleted messages in {archive}, so that they can be replayed
+        </Checkbox>
+      )}
       {queue.type === 'fifo' && (
         <Checkbox checked={!!values.contentBasedDedup} set={contentBasedDedup => set({ contentBasedDedup })}>
           Content-based deduplication: treat messages with the same body as duplicates

@@ -180,3 +180,28 @@ export function DeleteButton({
     </button>
   )
 }
+
+interface TimeInputProps {
+  /** A time in ISO 8601. `set` gets an empty string while the field has no complete time. */
+  value?: string
+  set(at: string): void
+  /** The precision in seconds. The default is a minute. */
+  step?: number
+  'aria-label'?: string
+}
+
+/** A field for a date and time, which it shows in the local time zone. */
+export function TimeInput({ value, set, ...rest }: TimeInputProps) {
+  const local = (at: Date) =>
+    new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().slice(0, rest.step ? 19 : 16)
+  const timeOf = (text: string) => (Date.parse(text) > 0 ? new Date(text).toISOString() : '')
+
+  // A year that is half typed is no time yet, but must stay in the field.
+  const [typed, setTyped] = useState('')
+  const text = timeOf(typed) === (value ?? '') ? typed : value && local(new Date(value))
+  const type = (text: string) => {
+    setTyped(text)
+    set(timeOf(text))
+  }
+  return <Input type="datetime-local" {...rest} value={text ?? ''} set={type} />
+}

@@ -50,6 +50,13 @@ function entryOf(event: Event, message: Message): Entry {
         title: 'Moved to the dead-letter queue',
         detail: message.deadLetterSourceName && `from ${message.deadLetterSourceName}`,
       }
+    case 'archived':
+      return {
+        icon: 'close',
+        tone: 'ink',
+        title: 'Deleted, and moved to this archive',
+        detail: message.deadLetterSourceName && `from ${message.deadLetterSourceName}`,
+      }
     case 'due':
       return { icon: 'delayed', title: 'Delivery delay ends' }
     case 'returns':

@@ -1,7 +1,7 @@
 import { useEffect, useMemo } from 'preact/hooks'
 import { openSend } from '../../dialogs/Dialog'
 import { Export } from '../../dialogs/Export'
-import { Input, Search, Select } from '../../parts/controls'
+import { Search, Select, TimeInput } from '../../parts/controls'
 import { Receives, Time } from '../../parts/values'
 import { dialog } from '../../state/frame'
 import { now } from '../../state/live'
@@ -142,8 +142,8 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
             <th class="received" title="ApproximateReceiveCount">
               Receives
             </th>
-            <th class="num" title="SentTimestamp">
-              Sent
+            <th class="num" title={queue.isArchive ? undefined : 'SentTimestamp'}>
+              {queue.isArchive ? 'Deleted' : 'Sent'}
             </th>
           </>
         }
@@ -154,7 +154,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
               {!row.gone && <Receives n={row.receiveCount} max={queue.deadLetters?.maxReceiveCount} />}
             </td>
             <td class="num soft">
-              <Time short at={row.sentAt} />
+              <Time short at={(queue.isArchive && row.arrivedAt) || row.sentAt} />
             </td>
           </>
         )}
@@ -173,8 +173,6 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
 function Order({ order, from }: { order: string; from?: string }) {
   const show = (order: string, at?: number) =>
     navigate(filterHref({ order, sentFrom: at && new Date(at - (at % 60_000)).toISOString() }), 'replace')
-  const local = (at: Date) =>
-    new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().slice(0, 16)
   return (
     <>
       <Select
@@ -183,14 +181,7 @@ function Order({ order, from }: { order: string; from?: string }) {
         options={Object.entries(ORDERS)}
         set={order => (order === 'time' ? show('', now.get() - 600_000) : show(order))}
       />
-      {from && (
-        <Input
-          type="datetime-local"
-          aria-label="Sent from"
-          value={local(new Date(from))}
-          set={text => Date.parse(text) && show('', Date.parse(text))}
-        />
-      )}
+      {from && <TimeInput aria-label="Sent from" value={from} set={at => at && show('', Date.parse(at))} />}
     </>
   )
 }

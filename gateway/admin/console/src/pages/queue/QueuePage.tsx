@@ -43,7 +43,7 @@ export function QueuePage({ name, id, consumer, server }: Props) {
   const queue = data?.queue
   if (!queue) return <PagePlaceholder error={error} />
   const isRecent = param('state') === 'recent'
-  const view = param('as') ?? (queue.isDeadLetterQueue && !isRecent ? 'triage' : 'queue')
+  const view = param('as') ?? ((queue.isDeadLetterQueue || queue.isArchive) && !isRecent ? 'triage' : 'queue')
 
   // A recreated queue reuses sequence numbers, so the key discards selections and pending confirmations.
   return (

@@ -9,6 +9,7 @@ import { pluralize, formatPeriod, formatExactSize } from '../../text/format'
 import { QueueTriggers } from '../consumers/QueueTriggers'
 import { ManagedByAWS } from '../migration/ManagedByAWS'
 import { QueueSubscriptions } from '../topics/QueueSubscriptions'
+import { ArchivedQueues } from '../triage/ArchiveRange'
 import { Address } from './Address'
 import { Declared, managedSuffix } from './Declared'
 import { DURATIONS, messageCount, type Queue } from './queue'
@@ -57,6 +58,26 @@ export function QueueSidebar({ queue }: { queue: Queue }) {
           <dd>{formatExactSize(extendedLimits?.maxSize ?? settings.maxMessageBytes ?? 0)}</dd>
           <dt title="RedrivePolicy">Dead-letter queue{managedSuffix(queue, 'RedrivePolicy')}</dt>
           <dd>{deadLetters ? `after ${pluralize(deadLetters.maxReceiveCount, 'receive')}` : 'none'}</dd>
+          {queue.archive && (
+            <>
+              <dt title="queues:archive">Archive{managedSuffix(queue, 'tags.queues:archive')}</dt>
+              <dd>
+                <a href={href(queuePath(queue.archive))}>{queue.archive}</a>
+              </dd>
+            </>
+          )}
+          {queue.archiveSize && (
+            <>
+              <dt>Archive of</dt>
+              <dd>
+                <ArchivedQueues queue={queue} />
+              </dd>
+              <dt title="queues:archive-size">
+                Archive size{managedSuffix(queue, 'tags.queues:archive-size')}
+              </dt>
+              <dd>{formatExactSize(queue.archiveSize)}</dd>
+            </>
+          )}
           {extendedLimits?.maxDelaySeconds && (
             <>
               <dt title="queues:max-delay">Maximum delay{managedSuffix(queue, 'tags.queues:max-delay')}</dt>

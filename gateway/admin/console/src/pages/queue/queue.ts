@@ -50,7 +50,8 @@ export const messageCount = (queue: Schema['Queue']) => queue.visible + queue.in
 /** Returns a prefix for the page's subtitle, such as "Stage: proxy. ", if the queue is being migrated. */
 export const stagePrefix = ({ stage }: Schema['Queue']) => (stage ? `Stage: ${stage}. ` : '')
 
-export const messageNoun = (queue: Schema['Queue']) => (queue.isDeadLetterQueue ? 'dead letter' : 'message')
+export const messageNoun = (queue: Schema['Queue']) =>
+  queue.isDeadLetterQueue ? 'dead letter' : queue.isArchive ? 'archived message' : 'message'
 
 /**
  * Returns a link to the alarm, consumer, message or dead-letter queue that a notice refers to.
@@ -63,3 +64,8 @@ export function noticeLink({ name }: Schema['Queue'], notice?: Schema['Notice'])
   if (path.startsWith(`${queuePath(name)}/c/`)) return { path, label: 'View consumer' }
   return { path, label: path.startsWith(`${queuePath(name)}/m/`) ? 'View message' : 'Triage dead letters' }
 }
+
+export const ARCHIVE_TAG = 'queues:archive'
+
+/** Returns the usual name for the archive of a queue. */
+export const archiveName = (queue: string) => queue.replace(/(\.fifo)?$/, '-archive$1')

@@ -15,6 +15,7 @@ export interface Page {
   skipped?: number
   of: number
   next?: string
+  gaps?: Schema['Gap'][]
   /** The value of performance.now() when loading started. */
   started: number
   /** The queue's size and the number of observed sends at the first load, for counting new messages. */
@@ -51,6 +52,7 @@ async function loadPage(
       skipped: (page.skipped ?? 0) + (step.skipped ?? 0),
       of: step.of,
       next: step.next,
+      gaps: step.gaps,
     }
     if (!page.next || page.rows.length >= PAGE_SIZE) return page
     await report(page)

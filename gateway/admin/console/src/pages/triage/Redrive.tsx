@@ -53,7 +53,9 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
     set: assignments.length ? assignments : undefined,
     reorder: reorder || undefined,
   }
-  const hasTarget = to || queue.isDeadLetterQueue
+  const hasSources = queue.isDeadLetterQueue || queue.isArchive
+  const lacksRange = queue.isArchive && !chosen.sequences && !(chosen.arrivedFrom && chosen.arrivedBefore)
+  const hasTarget = (to || hasSources) && !lacksRange
   const dryRun = useDryRun(queue, hasTarget ? request : undefined)
   const plan = hasTarget && dryRun.phase !== 'partial' && dryRun.phase !== 'stopped' ? dryRun.data : undefined
   const n = plan?.count ?? 0
@@ -111,7 +113,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
       {queue.can.bodies && (
         <Field label="Destination">
           <QueuePicker
-            empty={queue.isDeadLetterQueue ? 'Source queues' : 'Choose a queue'}
+            empty={hasSources ? 'Source queues' : 'Choose a queue'}
             sameTypeAs={name}
             value={to}
             set={setTo}
@@ -132,6 +134,9 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
         <Checkbox checked={reorder} set={setReorder}>
           Allow messages to change their order in a group
         </Checkbox>
+      )}
+      {lacksRange && (
+        <p class="note above-2">Choose both ends of the time range, or select single messages.</p>
       )}
       {hasTarget && <SearchProgress search={dryRun} found={dryRun.data?.matched} />}
       {plan && (plan.matched > 0 || !trial.task) && <DryRun plan={plan} tried={!!trial.task} />}

@@ -14,19 +14,26 @@ import { Problems } from '../queue/Problems'
 import { messageNoun, messageCount, type Queue } from '../queue/queue'
 import { useMessages } from '../queue/useMessages'
 import { ViewTabs } from '../queue/ViewTabs'
+import { ArchiveRange, timeParam } from './ArchiveRange'
 import { MessagePanel } from './MessagePanel'
 import { Redrive } from './Redrive'
 import { CommonValues, Comparison, sharedError, useCommonValues } from './CommonValues'
 import { useSelection } from './useSelection'
 import { hasFilter } from './useDryRun'
 
-const NO_FILTER = { find: '', from: '', where: '', all: '', letter: '' }
+const NO_FILTER = { find: '', from: '', where: '', arrivedFrom: '', arrivedBefore: '', all: '', letter: '' }
 
 /** The view for inspecting and selecting messages, usually dead letters, to redrive or delete them. */
 export function Triage({ queue, server }: { queue: Queue; server?: Schema['Server'] }) {
   const { name, can, firstExpires, sources } = queue
   const { params } = route.get()
-  const filter = { find: param('find'), from: params.getAll('from'), where: params.getAll('where') }
+  const filter = {
+    find: param('find'),
+    from: params.getAll('from'),
+    where: params.getAll('where'),
+    arrivedFrom: timeParam('arrivedFrom'),
+    arrivedBefore: timeParam('arrivedBefore'),
+  }
   const list = useMessages(queue, { ...filter, order: 'newest', after: param('after') })
   const shared = useCommonValues(name, {}, queue)
   const selection = useSelection(filter, list.isWhole)
@@ -109,6 +116,7 @@ export function Triage({ queue, server }: { queue: Queue; server?: Schema['Serve
       {queue.isDeadLetterQueue && <Problems queue={queue} />}
       {queue.isDeadLetterQueue && total > 0 && <Arrivals shared={shared.data} />}
       {queue.isDeadLetterQueue && total > 0 && shared.data && <Comparison shared={shared.data} />}
+      {queue.isArchive && <ArchiveRange queue={queue} gaps={list.data?.gaps} />}
       {queue.failingCalls && <FailingCalls failing={queue.failingCalls} server={server} />}
       <Tasks queue={name} version={queue} />
       {total === 0 && !chosen ? (
@@ -167,15 +175,15 @@ export function Triage({ queue, server }: { queue: Queue; server?: Schema['Serve
                   </label>
                 )
               }
-              columns={<th class="num arrived">Arrived</th>}
+              columns={<th class="num arrived">{queue.isArchive ? 'Deleted' : 'Arrived'}</th>}
               cells={row => (
                 <td class="num soft">{row.gone ? 'gone' : <Time at={row.arrivedAt ?? row.sentAt} />}</td>
               )}
               empty={
                 <>
                   No message contains{' '}
-                  {filter.find ? `“${filter.find}” in its body or attributes` : 'the selected values'}.{' '}
-                  {showAll}
+                  {filter.find ? `“${filter.find}” in its body or attributes` : 'the selected values'}
+                  {(filter.arrivedFrom || filter.arrivedBefore) && ' in this time range'}. {showAll}
                 </>
               }
             />

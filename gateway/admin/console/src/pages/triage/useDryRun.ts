@@ -6,10 +6,13 @@ import { MAX_REFRESH_SCAN } from '../queue/useMessages'
 export type Plan = Schema['Plan']
 
 /** A set of messages: either a list of sequence numbers, or a filter with optional exceptions. */
-export type MessageSelection = Pick<Schema['Delete'], 'sequences' | 'find' | 'from' | 'where' | 'except'>
+export type MessageSelection = Pick<
+  Schema['Delete'],
+  'sequences' | 'find' | 'from' | 'where' | 'arrivedFrom' | 'arrivedBefore' | 'except'
+>
 
-export const hasFilter = ({ find, from, where }: MessageSelection) =>
-  !!(find || from?.length || where?.length)
+export const hasFilter = ({ find, from, where, arrivedFrom, arrivedBefore }: MessageSelection) =>
+  !!(find || from?.length || where?.length || arrivedFrom || arrivedBefore)
 
 /** Converts a selection to request fields. The API requires `all: true` instead of an empty filter. */
 export const selectionRequest = (chosen: MessageSelection): Schema['Delete'] =>

@@ -4,14 +4,19 @@ import type { Row } from '../queue/useMessages'
 import type { MessageSelection } from './useDryRun'
 
 /**
- * Tracks which messages are selected. Changing the filter resets the selection. A filter by field value or
- * source queue initially selects all matching messages.
+ * Tracks which messages are selected. Changing the filter resets the selection. A filter by field value,
+ * source queue or time range initially selects all matching messages.
  */
 export function useSelection(filter: MessageSelection, allAreShown: boolean) {
   const key = JSON.stringify(filter)
   const start = {
     key,
-    all: !!(filter.where?.length || filter.from?.length || param('all')),
+    all: !!(
+      filter.where?.length ||
+      filter.from?.length ||
+      (filter.arrivedFrom && filter.arrivedBefore) ||
+      param('all')
+    ),
     /** The selected sequence numbers or, if `all` is set, the excluded sequence numbers. */
     ids: [] as string[],
   }

@@ -1,0 +1,105 @@
+//go:build external
+
+package console
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"queues/cmd/queues/dev/demo"
+)
+
+func TestArchiveSetUpGivesTheSameResultInBothClients(t *testing.T) {
+	testSameResults(t, []sameResult{
+		{
+			name:  "Create",
+			given: []string{"create other"},
+			path:  "/?new=1",
+			inConsole: func(p *page) {
+				p.fill("textbox", "Name", "jobs")
+				p.click("checkbox", "Keep deleted messages.*")
+				p.click("button", "Create jobs")
+				p.see("Created jobs")
+			},
+			command:  "create jobs --archive jobs-archive",
+			fate:     finds("show jobs-archive", `"archiveOf":["jobs"]`),
+			wantFate: "found",
+		},
+		{
+			name:  "Add",
+			given: []string{"create jobs"},
+			path:  "/?settings=jobs",
+			inConsole: func(p *page) {
+				p.click("checkbox", "Keep deleted messages.*")
+				p.see("The queue jobs-archive is created")
+				p.click("button", "Save")
+				p.see("Updated the configuration")
+			},
+			command:  "update jobs --archive jobs-archive",
+			fate:     finds("show jobs-archive", `"archiveOf":["jobs"]`),
+			wantFate: "found",
+		},
+		{
+			name:  "Remove",
+			given: []string{"create jobs --archive kept"},
+			path:  "/?settings=jobs",
+			inConsole: func(p *page) {
+				p.click("checkbox", "Keep deleted messages in kept.*")
+				p.see("no longer kept")
+				p.click("button", "Save")
+				p.see("Updated the configuration")
+			},
+			command:  "update jobs --no-archive",
+			fate:     finds("show kept", "archiveOf"),
+			wantFate: "absent",
+		},
+	})
+}
+
+func TestReplayOfATimeRange(t *testing.T) {
+	s := start(t, t.TempDir())
+	deleteOne := func(body string) {
+		s.send("jobs", body)
+		s.call("DeleteMessage", "jobs", demo.Args{"ReceiptHandle": s.receive("jobs", 1, 30)[0].ReceiptHandle})
+	}
+	nextSecond := func() time.Time {
+		at := time.Now().Truncate(time.Second).Add(time.Second)
+		time.Sleep(time.Until(at)) // the fields have whole seconds
+		return at
+	}
+
+	s.admin("POST", "/queues", `{"name":"jobs","tags":{"queues:archive":"kept"}}`, new(any))
+	deleteOne("unkept")
+	s.admin("PATCH", "/queues/jobs", `{"tags":{"queues:archive":"kept"},"createArchive":true}`, new(any))
+	deleteOne("early")
+	from := nextSecond()
+	deleteOne("wrongly")
+	before := nextSecond()
+	deleteOne("late")
+
+	p := open(t, s.console, "/q/jobs")
+	p.click("link", "kept")
+	p.see("3 archived messages", "Deleted", "The archive lacks 1 message that was deleted from jobs")
+	p.has("link", "jobs")
+	p.click("button", "Redrive…")
+	p.see("Choose both ends of the time range")
+
+	for i, at := range []time.Time{from, before} {
+		p.waitUntil("the time is entered", fmt.Sprintf(`() => {
+			const field = document.querySelectorAll('[type=datetime-local]')[%d]
+			const at = new Date(%d)
+			field.value = new Date(at - at.getTimezoneOffset() * 60000).toISOString().slice(0, 19)
+			return field.dispatchEvent(new Event('input'))
+		}`, i, at.UnixMilli()))
+	}
+	p.see("1 message will be sent back to jobs", "new MessageId")
+	p.seeNo("The archive lacks")
+	p.auditAs("Replay")
+	p.click("button", "Redrive 1")
+	p.see("Redrove 1 message to jobs")
+
+	if got := s.receive("jobs", 10, 30); len(got) != 1 || got[0].Body != "wrongly" {
+		t.Errorf("ReceiveMessage returned %v, want only the message wrongly", got)
+	}
+}
