@@ -55,6 +55,21 @@ func TestResumeRestoredLeavesOtherPausesAndCountsWhatItCannotRun(t *testing.T) {
 	})
 }
 
+func TestManualPauseAfterARestoreOutlastsResumeRestored(t *testing.T) {
+	run(t, setup{}, func(r *rig) {
+		r.consume(consumer.Settings{}, accept)
+		must(consumer.PauseRestored(r.t.Context(), r.store, []string{"q"}, time.Now()))
+		r.check(r.Refresh(r.t.Context()))
+
+		r.check(r.Pause(r.t.Context(), "q"))
+		resumed, _, err := r.ResumeRestored(r.t.Context())
+		r.check(err)
+
+		r.wantEqual("resumed", resumed, 0)
+		r.wantState(consumer.Paused, consumer.ReasonManual)
+	})
+}
+
 func TestUnreadableStatePauses(t *testing.T) {
 	for name, value := range map[string]string{"InvalidJSON": `{`, "UnknownState": `{"state":"draining"}`} {
 		t.Run(name, func(t *testing.T) {

@@ -264,6 +264,10 @@ func (s ServerStatus) ownNotices() []ServerNotice {
 	}
 	if s.Store.Clock == engine.ClockUnconfirmed {
 		text := "A server started more than an hour after the last write, so no message expires for now, in case the clock is wrong. " + s.clockAdvice()
+		if s.Restored {
+			text = "Messages that are older than their queue's retention period are deleted ten minutes after the server's start. " +
+				"To keep them, increase the retention period now. If the time on the server is wrong, correct it."
+		}
 		add(ServerNotice{Code: diagnose.Clock, Text: text, Informational: true})
 	}
 	if waiting != "" {

@@ -149,10 +149,6 @@ func (a *Attachment) Update(ctx context.Context, change func(*Account) error) er
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
 
-	if err := a.s.pauseIfCopied(ctx); err != nil {
-		return err
-	}
-
 	var before Account
 	after, err := accounts.Update(ctx, a.s.engine, accountKey, func(account Account) (*Account, error) {
 		before = account
@@ -199,16 +195,6 @@ func (a *Attachment) Sleep(ctx context.Context, d time.Duration) bool { return a
 // sync.
 func (a *Attachment) followAccount(ctx context.Context, r engine.Record) error {
 	account := accounts.Decode(r)
-	cached := a.Cached()
-	wasActive := cached.Exists() && !cached.Paused
-	isActive := account.Exists() && !account.Paused
-	if isActive && !wasActive {
-		confirmed, err := a.s.confirmUnpaused(ctx, r)
-		if err != nil {
-			return err
-		}
-		account = accounts.Decode(confirmed)
-	}
 
 	a.mu.Lock()
 	a.account = account

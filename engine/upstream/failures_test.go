@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -154,42 +153,6 @@ func TestRestorePausesUpstream(t *testing.T) {
 		_, err = n.Resume(w.Context(), anybody, local.name)
 		w.check(err)
 		local.wantDrain("a")
-	})
-}
-
-func TestPauseOutlastsAReplacedStore(t *testing.T) {
-	inWorld(t, func(w *world) {
-		var isCopy atomic.Bool
-		w.options.PauseIfCopied = func(ctx context.Context) (err error) {
-			if isCopy.Swap(false) {
-				_, err = upstream.PauseRestored(ctx, w.model)
-			}
-			return err
-		}
-
-		n := w.start()
-		local, remote := n.pair("q.fifo", nil)
-		original, err := n.engine.Record(w.Context(), "upstream", local.open(engine.ActionSend).ID.String())
-		w.check(err)
-		_, err = upstream.PauseRestored(w.Context(), w.model)
-		w.check(err)
-		_, err = n.StatusOf(w.Context(), local.open(engine.ActionInspect).Queue)
-		w.check(err)
-
-		paused, err := n.engine.Record(w.Context(), original.Kind, original.Key)
-		w.check(err)
-		paused.Value = original.Value
-		isCopy.Store(true)
-		_, err = w.model.PutRecord(w.Context(), paused) // the node gets no notification
-		w.check(err)
-		_, err = local.trySend("a")
-		w.wantError(err, engine.UpstreamFailed, "paused")
-
-		isCopy.Store(true)
-		_, err = n.Resume(w.Context(), anybody, local.name)
-		w.check(err)
-		local.send("b")
-		remote.wantDrain("b")
 	})
 }
 

@@ -22,17 +22,9 @@ func (s *Service) refresh(ctx context.Context, id engine.QueueID) (*link, error)
 
 // follow creates, updates or removes a queue's link to match its stored record, and starts or stops
 // pulling.
-func (s *Service) follow(ctx context.Context, id engine.QueueID, r engine.Record) (err error) {
+func (s *Service) follow(ctx context.Context, id engine.QueueID, r engine.Record) error {
 	defer s.followed.notify()
 
-	previous := s.knownLink(id)
-	wasActive := previous != nil && !previous.isPaused()
-	recordExists := r.Version != 0
-	if !wasActive && recordExists && !decodeState(r).Paused {
-		if r, err = s.confirmUnpaused(ctx, r); err != nil {
-			return err
-		}
-	}
 	if r.Version == 0 {
 		s.unlink(id)
 		return nil

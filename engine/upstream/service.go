@@ -42,9 +42,6 @@ type Options struct {
 	Home engine.Namespace
 	// StartsPaused reports whether a new upstream is paused, as after a restore. It may be nil.
 	StartsPaused func(context.Context) (bool, error)
-	// PauseIfCopied calls [PauseRestored] if the store has been replaced by a copy, and otherwise records that it is
-	// not a copy. It is nil if the store cannot be replaced under a running node.
-	PauseIfCopied func(context.Context) error
 	// Clock defaults to the engine's clock. It must not be an adjustable clock, because upstreams run in
 	// real time.
 	Clock engine.Clock

@@ -14,7 +14,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
-	"queues/engine/base/polltest"
 	"queues/engine/base/system"
 	"queues/engine/store/postgres/pgtest"
 	"queues/gateway/admin/apitypes"
@@ -52,11 +51,7 @@ func (c *cluster) copyData() {
 	}
 	file := filepath.Join(c.t.TempDir(), "dump")
 	c.runPostgresTool("pg_dump", file, "--schema", c.schema)
-	c.replaceSchema(file)
-}
-
-func (c *cluster) replaceSchema(dump string) {
-	c.runPostgresTool("psql", dump, "--set=ON_ERROR_STOP=1", "--single-transaction", "--command", "drop schema "+c.schema+" cascade")
+	c.runPostgresTool("psql", file, "--set=ON_ERROR_STOP=1", "--single-transaction", "--command", "drop schema "+c.schema+" cascade")
 }
 
 func (c strictCluster) status(queue string) (u apitypes.Upstream, err error) {
@@ -86,14 +81,6 @@ func TestOriginalDataIsNeverPaused(t *testing.T) {
 				c.command("admin postgres renew --resume", "--store", pgtest.URL(t), "--store-schema", c.schema)
 			})
 			c.wantPaused(queue, "a restore with --resume", false)
-
-			c.copyData()
-			polltest.Until(t, "the nodes serve the new schema", func() bool {
-				_, err := c.status(queue)
-				return err == nil
-			})
-			c.restartAfter(func() {})
-			c.wantPaused(queue, "replacing the database under running nodes", false)
 			return
 		}
 
@@ -152,26 +139,4 @@ func TestCopyLeavesAWSAloneUntilResumed(t *testing.T) {
 			t.Errorf("the log after migrate resume and a restart reports a copy, want no second pause:\n%s", log)
 		}
 	})
-}
-
-func TestCopyStaysPausedWhenItsDatabaseIsReplaced(t *testing.T) {
-	c, queue := startPulling(t, true)
-	dump := filepath.Join(t.TempDir(), "dump")
-	var before string
-	c.restartAfter(func() {
-		c.runPostgresTool("pg_dump", dump, "--schema", c.schema)
-		c.replaceSchema(dump)
-		before = fmt.Sprint(c.origin.fake.Calls())
-	})
-
-	c.replaceSchema(dump)
-	polltest.Until(t, "the nodes serve the new schema", func() bool {
-		_, err := c.status(queue)
-		return err == nil
-	})
-	c.wantPaused(queue, "replacing the database of a copy", true)
-
-	c.restartAfter(func() {})
-	c.wantPaused(queue, "the next restart", true)
-	wantEqual(t, "calls to AWS", fmt.Sprint(c.origin.fake.Calls()), before)
 }

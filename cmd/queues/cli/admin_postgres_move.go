@@ -45,6 +45,9 @@ func (c postgresMoveCommand) Run(ctx context.Context, env Env) error {
 			return fmt.Errorf("nothing was moved: %s cannot be marked as moved: %w", c.Data, err)
 		}
 
+		var isCopy bool
+		from = server.PrepareMoved(from, func() { isCopy = true })
+
 		progress := newByteProgress(env.Err, from.Bytes)
 		moved, err := postgres.Import(ctx, c.database().Options(nil), from, func(done postgres.Imported) { progress.update(done.Bytes) })
 		progress.end()
@@ -56,9 +59,15 @@ func (c postgresMoveCommand) Run(ctx context.Context, env Env) error {
 			return fmt.Errorf("nothing was moved to %s: %w", c.database(), errors.Join(err, unmarkErr))
 		}
 
+		var advice string
+		if isCopy {
+			advice = "The directory is a copy, so its subscriptions, alarm channels and migrations start paused. " +
+				`If the nodes replace the original, run "queues admin resume", and for a migration "queues migrate resume".` + "\n"
+		}
+
 		result := map[string]any{"store": c.database().String(), "queues": moved.Queues, "messages": moved.Messages, "sizeBytes": moved.Bytes}
 		return c.report(env.Out, result, "moved to %s, and checked: queues %d, messages %d, %s\n"+
-			"Start the nodes with --store. Servers will no longer open %s, because its messages would be delivered twice.\n",
-			c.database(), moved.Queues, moved.Messages, megabytes(moved.Bytes), c.Data)
+			"Start the nodes with --store. Servers will no longer open %s, because its messages would be delivered twice.\n%s",
+			c.database(), moved.Queues, moved.Messages, megabytes(moved.Bytes), c.Data, advice)
 	})
 }

@@ -56,7 +56,15 @@ func TestCopyOfTheDataIsPausedUntilResumed(t *testing.T) {
 func TestMovedDataIsNotPaused(t *testing.T) {
 	t.Parallel()
 	w := startFixture(t, server.Config{}, "jobs")
+	w.run(piped(""), "consumer create jobs --url http://127.0.0.1:1/").wantExit(0)
 	w.restartIn(os.Rename)
+	w.run(piped(""), "status --check").wantExit(0)
+}
+
+func TestCopyWithNothingToPauseIsNotPaused(t *testing.T) {
+	t.Parallel()
+	w := startFixture(t, server.Config{}, "jobs")
+	w.restartIn(func(from, to string) error { return os.CopyFS(to, os.DirFS(from)) })
 	w.run(piped(""), "status --check").wantExit(0)
 }
 

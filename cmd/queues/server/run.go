@@ -20,7 +20,6 @@ func (s *Server) Run(ctx context.Context) error {
 	recordStop := recordUptime(ctx, s.engine, s.log)
 	stopRecordingKeyUses := s.credentials.recordUses(s.engine)
 	stopFollowingSignOuts := s.credentials.followSignOuts(ctx, s.engine)
-	stopFollowingIdentity := s.followIdentity(ctx)
 	s.triage.Start()
 	stopRetrying := s.startConsumers(ctx)
 
@@ -64,7 +63,6 @@ func (s *Server) Run(ctx context.Context) error {
 
 	stopRecordingKeyUses()
 	stopFollowingSignOuts()
-	stopFollowingIdentity()
 	stopBackups()
 	recordStop()
 

@@ -33,7 +33,7 @@ type store interface {
 	// Busy reports whether a call with this many body bytes would be rejected now.
 	Busy(bytes int64) bool
 	// Identity returns a text that differs between the data and a copy of it, or "" if that cannot be told reliably.
-	Identity(context.Context) (string, error)
+	Identity() string
 }
 
 // validateStore checks the storage flags.

@@ -32,9 +32,6 @@ func (s *Server) newUpstreams() *upstream.Service {
 		Unprotected:           s.config.Insecure && s.credentials.keys == nil,
 		MaxPolls:              thisMachine().upstreamPolls(),
 	}
-	if s.config.Database.Given() {
-		options.PauseIfCopied = s.pauseIfCopied
-	}
 	if s.config.Dev {
 		options.OnlyProxy = "it is for development, and may lose its data"
 	}

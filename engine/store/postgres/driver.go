@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"sync"
-	"sync/atomic"
 
 	"queues/engine"
 	"queues/engine/store"
@@ -25,8 +24,8 @@ type driver struct {
 	log     *slog.Logger
 	store   *store.Store
 	secret  [32]byte
-	// lockBase keeps the advisory locks of this schema apart from all others.
-	lockBase atomic.Int64
+	// identity is read at startup, and never changes.
+	identity identity
 
 	dialer *dialer
 	pool   *pool
@@ -199,5 +198,6 @@ func (d *driver) Close() error {
 // it only makes two partitions share a lock.
 func (d *driver) lockKey(number rules.Number) int64 {
 	const indexShift = 26
-	return d.lockBase.Load() + int64(number.Index())<<indexShift + int64(number.Queue())
+	// The schema's OID keeps its advisory locks apart from all others.
+	return d.identity.tables.schemaOID<<32 + int64(number.Index())<<indexShift + int64(number.Queue())
 }

@@ -45,9 +45,8 @@ const (
 // a restore.
 type incarnation struct {
 	// started is when the database server started, in microseconds since 1970.
-	started   int64
-	schemaOID int64
-	renewed   int64
+	started int64
+	renewed int64
 	// recorded is true if the latest renewal has a record. A new or imported store has none.
 	recorded bool
 }
@@ -69,8 +68,8 @@ func (d *driver) detectLoss(ctx context.Context, c *conn) error {
 		return nil
 	}
 
-	lost := last.schemaOID != c.incarnation.schemaOID // a dump was restored
-	if !lost && last.started != c.incarnation.started {
+	var lost bool
+	if last.started != c.incarnation.started {
 		if err := c.QueryRow(ctx, transactionLostSQL, last.transactionID, last.renewed, last.recorded).Scan(&lost); err != nil {
 			return err
 		}

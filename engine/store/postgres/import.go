@@ -23,7 +23,7 @@ const (
 	importClearSQL = `delete from garbage; delete from messages; delete from deliveries; delete from groups; delete from dedup_entries;
 		delete from minutes; delete from history; delete from deleted_queues; delete from uploads; delete from chunks;
 		delete from records where kind = 'handle-keys'`
-	importMetaSQL   = `update meta set secret = $1, renewed = greatest(renewed, $2) where one`
+	importMetaSQL   = `update meta set secret = $1, renewed = greatest(renewed, $2), doubted = greatest(doubted, $3) where one`
 	importNumberSQL = `select setval('number', $1)`
 )
 
@@ -162,7 +162,7 @@ func (im *importer) flush() error {
 }
 
 func (im *importer) commit() error {
-	im.batch.Queue(importMetaSQL, im.header.Secret[:], im.header.Renewed)
+	im.batch.Queue(importMetaSQL, im.header.Secret[:], im.header.Renewed, im.header.Doubted)
 	im.batch.Queue(importNumberSQL, im.number)
 	if err := im.flush(); err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	readMetaSQL = `select secret, renewed, ahead, doubted, (select oid::bigint from pg_namespace where nspname = $1),
+	readMetaSQL = `select secret, renewed, ahead, doubted,
 		exists (select from recovery_marker where one and xmin = writer), pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
 		(select max(number) from migrations), (extract(epoch from pg_postmaster_start_time()) * 1e6)::bigint,
 		exists (select from records where kind = 'renewal' and key = int8send(renewed)), ` + databaseNow + ` from meta where one`
@@ -37,7 +37,6 @@ type meta struct {
 	renewed      int64
 	ahead        int64
 	doubted      int64
-	schemaOID    int64
 	hasMarker    bool
 	recorded     bool
 	transactions int64
@@ -47,8 +46,8 @@ type meta struct {
 }
 
 func (d *driver) readMeta(ctx context.Context, c *conn) (m meta, err error) {
-	err = c.QueryRow(ctx, readMetaSQL, d.options.Schema).
-		Scan(&m.secret, &m.renewed, &m.ahead, &m.doubted, &m.schemaOID, &m.hasMarker, &m.transactions, &m.version, &m.started, &m.recorded, &m.now)
+	err = c.QueryRow(ctx, readMetaSQL).
+		Scan(&m.secret, &m.renewed, &m.ahead, &m.doubted, &m.hasMarker, &m.transactions, &m.version, &m.started, &m.recorded, &m.now)
 	return m, err
 }
 
@@ -66,8 +65,8 @@ type timeline struct {
 	lastCommit atomic.Pointer[acknowledgedCommit]
 }
 
-// loadState checks the schema version and loads the secret, the clock state and the queues into memory. It
-// does not write to the database.
+// loadState checks the schema version and loads the identity, the secret, the clock state and the queues into
+// memory. It does not write to the database.
 func (d *driver) loadState(ctx context.Context, c *conn) error {
 	m, err := d.readMeta(ctx, c)
 	if err != nil {
@@ -77,8 +76,11 @@ func (d *driver) loadState(ctx context.Context, c *conn) error {
 		return err
 	}
 
+	if d.identity, err = d.readIdentity(ctx, c); err != nil {
+		return err
+	}
+
 	copy(d.secret[:], m.secret)
-	d.lockBase.Store(m.schemaOID << 32)
 	d.timeline.renewed.Store(m.renewed)
 	d.clock.mergeShared(m, 0)
 	return d.refreshRegistry(ctx, c)
@@ -116,8 +118,10 @@ func (d *driver) verifyDatabase(ctx context.Context, c *conn) error {
 	if err := schema.CheckVersion(d.options.Schema, m.version); err != nil {
 		return d.fail(err)
 	}
+	if err := d.verifyIdentity(ctx, c); err != nil {
+		return err
+	}
 
-	d.lockBase.Store(m.schemaOID << 32) // a restored schema has a new OID
 	if err := d.shareClock(ctx, c, m, asked); err != nil {
 		return err
 	}
@@ -134,7 +138,7 @@ func (d *driver) verifyDatabase(ctx context.Context, c *conn) error {
 	}
 
 	d.timeline.transactions.Store(m.transactions)
-	c.incarnation = incarnation{m.started, m.schemaOID, m.renewed, m.recorded}
+	c.incarnation = incarnation{m.started, m.renewed, m.recorded}
 	if err := d.detectLoss(ctx, c); err != nil {
 		return err
 	}

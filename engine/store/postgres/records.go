@@ -30,8 +30,11 @@ const (
 // Record returns the record with the given kind and key. A missing record has version zero.
 func (r *reader) Record(kind, key string) (engine.Record, error) {
 	record := engine.Record{Kind: kind, Key: key}
-	_, err := r.row(getRecordSQL, []any{[]byte(kind), []byte(key)}, &record.Version, &record.Value)
-	return record, err
+	r.each(getRecordSQL, []any{[]byte(kind), []byte(key)}, []any{&record.Version, &record.Value}, func() error { return nil })
+	if err := r.sendVerified(); err != nil {
+		return engine.Record{}, err
+	}
+	return record, nil
 }
 
 // Records returns up to p.Limit records of p.Kind whose keys follow p.After, ordered by key.
@@ -42,8 +45,10 @@ func (r *reader) Records(p engine.ListRecordsParams) (page []engine.Record, err 
 		page = append(page, engine.Record{Kind: p.Kind, Key: string(key), Version: version, Value: value})
 		return nil
 	})
-	err = r.send()
-	return page, err
+	if err := r.sendVerified(); err != nil {
+		return nil, err
+	}
+	return page, nil
 }
 
 // PutRecord writes a record and returns it with its new version, or deletes the record if its value is

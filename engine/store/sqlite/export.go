@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"queues/engine/base/system"
 	"queues/engine/internal/codec"
 	"queues/engine/store/internal/rules"
 	"queues/engine/store/sqlite/internal/datafile"
@@ -15,8 +16,8 @@ import (
 const (
 	selectDedupEntries = `SELECT generation, epoch, key, at, until, value FROM dedup_entries`
 
-	exportHeaderSQL = `SELECT last_number, max(committed, coalesce((SELECT max(committed) FROM states), 0)), (SELECT sum(bytes) FROM states)
-		FROM counters`
+	exportHeaderSQL = `SELECT last_number, max(committed, coalesce((SELECT max(committed) FROM states), 0)), (SELECT sum(bytes) FROM states),
+		(SELECT CAST(value AS INTEGER) FROM meta WHERE key = 'grace') FROM counters`
 	exportQueuesSQL   = `SELECT ` + queueColumns + `, data FROM queues JOIN states ON queue = number ORDER BY number`
 	exportMessagesSQL = `SELECT ` + beforeContent + `m.meta, m.body` + afterContent + `
 		FROM messages AS m INDEXED BY messages_all` + withDelivery + ` WHERE m.epoch = ? ORDER BY m.id`
@@ -38,6 +39,7 @@ func Export(ctx context.Context, dir string, use func(transfer.Source) error) er
 		}
 		source.Secret = data.Secret
 		source.Renewed = rules.Time(data.Renewed)
+		source.Identity = system.FileIdentity(data.Path)
 		return use(source)
 	})
 }
@@ -48,10 +50,10 @@ func Export(ctx context.Context, dir string, use func(transfer.Source) error) er
 func MarkMoved(dir, to string) (undo func() error, err error) { return datafile.MarkMoved(dir, to) }
 
 // sourceOf returns a source that streams all rows of a database, which must not change while the source is
-// in use. The header's Secret and Renewed are left unset.
+// in use. The header's Secret, Renewed and Identity are left unset.
 func sourceOf(c *sqlitedb.Conn) (source transfer.Source, err error) {
 	err = c.Query(exportHeaderSQL, func(r sqlitedb.Row) error {
-		source.Header = transfer.Header{LastNumber: r.Int(0), Committed: rules.Time(r.Int(1)), Bytes: r.Int(2)}
+		source.Header = transfer.Header{LastNumber: r.Int(0), Committed: rules.Time(r.Int(1)), Bytes: r.Int(2), Doubted: rules.Time(r.Int(3))}
 		return nil
 	})
 	committed := source.Committed

@@ -2,7 +2,6 @@ package sqlite
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,16 +11,14 @@ import (
 )
 
 // Identity returns a text that differs between the data file and a copy of it, or "" if the file system
-// cannot tell them apart reliably. A volume snapshot has the identity of its original. The error is always nil.
-func (s *Store) Identity(context.Context) (string, error) {
-	return system.FileIdentity(s.file.Path()), nil
-}
+// cannot tell them apart reliably. A volume snapshot has the identity of its original.
+func (s *Store) Identity() string { return system.FileIdentity(s.file.Path()) }
 
 // Location returns a text that is the same at every start, and changes when the data is restored, copied or
 // moved. It does not change for a volume snapshot that is mounted at the same path.
 func (s *Store) Location() string {
 	path, _ := filepath.Abs(s.file.Path()) // empty if the working directory was deleted
-	return fmt.Sprintln(path, s.file.Renewed, system.FileIdentity(s.file.Path()))
+	return fmt.Sprintln(path, s.file.Renewed, s.Identity())
 }
 
 // Status returns the store's sizes and any known error. Unlike Health it writes nothing

@@ -25,6 +25,10 @@ type Header struct {
 	Committed rules.Time
 	// Renewed is when the data was last restored from a backup; zero for never.
 	Renewed rules.Time
+	// Doubted is the time before which no message expires, because the clock may be wrong or the data is old.
+	Doubted rules.Time
+	// Identity differs between the store and a copy of it. It is empty if that cannot be told.
+	Identity string
 	// Bytes is the approximate size of all messages, including large bodies.
 	Bytes int64
 }

@@ -131,10 +131,11 @@ func pausedID(q *monitor.Queue, n *diagnose.Notice) string {
 
 // serverNotice returns the notice shown on every page, or nil. It is the most severe server notice that the
 // caller may see, followed by the texts of the other problems, so that a lasting problem cannot hide a new
-// problem. An informational notice is returned only if there is no problem.
+// problem. An informational notice is returned only if there is no problem, except for the clock's notice, which
+// says that messages are about to expire.
 func (v *callerView) serverNotice() *apitypes.Notice {
 	var problems []*apitypes.Notice
-	var information *apitypes.Notice
+	var information, clock *apitypes.Notice
 	for _, n := range v.api.options.Status().Notices() {
 		if !n.Public && !v.operator {
 			continue
@@ -143,6 +144,9 @@ func (v *callerView) serverNotice() *apitypes.Notice {
 		notice := &apitypes.Notice{Code: n.Code, Text: n.Text, Informational: n.Informational}
 		if v.operator && n.Detail != "" {
 			notice.Text += " " + n.Detail
+		}
+		if n.Informational && n.Code == diagnose.Clock {
+			clock = notice
 		}
 		if n.Informational {
 			information = cmp.Or(information, notice)
@@ -156,6 +160,9 @@ func (v *callerView) serverNotice() *apitypes.Notice {
 
 	if problems == nil {
 		return information
+	}
+	if clock != nil {
+		problems = append(problems, clock)
 	}
 	for _, n := range problems[1:] {
 		problems[0].Text = strings.TrimSuffix(problems[0].Text, ".") + ". Also: " + n.Text

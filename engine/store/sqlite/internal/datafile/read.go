@@ -10,6 +10,7 @@ import (
 // Contents gives read-only access to a data directory. Its fields have the same meanings as in [File].
 type Contents struct {
 	Conn    *sqlitedb.Conn
+	Path    string
 	Secret  [32]byte
 	Renewed int64
 }
@@ -58,5 +59,5 @@ func Read(ctx context.Context, dir string, rules Rules, use func(Contents) error
 		return unusable("this version has not yet served the data in "+dir+": start the server on it once, stop it, and try again", nil)
 	}
 
-	return use(Contents{Conn: c, Secret: secret, Renewed: renewed})
+	return use(Contents{Conn: c, Path: f.path(), Secret: secret, Renewed: renewed})
 }
