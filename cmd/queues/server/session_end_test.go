@@ -196,6 +196,25 @@ func TestRoleSessionStaysEndedWhenItsExpiredPrincipalIsExtended(t *testing.T) {
 	f.wantList(t, "after the principal was extended", service, "InvalidClientTokenId")
 }
 
+func TestNewSessionSecretEndsAllSessions(t *testing.T) {
+	t.Parallel()
+	f := newFederated(t)
+	token := createToken(t, f.settings.Keys, "operator")
+	f.running = run(t, f.settings)
+	cookie, _ := f.signIn(t, token)
+	person := f.signInPerson(t, "")
+	service := f.assume(t, "worker", "pod")
+
+	f.write(t, "session-secret", strings.Repeat("n", 32))
+	noErrors(t, f.credentials.keys.Reload())
+
+	fresh, _ := f.signIn(t, token)
+	f.wantSession(t, "a token's session", cookie, 401)
+	f.wantSession(t, "a person's session", person, 401)
+	f.wantSession(t, "a token's new session", fresh, 200)
+	f.wantList(t, "after the secret was replaced", service, "InvalidClientTokenId")
+}
+
 func TestRestoreDoesNotUndoASignOut(t *testing.T) {
 	t.Parallel()
 	f := newFederated(t)

@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,7 +21,8 @@ var ErrEnded = errors.New("the session has ended")
 //
 // A session is "TOKEN-ID.END.ISSUED.GENERATION.NONCE.MAC". The nonce makes each session unique, so that signing
 // out ends no other session of the token. The MAC depends on Secret and on the token's hash, so
-// neither a backup nor the keys file alone is enough to forge one.
+// neither a backup nor the keys file alone is enough to forge one. It also depends on the session secret, if there
+// is one, so that replacing the secret ends every session.
 type Sessions struct {
 	Keys *Keyring
 	// Secret is the store's secret.
@@ -104,7 +106,7 @@ func OriginOf(session string, owner *Principal) SessionOrigin {
 // sign returns the signed session of a token.
 func (s *Sessions) sign(t *Token, c tokenSession) string {
 	claim := fmt.Sprintf("%s.%d.%d.%d.%s.", c.tokenID, c.end, c.issued, c.generation, c.nonce)
-	mac := hmac.New(sha256.New, append(t.hash[:], s.Secret[:]...))
+	mac := hmac.New(sha256.New, slices.Concat(t.hash[:], s.Secret[:], []byte(s.Keys.snapshot.Load().sessionSecret.Reveal())))
 	mac.Write([]byte(claim + s.Keys.cookieSalt()))
 	return claim + base64.RawURLEncoding.EncodeToString(mac.Sum(nil))
 }

@@ -28,15 +28,11 @@ type SessionOrigin struct {
 	claims     Claims
 }
 
-// SessionSources returns the sources that are valid at a time, by the ID of their principal.
-func (k *Keyring) SessionSources(now time.Time) map[string][]SessionSource {
+// SessionSources returns the enabled sources, including expired ones, by the ID of their principal.
+func (k *Keyring) SessionSources() map[string][]SessionSource {
 	sources := map[string][]SessionSource{}
 	for _, p := range k.Principals() {
-		add := func(source SessionSource) {
-			if !source.HasExpired(now) {
-				sources[p.Who.ID] = append(sources[p.Who.ID], source)
-			}
-		}
+		add := func(source SessionSource) { sources[p.Who.ID] = append(sources[p.Who.ID], source) }
 
 		for _, t := range p.Tokens {
 			if !t.Disabled && !t.IsForEndpoint() {

@@ -153,7 +153,7 @@ func (h *History) observe() {
 // advance gives every principal its current sources. The caller must hold mu.
 func (h *History) advance() {
 	now := wallTime()
-	sources := h.keys.SessionSources(now)
+	sources := h.keys.SessionSources()
 	for _, id := range slices.AppendSeq(slices.Collect(maps.Keys(sources)), maps.Keys(h.principals)) {
 		before := h.principals[id]
 		after := before.withSources(sources[id], now)

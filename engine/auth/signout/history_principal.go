@@ -9,7 +9,7 @@ import (
 
 // principalHistory is the stored history of one principal. Its slices are never modified.
 type principalHistory struct {
-	// Sources were valid when a node last loaded the keys.
+	// Sources were enabled when a node last loaded the keys.
 	Sources []keyring.SessionSource `json:"sources,omitempty"`
 	Endings []ending                `json:"endings,omitempty"`
 }
@@ -29,16 +29,23 @@ func (e ending) sameAs(other ending) bool {
 func (p principalHistory) hasEnded(session keyring.SessionOrigin) bool {
 	admits := func(s keyring.SessionSource) bool { return s.Admits(session) }
 	return slices.ContainsFunc(p.Endings, func(e ending) bool {
-		return !session.Issued.After(e.At) && slices.ContainsFunc(e.Lost, admits) && !slices.ContainsFunc(e.Kept, admits)
+		// An ending that a wrong clock has dated far ahead must not reject every session until then.
+		age := e.At.Sub(session.Issued)
+		wasLive := age >= 0 && age <= keyring.MaxSessionDuration
+		return wasLive && slices.ContainsFunc(e.Lost, admits) && !slices.ContainsFunc(e.Kept, admits)
 	})
 }
 
-// withSources returns the history after the keys were loaded. A source that has expired is lost, even if the
-// new keys extend it.
+// withSources returns the history after the keys were loaded. An expired source rejects its sessions by itself, so it
+// is lost only when the keys change its expiry. A wrong clock alone therefore ends nothing.
 func (p principalHistory) withSources(current []keyring.SessionSource, now time.Time) principalHistory {
 	loss := ending{At: now}
 	for _, old := range p.Sources {
-		if old.HasExpired(now) || !slices.ContainsFunc(current, old.SameAs) {
+		continues := func(s keyring.SessionSource) bool {
+			isExtendedLate := old.HasExpired(now) && !s.Expires.Equal(old.Expires)
+			return s.SameAs(old) && !isExtendedLate
+		}
+		if !slices.ContainsFunc(current, continues) {
 			loss.Lost = append(loss.Lost, old)
 		}
 	}
