@@ -47,6 +47,8 @@ func TestLargeMessagesAreShownAndDownloaded(t *testing.T) {
 	for _, header := range [][]string{
 		{"Queues-Attributes", "[]"},
 		{"Queues-Attributes", "{\"k\":\"\xff\"}"},
+		{"Queues-Attributes", `{"k":"a","k":"b"}`},
+		{"Queues-Attributes", `{"k":"\ud800"}`},
 		{"Queues-Attribute-Types", `{"k":"Number"}`},
 		{"Content-Encoding", "gzip"},
 	} {

@@ -2,14 +2,12 @@ package jsonapi
 
 import (
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"strconv"
 
 	"queues/engine"
 	"queues/gateway"
-	"queues/protocol"
 )
 
 // UploadedMessage reads the fields of an upload from its query and headers. The body is left empty.
@@ -65,9 +63,8 @@ func objectHeader(h http.Header, name string) (object map[string]string, err err
 	if len(texts) == 0 {
 		return nil, nil
 	}
-	err = json.Unmarshal([]byte(texts[0]), &object)
-	if err != nil || len(texts) > 1 || !protocol.ValidText(texts[0]) {
-		return nil, Invalid("The header %s must be one JSON object of strings.", name)
+	if len(texts) > 1 || Decode([]byte(texts[0]), &object) != nil {
+		return nil, Invalid("The header %s must be one JSON object of strings, with valid Unicode and no duplicate keys.", name)
 	}
 	return object, nil
 }
