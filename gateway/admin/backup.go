@@ -18,11 +18,14 @@ import (
 )
 
 // The backup protocol. The response to a POST is the copy, with its length in a header
-// and its hex hash in a trailer. A copy without the trailer is incomplete.
+// and its hex hash in a trailer. A copy without the hash is incomplete.
 const (
 	BackupPath   = "/api/backup"
 	BackupSize   = "Queues-Size"
 	BackupSHA256 = "Queues-Sha256"
+	// AppendSHA256 is a value of the request header BackupSHA256. It makes the hash follow the copy in the body,
+	// because proxies such as nginx drop trailers.
+	AppendSHA256 = "append"
 	// BackupVerify is a query parameter. If it is "true", the server verifies the copy first, and sets the header
 	// BackupVerified to "true" or "false". A copy that fails is still sent.
 	BackupVerify   = "verify"
@@ -106,6 +109,7 @@ func (p *port) backup(w http.ResponseWriter, r *http.Request) {
 	h.Set("Cache-Control", "no-store")
 	h.Set(BackupSize, strconv.FormatInt(made.Size, 10))
 	h.Set("Trailer", BackupSHA256)
+	h.Set("X-Accel-Buffering", "no") // nginx would write the copy to its own disk
 	if verifies {
 		h.Set(BackupVerified, strconv.FormatBool(made.VerifyErr == nil))
 	}
@@ -120,7 +124,7 @@ func (p *port) backup(w http.ResponseWriter, r *http.Request) {
 
 	// Even a part of the copy may hold messages.
 	log := cmp.Or(p.options.ChangeLog, p.options.Log)
-	if err := sendCopy(w, made); err != nil {
+	if err := sendCopy(w, made, r.Header.Get(BackupSHA256) == AppendSHA256); err != nil {
 		log.Warn("a backup was interrupted", slog.String("operator", operator), slog.Any("error", err))
 		panic(http.ErrAbortHandler) // so that the client sees an incomplete copy
 	}
@@ -138,7 +142,7 @@ func checkBackupInput(x *gateway.Exchange) error {
 }
 
 // sendCopy streams a backup to w, verifies its size, and sets the checksum trailer.
-func sendCopy(w http.ResponseWriter, made Copy) error {
+func sendCopy(w http.ResponseWriter, made Copy, appendsHash bool) error {
 	hash := sha256.New()
 	chunk := make([]byte, backupChunkBytes)
 	for sent := int64(0); ; {
@@ -159,10 +163,18 @@ func sendCopy(w http.ResponseWriter, made Copy) error {
 
 		sent += int64(n)
 		if n < len(chunk) {
-			w.Header().Set(BackupSHA256, hex.EncodeToString(hash.Sum(nil)))
-			return nil
+			break
 		}
 	}
+
+	sum := hex.EncodeToString(hash.Sum(nil))
+	if appendsHash {
+		if _, err := io.WriteString(w, sum); err != nil {
+			return err
+		}
+	}
+	w.Header().Set(BackupSHA256, sum)
+	return nil
 }
 
 // rejectBackup writes the error response for a backup that could not be started.

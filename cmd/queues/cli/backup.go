@@ -152,7 +152,8 @@ func (c backupCreateCommand) download(ctx context.Context, path string, w, stder
 	defer cancel(nil)
 
 	_, _ = fmt.Fprintf(stderr, "waiting for the server at %s to take a backup\n", c.Server)
-	resp, err := adminclient.CallOnce(ctx, c.Server, os.Getenv(tokenVariable), http.MethodPost, path, "could not create a backup")
+	header := http.Header{admin.BackupSHA256: {admin.AppendSHA256}}
+	resp, err := adminclient.CallOnceWithHeader(ctx, c.Server, os.Getenv(tokenVariable), http.MethodPost, path, "could not create a backup", header)
 	if err != nil {
 		return downloaded{}, err
 	}
@@ -178,7 +179,7 @@ func (c backupCreateCommand) download(ctx context.Context, path string, w, stder
 		stall.Reset(backupStall)
 		return len(b), nil
 	})
-	body := io.TeeReader(resp.Body, io.MultiWriter(hash, progress, resetStall))
+	body := io.TeeReader(io.LimitReader(resp.Body, size), io.MultiWriter(hash, progress, resetStall))
 
 	interrupted := func(err error) error {
 		return fmt.Errorf("the backup was interrupted after %s of %s: %w", megabytes(progress.done), megabytes(size), cmp.Or(context.Cause(ctx), err))
@@ -187,13 +188,18 @@ func (c backupCreateCommand) download(ctx context.Context, path string, w, stder
 		return downloaded{}, interrupted(err)
 	}
 
-	last, err := io.ReadAll(io.LimitReader(body, 2)) // reads on to the trailer
+	last, err := io.ReadAll(body)
 	if err != nil {
 		return downloaded{}, interrupted(err)
 	}
 
+	// The server of an earlier release sends the hash only as a trailer.
 	sum := hex.EncodeToString(hash.Sum(nil))
-	if progress.done != size || sum != resp.Trailer.Get(admin.BackupSHA256) {
+	appended, err := io.ReadAll(io.LimitReader(resp.Body, int64(len(sum))+1))
+	if err != nil {
+		return downloaded{}, interrupted(err)
+	}
+	if progress.done != size || sum != cmp.Or(string(appended), resp.Trailer.Get(admin.BackupSHA256)) {
 		return downloaded{}, fmt.Errorf("the backup failed its size or checksum check (received %d of %d bytes); try again", progress.done, size)
 	}
 

@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
+	"maps"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -55,6 +58,27 @@ func TestBackupCheckRestore(t *testing.T) {
 	second.WantSQS(t, "ReceiveMessage", `{"QueueUrl":"jobs"}`, 200, `{}`)
 }
 
+func TestBackupThroughAProxyThatDropsTrailers(t *testing.T) {
+	t.Parallel()
+	r := run(t, onFreePorts(t))
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, in *http.Request) {
+		out, _ := http.NewRequest(in.Method, "http://"+r.AdminAddr()+in.URL.RequestURI(), nil)
+		out.Header = in.Header
+		resp, err := r.Client.Do(out)
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer resp.Body.Close()
+		maps.Copy(w.Header(), resp.Header)
+		io.Copy(w, resp.Body)
+	}))
+	defer proxy.Close()
+
+	wantExit(t, 0, "verified", "backup", "create", "--server", proxy.URL, filepath.Join(t.TempDir(), "copy.db"))
+	wantExit(t, 0, "with SHA-256", "backup", "create", "--server", proxy.URL, "-")
+}
+
 // A backup that fails says why, and leaves nothing.
 func TestTruncatedBackupFails(t *testing.T) {
 	t.Parallel()
@@ -63,7 +87,17 @@ func TestTruncatedBackupFails(t *testing.T) {
 		serve http.HandlerFunc
 		want  string
 	}{
-		"NotOurs": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(404) }, "not an admin port of this version"},
+		"NotOurs":      {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(404) }, "not an admin port of this version"},
+		"BadGateway":   {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(502) }, "got no response from the server"},
+		"ProxyRefuses": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(403) }, "refused the request"},
+		"AlteredWithoutTrailer": {func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set(admin.BackupSize, "100")
+			w.Write(append(make([]byte, 100), strings.Repeat("0", 64)...))
+		}, "size or checksum check"},
+		"WithoutAnyHash": {func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set(admin.BackupSize, "100")
+			w.Write(make([]byte, 100))
+		}, "size or checksum check"},
 		"OtherVersion": {func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(404)
 			w.Write([]byte(`{"error":{"code":"not_found","message":"There is no such path. /api/openapi.yaml lists them all."}}`))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -26,6 +27,8 @@ type Client struct {
 	isLocal   bool
 	// namespace is the API's parameter "in": REGION, REGION,ACCOUNT or empty.
 	namespace string
+	// header is added to every request. It may be nil.
+	header http.Header
 }
 
 // New returns a client for address, which is HOST:PORT with an optional scheme. It fails if the token
@@ -101,6 +104,7 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 	if err != nil {
 		return nil, err
 	}
+	maps.Copy(req.Header, c.header)
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
@@ -128,11 +132,18 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 // server responds with an error, the text is "the server at ADDRESS FAILURE: REASON", so failure should be
 // a phrase such as "is not ready".
 func CallOnce(ctx context.Context, address, token, method, path, failure string) (*http.Response, error) {
+	return CallOnceWithHeader(ctx, address, token, method, path, failure, nil)
+}
+
+// CallOnceWithHeader is like [CallOnce], but adds header to the request.
+func CallOnceWithHeader(ctx context.Context, address, token, method, path, failure string, header http.Header) (*http.Response, error) {
 	c, err := New(address, token)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
+
+	c.header = header
 	resp, err := c.do(ctx, method, path, nil)
 	if e, ok := errors.AsType[*Error](err); ok && !e.isForeign {
 		return nil, fmt.Errorf("the server at %s %s: %w", address, failure, err)

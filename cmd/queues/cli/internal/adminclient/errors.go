@@ -137,7 +137,7 @@ func (c *Client) incompleteResponse(err error) error {
 const textOtherVersion = "The server runs another version of Queues, which does not support this command. Use the queues binary of the server's version."
 
 // errorOf converts the response to a failed admin API call or health check to an [*Error]. If the body has
-// an unknown format, the error says that the address is not an admin port.
+// an unknown format, the error names the likely sender.
 func (c *Client) errorOf(resp *http.Response) *Error {
 	var body struct {
 		apitypes.ErrorBody
@@ -166,10 +166,22 @@ func (c *Client) errorOf(resp *http.Response) *Error {
 
 	e.isForeign = true
 	e.Code = resp.Status
-	e.Text = "The server at " + c.address + " is not an admin port of this version of Queues. Set --server to the console's address."
+	e.Text = c.explainForeign(resp)
+	return e
+}
+
+// explainForeign explains an error response that did not come from an admin port.
+func (c *Client) explainForeign(resp *http.Response) string {
 	contentType := resp.Header.Get("Content-Type")
 	if contentType == "text/xml" || strings.HasPrefix(contentType, "application/x-amz-json") {
-		e.Text = c.address + " is the SQS endpoint, not an admin port. Set --server to the console's address, which is 127.0.0.1:9325 by default."
+		return c.address + " is the SQS endpoint, not an admin port. Set --server to the console's address, which is 127.0.0.1:9325 by default."
 	}
-	return e
+
+	switch resp.StatusCode {
+	case http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return "The proxy at " + c.address + " got no response from the server. Check that the server is running, and check the proxy's target and timeout."
+	case http.StatusUnauthorized, http.StatusForbidden, http.StatusRequestEntityTooLarge, http.StatusTooManyRequests:
+		return "A proxy or another program at " + c.address + " refused the request. Check its limits and access rules, and that --server is the console's address."
+	}
+	return "The server at " + c.address + " is not an admin port of this version of Queues. Set --server to the console's address."
 }
