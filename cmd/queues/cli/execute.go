@@ -42,7 +42,24 @@ func Execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	case line == nil:
 		return exitOK
 	}
+
+	if (isPipe(env.Out) || isPipe(env.Err)) && !onlyPrints(line) {
+		signal.Notify(brokenPipes, syscall.SIGPIPE)
+	}
 	return runSelected(ctx, line, env)
+}
+
+// brokenPipes is never read. Catching SIGPIPE makes a write to a closed pipe fail instead of killing the command
+// halfway through its changes. Unlike ignoring the signal, that does not affect child processes.
+var brokenPipes = make(chan os.Signal, 1)
+
+// onlyPrints reports whether the selected command changes nothing, and so may die silently when its reader exits.
+func onlyPrints(line *kong.Context) bool {
+	switch line.Selected().Name {
+	case "completion", "env", "explain", "export", "help", "list", "manpage", "plan", "schema", "show", "status", "tail", "version":
+		return true
+	}
+	return false
 }
 
 // runSelected runs the chosen command, prints its error and returns the exit code.

@@ -2,6 +2,7 @@ package cli_test
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -26,6 +27,9 @@ import (
 func TestMain(m *testing.M) {
 	if len(os.Args) == 3 && os.Args[1] == "be-a-function" {
 		beAFunction(os.Args[2])
+	}
+	if len(os.Args) > 2 && os.Args[1] == "be-queues" {
+		os.Exit(cli.Execute(context.Background(), os.Args[2:], os.Stdout, os.Stderr))
 	}
 	envtest.Isolate()
 	servertest.Main = cli.Execute

@@ -8,10 +8,8 @@ import (
 	"maps"
 	"net/url"
 	"os"
-	"os/signal"
 	"slices"
 	"strconv"
-	"syscall"
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
@@ -24,8 +22,6 @@ const notLoaded = "They are new messages, with new IDs, timestamps and receive c
 // sendFile sends the saved messages in the file of --from. The server checks all of a regular file before it sends
 // anything. A pipe can be read only once, so it is sent up to its first bad line.
 func (c *sendCommand) sendFile(ctx context.Context, s *session) error {
-	signal.Ignore(syscall.SIGPIPE) // report how to continue even if standard output is closed
-
 	var pipe io.Reader = s.in
 	file := s.inFile
 	if *c.From != standardStream {

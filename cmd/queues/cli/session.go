@@ -140,7 +140,7 @@ func (s *session) conclude(ctx context.Context, f *Flags, err error) error {
 	s.errOut.EndProgress()
 	switch exitCode(err) {
 	case exitOK:
-		return s.out.Err()
+		return incompleteOutput(s.out)
 	case exitUsage:
 		return err
 	}

@@ -84,5 +84,13 @@ func (f jsonFlag) report(w io.Writer, result any, format string, args ...any) er
 	} else {
 		out.Write(fmt.Sprintf(format, args...))
 	}
-	return out.Err()
+	return incompleteOutput(out)
+}
+
+// incompleteOutput returns the error of a command that has done its work, if it could not print the result.
+func incompleteOutput(out *terminal.Screen) error {
+	if err := out.Err(); err != nil {
+		return fmt.Errorf("the command has finished, but its output is incomplete: %w", err)
+	}
+	return nil
 }
