@@ -5,6 +5,8 @@ package consumers
 import (
 	"os/exec"
 	"testing"
+
+	"queues/engine/base/envtest"
 )
 
 func TestHandlerOfTheGuideSkipsAFailedGroupOnlyOnAFIFOQueue(t *testing.T) {
@@ -19,7 +21,9 @@ func TestHandlerOfTheGuideSkipsAFailedGroupOnlyOnAFIFOQueue(t *testing.T) {
 		"orders.fifo": "billed 2\nfailed m0 m1\n",
 		"orders":      "billed 1\nbilled 2\nfailed m0\n",
 	} {
-		got, err := exec.Command("node", "--input-type=module", "-e", program, queue).CombinedOutput()
+		node := exec.Command("node", "--input-type=module", "-e", program, queue)
+		node.Env = envtest.Environ()
+		got, err := node.CombinedOutput()
 		if err != nil || string(got) != want {
 			t.Errorf("on the queue %s, the handler printed %q, %v; want %q", queue, got, err, want)
 		}

@@ -202,7 +202,7 @@ func TestUnfinishedEventsSurviveRestartAndKill(t *testing.T) {
 		c.shell(`awslocal dynamodb put-item --table-name orders --item '{"id":{"S":"from-` + id + `"}}'`)
 		c.awaitLog("finished " + id)
 		c.shell("awslocal sqs receive-message --queue-url piped --wait-time-seconds 20 --visibility-timeout 3600 | grep from-" + id)
-		c.shell("until awslocal lambda list-event-source-mappings | grep 'OK - '; do sleep 0.1; done")
+		c.shell(`until awslocal lambda list-event-source-mappings | grep '"OK"'; do sleep 0.1; done`)
 		restart()
 	}
 }

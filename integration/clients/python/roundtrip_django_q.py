@@ -8,7 +8,6 @@ from importlib.metadata import version as version_of
 import django
 from django.conf import settings
 from django.core.management import call_command
-
 from steps import BODY, done, same, step, version
 
 TASKS = 10

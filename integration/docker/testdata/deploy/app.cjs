@@ -23,7 +23,9 @@ for (const [name, runtime] of Object.entries(runtimes)) {
   table.grantWriteData(worker);
   worker.addEventSource(new sources.SqsEventSource(queue, { batchSize: 1 }));
   if (name === "python") {
-    worker.addEventSource(new sources.SnsEventSource(new sns.Topic(stack, "News", { topicName: "news" })));
+    const news = new sns.Topic(stack, "News", { topicName: "news" });
+    worker.addEventSource(new sources.SnsEventSource(news));
+    news.addSubscription(new cdk.aws_sns_subscriptions.EmailSubscription("ops@example.com")); // stays pending until the stack is destroyed
     // The CDK implements both the notification and the deletion of the objects with custom resources.
     const uploads = new s3.Bucket(stack, "Uploads", { bucketName: "uploads", autoDeleteObjects: true, removalPolicy: cdk.RemovalPolicy.DESTROY });
     uploads.addObjectCreatedNotification(new cdk.aws_s3_notifications.SqsDestination(queue));
