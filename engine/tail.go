@@ -113,6 +113,23 @@ func (e *Engine) EndTails() {
 	}
 }
 
+// EndTailWith is like [Engine.EndTails] for one queue's tail, if that has a matching message.
+func (e *Engine) EndTailWith(queue QueueID, matches func(*Peeked) bool) {
+	e.tails.mu.Lock()
+	t := e.tails.queues[queue]
+	e.tails.mu.Unlock()
+	if t == nil {
+		return
+	}
+
+	t.mu.Lock()
+	messages := slices.Clone(t.messages)
+	t.mu.Unlock()
+	if slices.ContainsFunc(messages, func(m Peeked) bool { return matches(&m) }) {
+		e.tails.endQueue(queue)
+	}
+}
+
 // tails is the registry of the queues that are being followed.
 type tails struct {
 	clock   Clock

@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -68,6 +69,14 @@ func encode(v any) []byte {
 	return text
 }
 
+// value encodes the record. A task that has ended no longer needs its filter and its new values, which quote messages.
+func (r record) value() []byte {
+	if r.State != Running {
+		r.Task = r.redacted()
+	}
+	return encode(r)
+}
+
 func decodeRecord(stored engine.Record) (record, error) {
 	const invalid = "the record %s/%s is not a valid task"
 	r := record{key: stored.Key, version: stored.Version}
@@ -104,6 +113,28 @@ func (s *Service) load(ctx context.Context) ([]record, error) {
 	return all, nil
 }
 
+// ScrubTasks removes the filters and new values that an older release has left in the records of ended tasks. It
+// returns the queues of the running tasks for whose filter or new values, as JSON, quotes is true.
+func (s *Service) ScrubTasks(ctx context.Context, quotes func(string) bool) (running []engine.QueueName, _ error) {
+	all, err := s.load(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, r := range all {
+		if r.State == Running && quotes(string(encode([]any{r.Filter.Text, r.Filter.Where, r.Filter.Errors, r.Set}))) {
+			running = append(running, r.Queue)
+		}
+		if bytes.Equal(r.value(), encode(r)) {
+			continue
+		}
+		if err := s.put(ctx, &r); err != nil && !engine.HasCode(err, engine.RecordChanged) { // any other write scrubs it too
+			return nil, err
+		}
+	}
+	return running, nil
+}
+
 var (
 	errNoTask = &engine.Error{Code: engine.MoveNotFound, Text: "there is no such task"}
 	errEnded  = &engine.Error{Code: engine.MoveEnded, Text: "the task has ended"}
@@ -123,7 +154,7 @@ func (s *Service) find(ctx context.Context, id string) (record, error) {
 // put stores a task's record and updates r.version. If the store is unavailable, it writes a canceled task
 // or a deletion as part of an empty message edit instead, which the store accepts even on a full disk.
 func (s *Service) put(ctx context.Context, r *record) error {
-	stored := engine.Record{Kind: recordKind, Key: r.key, Version: r.version, Value: encode(r)}
+	stored := engine.Record{Kind: recordKind, Key: r.key, Version: r.version, Value: r.value()}
 	res, err := s.engine.PutRecord(ctx, stored)
 	r.version = res.Version // zero after an error
 	if !engine.HasCode(err, engine.Unavailable) || (r.State != Cancelled && r.Kind != Delete) {

@@ -61,3 +61,19 @@ func FuzzDecodeRecord(f *testing.F) {
 		}
 	})
 }
+
+func TestEndedTaskStoresNoFilter(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.send("work", `{"customer":"private"}`, `{"customer":"private"}`)
+		f.sendDeadLetters("work")
+		request := redrive(1)
+		request.Filter.Where = map[string][]string{"customer": {"private"}}
+		f.wantTask(f.taskAfter(time.Minute, f.start(request)), "done, 2 of 2")
+
+		stored, err := f.engine.Record(f.t.Context(), recordKind, "0")
+		f.check(err)
+		if stored.Version == 0 || bytes.Contains(stored.Value, []byte("private")) {
+			f.t.Errorf("the record is %q, want a task without its filter", stored.Value)
+		}
+	})
+}

@@ -63,7 +63,7 @@ func (s *Service) step(ctx context.Context, r record) (record, error) {
 	r.scheduleNext(s.clock.Now(), len(b.items))
 	res, err := selector.commit(ctx, b, engine.EditParams{
 		Record:      &engine.Record{Kind: recordKind, Key: r.key, Version: r.version},
-		RecordValue: func(edits []engine.Edited) []byte { return encode(r.withResults(b, edits)) },
+		RecordValue: func(edits []engine.Edited) []byte { return r.withResults(b, edits).value() },
 	})
 	if err != nil {
 		return r, err

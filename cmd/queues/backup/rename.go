@@ -15,7 +15,7 @@ func Install(from, path string) error {
 	// A link fails where a rename would overwrite.
 	if err := os.Link(from, path); err != nil {
 		if _, err := os.Lstat(path); err == nil {
-			return fmt.Errorf("%s was created during the backup and was not overwritten; choose another name", path)
+			return fmt.Errorf("%s was created in the meantime and was not overwritten; choose another name", path)
 		}
 		// Not every file system has links.
 		if err := claimAndRename(from, path); err != nil {

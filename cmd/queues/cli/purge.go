@@ -189,7 +189,7 @@ func (d *deletion) prepare(ctx context.Context, s *session, q *apitypes.QueueDet
 	result.Saved = saved.lines
 	result.savedUntil = saved.until
 	result.File = d.Save
-	s.narration().Say(terminal.Plain, `Saved %s to %s. Use "queues send --from" to send them again.`, messages(saved.lines), d.Save)
+	s.narration().Say(terminal.Plain, "Saved %s to %s. %s", messages(saved.lines), d.Save, s.loadAdvice(ctx, d.Flags, q.Name, d.Save))
 	return nil
 }
 

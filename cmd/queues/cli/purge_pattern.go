@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"time"
 
 	"queues/cmd/queues/cli/internal/adminclient"
@@ -57,24 +56,23 @@ func (c *purgeCommand) erase(ctx context.Context, s *session) error {
 	if s.json {
 		defer s.out.JSON(result)
 	}
-	clearsOtherNodes := slices.ContainsFunc(plan.Effects, func(e apitypes.Effect) bool { return e.Code == apitypes.EffectOtherNodes })
-	switch {
-	case c.DryRun:
+	if c.DryRun {
 		return nil
-	case plan.Messages+plan.Recent == 0 && !clearsOtherNodes:
-		return errRemaining(plan.Remaining)
 	}
 
-	if err := c.confirmErasure(s, plan); err != nil {
-		return err
+	// An erasure that removes nothing runs too, because only its check rules out a match that has moved.
+	if plan.Removes {
+		if err := c.confirmErasure(s, plan); err != nil {
+			return err
+		}
 	}
-	if c.Save != "" {
+	if c.Save != "" && plan.Removes {
 		saved, err := s.saveMessages(ctx, saveRequest{queues: c.Name, filter: c.query(), path: c.Save, expected: plan.Messages, searchTime: searchTime})
 		if err != nil {
 			return fmt.Errorf("nothing was deleted, because the messages could not be saved: %w", err)
 		}
 		result.Saved, result.File = saved.lines, c.Save
-		out.Say(terminal.Plain, `Saved %s to %s. Use "queues send '*' --from" to send them again.`, messages(saved.lines), c.Save)
+		out.Say(terminal.Plain, "Saved %s to %s. %s", messages(saved.lines), c.Save, s.loadAdvice(ctx, c.Flags, c.Name, c.Save))
 	}
 
 	request.Plan, request.Confirm = plan.Plan, c.Name
@@ -135,7 +133,7 @@ func (c *purgeCommand) confirmErasure(s *session, plan *apitypes.Erasure) error 
 // runErasure sends the requests of an erasure, and keeps result true even if it is interrupted.
 func (s *session) runErasure(ctx context.Context, a action, request *apitypes.EraseRequest, plan *apitypes.Erasure, result *erasureResult) error {
 	defer s.errOut.EndProgress()
-	result.count(&apitypes.Erasure{Queues: []apitypes.QueueMatches{}, Remaining: []string{}})
+	result.Messages, result.Queues, result.Recent, result.Remaining = 0, []apitypes.QueueMatches{}, 0, []string{}
 	for {
 		var done apitypes.Erasure
 		err := s.actOn(ctx, a, plan.Preview, &done)

@@ -182,3 +182,43 @@ func TestInterruptedErasure(t *testing.T) {
 		denial:   `"purged":false`,
 	}})
 }
+
+func TestErasureFailsIfAMalformedBodyHasTheValue(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "orders")
+	w.sendAll("orders", ofOther, `{"customer": "c7", "total": NaN}`, `{"customer":"c7","to`)
+
+	w.run(piped(""), "purge * --where customer=c7 --yes").wantExit(1, "In orders, 2 messages could not be searched", "The first has the ID 2.", `"recent":2`)
+	w.run(piped(""), "show * --where customer=c7", "--save", filepath.Join(t.TempDir(), "c7.jsonl")).wantExit(1, "may be incomplete")
+
+	w.mustRun("purge orders --id 2 --id 3 --yes", "purge * --where customer=c7 --yes")
+	w.wantVisible("orders", 1)
+}
+
+func TestErasureRefusesAnEmptyValue(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "orders")
+	w.sendAll("orders", `{"customer":""}`)
+
+	w.run(piped(""), "purge * --where customer= --yes").wantExit(1, "empty path or value")
+	w.wantVisible("orders", 1)
+}
+
+func TestErasureRemovesTheErrorsOfAFunction(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "jobs")
+	h := newHandler(t)
+	w.sendAll("jobs", ofCustomer)
+	p := w.function(h, "jobs")
+	h.next().answer(500, `{"errorType":"KeyError","errorMessage":"no such street: Main Street"}`)
+	p.awaitOutput("#1")
+	w.mustRun("purge jobs --id 1 --yes")
+	w.run(piped(""), "consumer show jobs").wantExit(0, "Main Street")
+
+	w.run(piped(""), "purge * --where customer=c7 --yes").wantExit(0, "1 last error that may quote a match will be removed")
+
+	if shown := w.run(piped(""), "consumer show jobs").wantExit(0).out.String(); strings.Contains(shown, "Main Street") {
+		t.Errorf("the consumer is %s, want it without the error", shown)
+	}
+	p.stop()
+}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -11,9 +12,12 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
+	"queues/cmd/queues/backup"
 	"queues/cmd/queues/cli/internal/adminclient"
+	"queues/engine/base/shell"
 	"queues/engine/base/system"
 	"queues/gateway/admin/apitypes"
 )
@@ -43,22 +47,21 @@ type saveRequest struct {
 	allowsUnreadable bool
 }
 
-// saveMessages exports messages to a new file and syncs it. On failure it removes the file.
+// saveMessages exports messages to a new file. The file gets its name only when it is complete and synced, so that a
+// killed command leaves nothing that looks complete.
 func (s *session) saveMessages(ctx context.Context, request saveRequest) (saved exported, err error) {
 	path := request.path
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return exported{}, err
+	if _, err := os.Lstat(path); err == nil {
+		return exported{}, fmt.Errorf("cannot create %s: file exists; choose another name, or remove the file", path)
 	}
-	defer func() {
-		if closeErr := file.Close(); err == nil {
-			err = closeErr
-		}
-		if err != nil {
-			err = errors.Join(err, os.Remove(path))
-		}
-	}()
-	if err := system.Restrict(path); err != nil {
+
+	file, err := os.CreateTemp(filepath.Dir(path), "queues-save-*.partial")
+	if err != nil {
+		return exported{}, fmt.Errorf("cannot create %s; check that its directory exists and is writable: %w", path, err)
+	}
+	defer func() { err = errors.Join(err, os.Remove(file.Name())) }()
+	defer func() { _ = file.Close() }()
+	if err := system.Restrict(file.Name()); err != nil {
 		return exported{}, err
 	}
 
@@ -73,9 +76,32 @@ func (s *session) saveMessages(ctx context.Context, request saveRequest) (saved 
 		return exported{}, errors.New("the export has no Queues-Until header; check whether a proxy removes it")
 	}
 
-	fileErr := file.Sync()
-	directoryErr := system.SyncDirectory(filepath.Dir(path))
-	return saved, errors.Join(fileErr, directoryErr)
+	syncErr := file.Sync()
+	closeErr := file.Close()
+	if err := errors.Join(syncErr, closeErr); err != nil {
+		return exported{}, err
+	}
+	return saved, backup.Install(file.Name(), path)
+}
+
+// loadAdvice returns the sentence with the command that loads a saved file into the queues that it came from.
+func (s *session) loadAdvice(ctx context.Context, f Flags, queues, path string) string {
+	if apitypes.IsPattern(queues) {
+		queues = "*"
+	}
+	if strings.HasPrefix(path, "-") {
+		path = "./" + path
+	}
+
+	// The file may be loaded in another shell, which lacks the profile that has chosen the region.
+	if region := s.describe(ctx).Region; f.Region == "" && region != "us-east-1" {
+		f.Region = region
+	}
+	flags := f.namespaceFlags()
+	if f.Server != "127.0.0.1:9325" {
+		flags += " --server " + shell.Quote(f.Server)
+	}
+	return fmt.Sprintf(`To load the file, run "queues send %s --from %s%s".`, shell.Quote(queues), shell.Quote(path), flags)
 }
 
 // export writes the messages that a request selects, and calls progress with the lines so far.

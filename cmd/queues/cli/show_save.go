@@ -21,7 +21,7 @@ type savedMessages struct {
 // saveMatches writes the selected messages to a file, and leaves them in their queues. It keeps the file even if it could
 // not read every message, but then fails, so that a script does not take the file for complete.
 func (c *showCommand) saveMatches(ctx context.Context, s *session) error {
-	if _, err := os.Lstat(c.Save); err == nil {
+	if _, err := os.Lstat(c.Save); err == nil { // before the search, which can take long
 		return fmt.Errorf("nothing was saved, because %s already exists; choose another name, or remove the file", c.Save)
 	}
 
@@ -55,13 +55,9 @@ func (c *showCommand) saveMatches(ctx context.Context, s *session) error {
 	if s.json {
 		s.out.JSON(result)
 	}
-	target := "QUEUE"
-	if apitypes.IsPattern(c.Name) {
-		target = "'*'"
-	}
 	s.narration().Say(terminal.Plain, "Saved %s to %s, and deleted none.", messages(saved.lines), c.Save)
 	if saved.lines > 0 {
-		s.narration().Say(terminal.Dim, `To load the file, run "queues send %s --from %s".`, target, c.Save)
+		s.narration().Say(terminal.Dim, "%s", s.loadAdvice(ctx, c.Flags, c.Name, c.Save))
 	}
 
 	s.warnOfUnsearched("Not read", result.Unsearched)

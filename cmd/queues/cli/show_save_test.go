@@ -3,6 +3,7 @@ package cli_test
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -91,4 +92,46 @@ func TestSaveFailsIfItsFilterCannotSearchABody(t *testing.T) {
 
 	w.run(typed(""), "show l*", "--save", filepath.Join(dir, "all")).wantExit(0)
 	wantSavedLines(t, filepath.Join(dir, "all"), savedLine{Queue: "large", Body: large})
+}
+
+func TestSavePrintsACommandThatLoadsIntoTheSameQueue(t *testing.T) {
+	t.Parallel()
+	for name, command := range map[string]string{
+		"Show":    "show orders",
+		"Purge":   "purge orders --yes",
+		"Delete":  "delete orders --yes",
+		"Erasure": "purge ord* --where customer=c7 --yes",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			const flags = " --region eu-west-1 --account 111111111111"
+			w := newFixture(t, server.Config{})
+			w.mustRun("create orders"+flags, "send orders "+ofCustomer+flags)
+			path := filepath.Join(t.TempDir(), "my orders.jsonl")
+			queue := "orders"
+			if name == "Erasure" {
+				queue = "'*'"
+			}
+
+			w.run(piped(""), command+flags, "--save", path).wantExit(0, "queues send "+queue+" --from '"+path+"'"+flags+" --server "+w.proxy.URL)
+		})
+	}
+}
+
+func TestSavedFileAppearsOnlyWhenItIsComplete(t *testing.T) {
+	t.Parallel()
+	w := withOrdersInSeveralQueues(t)
+	dir := t.TempDir()
+	path := filepath.Join(dir, "orders.jsonl")
+	w.modify.Store(new(func(r *http.Response) {
+		if _, err := os.Stat(path); err == nil && strings.HasSuffix(r.Request.URL.Path, ".jsonl") {
+			t.Errorf("%s exists during the export, want it only afterwards", path)
+		}
+	}))
+
+	w.run(piped(""), "show orders", "--save", path).wantExit(0)
+
+	if files, err := os.ReadDir(dir); err != nil || len(files) != 1 {
+		t.Errorf("the directory has %v, %v; want only the saved file", files, err)
+	}
 }

@@ -20,6 +20,14 @@ func Number(n int64) string {
 	return strconv.FormatInt(n, 10)
 }
 
+// Count formats a number with the singular or the plural of what it counts.
+func Count(n int64, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return Number(n) + " " + many
+}
+
 // Age formats a duration with at most two units, such as "12 min", "5 h 7 min" or "3 d".
 func Age(d time.Duration) string {
 	units := []struct {

@@ -1,6 +1,10 @@
 package apitypes
 
-import "strings"
+import (
+	"strings"
+
+	"queues/engine/triage/erasure"
+)
 
 // MaxPatternBytes is the maximum length of a pattern that selects the queues of a search or an export.
 const MaxPatternBytes = 2000
@@ -34,10 +38,7 @@ type FoundMessage struct {
 }
 
 // QueueMatches counts the matching messages of a queue.
-type QueueMatches struct {
-	Queue string `json:"queue"`
-	Count int64  `json:"count"`
-}
+type QueueMatches = erasure.QueueMatches
 
 // Unsearched is a queue, or a part of a queue, in which a search may have missed matches.
 type Unsearched struct {

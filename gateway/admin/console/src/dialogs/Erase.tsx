@@ -63,15 +63,13 @@ export function Erase({ queues, where }: { queues: string; where: string[] }) {
     return remaining.length ? <Remaining text={text} reasons={remaining} /> : text
   }
 
-  // The preview cannot count the matches in Recent of other nodes.
-  const hasWork = plan?.messages || plan?.recent || plan?.effects.some(({ code }) => code === 'other_nodes')
-
+  // An erasure that removes nothing can run too, because only its check rules out a match that has moved.
   return (
     <ActionDialog
       title={`Erase the messages with ${where.join(' and ')}?`}
-      button={plan ? `Erase ${pluralize(plan.messages, 'message')}` : 'Erase'}
+      button={plan?.messages ? `Erase ${pluralize(plan.messages, 'message')}` : 'Erase'}
       destroys
-      disabled={!hasWork || typed !== queues}
+      disabled={!plan || typed !== queues}
       action={erasure}
       once
       done={finish}

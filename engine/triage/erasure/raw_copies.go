@@ -1,4 +1,4 @@
-package api
+package erasure
 
 // A condition can fail to match a copy of an event although it matches the event's other copies. An erasure keeps
 // such a copy, but must not report success.

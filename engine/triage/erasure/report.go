@@ -1,0 +1,189 @@
+package erasure
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"queues/engine"
+	"queues/engine/monitor/diagnose"
+)
+
+// maxListed limits each list in a preview, which a person must read.
+const maxListed = 100
+
+// Report says what an erasure would do, or has done. Its counts include the previous requests.
+type Report struct {
+	// Queues has the queues in which messages would be or have been deleted, and Messages is their sum.
+	Queues   []QueueMatches `json:"queues"`
+	Messages int64          `json:"messages"`
+	// Recent counts the entries of Recent that would be or have been removed.
+	Recent int64 `json:"recent"`
+	// Remaining has a sentence for each place in which matches remain or may remain. It is complete if Next is empty.
+	Remaining []string `json:"remaining"`
+	Scanned   int64    `json:"scanned"`
+	Next      string   `json:"next,omitempty"`
+	// Plan is set only in the last report of a dry run. It must be applied even if nothing was found, because only
+	// the check rules out a match that has moved.
+	Plan string `json:"plan,omitempty"`
+	// Removes is true if applying the plan removes anything, so that a user should confirm it.
+	Removes bool `json:"removes,omitempty"`
+}
+
+// QueueMatches is the number of matches in one queue.
+type QueueMatches struct {
+	Queue string `json:"queue"`
+	Count int64  `json:"count"`
+}
+
+func (e *Erasure) report(next string) Report {
+	r := Report{Queues: []QueueMatches{}, Recent: e.Forgotten, Remaining: []string{}, Scanned: e.Scanned, Next: next}
+	r.Removes = e.Phase == previewing && e.isShared
+	failures := map[string]string{}
+	for _, f := range e.Planned {
+		n := f.Deleted
+		if e.Phase == previewing {
+			n = f.deletable()
+			r.Recent += f.ifAllowed(f.Recent)
+			r.Remaining = append(r.Remaining, f.remains()...)
+			r.Removes = r.Removes || n+f.ifAllowed(f.Recent+f.Errors) > 0
+		}
+		if n > 0 {
+			r.Queues = append(r.Queues, QueueMatches{Queue: f.Name, Count: n})
+			r.Messages += n
+		}
+		if f.Deleted < f.deletable() {
+			failures[f.Name] = f.Problem
+		}
+	}
+
+	for _, f := range e.Left {
+		if f.deletable() > 0 {
+			why := cmp.Or(failures[f.Name], "The queue has changed since the preview, so erase again.")
+			r.Remaining = append(r.Remaining, fmt.Sprintf("%s in %s. %s", matchesRemain(f.Count), f.Name, why))
+		}
+		r.Remaining = append(r.Remaining, f.remains()...)
+	}
+	return r
+}
+
+// Describe states what an erasure does with the findings of its complete preview, what it has searched, and what keeps
+// a copy. It calls warn for what the caller must accept, and note for the rest.
+func (e *Erasure) Describe(warn, note func(code, text string)) {
+	var deletions, remains []string
+	var recent, lastErrors int64
+	for _, f := range e.Planned {
+		if n := f.deletable(); n > 0 {
+			deletions = append(deletions, fmt.Sprintf("%s in %s will be deleted permanently.", messages(n), f.Name))
+		}
+		recent += f.ifAllowed(f.Recent)
+		lastErrors += f.ifAllowed(f.Errors)
+		remains = append(remains, f.remains()...)
+	}
+
+	for _, text := range shorten(deletions, "Messages in %s more queues will be deleted permanently.") {
+		warn("messages", text)
+	}
+	if recent > 0 {
+		note("recent", messages(recent)+" will be removed from Recent.")
+	}
+	if lastErrors > 0 {
+		note("errors", diagnose.Count(lastErrors, "last error", "last errors")+" that may quote a match will be removed.")
+	}
+	if e.isShared {
+		warn("other_nodes", "Any other node will forget all of its recent messages of these queues and topics, not only the matches.")
+	}
+
+	for _, text := range shorten(slices.Concat(remains, e.unselectedDeadLetterQueues()), "There are %s more such remarks.") {
+		note("left_out", text)
+	}
+	space := e.request.Space
+	note("searched", fmt.Sprintf("This searched %s in %s, account %s. The path and the value must match exactly.",
+		diagnose.Count(int64(len(e.queues)), "queue", "queues"), space.Region, space.Account))
+	note("backups", "Backups and saved files keep their copies of the messages. Without encryption, so does the database's free space until it is reused.")
+}
+
+// unselectedDeadLetterQueues returns a sentence for each dead-letter queue to which a match may have moved unseen.
+func (e *Erasure) unselectedDeadLetterQueues() []string {
+	texts := map[string]bool{}
+	for _, q := range e.queues {
+		if q.Redrive != nil && !e.covers(q.Redrive.Target) && e.may(q, engine.ActionInspect) {
+			texts["The dead-letter queue "+q.Redrive.Target.Name+" is not selected, and keeps its messages."] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(texts))
+}
+
+// shorten replaces the sentences beyond maxListed by one that has their number.
+func shorten(texts []string, format string) []string {
+	if len(texts) <= maxListed+1 {
+		return texts
+	}
+	return append(texts[:maxListed], fmt.Sprintf(format, diagnose.Number(int64(len(texts)-maxListed))))
+}
+
+// deletable returns the number of matches that an erasure deletes.
+func (f *finding) deletable() int64 {
+	if f.IsTopic {
+		return 0
+	}
+	return f.ifAllowed(f.Count)
+}
+
+// ifAllowed returns n if the caller may remove what was found, and otherwise zero.
+func (f *finding) ifAllowed(n int64) int64 {
+	if f.IsProtected {
+		return 0
+	}
+	return n
+}
+
+// permission names what a caller needs to remove what was found.
+func (f *finding) permission() string {
+	if f.IsTopic {
+		return "queue:Pause or sns:SetTopicAttributes"
+	}
+	return "queue:Edit, and no denial of sqs:PurgeQueue"
+}
+
+// remains returns a sentence for each reason why an erasure leaves matches, or may leave some.
+func (f *finding) remains() (texts []string) {
+	name := f.Name
+	if f.IsTopic {
+		name = "the topic " + name
+	}
+	add := func(n int64, format string) {
+		if n > 0 {
+			texts = append(texts, fmt.Sprintf(format, matchesRemain(n), name))
+		}
+	}
+
+	switch {
+	case f.IsTopic:
+		add(f.Count, "%s in the backlog of %s until delivery.")
+	case f.IsProtected:
+		add(f.Count, "%s in %s, because deleting requires the permission "+f.permission()+".")
+	}
+	if f.IsProtected {
+		add(f.Recent, "%s in Recent of %s, because removing requires the permission "+f.permission()+".")
+		add(f.Errors, "%s in the last errors of %s, because removing requires the permission "+f.permission()+".")
+	}
+	add(f.InFlight, "%s in flight in %s.")
+
+	if f.Unsearched > 0 {
+		text := fmt.Sprintf("In %s, %s could not be searched, because the body is binary, over 1 MiB, not valid JSON or unreadable.", name, messages(f.Unsearched))
+		if !f.IsTopic {
+			text += fmt.Sprintf(" The first has the ID %d.", f.FirstUnsearched)
+		}
+		texts = append(texts, text)
+	}
+	if f.Problem != "" {
+		texts = append(texts, fmt.Sprintf("Matches may remain in %s. %s", name, f.Problem))
+	}
+	return texts
+}
+
+func matchesRemain(n int64) string { return diagnose.Count(n, "match remains", "matches remain") }
+
+func messages(n int64) string { return diagnose.Count(n, "message", "messages") }
