@@ -33,6 +33,8 @@ const MaxErrorBytes = 1 << 10
 type Edit struct {
 	Sequence uint64
 	Op       EditOp
+	// UndoesReceive makes an EditRelease give the message its receive back, as [Store].Release does.
+	UndoesReceive bool
 	// Target is where EditMove and EditDeadLetter put the message. For EditMove it
 	// may be the message's own queue.
 	Target QueueID

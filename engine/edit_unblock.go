@@ -39,7 +39,8 @@ const (
 
 // EditAndUnblock applies edits like [Grant.Edit] and then unblocks the affected FIFO groups. If the first
 // message of a group is removed or moved and params.InFlight is set, the group's other in-flight messages
-// become visible immediately. It also records a [Removal] for each repeatedly received message.
+// become visible immediately. Those on their last receive get it back, because they would otherwise become dead letters
+// without another attempt. It also records a [Removal] for each repeatedly received message.
 //
 // The removals and the releases are separate commits. If they fail, the failure is only logged, so that a
 // message can be removed even when the disk is full.
@@ -184,7 +185,8 @@ func (g Grant) releaseInFlight(ctx context.Context, inFlight []Peeked) (released
 	for chunk := range slices.Chunk(inFlight, MaxEdits) {
 		var p EditParams
 		for _, m := range chunk {
-			p.Edits = append(p.Edits, Edit{Sequence: m.Sequence, Op: EditRelease})
+			isLast := g.Redrive != nil && m.ReceivesHere >= g.Redrive.MaxReceives
+			p.Edits = append(p.Edits, Edit{Sequence: m.Sequence, Op: EditRelease, UndoesReceive: isLast})
 		}
 		res, err := g.Edit(ctx, p)
 		if err != nil {

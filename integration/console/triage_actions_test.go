@@ -126,6 +126,23 @@ func TestChangeSurvivesDeselectingARow(t *testing.T) {
 	}
 }
 
+func TestChangeKeepsTheTypeOfItsField(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.deadLetter("jobs", `{"qty":0}`, `{"qty":0}`)
+	p := open(t, s.console, "/q/jobs-dlq?where=qty%3D0")
+	p.see("2 messages will be sent back")
+	p.fill("textbox", "New value", "1")
+	p.see("2 bodies will change")
+
+	p.click("button", "Redrive 2")
+	s.awaitCount("jobs", 2)
+	for _, m := range s.receive("jobs", 2, 60) {
+		if want := `{"qty":1}`; m.Body != want {
+			t.Errorf("a redriven message has the body %s, want %s", m.Body, want)
+		}
+	}
+}
+
 func TestChangeIsOfferedForAnyBodyAndNeedsAField(t *testing.T) {
 	s := start(t, t.TempDir())
 	p := open(t, s.console, "/")

@@ -67,7 +67,7 @@ func (*deletion) Validate(line *kong.Context) error { return rejectEmptyFlags(li
 func (*purgeCommand) Help() string {
 	return "The command shows what would be deleted, offers to save the messages to a file, and asks for confirmation. " +
 		"With --id or a filter, it deletes only the selected messages, and keeps messages that arrive later. " +
-		"With --where and a pattern such as 'orders*' in place of the queue, it erases the matches from several queues and from Recent." +
+		"With --where and a pattern such as 'orders*' in place of the queue, it erases the matches from several queues, their archives and Recent." +
 		examples("queues purge jobs", "queues purge jobs --yes --save jobs.jsonl", "queues purge orders.fifo --id 17", "queues purge jobs-dlq --where provider=acme",
 			"queues purge '*' --where customer=c7")
 }

@@ -67,7 +67,9 @@ func (c *purgeCommand) erase(ctx context.Context, s *session) error {
 		}
 	}
 	if c.Save != "" && plan.Removes {
-		saved, err := s.saveMessages(ctx, saveRequest{queues: c.Name, filter: c.query(), path: c.Save, expected: plan.Messages, searchTime: searchTime})
+		filter := c.query()
+		filter.Set("archives", "true")
+		saved, err := s.saveMessages(ctx, saveRequest{queues: c.Name, filter: filter, path: c.Save, expected: plan.Messages, searchTime: searchTime})
 		if err != nil {
 			return fmt.Errorf("nothing was deleted, because the messages could not be saved: %w", err)
 		}

@@ -222,3 +222,24 @@ func TestErasureRemovesTheErrorsOfAFunction(t *testing.T) {
 	}
 	p.stop()
 }
+
+// withArchive archives the messages of the queue orders in the queue history.
+func withArchive(w *fixture) {
+	w.mustRun("create history --tag queues:archive-size=100MiB", "create orders --tag queues:archive=history")
+}
+
+func TestErasureCoversTheArchiveOfASelectedQueue(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{})
+	withArchive(w)
+	w.sendAll("orders", ofCustomer, ofOther, ofCustomer)
+	for _, m := range w.receive("orders") {
+		w.sqs("DeleteMessage", `{"QueueUrl":"orders","ReceiptHandle":%q}`, m.ReceiptHandle)
+	}
+	w.sendAll("orders", ofCustomer)
+
+	w.run(piped(""), "purge ord* --where customer=c7 --yes", "--save", filepath.Join(t.TempDir(), "c7.jsonl")).wantExit(0,
+		"This searched 1 queue and 1 archive", "2 messages in history", `"messages":3,"purged":true,"saved":3`)
+	w.wantVisible("history", 1)
+	w.wantVisible("orders", 0)
+}

@@ -15,6 +15,7 @@ func editTests() []test {
 	return []test{
 		{"Remove", testEditRemove},
 		{"Release", testEditRelease},
+		{"ReleaseUndoesTheReceive", testEditReleaseUndoesTheReceive},
 		{"Move", testEditMove},
 		{"Content", testEditContent},
 		{"DeadLetter", testEditDeadLetter},
@@ -93,6 +94,17 @@ func testEditRemove(_ testing.TB, e *env) {
 		e.clock.Advance(time.Second)
 		wantEdits(e, q, false, edits(engine.EditRemove, nil, sent[2], later[0]), ok, ok)
 		e.wantCounts(q, counts{})
+	})
+}
+
+func testEditReleaseUndoesTheReceive(t testing.TB, e *env) {
+	eachKind(e, func(q, _ *engine.Queue, sent []engine.Sent, _ []engine.Ref) {
+		e.wantReceive(q, "b1 b2")
+		wantEdits(e, q, false, []engine.Edit{{Sequence: sent[0].Sequence, Op: engine.EditRelease, UndoesReceive: true}}, ok)
+		wantWoken(e, q)
+		if got := e.wantReceiveOnly(q, "a1").Receives; got != 1 {
+			t.Errorf("Receive returned %d receives, want 1", got)
+		}
 	})
 }
 

@@ -66,6 +66,10 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 		return engine.Sent{}, nil
 	case e.Op == engine.EditRelease && msg.place != inFlight:
 		return engine.Sent{}, fail(engine.MessageNotInFlight, "the message is not in flight")
+	case e.Op == engine.EditRelease && e.UndoesReceive:
+		msg.undoReceive(now, 0)
+		q.uncommitted.Undone++
+		return engine.Sent{}, nil
 	case e.Op == engine.EditRelease:
 		msg.hide(now, 0)
 		msg.touched = true

@@ -1,4 +1,5 @@
-// Package erasure deletes the matching messages of several queues, and whatever else the server keeps of them.
+// Package erasure deletes the matching messages of several queues and their archives, and whatever
+// else the server keeps of them.
 //
 // Principles:
 //
@@ -79,7 +80,7 @@ type Erasure struct {
 	// values has the values of all conditions.
 	values      []string
 	otherCopies otherCopies
-	// queues has the selected queues by name.
+	// queues has the selected queues and their archives.
 	queues map[engine.QueueName]*engine.Queue
 	// functions has the consumers whose errors can quote a message, by their queue or backlog.
 	functions map[engine.QueueName][]consumer.Status
@@ -128,11 +129,40 @@ func (e *Erasure) listQueues() error {
 		return err
 	}
 
+	if queues, err = WithArchives(e.ctx, e.services.Engine, queues); err != nil {
+		return err
+	}
+
 	e.queues = make(map[engine.QueueName]*engine.Queue, len(queues))
 	for _, q := range queues {
 		e.queues[q.Name] = q
 	}
 	return nil
+}
+
+// WithArchives adds the archives of queues that are not among them yet. It checks no permissions.
+func WithArchives(ctx context.Context, e *engine.Engine, queues []*engine.Queue) ([]*engine.Queue, error) {
+	isListed := map[engine.QueueName]bool{}
+	for _, q := range queues {
+		isListed[q.Name] = true
+	}
+
+	all := slices.Clone(queues)
+	for _, q := range queues {
+		if !q.HasArchive() || isListed[q.ArchiveName()] {
+			continue
+		}
+
+		archive, err := e.Reopen(ctx, engine.ActionInspect, q.ArchiveName(), engine.QueueID{})
+		if err != nil && !engine.HasCode(err, engine.QueueNotFound) {
+			return nil, err
+		}
+		if err == nil && archive.IsArchive() {
+			isListed[archive.Name] = true
+			all = append(all, archive.Queue)
+		}
+	}
+	return all, nil
 }
 
 func (e *Erasure) isLate() bool { return !e.services.Engine.Clock().Now().Before(e.end) }

@@ -2,7 +2,8 @@ package erasure
 
 // One pass through the queues is no snapshot: a match can move from a queue that the pass has not reached to a queue
 // that it has finished. So a pass follows the direction in which messages move by themselves, from backlogs to queues,
-// and on to dead-letter queues. The queues count the moves in any other direction, and such a move repeats the check.
+// and on to dead-letter queues and archives. The queues count the moves in any other direction, and such a move repeats
+// the check.
 
 import (
 	"fmt"
@@ -35,10 +36,14 @@ func deadLetterQueueOf(q *engine.Queue, queues map[engine.QueueName]*engine.Queu
 	return queues[q.Redrive.Target]
 }
 
-// depthsOf returns the length of the longest chain of sources that leads to each queue. A pass searches by depth.
+// depthsOf returns the length of the longest chain of sources that leads to each queue, and more for an archive. A
+// pass searches by depth.
 func depthsOf(queues map[engine.QueueName]*engine.Queue) map[engine.QueueName]int {
 	depths := map[engine.QueueName]int{}
 	for _, q := range queues {
+		if q.IsArchive() {
+			depths[q.Name] = maxDepth + 1
+		}
 		for depth := 1; depth <= maxDepth; depth++ {
 			if q = deadLetterQueueOf(q, queues); q == nil {
 				break
@@ -68,6 +73,10 @@ func (e *Erasure) readMoves() (moves, error) {
 		q := s.Queue
 		if queues[q.Name] != q {
 			continue
+		}
+
+		if q.HasArchive() || q.IsArchive() {
+			m.Order ^= crc32.ChecksumIEEE(fmt.Append(nil, q.ID, q.ArchiveName()))
 		}
 
 		count := s.Lifetime.Redriven
@@ -109,7 +118,7 @@ func (e *Erasure) endCheck() (bool, error) {
 
 	var moved []finding
 	if now.Order != e.Moves.Order {
-		moved = append(moved, finding{Name: e.request.Pattern, Problem: "Dead-letter queues were changed during the search. Erase again."})
+		moved = append(moved, finding{Name: e.request.Pattern, Problem: "Dead-letter queues or archives were changed during the search. Erase again."})
 	}
 	for _, name := range slices.Sorted(maps.Keys(now.Counts)) {
 		if now.Counts[name] != e.Moves.Counts[name] {

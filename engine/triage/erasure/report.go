@@ -99,9 +99,23 @@ func (e *Erasure) Describe(warn, note func(code, text string)) {
 		note("left_out", text)
 	}
 	space := e.request.Space
-	note("searched", fmt.Sprintf("This searched %s in %s, account %s. The path and the value must match exactly.",
-		diagnose.Count(int64(len(e.queues)), "queue", "queues"), space.Region, space.Account))
+	note("searched", fmt.Sprintf("This searched %s in %s, account %s. The path and the value must match exactly.", e.searchedQueues(), space.Region, space.Account))
 	note("backups", "Backups and saved files keep their copies of the messages. Without encryption, so does the database's free space until it is reused.")
+}
+
+func (e *Erasure) searchedQueues() string {
+	var archives int64
+	for _, q := range e.queues {
+		if q.IsArchive() {
+			archives++
+		}
+	}
+
+	text := diagnose.Count(int64(len(e.queues))-archives, "queue", "queues")
+	if archives > 0 {
+		text += " and " + diagnose.Count(archives, "archive", "archives")
+	}
+	return text
 }
 
 // unselectedDeadLetterQueues returns a sentence for each dead-letter queue to which a match may have moved unseen.

@@ -15,6 +15,8 @@ type Assignment struct {
 	Path string `json:"path"`
 	// Value is the new value in JSON.
 	Value string `json:"value,omitempty"`
+	// KeepsType writes the string in Value without its quotes where the field is not a string.
+	KeepsType bool `json:"keeps_type,omitempty"`
 	// From is the path of the field whose value is copied, and Convert is "tonumber", "tostring" or empty.
 	From    string `json:"from,omitempty"`
 	Convert string `json:"convert,omitempty"`
@@ -29,13 +31,16 @@ var (
 )
 
 // ParseAssignment parses PATH=TEXT and PATH:=JSON as HTTPie does, and PATH-, which removes a field as in "kubectl
-// label". In place of the JSON, it accepts jq's .PATH, .PATH//JSON, .PATH|tonumber and .PATH|tostring. Its errors
-// do not quote the text, which may be as secret as a body.
+// label". In place of the JSON, it accepts jq's .PATH, .PATH//JSON, .PATH|tonumber and .PATH|tostring. PATH~=TEXT
+// keeps the type that the field has in each body. The errors do not quote the text, which may be as secret as a body.
 func ParseAssignment(text string) (Assignment, error) {
 	path, value, hasValue := strings.Cut(text, "=")
 	var a Assignment
 	var isJSON bool
 	a.Path, isJSON = strings.CutSuffix(path, ":")
+	if !isJSON {
+		a.Path, a.KeepsType = strings.CutSuffix(path, "~")
+	}
 	switch from := reference.FindStringSubmatch(value); {
 	case !hasValue && strings.HasSuffix(text, "-"):
 		a.Path = strings.TrimSuffix(text, "-")
@@ -60,6 +65,23 @@ func ParseAssignment(text string) (Assignment, error) {
 }
 
 func isValue(text string) bool { return json.Valid([]byte(text)) && engine.IsText(text) }
+
+// withTypeIn returns the assignment with its text as JSON, if the field is a number, a boolean, an object or an array in
+// body. It returns ErrNotNumber instead of replacing a number by anything else.
+func (a Assignment) withTypeIn(body root) (Assignment, error) {
+	var e editor
+	_, err := e.run(body, a.Path)
+	hasType := err == nil && e.oldValue != "null" && e.oldValue[0] != '"'
+	text := strings.TrimSpace(unquote(a.Value))
+	if hasType && number.MatchString(e.oldValue) && !number.MatchString(text) {
+		return Assignment{}, ErrNotNumber
+	}
+
+	if hasType && isValue(text) {
+		a.Value = text
+	}
+	return a, nil
+}
 
 // valueIn returns the JSON value that a assigns in body, or "" if it removes the field.
 func (a Assignment) valueIn(body root) (string, error) {

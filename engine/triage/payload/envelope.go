@@ -90,13 +90,13 @@ func (d *decoder) payloadOf(s scope) (scope, bool) {
 	return scope{document: u.content, depth: s.depth + len(u.layers), isMalformed: len(u.layers) == 0 || !u.isDocument}, true
 }
 
-// IsEnvelope reports whether a body is an SNS envelope: a JSON object with the members TopicArn and Message.
+// IsEnvelope reports whether a body is an SNS envelope of a published message, and not of a confirmation.
 func IsEnvelope(body string) bool {
 	if !isDocument(body) {
 		return false
 	}
 	_, isEnvelope := snsEnvelopeOf(body)
-	return isEnvelope
+	return isEnvelope && memberNamed(body, "Type") == `"Notification"`
 }
 
 // HasEnvelopeAttribute reports whether a body is an SNS envelope that has a text attribute with one of the values.

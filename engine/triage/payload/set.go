@@ -86,6 +86,12 @@ func (a Assignment) apply(body root, payload string) (Change, error) {
 		return Change{}, err
 	}
 
+	if a.KeepsType {
+		if a, err = a.withTypeIn(body); err != nil {
+			return Change{}, err
+		}
+	}
+
 	value, err := a.valueIn(body)
 	if err != nil {
 		return Change{}, err

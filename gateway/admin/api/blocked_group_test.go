@@ -56,3 +56,21 @@ func TestRemovingALaterMessageReleasesNothing(t *testing.T) {
 	e.do("DELETE", pathOf("q.fifo", sent[1].Sequence), nil).wantStatus(204)
 	e.get("/api/queues/q.fifo").wantFields("inFlight", 3)
 }
+
+func TestRestOfABatchGetsItsLastReceiveBack(t *testing.T) {
+	t.Parallel()
+	e := setup{}.stored(t).start(t)
+	e.create("dlq.fifo")
+	e.create("q.fifo", redrive("dlq.fifo", 2))
+	sent := e.sendMany("q.fifo", 12)
+	e.receive("q.fifo", 10)
+	e.advance(time.Minute)
+	e.receive("q.fifo", 10)
+
+	e.do("POST", pathOf("q.fifo", sent[0].Sequence)+"/dead-letter", nil).wantStatus(204)
+
+	if got := e.receive("q.fifo", 10); len(got) != 10 || got[0].ID != sent[1].ID || got[0].Receives != 2 {
+		t.Errorf("Receive() = %+v, want 10 messages that begin with the second, at its second receive", got)
+	}
+	e.get("/api/queues/dlq.fifo").wantFields("visible", 1)
+}

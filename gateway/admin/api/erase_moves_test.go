@@ -129,3 +129,27 @@ func wantRemaining(t *testing.T, done response, want string) {
 		t.Errorf("the erasure reports %s as remaining, want %q", got, want)
 	}
 }
+
+func TestErasureFindsAMatchThatIsArchivedDuringItsCheck(t *testing.T) {
+	t.Parallel()
+	store := &searchedStore{}
+	s := setup{}.stored(t)
+	open := s.store
+	s.store = func(model engine.Store, clock engine.Clock, wakeups *engine.Wakeups) engine.Store {
+		store.Store = model
+		if open != nil {
+			store.Store = open(model, clock, wakeups)
+		}
+		return store
+	}
+	e := s.start(t)
+	e.do("POST", "/api/queues", `{"name":"history","tags":{"queues:archive-size":"100MiB"}}`).wantStatus(201)
+	e.do("POST", "/api/queues", `{"name":"orders","tags":{"queues:archive":"history"}}`).wantStatus(201)
+	preview := e.previewErasure("ord*")
+	e.send("orders", ofCustomer)
+
+	store.onceBeforeSearchOf(e.open("orders", engine.ActionPeek).ID, func() { e.consume("orders", 1) })
+	wantRemaining(t, e.erase("ord*", preview), "1 match remains in history")
+
+	e.erase("ord*", e.previewErasure("ord*")).wantFields("messages", 1, "remaining.#", 0)
+}

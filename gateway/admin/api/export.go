@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/triage/erasure"
 	"queues/engine/triage/search"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
@@ -94,6 +95,16 @@ func exportQueues(r *request) (any, error) {
 	queues, err := r.coveredQueues(coverage{pattern: pattern})
 	if err != nil {
 		return nil, err
+	}
+
+	withArchives, err := r.query.Flag("archives")
+	if err != nil {
+		return nil, err
+	}
+	if withArchives {
+		if queues, err = erasure.WithArchives(r.ctx, r.api.engine, queues); err != nil {
+			return nil, err
+		}
 	}
 
 	queues = slices.DeleteFunc(queues, func(q *engine.Queue) bool { return !r.may(q, engine.ActionPeek) })

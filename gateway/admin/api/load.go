@@ -3,7 +3,6 @@ package api
 import (
 	"crypto/rand"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -18,6 +17,7 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/topic"
+	"queues/engine/triage/payload"
 	"queues/gateway"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/admin/saved"
@@ -261,7 +261,7 @@ func (l *load) enqueue(m *saved.Message) error {
 	}
 
 	checked, err := m.Check(l.grant.Queue)
-	if err != nil && translate(err).Code == "message_too_large" && isEnvelope(m.Body) {
+	if err != nil && translate(err).Code == "message_too_large" && len(m.Body) <= topic.MaxEnvelopeBytes && payload.IsEnvelope(m.Body) {
 		// Topics deliver an envelope whatever its size, so a queue must be able to take it back. The permission keeps
 		// ordinary senders within the limit.
 		if !l.r.may(l.grant.Queue, engine.ActionEdit) {
@@ -278,15 +278,6 @@ func (l *load) enqueue(m *saved.Message) error {
 	l.places = append(l.places, m.Place)
 	l.batchBytes += checked.Size()
 	return nil
-}
-
-// isEnvelope reports whether a body is an SNS notification that a topic could have delivered.
-func isEnvelope(body string) bool {
-	var envelope struct{ Type, TopicArn string }
-	if len(body) > topic.MaxEnvelopeBytes || json.Unmarshal([]byte(body), &envelope) != nil {
-		return false
-	}
-	return envelope.Type == "Notification" && envelope.TopicArn != ""
 }
 
 // sendStream sends a message whose body is streamed. A dry run reads the body in order to measure it.

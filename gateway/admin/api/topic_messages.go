@@ -2,12 +2,14 @@ package api
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"strings"
 
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/topic"
+	"queues/engine/triage/payload"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 	"queues/gateway/internal/wire"
@@ -110,7 +112,27 @@ func explainMessage(r *request) (any, error) {
 		return nil, err
 	}
 
-	return apitypes.Explanation{Outcomes: r.topicOutcomesOf(outcomes)}, nil
+	return apitypes.Explanation{Outcomes: r.topicOutcomesOf(outcomes), Inner: innerMessage(in.Body)}, nil
+}
+
+// innerMessage returns the published message in an SNS envelope, or nil for any other body.
+func innerMessage(body string) *apitypes.TopicMessage {
+	var envelope struct {
+		Message           string
+		Subject           *string
+		MessageAttributes map[string]struct{ Type, Value string }
+	}
+	if !payload.IsEnvelope(body) || json.Unmarshal([]byte(body), &envelope) != nil {
+		return nil
+	}
+
+	inner := &apitypes.TopicMessage{Subject: envelope.Subject}
+	inner.Content = apitypes.Content{Body: envelope.Message, Attributes: map[string]string{}, AttributeTypes: map[string]string{}}
+	for name, a := range envelope.MessageAttributes {
+		inner.Attributes[name] = a.Value
+		inner.AttributeTypes[name] = cmp.Or(a.Type, "String")
+	}
+	return inner
 }
 
 func listRecentMessages(r *request) (any, error) {

@@ -312,3 +312,18 @@ func TestUnchangedTopicsAreNotReread(t *testing.T) {
 		t.Errorf("while nothing changes: got %d reads, want none", n)
 	}
 }
+
+func TestExplanationHasTheMessageInAnEnvelope(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.do("POST", "/api/topics", `{"name":"events"}`)
+	explain := func(body string) response {
+		return e.do("POST", "/api/topics/events/explain", map[string]string{"body": body}).wantStatus(200)
+	}
+
+	explain(`{"Type":"Notification","TopicArn":"t","Subject":"hello","Message":"order 7","MessageAttributes":{"size":{"Type":"Number","Value":"1.50"}}}`).
+		wantFields("inner.body", "order 7", "inner.subject", "hello", "inner.attributes.size", "1.50", "inner.attributeTypes.size", "Number")
+	for _, body := range []string{"null", "[]", "{", `{"Message":"a"}`, `{"Type":"Notification","TopicArn":"t","Message":{}}`} {
+		explain(body).wantFields("inner", nil)
+	}
+}

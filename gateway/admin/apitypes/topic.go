@@ -219,6 +219,8 @@ type Outcome struct {
 // Explanation says what each subscription would do with a message.
 type Explanation struct {
 	Outcomes []Outcome `json:"outcomes"`
+	// Inner is the published message in the body, if the body is an SNS envelope.
+	Inner *TopicMessage `json:"inner,omitempty"`
 }
 
 // Published is the result of publishing a message. A duplicate has the IDs of the original message.

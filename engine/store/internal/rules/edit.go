@@ -105,6 +105,9 @@ func (ed editor) apply(e engine.Edit, to *Queue) (engine.Sent, error) {
 		return engine.Sent{}, nil
 	case e.Op == engine.EditRelease && !q.inFlight(m):
 		return engine.Sent{}, reject(engine.MessageNotInFlight, "the message is not in flight")
+	case e.Op == engine.EditRelease && e.UndoesReceive:
+		q.undoReceive(m, 0)
+		return engine.Sent{}, nil
 	case e.Op == engine.EditRelease:
 		m.Touched = true
 		q.endHiding(m)

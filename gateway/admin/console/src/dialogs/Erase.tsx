@@ -38,7 +38,7 @@ export function Erase({ queues, where }: { queues: string; where: string[] }) {
     async send(consent, signal) {
       saved.current = 0
       if (save) {
-        const url = urlOf('/api/messages.jsonl', { query: { queues, where, complete: true } })
+        const url = urlOf('/api/messages.jsonl', { query: { queues, where, complete: true, archives: true } })
         saved.current = await downloadAndCount(url, 'messages.jsonl', signal)
       }
       signal?.throwIfAborted()

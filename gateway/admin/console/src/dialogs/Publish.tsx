@@ -1,8 +1,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import { api, type Schema } from '../api/client'
 import { useLoad } from '../api/useLoad'
-import { requestOf, type Editable } from '../body/content'
-import { unwrapEnvelope } from '../body/envelope'
+import { editableOf, requestOf, type Editable } from '../body/content'
 import { Outcomes, summarizeOutcomes } from '../pages/topics/Outcomes'
 import type { Topic } from '../pages/topics/parts'
 import { Checkbox, Field, Input, TextArea, DEBOUNCE_MS } from '../parts/controls'
@@ -25,7 +24,6 @@ export function Publish({ topic: { name: topic, type, contentBasedDedup }, previ
   const edit = (change: Partial<Message>) => setDraft({ ...draft, ...change })
   const { body, attributes = [] } = draft
   const fifo = type === 'fifo'
-  const inner = useMemo(() => unwrapEnvelope(body), [body])
   // Keep the ID until the draft changes, so that a retry after a lost response is deduplicated.
   const dedup = useMemo(randomID, [draft])
   // A generated ID would override the topic's deduplication. Only publishing a message again is meant to do that.
@@ -37,6 +35,7 @@ export function Publish({ topic: { name: topic, type, contentBasedDedup }, previ
     async signal => api('post', '/api/topics/{topic}/explain', { topic, body: requestOf(draft), signal }),
     { delay: DEBOUNCE_MS },
   )
+  const inner = dryRun.phase === 'done' ? dryRun.data?.inner : undefined
   async function publish() {
     const message = requestOf({ ...draft, dedupId: fifo ? draft.dedupId || generated : undefined })
     const result = await api('post', '/api/topics/{topic}/messages', { topic, body: message }).catch(
@@ -64,7 +63,7 @@ export function Publish({ topic: { name: topic, type, contentBasedDedup }, previ
       {inner && (
         <p class="note">
           This is an SNS envelope. Filter policies apply to the message inside it.{' '}
-          <button type="button" class="link" onClick={() => edit(inner)}>
+          <button type="button" class="link" onClick={() => edit({ ...editableOf(inner), subject: inner.subject })}>
             Use the inner message
           </button>
         </p>

@@ -3,9 +3,10 @@ import { Input, Select } from '../../parts/controls'
 /** One change to a body, in the parts of an assignment of "queues redrive --set". */
 export type Change = { path: string; operator: string; value: string }
 
-export const NO_CHANGE: Change = { path: '', operator: '=', value: '' }
+export const NO_CHANGE: Change = { path: '', operator: '~=', value: '' }
 
 const OPERATORS: [operator: string, text: string][] = [
+  ['~=', 'to'],
   ['=', 'to text'],
   [':=', 'to JSON'],
   ['-', 'remove'],
