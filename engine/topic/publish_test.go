@@ -389,6 +389,25 @@ func TestFullBacklogHasANotice(t *testing.T) {
 	})
 }
 
+func TestSlowEndpointHasANotice(t *testing.T) {
+	inFakeTime(t, func(t *testing.T) {
+		n := start(t)
+		sub := n.confirmedHook(RawMessageDelivery, "true", DeliveryPolicy, `{"throttlePolicy":{"maxReceivesPerSecond":1}}`)
+		for range 3700 {
+			n.publish("m")
+		}
+
+		advance(59 * time.Minute)
+		wantEqual(t, "the notice", n.status(sub).Notice, "")
+
+		advance(90 * time.Second)
+		wantContains(t, "the notice", n.status(sub).Notice, "more than an hour, because the endpoint https://hook.example does not keep up")
+
+		advance(5 * time.Minute)
+		wantEqual(t, "the notice", n.status(sub).Notice, "")
+	})
+}
+
 func TestSignerReloadsWhenTheStoredKeyChanges(t *testing.T) {
 	inFakeTime(t, func(t *testing.T) {
 		n := start(t)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"queues/engine"
 	"queues/engine/base/arn"
@@ -299,7 +300,7 @@ func (s *Service) noticeOf(ctx context.Context, t *Topic, sub *SubscriptionStatu
 
 	if sub.Protocol.hasBacklog() {
 		publishProblem = cmp.Or(publishProblem, backlogFullNotice(backlog, s.engine.MaxBytes().Queue))
-		deliveryProblem, err = s.backlogNotice(ctx, sub)
+		deliveryProblem, err = s.backlogNotice(ctx, sub, backlog.Counts.Oldest)
 		if err != nil {
 			return "", err
 		}
@@ -367,8 +368,13 @@ func (s *Service) publishNotice(ctx context.Context, t *Topic, sub *Subscription
 	return notice, nil
 }
 
-// backlogNotice explains why the copies in a backlog are not being delivered, or returns "".
-func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus) (string, error) {
+// maxBacklogWait is how long a copy may wait before its subscriber is reported as too slow. It is the longest time
+// that SNS retries an HTTP endpoint.
+const maxBacklogWait = time.Hour
+
+// backlogNotice explains why the copies in a backlog are not being delivered, or returns "". oldest is when the
+// oldest copy was published, or zero.
+func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus, oldest time.Time) (string, error) {
 	c := sub.Consumer
 	if c == nil {
 		e, err := endpoints.Get(ctx, s.engine, sub.ID)
@@ -396,6 +402,9 @@ func (s *Service) backlogNotice(ctx context.Context, sub *SubscriptionStatus) (s
 		return fmt.Sprintf("Messages are waiting because no worker of %s is connected.", sub.Subscriber()), nil
 	case failing:
 		return fmt.Sprintf("Deliveries to %s are failing and will be retried.", sub.Subscriber()), nil
+	case !oldest.IsZero() && s.now().Sub(oldest) > maxBacklogWait:
+		const text = "Messages have waited for more than an hour, because %s does not keep up. Make it faster, or raise its maxReceivesPerSecond or concurrency."
+		return fmt.Sprintf(text, sub.Subscriber()), nil
 	}
 	return "", nil
 }
