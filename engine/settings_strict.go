@@ -55,6 +55,11 @@ func (e *Engine) CheckSecurity(before *Settings, after *Queue) error {
 	return &Error{Code: StrictViolation, Text: "The server runs with --strict, and " + strings.Join(violations, "; and ") + "."}
 }
 
+// CheckNewQueue is [Engine.CheckSecurity] for a new queue or topic, for a dry run that has no store.
+func (o Options) CheckNewQueue(q *Queue) error {
+	return (&Engine{options: o}).CheckSecurity(&Settings{}, q)
+}
+
 // updateQueue atomically applies p.Change to a stored queue and returns the updated queue. In strict mode,
 // it rejects a change that would make the queue unencrypted or public (see [Engine.CheckSecurity]).
 func (e *Engine) updateQueue(ctx context.Context, p UpdateQueueParams) (*Queue, error) {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"queues/cmd/queues/internal/servertest"
+	"queues/engine"
 	"queues/engine/base/polltest"
 )
 
@@ -257,4 +258,69 @@ func checkResetAfterReload(t *testing.T, c Config) {
 	save("queues: {added: {}}")
 	r.wantFileFailing(t, 0)
 	r.WantSQS(t, "ListQueueTags", `{"QueueUrl":"added"}`, 200, "{}")
+}
+
+func TestDryRunRejectsAFileThatPreventsTheStart(t *testing.T) {
+	t.Parallel()
+	keys, _, _ := servertest.CreateKeys(t)
+	for name, test := range map[string]struct {
+		file string
+		want string
+	}{
+		"ManagedKey": {file: "queues: {a: {attributes: {SqsManagedSseEnabled: true}}}", want: "a: SqsManagedSseEnabled asks for encryption"},
+		"QueueKey":   {file: "queues: {a: {attributes: {KmsMasterKeyId: alias/aws/sqs}}}", want: "a: KmsMasterKeyId asks for encryption"},
+		"TopicKey":   {file: "topics: {t: {attributes: {KmsMasterKeyId: alias/aws/sns}}}", want: "topic t: KmsMasterKeyId asks for encryption"},
+		"Policy":     {file: "topics: {t: {policy: {Statement: [{Effect: Maybe}]}}}", want: "Policy Error"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := withConfigFile(t, test.file)
+			c.Keys = keys
+			c.Output = io.Discard
+			if started, err := New(c); err == nil {
+				t.Fatalf("New succeeded, want an error (Close: %v)", started.Close())
+			}
+
+			wantExit(t, exitFailed, test.want, "serve", "--dry-run", "--data", t.TempDir(), "--keys", keys, "--config", c.ConfigFile)
+			wantExit(t, exitOK, "no problems", "dev", "--dry-run", "--config", c.ConfigFile)
+		})
+	}
+}
+
+// The records are in format 3, which kept removed receivers and stored the URLs of consumers.
+func TestUpgradeReportsLeftoversAndErasesSecrets(t *testing.T) {
+	t.Parallel()
+	c := withConfigFile(t, "queues: {kept: {consumer: {url: 'http://127.0.0.1:1/S3CRET'}}, left: {consumer: {url: 'http://127.0.0.1:1'}}}\n")
+	r := run(t, c)
+	records, err := engine.AllRecords(t.Context(), r.store, engine.DeclaredRecord)
+	noErrors(t, err)
+	for _, record := range records {
+		const format3 = `{"owner":"queues.yaml","unnamed":true,"home":{%[1]s},"queue":{%[1]s,"Name":%q},%s}`
+		const home = `"Account":"000000000000","Region":"us-east-1"`
+		if strings.Contains(string(record.Value), `"kept"`) {
+			record.Value = fmt.Appendf(nil, format3, home, "kept", `"settings":{"consumer":"{\"url\":\"http://127.0.0.1:1/S3CRET\"}"}`)
+		} else {
+			record.Value = fmt.Appendf(nil, format3, home, "left", `"left":["consumer"]`)
+		}
+		_, err := r.store.PutRecord(t.Context(), record)
+		noErrors(t, err)
+	}
+	noErrors(t, r.End(t), r.Close())
+
+	file := c.ConfigFile
+	c.ConfigFile = ""
+	r = run(t, c)
+	r.AwaitOutput(t, "the consumer of the queue left (queues.yaml)")
+	records, err = engine.AllRecords(t.Context(), r.store, engine.DeclaredRecord)
+	noErrors(t, err)
+	for _, record := range records {
+		if strings.Contains(string(record.Value), "S3CRET") {
+			t.Errorf("a record still has the path of the webhook: %s", record.Value)
+		}
+	}
+
+	noErrors(t, servertest.SaveText(file, "queues: {left: }\n"))
+	wantExit(t, exitFailed, "differs", "config", "plan", "--check", file, "--server", r.AdminAddr())
+	wantExit(t, exitOK, "consumer", "config", "apply", file, "--server", r.AdminAddr())
+	wantExit(t, exitOK, "", "config", "plan", "--check", file, "--server", r.AdminAddr())
 }

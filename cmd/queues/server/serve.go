@@ -86,6 +86,9 @@ func DryRun(ctx context.Context, config Config, stdout io.Writer) error {
 	if fileErr == nil && files.authorizer != nil && config.hasConfigFile() {
 		notes = append(notes, config.source().DeniedTopics(ctx, files.authorizer, time.Now())...)
 	}
+	if fileErr == nil && config.hasConfigFile() {
+		fileErr = config.checkSourceSecurity(files.authorizer)
+	}
 	logConfigWarnings(log, notes)
 	encryptionErr := files.openEncryptionKeys()
 	certificateErr := files.openCertificate()
@@ -114,7 +117,7 @@ func DryRun(ctx context.Context, config Config, stdout io.Writer) error {
 		verdict = "the server would start, with the warnings above"
 	}
 	if config.Strict {
-		verdict += "; unencrypted or public queues and topics are detected only at startup"
+		verdict += "; stored queues and topics that are unencrypted or public are detected only at startup"
 	}
 	_, err := fmt.Fprintln(stdout, verdict)
 	return err

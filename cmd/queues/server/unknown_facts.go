@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"queues/compat"
@@ -16,9 +15,6 @@ import (
 	"queues/engine/topic"
 )
 
-// factCheckInterval is the least time between the checks that end the notice unknown_fact.
-const factCheckInterval = 2 * time.Second
-
 // reportUnknownFacts logs the policies that reject a principal because of an unknown fact, and raises a notice. It
 // repeats the check until nothing is left to report or stop is called, so a server without such policies checks once.
 func (s *Server) reportUnknownFacts(ctx context.Context) (stop func()) {
@@ -26,14 +22,11 @@ func (s *Server) reportUnknownFacts(ctx context.Context) (stop func()) {
 		return func() {}
 	}
 
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	logged := map[string]bool{}
-	// check returns when to check again, or zero for never. On a large server, checks take at most 1 % of the time.
-	check := func() time.Duration {
-		began := time.Now()
+	return checkUntilResolved(ctx, func(ctx context.Context) (isResolved bool) {
 		rejections, err := s.findUnknownFacts(ctx)
 		if err != nil { // the store reports its own failures
-			return factCheckInterval
+			return false
 		}
 
 		for _, r := range rejections {
@@ -45,29 +38,8 @@ func (s *Server) reportUnknownFacts(ctx context.Context) (stop func()) {
 		}
 
 		s.unknownFacts.Store(describeRejections(rejections))
-		if len(rejections) == 0 {
-			return 0
-		}
-		return max(factCheckInterval, 100*time.Since(began))
-	}
-
-	wait := check()
-	var checking sync.WaitGroup
-	checking.Go(func() {
-		for wait > 0 {
-			select {
-			case <-time.After(wait):
-				wait = check()
-			case <-ctx.Done():
-				return
-			}
-		}
+		return len(rejections) == 0
 	})
-
-	return func() {
-		cancel()
-		checking.Wait()
-	}
 }
 
 // findUnknownFacts checks every principal against every queue and topic.

@@ -13,6 +13,7 @@ import (
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/engine/topic"
+	"queues/protocol"
 )
 
 // queueStep holds the planned changes for one queue in the file.
@@ -301,21 +302,27 @@ func (p *planner) projectQueue(s *queueStep, keys []string) map[string]string {
 	}
 
 	after, rejected := compat.WithAttributes(s.after, attributes, p.Engine.HasAuthorizer())
-	switch {
-	case rejected == nil:
-		s.after = after
-		if err := after.CheckLimits(s.before.Tags); err != nil {
-			p.reject(s.resource, "%v", err)
-		}
-		if err := p.Engine.CheckSecurity(&s.before.Settings, after); err != nil {
-			p.reject(s.resource, "%v", err)
-		}
-	case rejected.Cause != nil:
-		p.reject(s.resource, "%s %v", rejected.Message, rejected.Cause)
-	default:
-		p.reject(s.resource, "%s", rejected.Message)
+	if rejected != nil {
+		p.reject(s.resource, "%s", rejectionText(rejected))
+		return attributes
+	}
+
+	s.after = after
+	if err := after.CheckLimits(s.before.Tags); err != nil {
+		p.reject(s.resource, "%v", err)
+	}
+	if err := p.Engine.CheckSecurity(&s.before.Settings, after); err != nil {
+		p.reject(s.resource, "%v", err)
 	}
 	return attributes
+}
+
+// rejectionText returns the message of an SQS error, and its cause if AWS's text omits that.
+func rejectionText(rejected *protocol.Error) string {
+	if rejected.Cause == nil {
+		return rejected.Message
+	}
+	return fmt.Sprintf("%s %v", rejected.Message, rejected.Cause)
 }
 
 // planSubscription validates the queue's declared push subscription and records whether it must be
