@@ -53,6 +53,8 @@ func TrendOf(q Queue) Trend {
 		return Trend{State: Steady}
 	case q.Minute == Activity{}:
 		return Trend{State: Idle}
+	case q.IsArchive: // it is meant to grow
+		return Trend{State: Steady}
 	}
 
 	growth, minutes := growthOf(q)

@@ -44,7 +44,7 @@ func TestArchiveIsCreatedWithItsQueue(t *testing.T) {
 
 	e.get("/api/queues/q").wantFields("archive", "kept")
 	e.get("/api/queues/kept").wantFields("isArchive", true, "archiveOf", "[q]", "tags.queues:archive-size", "2GiB", "visible", 30)
-	e.get("/api/queues/kept/messages/1").wantFields("events.*.what", "[sent received archived expires]")
+	e.get("/api/queues/kept/messages/1").wantFields("events.*.what", "[sent received archived expires]").wantText("The message is archived")
 }
 
 func TestArchiveIsNotCreatedForARejectedChange(t *testing.T) {
@@ -100,6 +100,8 @@ func TestGapsAreShownOnlyInTheirRange(t *testing.T) {
 	e.get("/api/queues/kept/messages").wantFields("gaps.*.cause", "[skipped]", "gaps.0.messages", 2, "gaps.0.queue", "q")
 	e.do("POST", "/api/queues/kept/redrive", `{"arrivedFrom":"2026-03-04T03:00:00Z","arrivedBefore":"2026-03-04T05:00:00Z"}`).
 		wantStatus(409).wantText("lacks 2 messages that were deleted from q at 2026-03-04T04:04:00Z")
+
+	e.do("POST", "/api/queues/kept/redrive", `{"dryRun":true,`+secondMinute+`}`).wantFields("effects.*.code", "[target:q replay range]")
 
 	e.get("/api/queues/q").wantFields("problems.*.code", "[not_archived]")
 	e.do("POST", "/api/queues/q/dismiss", `{"code":"not_archived"}`).wantStatus(200).wantLacking("not_archived")

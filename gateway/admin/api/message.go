@@ -139,6 +139,7 @@ func whyNotDelivered(r *request, g engine.Grant, m *engine.Peeked, holder string
 	q := diagnose.Queue{
 		FIFO:          g.Kind == engine.FIFO,
 		Paused:        g.Paused,
+		IsArchive:     g.IsArchive(),
 		InFlightLimit: e.InFlightLimit(),
 		LastReceive:   r.api.options.Calls.LastReceive(g.ID),
 	}

@@ -55,7 +55,9 @@ func (v *callerView) problemsOfTarget(name engine.QueueName) []*apitypes.Notice 
 	if !v.sees(q) {
 		return nil
 	}
-	return slices.DeleteFunc(v.problemsOf(q), func(n *apitypes.Notice) bool { return n.Code == diagnose.DeadLetters })
+	return slices.DeleteFunc(v.problemsOf(q), func(n *apitypes.Notice) bool {
+		return n.Code == diagnose.DeadLetters || n.Code == diagnose.NotArchived
+	})
 }
 
 func noProblems(engine.QueueName) []*apitypes.Notice { return nil }

@@ -30,7 +30,7 @@ export function ArchiveRange({ queue, gaps }: { queue: Queue; gaps?: Schema['Gap
         This archive keeps the messages that consumers delete from <ArchivedQueues queue={queue} />. To replay
         them, choose when they were deleted.
       </p>
-      <div class="bar loose">
+      <div class="bar loose above-2">
         {Object.entries(ENDS).map(([name, label]) => (
           <Field label={label}>
             <TimeInput
