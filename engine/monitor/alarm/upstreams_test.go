@@ -103,7 +103,7 @@ func TestAgeOfAPulledMessageCountsFromItsSend(t *testing.T) {
 			return engine.NewMessage{Message: engine.Message{Body: "m"}, UpstreamOrigin: &engine.UpstreamOrigin{Sent: time.Now().Add(-age)}}
 		}
 		local := f.engine.Local(f.open("jobs", engine.ActionSend).Queue)
-		sent, err := local.Store(f.t.Context(), []engine.NewMessage{pulled(time.Second), pulled(72 * time.Hour)}, nil)
+		sent, err := local.Store(f.t.Context(), []engine.NewMessage{pulled(time.Second), pulled(72 * time.Hour)})
 		f.check(err)
 		f.wantShownState(alarm.Firing, "")
 
