@@ -77,6 +77,9 @@ func (a otherServiceAPI) Serve(x *gateway.Exchange) {
 		advice = fmt.Sprintf(`Start "queues dev --forward %s=URL" with the URL of an emulator for that service, or %s. `+
 			"With --run-functions, Queues then creates the tables and buckets that your project declares. Create other resources in the emulator yourself.", a.service, ImageAdvice)
 	}
+	if a.service == "monitoring" {
+		advice = `CloudWatch cannot see this server's queues, so replace their alarms as "queues help cloudwatch" shows. For other metrics: ` + advice
+	}
 	text := "This is Queues, which serves SQS and SNS, and not " + a.service + ". " + advice
 
 	x.Entry.Mistake = requestlog.OtherService

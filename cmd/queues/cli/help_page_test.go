@@ -46,6 +46,10 @@ func TestHelpFindsPagesBySubject(t *testing.T) {
 		"helm":       "kubernetes",
 		"benchmarks": "performance|benchmarks",
 		"admin api":  "admin api",
+		"replay":     "incidents",
+		"fair":       "incidents",
+		"autoscale":  "incidents",
+		"cloudwatch": "incidents",
 	} {
 		var out strings.Builder
 		noErrors(t, helpCommand{Command: strings.Fields(query)}.Run(Env{Out: &out}))

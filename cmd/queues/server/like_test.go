@@ -292,7 +292,7 @@ func TestRPCv2CBORGetsAnErrorThatNamesTheProtocol(t *testing.T) {
 
 	s.WantResponse(t, "protocol RPC v2 CBOR", "POST /service/AmazonSQS/operation/ListQueues \xa0", servertest.SignedFor("sqs"), protocol, cbor)
 	s.WantResponse(t, code, "POST /service/SNS/operation/ListTopics", servertest.SignedFor("sns"), protocol)
-	s.WantResponse(t, "and not monitoring", "POST /service/Granite/operation/ListMetrics \xa0", servertest.SignedFor("monitoring"), protocol, cbor)
+	s.WantResponse(t, "and not monitoring. CloudWatch cannot see", "POST /service/Granite/operation/ListMetrics \xa0", servertest.SignedFor("monitoring"), protocol, cbor)
 }
 
 func TestOtherServicesGetAnErrorInTheirFormat(t *testing.T) {
