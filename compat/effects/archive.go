@@ -2,7 +2,6 @@ package effects
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -12,42 +11,53 @@ import (
 	"queues/engine/monitor/diagnose"
 )
 
-// Archive describes a change of a queue's archive tags. For a new queue, was is nil.
-func (v *View) Archive(was, is *engine.Queue) []Effect {
+// Archive describes a change of a queue's archive tags, except for [View.ArchiveUsers]. For a new queue, was is nil.
+func (s Scope) Archive(was, is *engine.Queue) []Effect {
 	if was == nil {
 		was = &engine.Queue{}
 	}
-	return slices.Concat(v.archiveSizeEffects(was, is), archiveNameEffects(was, is))
-}
-
-// archiveSizeEffects describes a queue that becomes an archive, changes its size or stops being an archive.
-func (v *View) archiveSizeEffects(was, is *engine.Queue) (effects []Effect) {
-	name := is.Name.Name
-	stored := v.All.Find(is.Name)
-	switch {
-	case was.ArchiveSize() == is.ArchiveSize():
-		return nil
-	case !is.IsArchive():
-		return v.archivedQueues(stored)
+	if was.ArchiveSize() == is.ArchiveSize() || !is.IsArchive() {
+		return archiveNameEffects(was, is)
 	}
 
-	size := is.Tags[engine.TagArchiveSize]
 	kept := Note("archive-size", "The archive %s keeps deleted messages for %s, and drops the oldest when it exceeds %s. Every backup contains it.",
-		name, diagnose.Period(is.Retention), size)
-	if !v.Engine.Embedded() {
+		is.Name.Name, diagnose.Period(is.Retention), is.Tags[engine.TagArchiveSize])
+	if !s.Engine.Embedded() {
 		kept.Text += " PostgreSQL reports no free space, so make sure that its disk has room for that size."
 	}
-	effects = append(effects, kept)
+	return append([]Effect{kept}, archiveNameEffects(was, is)...)
+}
 
-	switch {
-	case stored == nil:
-		return effects
-	case !was.IsArchive() && stored.Messages() > 0:
-		effects = append(effects, Loss("archive-drops", "%s holds messages. As an archive it drops them when it fills up, and no notice warns that they wait or expire.", name))
-	case is.ArchiveSize() < was.ArchiveSize() && stored.Bytes > is.ArchiveSize():
-		effects = append(effects, Loss("archive-drops", "%s holds %s bytes, so its oldest messages are dropped at once.", name, diagnose.Number(stored.Bytes)))
+// CodeArchiveDrops is the code of the loss that a queue drops stored messages as an archive.
+const CodeArchiveDrops = "archive-drops"
+
+// archiveDrops returns a loss if a queue that becomes an archive, or a smaller one, would drop stored messages.
+func (s Scope) archiveDrops(was, is *engine.Queue) ([]Effect, error) {
+	mayDrop := !was.IsArchive() || is.ArchiveSize() < was.ArchiveSize()
+	if !is.IsArchive() || !mayDrop {
+		return nil, nil
 	}
-	return effects
+
+	_, stored, err := s.stats(was)
+	if err != nil {
+		return nil, err
+	}
+
+	switch name := is.Name.Name; {
+	case !was.IsArchive() && stored.Messages() > 0:
+		return []Effect{Loss(CodeArchiveDrops, "%s holds messages. As an archive it drops them when it fills up, and no notice warns that they wait or expire.", name)}, nil
+	case was.IsArchive() && stored.Bytes > is.ArchiveSize():
+		return []Effect{Loss(CodeArchiveDrops, "%s holds %s bytes, so its oldest messages are dropped at once.", name, diagnose.Number(stored.Bytes))}, nil
+	}
+	return nil, nil
+}
+
+// ArchiveUsers describes what other queues lose if a queue stops being an archive.
+func (v *View) ArchiveUsers(was, is *engine.Queue) []Effect {
+	if !was.IsArchive() || is.IsArchive() {
+		return nil
+	}
+	return v.archivedQueues(v.All.Find(is.Name))
 }
 
 // archiveNameEffects describes a queue that gets an archive, gets another one or loses it.

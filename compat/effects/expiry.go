@@ -9,21 +9,27 @@ import (
 	"queues/engine/monitor/diagnose"
 )
 
-// Expiry describes the messages that would expire unprocessed or be hidden because of new settings, although no
-// stored message expires at once. Changed has the queues that an action creates or updates, as they will be afterwards.
-// A risk that the action does not introduce or increase has no warning.
+// LongDelay returns a loss if a queue's new settings make every message expire before it becomes visible. Was is nil
+// for a new queue.
+func (s Scope) LongDelay(was, is *engine.Queue) []Effect {
+	didAlready := was != nil && outlastsRetention(was)
+	if !outlastsRetention(is) || didAlready {
+		return nil
+	}
+
+	name := s.queueLabel(is.Name)
+	return []Effect{Loss("long_delay:"+name, "%s delays messages for %s and keeps them for %s, so they expire before they become visible.",
+		name, diagnose.Period(is.Delay), diagnose.Period(is.Retention))}
+}
+
+// Expiry warns of new settings that hide stored messages, or give dead letters less time. Changed has the queues that
+// an action creates or updates, as they will be afterwards. A risk that the action does not increase has no warning.
 func (v *View) Expiry(changed ...*engine.Queue) []Effect {
 	var effects []Effect
 	next := nextSettings{View: v, changed: map[engine.QueueName]*engine.Queue{}}
 	for _, q := range changed {
 		next.changed[q.Name] = q
-		was := v.All.Find(q.Name)
-		if outlastsRetention(q) && (was == nil || !outlastsRetention(was.Queue)) {
-			effects = append(effects, Loss("long_delay:"+v.queueLabel(q.Name),
-				"%s delays messages for %s and keeps them for %s, so they expire before they become visible.",
-				v.queueLabel(q.Name), diagnose.Period(q.Delay), diagnose.Period(q.Retention)))
-		}
-		if was != nil && delaysStored(was, q) {
+		if was := v.All.Find(q.Name); was != nil && delaysStored(was, q) {
 			effects = append(effects, Warning("stored_delay:"+v.queueLabel(q.Name),
 				"%s is a FIFO queue, so the longer delay also hides the messages that are waiting in it, until %s after each was sent.",
 				v.queueLabel(q.Name), diagnose.Period(q.Delay)))

@@ -4,104 +4,59 @@ import (
 	"slices"
 
 	"queues/engine"
-	"queues/engine/consumer/subscription"
 	"queues/engine/monitor/alarm"
-	"queues/engine/topic"
 )
 
-// Update is a resource before and after a configuration file is applied. Subject names it as the file's plan does.
-type Update[T any] struct {
-	Subject string
-	Before  T
-	After   T
+// About returns the warnings among the effects as a file states them: each code ends with the resource, and each text
+// begins with it.
+func About(resource string, effects ...Effect) (warnings []Effect) {
+	for _, effect := range effects {
+		if effect.Warning {
+			effect.Code += ":" + resource
+			effect.Text = resource + ": " + effect.Text
+			warnings = append(warnings, effect.of(""))
+		}
+	}
+	return warnings
 }
 
-// File is what a configuration file does to the resources that it declares.
-type File struct {
-	// Queues also has the new queues, whose Before is nil.
-	Queues []Update[*engine.Queue]
-	Pushes []Update[*subscription.Subscription]
-	// Topics has the attributes of topics.
-	Topics      []Update[map[string]string]
-	Subscribers []Update[*topic.Subscription]
-	Pruned      []engine.QueueName
-	// Alarms names the alarms that the file changes or deletes.
-	Alarms []string
-}
+// Pruned describes what stops working if a file deletes the queues, and changes or deletes the alarms. It omits source
+// queues and topics, because a file that would leave them behind is rejected.
+func (v *View) Pruned(queues []engine.QueueName, alarms []string) (warnings []Effect, _ error) {
+	// Dependents are listed for the caller and for the server, in each namespace.
+	type viewer struct {
+		identity any
+		home     engine.Namespace
+	}
+	users := map[viewer]*queueUsers{}
 
-// File returns the warnings that a file's changes would get as separate actions. Each code ends with its resource.
-func (v *View) File(f File) (warnings []Effect, _ error) {
-	add := func(subject string, effects []Effect) {
-		for _, effect := range effects {
-			if effect.Warning {
-				effect.Code += ":" + subject
-				effect.Text = subject + ": " + effect.Text
-				warnings = append(warnings, effect.of(""))
+	dependents := func(v *View, name engine.QueueName) (_ []Effect, err error) {
+		q := v.All.Find(name)
+		if !v.Sees(q) {
+			return nil, nil
+		}
+
+		key := viewer{identity: v.Who.Identity, home: v.Home}
+		if users[key] == nil {
+			isElsewhere := func(other engine.QueueName) bool { return other.Namespace != v.Home }
+			if users[key], err = v.usersOf(slices.DeleteFunc(slices.Clone(queues), isElsewhere)...); err != nil {
+				return nil, err
 			}
+
+			isChanged := func(a alarm.Alarm) bool { return slices.Contains(alarms, a.Name.Name) }
+			users[key].idleAlarms = slices.DeleteFunc(users[key].idleAlarms, isChanged)
 		}
+		return append(consumersOf(q), users[key].of(q)...), nil
 	}
 
-	var queues []*engine.Queue
-	for _, u := range f.Queues {
-		queues = append(queues, u.After)
-		add(u.Subject, slices.DeleteFunc(v.Archive(u.Before, u.After), func(e Effect) bool { return e.Loss })) // the plan has refused or reported a loss
-		if u.Before != nil {
-			add(u.Subject, settingEffects(u.Before, u.After))
-			add(u.Subject, attributeEffects(v.Engine, u.Before, u.After))
-		}
-	}
-	for _, u := range f.Pushes {
-		add(u.Subject, PushUpdate(u.Before, u.After))
-	}
-	for _, u := range f.Topics {
-		add(u.Subject, TopicUpdate(u.Before, u.After))
-	}
-	for _, u := range f.Subscribers {
-		add(u.Subject, subscriptionWarnings(u.Before, u.After.Attributes))
-	}
-	warnings = append(warnings, v.Expiry(queues...)...)
-
-	pruned := prunedQueues{File: f, users: map[viewer]*queueUsers{}}
-	for _, name := range f.Pruned {
+	for _, name := range queues {
 		caller := v.Caller
 		caller.Home = name.Namespace
-		dependents, err := v.as(caller).withHidden(name.Name, func(v *View) ([]Effect, error) { return pruned.dependents(v, name) })
+		effects, err := v.as(caller).withHidden(name.Name, func(v *View) ([]Effect, error) { return dependents(v, name) })
 		if err != nil {
 			return nil, err
 		}
-		add(name.Name, dependents)
+		warnings = append(warnings, About(name.Name, effects...)...)
 	}
 	return warnings, nil
-}
-
-// prunedQueues finds what depends on the queues that a file deletes.
-type prunedQueues struct {
-	File
-	users map[viewer]*queueUsers
-}
-
-// viewer tells apart the views in which a file's dependents are listed: the caller's and the server's, in each namespace.
-type viewer struct {
-	identity any
-	home     engine.Namespace
-}
-
-// dependents omits source queues and topics, because a file that would leave them behind has been rejected.
-func (p prunedQueues) dependents(v *View, name engine.QueueName) ([]Effect, error) {
-	q := v.All.Find(name)
-	if !v.Sees(q) {
-		return nil, nil
-	}
-
-	key := viewer{identity: v.Who.Identity, home: v.Home}
-	if p.users[key] == nil {
-		users, err := v.usersOf(slices.DeleteFunc(slices.Clone(p.Pruned), func(n engine.QueueName) bool { return n.Namespace != v.Home })...)
-		if err != nil {
-			return nil, err
-		}
-
-		users.idleAlarms = slices.DeleteFunc(users.idleAlarms, func(a alarm.Alarm) bool { return slices.Contains(p.Alarms, a.Name.Name) })
-		p.users[key] = users
-	}
-	return append(consumersOf(q), p.users[key].of(q)...), nil
 }

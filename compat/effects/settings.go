@@ -14,13 +14,47 @@ import (
 	"queues/engine/topic"
 )
 
-// QueueUpdate describes how a queue differs after an update, except for its [Tags] and its [View.Expiry].
-func (v *View) QueueUpdate(was, is *engine.Queue) ([]Effect, error) {
-	retention, err := v.retentionEffects(was, is)
+// Queue describes everything that an edit does to a queue and its dependents, except for its [Tags]. A file changes
+// many queues at once, so it calls the same rules one by one.
+func (v *View) Queue(was, is *engine.Queue) ([]Effect, error) {
+	settings, err := v.Settings(was, is)
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(retention, settingEffects(was, is), v.Archive(was, is), attributeEffects(v.Engine, was, is), v.pauseEffects(was, is), v.lockedOutTopics(was, is)), nil
+
+	var lockOuts []Effect
+	for _, f := range v.All.Feeds(is.Name) {
+		if f.Subscription.State == topic.Confirmed {
+			from := Sender{Topic: f.Topic.Name, IsVisible: v.SeesTopic(f.Topic.Topic), SendsDeadLetters: f.DeadLetters}
+			lockOuts = append(lockOuts, v.LockOut(from, was, is)...)
+		}
+	}
+	return slices.Concat(settings, v.ArchiveUsers(was, is), v.pauseEffects(was, is), condense(lockOuts), v.LongDelay(was, is), v.Expiry(is)), nil
+}
+
+// Settings describes each setting and attribute that differs after a queue's update.
+func (s Scope) Settings(was, is *engine.Queue) ([]Effect, error) {
+	retention, err := s.retentionEffects(was, is)
+	if err != nil {
+		return nil, err
+	}
+
+	drops, err := s.archiveDrops(was, is)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat(retention, settingEffects(was, is), s.Archive(was, is), drops, attributeEffects(s.Engine, was, is)), nil
+}
+
+// stats reads a queue's current statistics as the caller, and returns them with the grant.
+func (s Scope) stats(q *engine.Queue) (engine.Grant, engine.QueueStats, error) {
+	g, err := s.Engine.OpenQueue(s.ctx, engine.Access{Who: s.Who, Action: engine.ActionInspect}, q)
+	if err != nil {
+		return engine.Grant{}, engine.QueueStats{}, err
+	}
+
+	stats, err := g.Stats(s.ctx)
+	return g, stats, err
 }
 
 // pauseEffects describes the consumers that pausing or resuming a queue does not reach.
@@ -42,37 +76,33 @@ func (v *View) pauseEffects(was, is *engine.Queue) (effects []Effect) {
 	return effects
 }
 
-// lockedOutTopics describes the confirmed subscriptions that may send to a queue before an update, but not after it.
-// It does not name the topics that the caller may not see.
-func (v *View) lockedOutTopics(was, is *engine.Queue) (effects []Effect) {
-	// A policy can also depend on the queue's tags.
-	if compat.PolicyOf(was) == compat.PolicyOf(is) && maps.Equal(was.Tags, is.Tags) {
+// Sender is a topic that has a subscription which sends to a queue.
+type Sender struct {
+	Topic topic.Name
+	// IsVisible is true if the caller may see the topic.
+	IsVisible        bool
+	SendsDeadLetters bool
+}
+
+// LockOut returns a loss if a topic may send to a queue before an update, but not after it.
+func (s Scope) LockOut(from Sender, was, is *engine.Queue) []Effect {
+	if compat.PolicyOf(was) == compat.PolicyOf(is) || !s.Topics.QueueAllows(s.ctx, from.Topic, was) || s.Topics.QueueAllows(s.ctx, from.Topic, is) {
 		return nil
 	}
 
-	for _, f := range v.All.Feeds(is.Name) {
-		if f.Subscription.State != topic.Confirmed {
-			continue
-		}
-		if !v.Topics.QueueAllows(v.ctx, f.Topic.Name, was) || v.Topics.QueueAllows(v.ctx, f.Topic.Name, is) {
-			continue
-		}
-
-		if !v.SeesTopic(f.Topic.Topic) {
-			effects = append(effects, Loss("policy", "The new policy would reject every message of a topic, which delivers to this queue."))
-			continue
-		}
-
-		from := v.TopicLabel(f.Topic.Name)
-		if f.DeadLetters {
-			effects = append(effects, Loss("topic-dead-letters:"+from,
-				"The policy no longer allows the topic %s, so the dead letters of its subscription will be dropped.", from))
-		} else {
-			effects = append(effects, Loss("topic:"+from, "The policy no longer allows the topic %s, so its messages will not reach this queue.", from))
-		}
+	name := s.TopicLabel(from.Topic)
+	switch {
+	case !from.IsVisible:
+		return []Effect{Loss("policy", "The new policy would reject every message of a topic, which delivers to this queue.")}
+	case from.SendsDeadLetters:
+		return []Effect{Loss("topic-dead-letters:"+name,
+			"The policy no longer allows the topic %s, so the dead letters of its subscription will be dropped.", name)}
 	}
-	return condense(effects)
+	return []Effect{Loss("topic:"+name, "The new policy would reject every message of the topic %s, which delivers to this queue.", name)}
 }
+
+// FieldRetention is the field and the code of the effect of a new retention period.
+const FieldRetention = "retentionSeconds"
 
 // retentionEffects describes a change of the retention period, which is a loss if it deletes stored messages.
 func (s Scope) retentionEffects(was, is *engine.Queue) ([]Effect, error) {
@@ -80,16 +110,12 @@ func (s Scope) retentionEffects(was, is *engine.Queue) ([]Effect, error) {
 		return nil, nil
 	}
 
-	g, err := s.Engine.OpenQueue(s.ctx, engine.Access{Who: s.Who, Action: engine.ActionInspect}, was)
-	if err != nil {
-		return nil, err
-	}
-	stats, err := g.Stats(s.ctx)
+	g, stats, err := s.stats(was)
 	if err != nil {
 		return nil, err
 	}
 
-	const field = "retentionSeconds"
+	const field = FieldRetention
 	oldest := stats.Counts.Oldest
 	effect := Note(field, "Messages are kept for %s instead of %s.", diagnose.Period(is.Retention), diagnose.Period(was.Retention))
 	if is.Retention > was.Retention {

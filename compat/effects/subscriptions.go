@@ -6,9 +6,12 @@ import (
 	"strconv"
 	"strings"
 
+	"queues/compat/topics"
+	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/engine/monitor/diagnose"
 	"queues/engine/topic"
+	"queues/engine/upstream"
 )
 
 // TopicUpdate describes how a topic's attributes differ after an update.
@@ -82,11 +85,11 @@ func Subscription(before, after *topic.Subscription) (effects []Effect) {
 	if queue := after.DeadLetterQueue.Name; queue != "" {
 		add(changes(topic.RedrivePolicy), Note("deadLetterQueue", "Messages that cannot be delivered go to %s.", queue))
 	}
-	return append(effects, subscriptionWarnings(before, after.Attributes)...)
+	return append(effects, SubscriptionAttributes(before, after.Attributes)...)
 }
 
-// subscriptionWarnings returns the warnings for giving a subscription other attributes, by an edit or by a file.
-func subscriptionWarnings(before *topic.Subscription, attributes map[string]string) []Effect {
+// SubscriptionAttributes returns the warnings for giving a subscription other attributes, by an edit or by a file.
+func SubscriptionAttributes(before *topic.Subscription, attributes map[string]string) []Effect {
 	if before.Attributes[topic.RedrivePolicy] == "" || attributes[topic.RedrivePolicy] != "" {
 		return nil
 	}
@@ -131,6 +134,35 @@ func PushUpdate(before, after *subscription.Subscription) (effects []Effect) {
 		if _, isKept := after.Headers[name]; !isKept {
 			effects = append(effects, Warning("header:"+name, "Requests no longer have the header %s.", name))
 		}
+	}
+	return effects
+}
+
+// NewConsumer warns if a push subscription or a function that starts on the queue would get no messages.
+func (v *View) NewConsumer(name engine.QueueName) []Effect {
+	if q := v.All.Find(name); q != nil && q.IsProxy() {
+		return []Effect{Warning("upstream", "The queue %s is in stage proxy. %s", v.queueLabel(name), upstream.ProxyConsumerWarning)}
+	}
+	return nil
+}
+
+// CodeAllowTopic starts the code of the effect that a queue's policy gets a statement that allows a topic.
+const CodeAllowTopic = "allow-topic"
+
+// Admission describes how a new queue treats the subscriptions that use its name already.
+func (s Scope) Admission(a topics.Admission) (effects []Effect) {
+	queue := s.queueLabel(a.Queue.Name)
+	for _, from := range a.Allowed {
+		effects = append(effects, Note(CodeAllowTopic+":"+s.TopicLabel(from)+":"+queue,
+			"The topic %s already has a subscription that uses %s, so the queue's policy gets a statement that allows the topic.", s.TopicLabel(from), queue))
+	}
+
+	const rejection = "%s already has a subscription that uses %s, but the queue will reject its messages until its policy allows the topic."
+	for _, from := range a.Rejected {
+		effects = append(effects, Warning("policy:"+s.TopicLabel(from)+":"+queue, rejection, "The topic "+s.TopicLabel(from), queue))
+	}
+	if a.RejectsHidden {
+		effects = append(effects, Warning("policy:"+queue, rejection, "A topic", queue))
 	}
 	return effects
 }

@@ -246,7 +246,7 @@ func (s ServerStatus) ownNotices() []ServerNotice {
 	if d := s.DeletedTopics; d.Waiting > 0 {
 		waiting = fmt.Sprintf(" Messages still awaiting delivery: %d.%s", d.Waiting, d.Advice)
 	}
-	if d := s.DeletedTopics.Drops; d.Count+d.DeadLetters > 0 {
+	if d := s.DeletedTopics.Drops; d.AfterDeletion {
 		add(ServerNotice{
 			Code:   diagnose.DeletedTopic,
 			Text:   "Topics were deleted before their subscribers had received all messages, and some messages could not be delivered.",

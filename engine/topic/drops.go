@@ -72,6 +72,8 @@ type Drops struct {
 	Topic Name `json:"topic,omitzero"`
 	// CarriedAt is when a subscription with drops, or the topic, was last removed.
 	CarriedAt time.Time `json:"carriedAt,omitzero"`
+	// AfterDeletion is true if a copy failed after its topic was deleted.
+	AfterDeletion bool `json:"afterDeletion,omitempty"`
 
 	key string
 }
@@ -89,6 +91,7 @@ func (d Drops) plus(later Drops) Drops {
 	}
 
 	d.CarriedAt = engine.Latest(d.CarriedAt, later.CarriedAt)
+	d.AfterDeletion = d.AfterDeletion || later.AfterDeletion
 	d.Count += later.Count
 	d.DeadLetters += later.DeadLetters
 	return d
@@ -182,6 +185,7 @@ func (d *dropTracker) add(t *Topic, sub *Subscription, more Drops) {
 	if sub.removed {
 		key = removedKey(t.Name)
 		more.Topic = t.Name
+		more.AfterDeletion = t.deleted
 	}
 	d.buffer(key, more)
 }
@@ -339,6 +343,7 @@ func (d *dropTracker) carryOver(ctx context.Context, key string, fallback Name) 
 		d.mu.Unlock()
 
 		moved.Topic = cmp.Or(moved.Topic, fallback)
+		moved.AfterDeletion = false // it was about an earlier topic of this name
 		moved.CarriedAt = d.engine.Clock().Now().UTC()
 		if moved.Topic != (Name{}) && moved.Count+moved.DeadLetters > 0 {
 			d.buffer(removedKey(moved.Topic), moved)

@@ -116,9 +116,10 @@ func (s *Subscription) asRemoved() *Subscription {
 // formerTopic returns a stand-in for the topic of a removed subscription. Its outcomes count for the topic
 // that has the name now, or else for [Service.DeletedTopics].
 func (s *Service) formerTopic(ctx context.Context, name Name) *Topic {
-	t := &Topic{Name: name, ARN: name.ARN(), counts: &s.deletedTopicCounts}
+	t := &Topic{Name: name, ARN: name.ARN(), counts: &s.deletedTopicCounts, deleted: true}
 	if current, err := s.find(ctx, name); err == nil {
 		t.counts = current.counts
+		t.deleted = false
 	}
 	return t
 }

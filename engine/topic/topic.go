@@ -69,6 +69,8 @@ type Topic struct {
 	filterBytes int64
 	// counts is the total over all current and former subscriptions.
 	counts *counters
+	// deleted is true for the stand-in of a topic that no longer exists.
+	deleted bool
 }
 
 // Definition is the mutable part of a topic.

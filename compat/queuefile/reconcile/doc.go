@@ -15,6 +15,9 @@
 // file, it says how to count its messages and remove it. The planner rejects the pruning of
 // anything that holds messages or that a remaining resource refers to.
 //
+// Package effects decides what each change does to messages. A [Watcher] has nobody to ask, so it holds back the
+// settings of an existing resource whose change is a loss, reports that as its error, and applies the rest.
+//
 // Ownership is stored in a record under the queue's ID. All nodes therefore report the same differences,
 // and pruning never deletes a queue that someone else has recreated under the same name. The records
 // contain no secrets.

@@ -35,7 +35,7 @@ func (p *planner) changedByHand(r *resource, key string, declared settings) bool
 
 // withoutManualChanges returns the differences that this apply resolves. If the server applies its own
 // file, they exclude the settings that were changed by hand, because such a change may be what keeps
-// messages from being lost, and nobody has asked to revert it.
+// messages from being lost, and nobody has asked to revert it. They also exclude what [Service.run] holds back.
 func (p *planner) withoutManualChanges(r *resource, diffs []Difference, declared settings) []Difference {
 	if p.request.manualChanges == revertSafely {
 		return diffs
@@ -43,10 +43,20 @@ func (p *planner) withoutManualChanges(r *resource, diffs []Difference, declared
 
 	return slices.DeleteFunc(diffs, func(d Difference) bool {
 		// Consumers and upstreams are compared without their secrets, so the file may have changed unseen.
-		if d.Setting == keySubscription || d.Setting == keyUpstream || !p.changedByHand(r, d.Setting, declared) {
+		if d.Setting == keySubscription || d.Setting == keyUpstream {
 			return false
 		}
-		p.noteManualChange(r, d.Setting)
+		if p.changedByHand(r, d.Setting, declared) {
+			p.noteManualChange(r, d.Setting)
+			return true
+		}
+
+		holdsPolicy, isHeld := p.request.holdsBack[r.label()]
+		mayEndGrant := d.Setting == keyPolicy && !holdsPolicy
+		if !isHeld || mayEndGrant {
+			return false
+		}
+		r.heldBack = append(r.heldBack, d.Setting)
 		return true
 	})
 }

@@ -46,6 +46,11 @@ func (p *planner) claim(res *resource, declared settings, left []string) {
 		Sharers:  without(old.Sharers, p.owner),
 		Granted:  old.Granted,
 	}
+	// The next apply would take a setting that is recorded but not written for a manual change.
+	for _, key := range res.heldBack {
+		keepEntry(r.Settings, old.Settings, key)
+		keepEntry(r.Grants, old.Grants, key)
+	}
 	if len(left) > 0 {
 		names := slices.Clone(left)
 		if i := slices.Index(names, keyPolicy); i >= 0 {
@@ -148,4 +153,12 @@ func (r record) owners() []string { return append([]string{r.Owner}, r.Sharers..
 
 func without(owners []string, owner string) []string {
 	return slices.DeleteFunc(slices.Clone(owners), func(o string) bool { return o == owner })
+}
+
+// keepEntry gives a key of m the value that it has in old, or removes it if old lacks it.
+func keepEntry[M ~map[string]V, V any](m, old M, key string) {
+	delete(m, key)
+	if value, ok := old[key]; ok {
+		m[key] = value
+	}
 }

@@ -26,6 +26,9 @@ type Request struct {
 	postpones bool
 
 	manualChanges manualChanges
+	// holdsBack has the labels of the resources whose settings stay as they are. A new policy is still applied, because
+	// it may end a grant, unless the value is true. It is nil unless [Service.run] handles the losses.
+	holdsBack map[string]bool
 }
 
 // Plan lists the changes that applying a file has made, or would make in a dry run.
@@ -34,6 +37,8 @@ type Plan struct {
 	Notes   []string `json:"notes,omitempty"`
 	// Warnings are the notes about changes that lose messages, or take them from others.
 	Warnings []effects.Effect `json:"-"`
+	// refusal says which changes a [Watcher] has held back. It is nil if there are none.
+	refusal error
 
 	// hasPostponed is true if the file must be applied again once it has settled.
 	hasPostponed bool

@@ -16,6 +16,8 @@ type planner struct {
 	*Service
 	caller  effects.Caller
 	request Request
+	// rules decides what the changes do to messages and dependents.
+	rules effects.Scope
 	// owner and home identify the file. home is the namespace at its top.
 	owner string
 	home  engine.Namespace
@@ -52,6 +54,7 @@ type planner struct {
 	// listed has the index of each declared resource in result.Changes.
 	listed   map[*resource]int
 	problems []string
+	losses   []loss
 }
 
 // plan computes the changes that make the server match the configuration file f, without applying them. It
@@ -93,6 +96,9 @@ func (p *planner) plan(ctx context.Context, f *queuefile.File) (err error) {
 		return err
 	}
 	if err := p.planEndings(ctx); err != nil {
+		return err
+	}
+	if err := p.stateEffects(); err != nil {
 		return err
 	}
 
@@ -145,22 +151,6 @@ func (p *planner) addPermissionCheck(check func(context.Context) error) {
 
 func (p *planner) note(r *resource, format string, args ...any) {
 	p.result.Notes = append(p.result.Notes, r.label()+": "+fmt.Sprintf(format, args...))
-}
-
-// warn adds a note that a caller of the admin API must accept. Kind begins the warning's code.
-func (p *planner) warn(r *resource, kind, format string, args ...any) {
-	p.note(r, format, args...)
-	w := effects.Warning(kind+":"+r.label(), "%s", p.result.Notes[len(p.result.Notes)-1])
-	p.result.Warnings = append(p.result.Warnings, w)
-}
-
-// requireForce rejects a change that loses messages, with advice. If the request allows the loss, it warns instead.
-func (p *planner) requireForce(r *resource, kind, consequence, advice string) {
-	if p.request.DeleteMessages {
-		p.warn(r, kind, "%s.", consequence)
-	} else {
-		p.reject(r, "%s: %s", consequence, advice)
-	}
 }
 
 // reject makes the plan fail. Planning continues, so that the caller sees all problems at once.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/topic"
@@ -100,7 +101,11 @@ func (p *planner) checkPolicies(ctx context.Context) error {
 			if ref.from.subscriptionID == "" || isPruned[ref.from] || checked[from] {
 				continue
 			}
-			if !p.Topics.QueueAllows(ctx, from, s.before) || p.Topics.QueueAllows(ctx, from, s.after) {
+
+			sender := effects.Sender{Topic: from}
+			sender.IsVisible = p.checkTopicAccess(ctx, p.accessTo(from), engine.ActionInspect, engine.ActionListSubscriptions) == nil
+			lockOut := p.rules.LockOut(sender, s.before, s.after)
+			if lockOut == nil {
 				checked[from] = true
 				continue
 			}
@@ -116,22 +121,13 @@ func (p *planner) checkPolicies(ctx context.Context) error {
 			}
 
 			checked[from] = true
-			p.reportShutOut(ctx, s, from)
+			source := "that topic"
+			if sender.IsVisible {
+				lockOut[0].Code = "policy:" + p.topicName(from)
+				source = from.ARN()
+			}
+			p.requireForce(s.resource, lockOut[0], "Allow sqs:SendMessage to the service sns.amazonaws.com for "+source+" in the policy", true)
 		}
 	}
 	return nil
-}
-
-func (p *planner) reportShutOut(ctx context.Context, s *queueStep, from topic.Name) {
-	kind := "policy"
-	name := "a topic"
-	source := "that topic"
-	if p.checkTopicAccess(ctx, p.accessTo(from), engine.ActionInspect, engine.ActionListSubscriptions) == nil {
-		kind += ":" + p.topicName(from)
-		name = "the topic " + p.topicName(from)
-		source = from.ARN()
-	}
-
-	p.requireForce(s.resource, kind, "the new policy would reject every message of "+name+", which delivers to this queue",
-		"allow sqs:SendMessage to the service sns.amazonaws.com for "+source+` in the file's policy, or run "queues config apply --force"`)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/topic"
 )
@@ -143,11 +144,11 @@ func (p *planner) planPrune(ctx context.Context, d *droppedResource) (err error)
 	switch n := change.Messages; {
 	case n == 0: // nothing is lost
 	case d.kind == ofSubscriber && p.request.DeleteMessages:
-		p.warn(d.resource, "messages", "its undelivered messages (%d) go to its dead-letter queue, or are dropped if it has none.", n)
+		p.warn(d.resource, effects.Loss("messages", "its undelivered messages (%d) go to its dead-letter queue, or are dropped if it has none.", n))
 	case d.kind == ofSubscriber:
 		p.reject(d.resource, "it still has undelivered messages (%d): wait for their delivery, or add --force", n)
 	case p.request.DeleteMessages:
-		p.warn(d.resource, "messages", "its messages (%d) are deleted.", n)
+		p.warn(d.resource, effects.Loss("messages", "its messages (%d) are deleted.", n))
 	default:
 		p.reject(d.resource, "the queue still has messages (%d): empty it, or add --force", n)
 	}

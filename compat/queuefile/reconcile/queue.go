@@ -2,13 +2,13 @@ package reconcile
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
@@ -78,9 +78,6 @@ func (p *planner) planQueues(ctx context.Context, f *queuefile.File) error {
 
 	for _, s := range p.steps {
 		p.checkRedrive(s)
-		if err := p.checkArchiveSize(ctx, s); err != nil {
-			return err
-		}
 		p.addReferences(redriveReferences(s.after)...)
 		p.addReferences(archiveReferences(s.after)...)
 		p.addPermissionCheck(func(ctx context.Context) error { return p.authorizeQueue(ctx, s) })
@@ -226,8 +223,8 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) (err error) {
 	return p.checkRetention(ctx, s, owned)
 }
 
-// checkRetention rejects a shorter retention period if it would delete messages before their delivery, or if an
-// operator has raised the period and the queue still has messages that the operator may want to save.
+// checkRetention rejects a shorter retention period if an operator has raised the period, and the queue still has
+// messages that the operator may want to save.
 func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared settings) error {
 	_, setsRetention := s.update.Attributes[keyRetention]
 	if !s.exists || !setsRetention || s.after.Retention >= s.before.Retention {
@@ -235,30 +232,17 @@ func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared set
 	}
 
 	p.note(s.resource, "the shorter retention deletes messages that are older than %s.", s.after.Retention)
-	g, err := p.open(ctx, engine.ActionInspect, s.before)
+	if !p.changedByHand(s.resource, keyRetention, declared) {
+		return nil
+	}
+
+	n, err := p.messages(ctx, s.before)
 	if err != nil {
 		return err
 	}
-
-	n, err := g.Counts(ctx)
-	if err != nil {
-		return err
-	}
-
-	hasLongDelay, err := g.MayHaveDelayBeyond(ctx, n, s.after.Retention)
-	if err != nil {
-		return err
-	}
-
-	advice := fmt.Sprintf(`write MessageRetentionPeriod: %.0f, or run "queues config apply --force"`, s.before.Retention.Seconds())
-	retention := s.after.Retention.String()
-	switch {
-	case !n.Oldest.IsZero() && p.Engine.Clock().Now().Sub(n.Oldest) >= s.after.Retention:
-		p.requireForce(s.resource, "retention", "a retention of "+retention+" would delete messages now", advice)
-	case hasLongDelay:
-		p.requireForce(s.resource, "retention", "under a retention of "+retention+", delayed messages could expire before they become visible", advice)
-	case n.Visible+n.InFlight+n.Delayed > 0 && p.changedByHand(s.resource, keyRetention, declared):
-		p.requireForce(s.resource, "retention", "the retention was raised by hand, and the queue's messages could expire under the file's", advice)
+	if n > 0 {
+		effect := effects.Loss("retention", "the retention was raised by hand, and the queue's messages could expire under the file's.")
+		p.requireForce(s.resource, effect, s.retentionAdvice(), false)
 	}
 	return nil
 }

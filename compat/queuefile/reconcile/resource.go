@@ -71,6 +71,8 @@ type resource struct {
 	mayConfigure func() bool
 	// newRecord is the record to write, or nil if the stored record is up to date.
 	newRecord *record
+	// heldBack has the settings that are not written, because the change would lose messages.
+	heldBack []string
 }
 
 // label names the resource in notes and errors. They are logged, so it omits the path of a URL.

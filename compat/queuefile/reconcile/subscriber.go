@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/compat/queuefile"
 	"queues/compat/topics"
 	"queues/engine"
@@ -248,8 +249,8 @@ func (p *planner) projectSubscriber(s *subscriberStep, diffs []Difference, decla
 		after[d.Setting] = s.wanted.Attributes[d.Setting]
 		removesDeadLetterQueue := d.Setting == topic.RedrivePolicy && d.File == ""
 		if removesDeadLetterQueue && p.changedByHand(s.resource, d.Setting, declared) {
-			p.requireForce(s.resource, "deadLetterQueue", "its dead-letter queue was added by hand, and would be removed",
-				`write deadLetterQueue in the file, or run "queues config apply --force"`)
+			effect := effects.Loss("deadLetterQueue", "its dead-letter queue was added by hand, and would be removed.")
+			p.requireForce(s.resource, effect, "Write deadLetterQueue in the file", false)
 		}
 	}
 

@@ -18,7 +18,11 @@ import (
 	"queues/engine/consumer"
 	"queues/engine/consumer/subscription"
 	"queues/engine/enginetest"
+	"queues/engine/monitor"
+	"queues/engine/monitor/alarm"
 	"queues/engine/topic"
+	"queues/engine/triage"
+	"queues/gateway/requestlog"
 )
 
 var home = engine.Namespace{Account: "000000000000", Region: "us-east-1"}
@@ -60,6 +64,7 @@ func newServer(t *testing.T, authorizer engine.Authorizer) server {
 		Topics:        topics,
 		Functions:     func() []eventsource.Function { return nil },
 	}
+	addEffects(t, node, service)
 	caller := effects.Caller{Who: engine.Principal{Account: home.Account, Identity: auth.Server{}}, Home: home, Operator: true}
 	return server{Service: service, t: t, node: node, caller: caller}
 }
@@ -327,4 +332,17 @@ func TestRejectedTopicsChangeNothing(t *testing.T) {
 	if part := s.as("sqs:*").export(); strings.Contains(part.Text, "topics") || len(part.Notes) != 1 {
 		t.Errorf("Export() without SNS permissions = %v, want no topics and one note", part)
 	}
+}
+
+// addEffects gives a service the rules that read its engine and topics.
+func addEffects(t *testing.T, node *enginetest.Node, service *Service) {
+	e := node.Engine
+	service.Effects = &effects.Service{
+		Engine:  e,
+		Monitor: monitor.New(e, (*requestlog.Log)(nil), func() []consumer.Status { return nil }, node.Log),
+		Topics:  service.Topics,
+		Triage:  triage.New(e, node.Log),
+		Alarms:  alarm.New(e, alarm.Options{Log: node.Log}),
+	}
+	t.Cleanup(service.Effects.Triage.Close)
 }

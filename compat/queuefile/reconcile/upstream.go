@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/upstream"
 )
@@ -97,7 +98,7 @@ func (p *planner) warnOfStage(s *queueStep, stage upstream.Stage) {
 	if stage == upstream.Local {
 		text += " Messages that are sent to this server no longer reach the upstream."
 	}
-	p.warn(s.resource, "stage", text+` Without "stage" in the file, "queues migrate switch" checks for such consumers first.`, stage)
+	p.warn(s.resource, effects.Warning("stage", text+` Without "stage" in the file, "queues migrate switch" checks for such consumers first.`, stage))
 }
 
 // planDroppedUpstream rejects the pruning of a queue whose upstream the file may not detach.

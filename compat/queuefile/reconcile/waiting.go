@@ -40,18 +40,7 @@ func (p *planner) admitTopics(ctx context.Context, imported bool) error {
 		})
 		s.after = admission.Queue
 		s.newGrants = append(s.newGrants, admission.Allowed...)
-
-		for _, from := range admission.Allowed {
-			p.note(s.resource, "its policy gets a statement that allows the topic %s, which already has a subscription that uses the queue.", p.topicName(from))
-		}
-
-		const rejection = "%s already has a subscription that uses the queue, but the queue will reject its messages until its policy allows the topic."
-		for _, from := range admission.Rejected {
-			p.warn(s.resource, "policy:"+p.topicName(from), rejection, "the topic "+p.topicName(from))
-		}
-		if admission.RejectsHidden {
-			p.warn(s.resource, "policy", rejection, "a topic")
-		}
+		p.state(s.resource, p.rules.Admission(admission)...)
 	}
 	return nil
 }

@@ -30,8 +30,8 @@ const (
 // that is still being written can be valid, and a subscriber misses the messages that are published in its absence.
 const settleTime = 10 * time.Second
 
-// Watcher applies a server's configuration file at startup and after each change. It never deletes
-// messages, and it keeps a manual change until the file changes that setting.
+// Watcher applies a server's configuration file at startup and after each change. It holds back a change that
+// would lose messages, and it keeps a manual change until the file changes that setting.
 type Watcher struct {
 	Service *Service
 	Source  Source
@@ -87,12 +87,18 @@ func (watcher *Watcher) Start(ctx context.Context) (err error) {
 	}
 
 	var previous error
+	mustSucceed := len(declared) == 0
 	watcher.files, err = configfile.Watch(configfile.Options{
 		Load: func(w *configfile.Watcher) error {
 			previous = w.Err()
-			return watcher.apply(lifetime, w)
+			err := watcher.apply(lifetime, w)
+			if mustSucceed && errors.Is(err, errRefused) { // the rest is applied, and the first retry reports the refusal
+				err = nil
+			}
+			mustSucceed = false
+			return err
 		},
-		StartOnError: len(declared) > 0,
+		StartOnError: !mustSucceed,
 		Audit:        watcher.Audit,
 		Path:         watcher.Source.Path,
 		Failed: func(err error) {
@@ -165,12 +171,20 @@ func (watcher *Watcher) apply(ctx context.Context, w *configfile.Watcher) error 
 		return err
 	}
 
+	// A loss can end without an edit of the file, for example when the old messages have been processed.
+	if done.refusal != nil {
+		watcher.retryLater()
+	} else {
+		watcher.retryDelay = 0
+	}
 	if done.hasPostponed {
 		watcher.retry.Reset(time.Until(settles))
 	}
+	if done.refusal != nil && len(done.Changes) == 0 && reflect.DeepEqual(l, watcher.applied) {
+		return done.refusal
+	}
 
 	watcher.Audit.ChangeAll(ctx, "function", functionTexts(watcher.applied.functions), functionTexts(l.functions))
-	watcher.retryDelay = 0
 	watcher.applied = l
 	watcher.file.Store(l.file)
 	owner := cmp.Or(l.file.Owner, filepath.Base(watcher.Source.Path))
@@ -195,7 +209,7 @@ func (watcher *Watcher) apply(ctx context.Context, w *configfile.Watcher) error 
 	if watcher.Applied != nil {
 		watcher.Applied(l.file)
 	}
-	return nil
+	return done.refusal
 }
 
 // retryLater schedules another apply, with exponential backoff.

@@ -47,6 +47,7 @@ func TestUnchangedFileIsAppliedOnlyWhenNeeded(t *testing.T) {
 		},
 		Log: node.Log,
 	}
+	addEffects(t, node, f.Service)
 	f.Source.Read = func(func(string)) (*queuefile.File, []configfile.Problem, error) {
 		file, err := queuefile.Parse("", []byte("queues: {a.fifo: {tags: {x: y}}}"))
 		return file, nil, err

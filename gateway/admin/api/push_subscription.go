@@ -31,8 +31,16 @@ func createSubscription(r *request) (*action, error) {
 		return nil, err
 	}
 
-	effects := []apitypes.Effect{note("push",
-		"The endpoint gets the queue's messages, including those that are already there. A message is deleted when the endpoint returns a 2xx status.")}
+	v, err := r.scope().View(0)
+	if err != nil {
+		return nil, err
+	}
+
+	effects := v.NewConsumer(plan.Queue.Name)
+	if effects == nil {
+		effects = append(effects, note("push",
+			"The endpoint gets the queue's messages, including those that are already there. A message is deleted when the endpoint returns a 2xx status."))
+	}
 	if plan.Queue.Redrive == nil {
 		effects = append(effects, note("retries", "The queue has no dead-letter queue, so a message that fails is retried until it expires."))
 	}

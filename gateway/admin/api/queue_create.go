@@ -56,7 +56,7 @@ func createQueue(r *request) (*action, error) {
 		if err != nil {
 			return nil, err
 		}
-		effects = slices.Concat(effects, v.Archive(nil, q), v.Expiry(q))
+		effects = slices.Concat(effects, v.Archive(nil, q), v.LongDelay(nil, q), v.Expiry(q))
 	}
 	if to := u.Redrive; to != nil {
 		effects = append(effects, note("redrive", "A message moves to %s when its receive count exceeds %d.", to.Target.Name, to.MaxReceives))

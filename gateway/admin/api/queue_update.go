@@ -51,11 +51,11 @@ func updateQueue(r *request) (*action, error) {
 		return nil, err
 	}
 
-	settings, err := v.QueueUpdate(before, after)
+	settings, err := v.Queue(before, after)
 	if err != nil {
 		return nil, err
 	}
-	effects := slices.Concat(change.effects, settings, v.Expiry(after), effects.Tags(in.Tags))
+	effects := slices.Concat(change.effects, settings, effects.Tags(in.Tags))
 
 	details := func(preview apitypes.Preview) (any, error) {
 		q, err := queueDetail(r)

@@ -30,10 +30,11 @@ func applyFile(r *request) (*action, error) {
 		return nil, fileError(err)
 	}
 
-	effects, err := r.fileEffects(file)
-	if err != nil {
-		return nil, err
+	var effects []apitypes.Effect
+	if len(file.Changes) > 0 {
+		effects = append(effects, note("changes", "The file makes these changes: %s.", file.Summary()))
 	}
+	effects = append(effects, file.Warnings...)
 
 	details := func(preview apitypes.Preview) (any, error) {
 		return apitypes.FilePlan{Plan: file.Plan, Preview: preview}, nil
@@ -47,31 +48,6 @@ func applyFile(r *request) (*action, error) {
 		return file.Plan, nil
 	}
 	return &action{effects: effects, details: details, apply: apply}, nil
-}
-
-// fileEffects returns the effects of a configuration file. It also adds its own warnings to the plan's notes.
-func (r *request) fileEffects(file *reconcile.Prepared) (effects []apitypes.Effect, _ error) {
-	v, err := r.scope().View(0)
-	if err != nil {
-		return nil, err
-	}
-
-	warnings, err := v.File(file.Updates())
-	if err != nil {
-		return nil, err
-	}
-
-	if len(file.Changes) > 0 {
-		effects = append(effects, note("changes", "The file makes these changes: %s.", file.Summary()))
-	}
-	effects = append(effects, file.Warnings...)
-	for _, w := range warnings {
-		if !slices.ContainsFunc(file.Warnings, func(e apitypes.Effect) bool { return e.Code == w.Code }) {
-			file.Notes = append(file.Notes, w.Text)
-			effects = append(effects, w)
-		}
-	}
-	return effects, nil
 }
 
 // applyError converts the error of an apply, and says whether a part of the file may be applied.

@@ -193,8 +193,8 @@ func TestFileKeepsMessagesFromAShorterRetention(t *testing.T) {
 	e.clock.Advance(5 * day * time.Second)
 
 	e.apply(fmt.Sprintf(file, 6*day)).wantStatus(200)
-	e.apply(fmt.Sprintf(file, day)).wantStatus(400).wantText("would delete messages", "518400")
-	e.apply("{owner: shop, queues: {a: }}", "prune").wantStatus(400).wantText("would delete messages") // the default is 4 days
+	e.apply(fmt.Sprintf(file, day)).wantStatus(400).wantText("deleted at once", "518400")
+	e.apply("{owner: shop, queues: {a: }}", "prune").wantStatus(400).wantText("deleted at once") // the default is 4 days
 	e.apply(fmt.Sprintf(file, day), "deleteMessages").wantError(409, "not_accepted")
 	e.do("POST", "/api/file", map[string]any{"name": "f", "text": fmt.Sprintf(file, day), "deleteMessages": true, "accept": []string{"retention:a"}}).
 		wantFields("changes.#", 1)

@@ -1,6 +1,9 @@
 package apitypes
 
-import "queues/engine/topic"
+import (
+	"queues/compat/effects"
+	"queues/engine/topic"
+)
 
 // Topic is a row of the list of topics. Its numbers cover all nodes.
 type Topic struct {
@@ -184,7 +187,7 @@ const (
 	// EffectMissingQueue warns that the subscribed queue or the dead-letter queue does not exist.
 	EffectMissingQueue = "missing-queue"
 	// EffectAllowTopic says that a queue's policy gets a statement that allows the topic.
-	EffectAllowTopic = "allow-topic"
+	EffectAllowTopic = effects.CodeAllowTopic
 )
 
 // TopicSubscriptionSettings changes a subscription. A nil field keeps the setting, and an empty string

@@ -97,13 +97,14 @@ function Reset() {
     <section>
       <h2>Reset</h2>
       <p class="soft">
-        Both actions also remove all faults. The clock and the resources in the configuration file are kept.
+        Both actions also remove all faults. Deleting also removes all subscriptions, alarms and channels. The
+        clock and the resources in the configuration file are kept.
       </p>
       <div class="bar above-2">
         <DeleteButton text="Purge all queues" question="Delete every message?" onDelete={() => reset(true)} />
         <DeleteButton
           text="Delete all queues and topics"
-          question="Delete permanently?"
+          question="Delete them, and all alarms and channels?"
           onDelete={() => reset(false)}
         />
       </div>
