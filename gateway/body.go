@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/base/realtime"
 )
 
 const (
@@ -169,9 +170,7 @@ func (ex *Exchange) readAll(length, limit int64) ([]byte, *Rejection) {
 // retryUntil calls done until it returns true, and reports whether it did before the request was canceled.
 func (ex *Exchange) retryUntil(done func() bool) bool {
 	for !done() {
-		select {
-		case <-time.After(10 * time.Millisecond):
-		case <-ex.Request.Context().Done():
+		if !realtime.Sleep(ex.Request.Context(), 10*time.Millisecond) {
 			return false
 		}
 	}

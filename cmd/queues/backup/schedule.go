@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/base/realtime"
 	"queues/engine/base/system"
 	"queues/engine/monitor"
 	"queues/engine/store/sqlite"
@@ -94,10 +95,8 @@ func (s *Schedule) Run(ctx context.Context) {
 			s.Log.Error("a scheduled backup failed", slog.Any("error", err), slog.Duration("again_in", wait))
 		}
 
-		select {
-		case <-ctx.Done():
+		if !realtime.Sleep(ctx, wait) {
 			return
-		case <-time.After(wait):
 		}
 	}
 }

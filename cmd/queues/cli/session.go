@@ -16,6 +16,7 @@ import (
 	"queues/cmd/queues/dev/project/aws"
 	"queues/cmd/queues/server"
 	"queues/engine"
+	"queues/engine/base/realtime"
 	"queues/gateway"
 	"queues/gateway/admin/apitypes"
 )
@@ -175,30 +176,19 @@ func (s *session) getWithRetry(ctx context.Context, path string, query url.Value
 
 // retry repeats a call for as long as the server is unreachable or busy. The call must be safe to repeat.
 func (s *session) retry(ctx context.Context, call func() error) error {
-	for wait := adminclient.MinBackoff; ; wait = min(2*wait, adminclient.MaxBackoff) {
-		err := call()
-		if err == nil && wait > adminclient.MinBackoff {
-			s.errOut.Say(terminal.Plain, "Reconnected to the server.")
-		}
-		if !adminclient.IsTemporary(err) || ctx.Err() != nil {
-			return err
-		}
-
-		if wait == adminclient.MinBackoff {
+	hasFailed := false
+	err := adminclient.Retry(ctx, call, func(err error, _ time.Duration) bool {
+		if adminclient.IsTemporary(err) && !hasFailed {
+			hasFailed = true
 			s.errOut.Say(terminal.Warn, "No response since %s. Trying again.", s.clock(s.now()))
 		}
-		if !sleep(ctx, wait) {
-			return err
-		}
+		return adminclient.IsTemporary(err)
+	})
+
+	if err == nil && hasFailed {
+		s.errOut.Say(terminal.Plain, "Reconnected to the server.")
 	}
+	return err
 }
 
-// sleep sleeps for d, and returns false if ctx is done first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}
+var sleep = realtime.Sleep

@@ -158,8 +158,19 @@ func lacksOwnQueue(err error) bool {
 // withRetry retries call with backoff while the server is unavailable or the queue is missing. It
 // registers the worker again before each retry.
 func (w *worker) withRetry(ctx context.Context, call func() error) error {
-	err := call()
-	for wait := adminclient.MinBackoff; ctx.Err() == nil; wait = min(2*wait, adminclient.MaxBackoff) {
+	mustJoin := false
+	attempt := func() error {
+		if mustJoin {
+			if _, err := w.join(ctx); err != nil {
+				return err
+			}
+			w.log.noteConnection(nil)
+		}
+		mustJoin = true
+		return call()
+	}
+
+	return adminclient.Retry(ctx, attempt, func(err error, _ time.Duration) bool {
 		code := adminclient.CodeOf(err)
 		switch {
 		case lacksOwnQueue(err):
@@ -171,18 +182,10 @@ func (w *worker) withRetry(ctx context.Context, call func() error) error {
 		case w.joined.Consumer != "" && adminclient.IsForeignNotFound(err): // the address has worked, so a balancer lacks a node
 			w.log.noteConnection(err)
 		case code != relay.CodeNoWorker:
-			return err
+			return false
 		}
-
-		sleep(ctx, wait)
-		if _, err = w.join(ctx); err != nil {
-			continue
-		}
-
-		w.log.noteConnection(nil)
-		err = call()
-	}
-	return err
+		return true
+	})
 }
 
 // waitingText returns the warning that the worker's queue does not exist, with hints at likely mistakes.

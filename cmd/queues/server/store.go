@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/base/realtime"
 	"queues/engine/monitor/diagnose"
 	"queues/engine/store/encryption"
 	"queues/engine/store/postgres"
@@ -149,10 +150,8 @@ func (s *Server) openPostgres(ctx context.Context, wakeups *engine.Wakeups) (*po
 			s.log.LogAttrs(ctx, slog.LevelWarn, "waiting for the database", slog.String("store", s.dataLocation()),
 				slog.String("at_most", databaseWait.String()), slog.Any("error", err))
 		}
-		select {
-		case <-ctx.Done():
+		if !realtime.Sleep(ctx, 500*time.Millisecond) {
 			return nil, err
-		case <-time.After(500 * time.Millisecond):
 		}
 	}
 }

@@ -8,12 +8,7 @@ import (
 	"time"
 
 	"queues/engine"
-)
-
-// The range of the retry backoff after the record could not be read or written.
-const (
-	minRetryDelay = time.Second
-	maxRetryDelay = time.Minute
+	"queues/engine/internal/background"
 )
 
 // Options configure a [Service]. All are required.
@@ -128,42 +123,13 @@ func (s *Service) install(keys []key) {
 
 // notifications returns two channels that call for a refresh. The first is closed when the record or the
 // material changes, and the second when the database recovers and may have lost commits.
-func (s *Service) notifications() [2]<-chan struct{} {
-	return [2]<-chan struct{}{records.Watch(s.engine), s.engine.Notified(engine.FreeLeases)}
+func (s *Service) notifications() engine.Signals {
+	return engine.Signals{records.Watch(s.engine), s.engine.Notified(engine.FreeLeases)}
 }
 
-// watch refreshes the keys after each notification until ctx is canceled, and retries failures with
-// backoff. err is the result of the initial refresh.
-func (s *Service) watch(ctx context.Context, notifications [2]<-chan struct{}, err error) {
-	var retryDelay time.Duration
-	for ctx.Err() == nil {
-		if err != nil && retryDelay == 0 {
-			s.options.Log.Warn("cannot update the receipt handle secret; retrying", slog.Any("error", err))
-		}
-		if err == nil {
-			retryDelay = 0
-		} else {
-			retryDelay = min(max(2*retryDelay, minRetryDelay), maxRetryDelay)
-		}
-
-		await(ctx, notifications, retryDelay)
-		if ctx.Err() == nil {
-			notifications = s.notifications()
-			err = s.refresh(ctx, never)
-		}
-	}
-}
-
-// await waits for a notification, for at most limit unless that is zero.
-func await(ctx context.Context, notifications [2]<-chan struct{}, limit time.Duration) {
-	if limit > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, limit)
-		defer cancel()
-	}
-	select {
-	case <-ctx.Done():
-	case <-notifications[0]:
-	case <-notifications[1]:
-	}
+// watch refreshes the keys after each notification until ctx is canceled. err is the result of the initial refresh.
+func (s *Service) watch(ctx context.Context, notifications engine.Signals, err error) {
+	background.Follow(ctx, notifications, err, s.notifications, func() error { return s.refresh(ctx, never) }, func(err error) {
+		s.options.Log.Warn("cannot update the receipt handle secret; retrying", slog.Any("error", err))
+	})
 }

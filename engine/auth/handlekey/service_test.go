@@ -239,7 +239,7 @@ func TestKeysThatTheStoreLacksAreStoredLater(t *testing.T) {
 		}
 
 		cl.full.Store(false)
-		time.Sleep(maxRetryDelay)
+		time.Sleep(time.Minute) // the longest pause between retries
 		synctest.Wait()
 		cl.start(accessKeys("a")).wantAccepts(handle, true)
 

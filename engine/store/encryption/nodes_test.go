@@ -50,7 +50,7 @@ func TestFullDiskDoesNotPreventAStart(t *testing.T) {
 		q := n.queue("q", "")
 		n.wantSendsRejected(q, engine.Unavailable)
 		n.below.full.Store(false)
-		time.Sleep(minRetryDelay)
+		time.Sleep(time.Second) // the first retry
 		synctest.Wait()
 		wantEqual(t, "the number of data keys", len(n.records(recordKind)), 2)
 		n.send(q, "m")

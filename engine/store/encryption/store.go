@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"queues/engine"
+	"queues/engine/internal/background"
 )
 
 // Options configure a [Store].
@@ -143,44 +143,17 @@ func (s *Store) wake(queues ...engine.QueueID) {
 	s.options.Wakeups.Report(reports)
 }
 
-// notifications returns channels that signal that the stored data keys may have changed, either through
-// another node or because the database has reconnected and may have lost commits.
-func (s *Store) notifications() [2]<-chan struct{} {
-	return [2]<-chan struct{}{s.options.Wakeups.Notified(engine.RecordsOf(recordKind)), s.options.Wakeups.Notified(engine.FreeLeases)}
+// notifications returns channels that signal that the stored data keys may have changed, through the key
+// file or another node, or because the database has reconnected and may have lost commits.
+func (s *Store) notifications() engine.Signals {
+	return engine.Signals{s.options.Wakeups.Notified(engine.RecordsOf(recordKind)), s.options.Wakeups.Notified(engine.FreeLeases), s.reloaded}
 }
 
-// The delays of retries after the data keys could not be read or stored.
-const (
-	minRetryDelay = time.Second
-	maxRetryDelay = time.Minute
-)
-
-// watch keeps the key ring and the stored data keys in sync until ctx is done, retrying with backoff. err
-// is the result of the initial attempt.
-func (s *Store) watch(ctx context.Context, notifications [2]<-chan struct{}, err error) {
+// watch keeps the key ring and the stored data keys in sync until ctx is done. err is the result of the initial attempt.
+func (s *Store) watch(ctx context.Context, notifications engine.Signals, err error) {
 	defer close(s.done)
-	for retryDelay := time.Duration(0); ctx.Err() == nil; {
-		wait := ctx
-		cancel := func() {}
-		if err == nil {
-			retryDelay = 0
-		} else {
-			if retryDelay == 0 {
-				s.options.Log.Warn("cannot bring the data keys up to date; trying again", slog.Any("error", err))
-			}
-			retryDelay = min(max(2*retryDelay, minRetryDelay), maxRetryDelay)
-			wait, cancel = context.WithTimeout(ctx, retryDelay)
-		}
-
-		select {
-		case <-wait.Done():
-		case <-s.reloaded:
-		case <-notifications[0]:
-		case <-notifications[1]:
-		}
-		cancel()
-
-		notifications = s.notifications()
-		err = s.withKeyLock(ctx, s.loadDataKeys, s.ensureDataKeys, s.sealSubscriptions)
-	}
+	refresh := func() error { return s.withKeyLock(ctx, s.loadDataKeys, s.ensureDataKeys, s.sealSubscriptions) }
+	background.Follow(ctx, notifications, err, s.notifications, refresh, func(err error) {
+		s.options.Log.Warn("cannot bring the data keys up to date; trying again", slog.Any("error", err))
+	})
 }

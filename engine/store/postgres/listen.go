@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/base/realtime"
 )
 
 const (
@@ -80,7 +81,7 @@ func (l *listener) run(ctx context.Context) {
 			}
 			pause = min(quietWait<<min(l.undelivered-1, 10), longestRelisten)
 		}
-		sleep(ctx, pause)
+		realtime.Sleep(ctx, pause)
 		if ctx.Err() != nil {
 			return
 		}

@@ -145,14 +145,6 @@ func after(d time.Duration) <-chan time.Time {
 	return time.After(d) //nolint:forbidigo // nodes hear of each other in real time
 }
 
-// sleep waits for d in real time, or until ctx is done.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-after(d):
-	}
-}
-
 // elapsed reports whether now is at least span after since. It also reports true if the clock has gone
 // backward.
 func elapsed(since, now, span int64) bool { return now-since >= span || now < since }

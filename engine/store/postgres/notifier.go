@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"queues/engine"
+	"queues/engine/base/realtime"
 )
 
 // notifySQL commits asynchronously, because NOTIFY holds a server-wide lock until the commit completes.
@@ -128,7 +129,7 @@ func (n *node) publish(ctx context.Context) {
 			n.notifier.add(b.about, b.reports)
 			pause = heartbeatInterval
 		}
-		sleep(ctx, pause)
+		realtime.Sleep(ctx, pause)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"queues/engine/base/realtime"
 )
 
 const (
@@ -114,7 +116,7 @@ func (p *pool) grow() {
 	if err == nil {
 		p.put(c)
 	} else {
-		sleep(p.ctx, redialPause)
+		realtime.Sleep(p.ctx, redialPause)
 	}
 
 	p.change(func() {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"queues/engine/base/realtime"
 )
 
 const (
@@ -153,7 +155,7 @@ func (d *driver) followPromotion() {
 
 	d.pool.background(func(ctx context.Context) {
 		defer d.dialer.searching.Store(false)
-		defer sleep(ctx, time.Second)
+		defer realtime.Sleep(ctx, time.Second)
 
 		config, err := d.dialer.config()
 		if err != nil {

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"queues/engine/base/realtime"
 )
 
 const (
@@ -39,7 +41,7 @@ func (d *driver) awaitPropagation(ctx context.Context, revision int64) {
 			return
 		}
 
-		sleep(ctx, pause)
+		realtime.Sleep(ctx, pause)
 	}
 }
 

@@ -61,6 +61,59 @@ type reserve struct {
 	busy    atomic.Bool
 }
 
+// reserveState is the state of the cluster's disk reserve. A full disk leads from the first two states to
+// reserveStopping. Both a refill that fits and a vacuum that has freed space lead back.
+type reserveState int
+
+const (
+	// reserveHeld means that new data is accepted, and that the reserve has the size that the tables call for.
+	reserveHeld reserveState = iota
+	// reserveShort means that new data is accepted, and that the reserve must grow.
+	reserveShort
+	// reserveStopping means that new data is rejected, but that a node may not have noticed yet.
+	reserveStopping
+	// reserveReleasing means that all nodes reject new data, so that the reserve can be dropped.
+	reserveReleasing
+	// reserveReleased means that consumers use the reserve's space, and that the nodes wait for room to refill it.
+	reserveReleased
+)
+
+// reserveStatus is what the database says about the reserve.
+type reserveStatus struct {
+	state reserveState
+	// held and wanted are the reserve's actual and proper size, in bytes.
+	held   int64
+	wanted int64
+	// mayRefill is true if no node has tried a refill recently.
+	mayRefill bool
+}
+
+func (s reserveStatus) isDraining() bool { return s.state != reserveHeld && s.state != reserveShort }
+
+// readReserve returns [pgx.ErrNoRows] if the row of full_disk is missing.
+func readReserve(ctx context.Context, c *conn) (s reserveStatus, _ error) {
+	var draining, mayRelease bool
+	var tables int64
+	if err := c.QueryRow(ctx, readReserveSQL, releaseDelay).Scan(&draining, &mayRelease, &s.mayRefill, &s.held, &tables); err != nil {
+		return reserveStatus{}, err
+	}
+
+	s.wanted = reserveFor(tables)
+	switch {
+	case !draining && s.held >= s.wanted:
+		s.state = reserveHeld
+	case !draining:
+		s.state = reserveShort
+	case !mayRelease:
+		s.state = reserveStopping
+	case s.held > 0:
+		s.state = reserveReleasing
+	default:
+		s.state = reserveReleased
+	}
+	return s, nil
+}
+
 // loadDraining loads, at startup, whether the cluster is rejecting new data because of a full disk.
 // Otherwise a new node could fill the space released from the reserve.
 func (d *driver) loadDraining(ctx context.Context, c *conn) error {
@@ -97,9 +150,7 @@ func (d *driver) stepReserve(ctx context.Context, c *conn) error {
 		r.needed.Store(false)
 	}
 
-	var draining, mayRelease, mayRefill bool
-	var held, tables int64
-	err := c.QueryRow(ctx, readReserveSQL, releaseDelay).Scan(&draining, &mayRelease, &mayRefill, &held, &tables)
+	status, err := readReserve(ctx, c)
 	if errors.Is(err, pgx.ErrNoRows) {
 		// Somebody has deleted the row of full_disk, perhaps to end the draining. Create it again.
 		_, err = c.Exec(ctx, insertFullDiskSQL)
@@ -109,18 +160,16 @@ func (d *driver) stepReserve(ctx context.Context, c *conn) error {
 		return err
 	}
 
-	d.setDraining(draining)
-	wanted := reserveFor(tables)
-	switch {
-	case !draining && held >= wanted:
+	d.setDraining(status.isDraining())
+	switch status.state {
+	case reserveHeld:
 		r.settled.Store(true)
-	case mayRelease && held > 0:
-		_, err := d.resizeReserve(ctx, c, 0, "")
-		return err
-	case mayRefill:
-		return d.refillReserve(ctx, c, wanted, held, draining)
+	case reserveReleasing:
+		_, err = d.resizeReserve(ctx, c, 0, "")
+	case reserveShort, reserveStopping, reserveReleased:
+		err = d.refillReserve(ctx, c, status)
 	}
-	return nil
+	return err
 }
 
 // reserveFor returns the reserve size for message tables of the given size, both in bytes. It rounds down
@@ -143,11 +192,15 @@ func (d *driver) setDraining(draining bool) {
 	}
 }
 
-// refillReserve tries to grow the reserve from held to wanted bytes, unless a node has tried recently. If
+// refillReserve tries to grow the reserve to its proper size, unless a node has tried recently. If
 // enough space is available, the cluster accepts new data again.
-func (d *driver) refillReserve(ctx context.Context, c *conn, wanted, held int64, draining bool) error {
+func (d *driver) refillReserve(ctx context.Context, c *conn, status reserveStatus) error {
+	if !status.mayRefill {
+		return nil
+	}
+
 	pause := refillPause
-	if draining {
+	if status.isDraining() {
 		pause = drainingRefillPause
 	}
 
@@ -159,7 +212,7 @@ func (d *driver) refillReserve(ctx context.Context, c *conn, wanted, held int64,
 		return nil
 	}
 
-	done, err := d.resizeReserve(ctx, c, wanted, recoveredSQL)
+	done, err := d.resizeReserve(ctx, c, status.wanted, recoveredSQL)
 	if err != nil {
 		return err
 	}
@@ -167,12 +220,12 @@ func (d *driver) refillReserve(ctx context.Context, c *conn, wanted, held int64,
 	switch {
 	case done:
 		return nil
-	case draining:
-		return d.reuseTables(ctx, c, wanted)
+	case status.isDraining():
+		return d.reuseTables(ctx, c, status.wanted)
 	}
 
 	// After a move, a restore or a failover, the tables are large and there is no reserve yet.
-	_, err = d.refillInPart(ctx, c, wanted, held, "")
+	_, err = d.refillInPart(ctx, c, status.wanted, status.held, "")
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"queues/engine"
+	"queues/engine/base/realtime"
 	"queues/engine/store/internal/rules"
 )
 
@@ -54,7 +55,7 @@ func (d *driver) watch(work context.Context) {
 			d.pool.background(d.examine)
 		}
 		d.followPromotion()
-		sleep(work, watchPause)
+		realtime.Sleep(work, watchPause)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"queues/compat"
 	"queues/compat/topics"
 	"queues/engine"
@@ -40,7 +42,7 @@ type request struct {
 	// replaced has the current values of the fields that an edit changes.
 	replaced map[string]any
 	// held is the semaphore in which the request has a slot, if any.
-	held semaphore
+	held *semaphore.Weighted
 	// urls caches the results of endpointOf by subscription ID.
 	urls map[string]string
 	// bodies limits how much the request decodes, and decodedBytes counts the decoded text in its response.

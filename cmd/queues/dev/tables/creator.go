@@ -16,6 +16,7 @@ import (
 
 	"queues/compat/queuefile"
 	"queues/engine"
+	"queues/engine/base/realtime"
 	"queues/gateway/awsapi"
 )
 
@@ -182,8 +183,8 @@ func (c *Creator) createWhenReachable(ctx context.Context, r Resource) (isNew bo
 		if attempt == 1 && ctx.Err() == nil {
 			c.log.Info("waiting for the emulator", slog.String("url", c.forwarder.Target(r.Service).String()))
 		}
-		if err := pause(ctx); err != nil {
-			return false, err
+		if !realtime.Sleep(ctx, pollInterval) {
+			return false, ctx.Err()
 		}
 	}
 }
@@ -201,14 +202,4 @@ func (c *Creator) create(ctx context.Context, r Resource) (isNew bool, err error
 
 func (c *Creator) warn(format string, args ...any) {
 	c.log.Warn("warning about a table or bucket", slog.String("note", fmt.Sprintf(format, args...)))
-}
-
-// pause waits for pollInterval, or returns the error of ctx.
-func pause(ctx context.Context) error {
-	select {
-	case <-time.After(pollInterval):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"queues/compat/queuefile"
+	"queues/engine/base/realtime"
 )
 
 // description is the part of DescribeTable's result that we use.
@@ -62,7 +63,7 @@ func (c *Creator) awaitTable(ctx context.Context, table Resource) (queuefile.Tab
 			return described.TableSchema, nil
 		}
 
-		if pause(ctx) != nil {
+		if !realtime.Sleep(ctx, pollInterval) {
 			return queuefile.TableSchema{}, fmt.Errorf("its status is still CREATING after %s", createTimeout)
 		}
 	}

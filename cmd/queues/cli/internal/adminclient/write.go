@@ -11,6 +11,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"queues/engine/base/realtime"
 )
 
 // Request is a call with a JSON body.
@@ -100,18 +102,26 @@ func (c *Client) send(ctx context.Context, r Request, response any) error {
 	return c.Call(ctx, r.Method, r.Path, r.Query, body, response)
 }
 
-// retryWhileBusy repeats a call for a few seconds while the server rejects it as overloaded.
-func retryWhileBusy(ctx context.Context, call func() error) error {
-	for wait := MinBackoff; ctx.Err() == nil; wait *= 2 {
+// Retry repeats a call with growing pauses for as long as again reports true, and returns the call's last error. Again
+// gets each error and the pause that would follow it. Retry stops when ctx ends.
+func Retry(ctx context.Context, call func() error, again func(err error, pause time.Duration) bool) error {
+	for pause := MinBackoff; ; pause = min(2*pause, MaxBackoff) {
 		err := call()
-		if !isBusy(err) || wait > MaxBackoff {
+		if err == nil || ctx.Err() != nil || !again(err, pause) || !realtime.Sleep(ctx, pause) {
 			return err
 		}
-
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
-		}
 	}
-	return context.Cause(ctx)
+}
+
+// retryWhileBusy repeats a call for a few seconds while the server rejects it as overloaded.
+func retryWhileBusy(ctx context.Context, call func() error) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+
+	err := Retry(ctx, call, func(err error, pause time.Duration) bool { return isBusy(err) && pause < MaxBackoff })
+	if isBusy(err) && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
 }
