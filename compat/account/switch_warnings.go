@@ -9,10 +9,14 @@ import (
 	"queues/engine/upstream"
 )
 
-// QueueWarnings returns the risks that an operator must accept before [Service.SwitchQueue]. It does not call AWS.
-func (s *Service) QueueWarnings(ctx context.Context, who engine.Principal, name engine.QueueName, p upstream.SwitchParams) ([]effects.Effect, error) {
+// QueueEffects returns the warnings that an operator must accept, and other effects of [Service.SwitchQueue]. It does not call AWS.
+func (s *Service) QueueEffects(ctx context.Context, who engine.Principal, name engine.QueueName, p upstream.SwitchParams) ([]effects.Effect, error) {
 	u, err := s.options.Upstreams.StatusToOperate(ctx, who, name)
 	if err != nil {
+		return nil, err
+	}
+
+	if err := checkRemovalsName(name.Name, p); err != nil {
 		return nil, err
 	}
 
@@ -22,7 +26,7 @@ func (s *Service) QueueWarnings(ctx context.Context, who engine.Principal, name 
 		if err != nil {
 			return nil, err
 		}
-		warnings = removalWarnings(state, u.Target, p)
+		warnings = removalEffects(state, u.Target, p)
 	}
 
 	switch {
@@ -46,14 +50,18 @@ func (s *Service) QueueWarnings(ctx context.Context, who engine.Principal, name 
 	return warnings, nil
 }
 
-// TopicWarnings returns the risks that an operator must accept before [Service.SwitchTopic]. It does not call AWS.
-func (s *Service) TopicWarnings(ctx context.Context, who engine.Principal, name topic.Name, p upstream.SwitchParams) ([]effects.Effect, error) {
+// TopicEffects returns the warnings that an operator must accept, and other effects of [Service.SwitchTopic]. It does not call AWS.
+func (s *Service) TopicEffects(ctx context.Context, who engine.Principal, name topic.Name, p upstream.SwitchParams) ([]effects.Effect, error) {
 	state, err := s.topicToSwitch(ctx, who, name, p.To)
 	if err != nil {
 		return nil, err
 	}
 
-	warnings := removalWarnings(state, stageOf(state), p)
+	if err := checkRemovalsName(name.Name, p); err != nil {
+		return nil, err
+	}
+
+	warnings := removalEffects(state, stageOf(state), p)
 	if p.SendersPaused {
 		warnings = append(warnings, pauseWarning)
 	}
@@ -62,16 +70,29 @@ func (s *Service) TopicWarnings(ctx context.Context, who engine.Principal, name 
 
 var pauseWarning = effects.Warning(upstream.CodeSendersPaused, "%s", upstream.PauseConditions)
 
-// removalWarnings returns a warning for each removal on AWS that a switch applies, if it repeats the current target.
-// Paused senders give a repeated switch another purpose.
-func removalWarnings(state upstream.Resource, target upstream.Stage, p upstream.SwitchParams) (warnings []effects.Effect) {
-	if p.To != target || p.SendersPaused {
+// checkRemovalsName returns InvalidUpstream if a switch accepts removals under another name than its resource's, as a pattern would.
+func checkRemovalsName(name string, p upstream.SwitchParams) error {
+	if p.AcceptRemovals == "" || p.AcceptRemovals == name {
+		return nil
+	}
+	return invalid("%s needs the name of one queue or topic, because it can delete that queue or topic, but got %.100q", AcceptRemovalsFlag, p.AcceptRemovals)
+}
+
+// removalEffects says what a switch that repeats the current target does about each removal on AWS.
+func removalEffects(state upstream.Resource, target upstream.Stage, p upstream.SwitchParams) (all []effects.Effect) {
+	if p.To != target {
 		return nil
 	}
 
 	for _, removed := range state.Missing {
-		warnings = append(warnings, effects.Loss(upstream.CodeRemoval+removed,
-			"Repeating the switch of the %s removes from this server what was removed on AWS: %s.", state.ResourceName, removed))
+		switch {
+		case p.AcceptRemovals == state.Name:
+			all = append(all, effects.Loss(upstream.CodeRemoval+removed,
+				"Repeating the switch of the %s removes from this server what was removed on AWS: %s.", state.ResourceName, removed))
+		case !p.SendersPaused: // paused senders give a repeated switch another purpose
+			all = append(all, effects.Note(upstream.CodeRemovalKept,
+				"The %s keeps what was removed on AWS: %s. To remove that from this server, add %s.", state.ResourceName, removed, AcceptRemovalsFlag))
+		}
 	}
-	return warnings
+	return all
 }

@@ -253,7 +253,7 @@ func (w *world) switchTopic(name string, to upstream.Stage) error {
 // acceptRemovals repeats the switch of a queue or topic that is in the given stage, and accepts what AWS has removed.
 func (w *world) acceptRemovals(kind upstream.ResourceType, name string, stage upstream.Stage) (err error) {
 	full := engine.QueueName{Namespace: home, Name: name}
-	p := upstream.SwitchParams{To: stage, AcceptRemovals: true}
+	p := upstream.SwitchParams{To: stage, AcceptRemovals: name}
 	if kind == upstream.TopicResource {
 		_, err = w.SwitchTopic(w.Context(), operator, topic.Name(full), p)
 	} else {

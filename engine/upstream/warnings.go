@@ -8,6 +8,8 @@ const (
 	CodeSendersPaused = "senders_paused"
 	// CodeRemoval starts the code of each removal on AWS that a switch repeats on this server.
 	CodeRemoval = "removal:"
+	// CodeRemovalKept is the code of the note that a repeated switch changes nothing, because it does not accept the removals.
+	CodeRemovalKept = "removal_kept"
 )
 
 // ConsumersWarning is for an operator who takes a queue out of Proxy.

@@ -249,6 +249,7 @@ func TestRepeatedSwitchAppliesARemovalOnlyWithItsFlag(t *testing.T) {
 
 	m.run(piped(""), "migrate switch jobs --to local --yes --force").wantExit(2, "the queue itself", "add --accept-removals")
 	m.run(typed(""), "migrate switch --queue * --to local --yes").wantExit(0, "Already in stage local")
+	m.run(typed(""), "migrate switch --queue * --to local --yes --accept-removals").wantExit(1, "needs the name of one queue or topic")
 	m.wantListed("jobs local")
 
 	m.run(typed(""), "migrate switch jobs --to local --accept-removals").wantExit(0, "Removed jobs from this server")

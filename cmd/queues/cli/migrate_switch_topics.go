@@ -55,7 +55,7 @@ func (c *migrateSwitchCommand) selectTopics(ctx context.Context, s *session) (na
 	var matched, finished []string
 	for _, t := range m.Topics {
 		matched = append(matched, t.Topic)
-		if t.Stage == upstream.Stage(c.To) {
+		if t.Stage == upstream.Stage(c.To) && !c.AcceptRemovals {
 			finished = append(finished, t.Topic)
 		} else {
 			names = append(names, t.Topic)
@@ -72,6 +72,10 @@ func (c *migrateSwitchCommand) tryTopic(ctx context.Context, s *session, name st
 	a.preview = &trial
 	preview, err := s.dryRun(ctx, a)
 	if err != nil {
+		return apitypes.Preview{}, err
+	}
+
+	if err := c.errRemovalKept(preview); err != nil {
 		return apitypes.Preview{}, err
 	}
 

@@ -2,14 +2,13 @@ package api
 
 import (
 	"slices"
-	"strings"
 
 	"queues/engine"
 	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
 )
 
-// The planners of a switch find its warnings without calling AWS. The checks that call AWS run once for each request,
+// The planners of a switch find its effects without calling AWS. The checks that call AWS run once for each request,
 // either in the details of the dry run or in the switch itself.
 
 func switchUpstream(r *request) (*action, error) {
@@ -19,37 +18,38 @@ func switchUpstream(r *request) (*action, error) {
 		return nil, err
 	}
 
-	p := switchParams(r, in)
-	warnings, err := r.api.options.Account.QueueWarnings(r.ctx, r.who, r.queue(), p)
+	params := switchParams(r, in)
+	effects, err := r.api.options.Account.QueueEffects(r.ctx, r.who, r.queue(), params)
 	if err != nil {
 		return nil, err
 	}
-	p.AcceptRemovals = hasRemovals(warnings)
 
-	details := func(preview apitypes.Preview) (any, error) {
-		p.DryRun = true
-		done, err := switchQueue(r, p)
-		if err != nil {
-			return nil, err
-		}
-		preview.Effects = append(switchNotes(done, in.To), preview.Effects...)
-		return apitypes.SwitchPreview{Switched: done, Preview: preview}, nil
-	}
 	return &action{
-		effects:    warnings,
+		effects:    effects,
 		resourceID: g.ID.String(),
-		details:    details,
-		apply:      func() (any, error) { return switchQueue(r, p) },
+		details:    func(preview apitypes.Preview) (any, error) { return previewQueueSwitch(r, params, preview) },
+		apply:      func() (any, error) { return runQueueSwitch(r, params) },
 	}, nil
 }
 
-func switchQueue(r *request, p upstream.SwitchParams) (apitypes.Switched, error) {
-	done, err := r.api.options.Account.SwitchQueue(r.ctx, r.who, r.queue(), p)
+func previewQueueSwitch(r *request, params upstream.SwitchParams, preview apitypes.Preview) (any, error) {
+	params.DryRun = true
+	done, err := runQueueSwitch(r, params)
+	if err != nil {
+		return nil, err
+	}
+
+	preview.Effects = append(switchNotes(done, params.To), preview.Effects...)
+	return apitypes.SwitchPreview{Switched: done, Preview: preview}, nil
+}
+
+func runQueueSwitch(r *request, params upstream.SwitchParams) (apitypes.Switched, error) {
+	done, err := r.api.options.Account.SwitchQueue(r.ctx, r.who, r.queue(), params)
 	if err != nil {
 		return apitypes.Switched{}, err
 	}
 
-	s, err := viewFor(r, 0)
+	view, err := viewFor(r, 0)
 	if err != nil {
 		return apitypes.Switched{}, err
 	}
@@ -58,19 +58,20 @@ func switchQueue(r *request, p upstream.SwitchParams) (apitypes.Switched, error)
 	if err != nil {
 		return apitypes.Switched{}, err
 	}
+	return switchedOf(view, done, ofSubscriptions), nil
+}
 
-	convert := func(done upstream.Switched) apitypes.Switched {
-		return apitypes.Switched{
-			Upstream: upstreamOf(s, done.Status, ofSubscriptions[done.Status.Queue]),
-			Findings: append([]upstream.Finding{}, done.Findings...),
-			Removed:  done.Removed,
-		}
+// switchedOf converts the result of a switch. ofSubscriptions has the dead-letter queues of each queue's subscriptions.
+func switchedOf(view *callerView, done upstream.Switched, ofSubscriptions map[engine.QueueName][]engine.QueueName) apitypes.Switched {
+	out := apitypes.Switched{
+		Upstream: upstreamOf(view, done.Status, ofSubscriptions[done.Status.Queue]),
+		Findings: append([]upstream.Finding{}, done.Findings...),
+		Removed:  done.Removed,
 	}
-	out := convert(done)
 	for _, dead := range done.DeadLetterQueues {
-		out.DeadLetterQueues = append(out.DeadLetterQueues, convert(dead))
+		out.DeadLetterQueues = append(out.DeadLetterQueues, switchedOf(view, dead, ofSubscriptions))
 	}
-	return out, nil
+	return out
 }
 
 // switchNotes describes the result of a switch's dry run.
@@ -94,56 +95,59 @@ func switchTopic(r *request) (*action, error) {
 		return nil, err
 	}
 
-	p := switchParams(r, in)
-	warnings, err := r.api.options.Account.TopicWarnings(r.ctx, r.who, r.topic(), p)
+	params := switchParams(r, in)
+	effects, err := r.api.options.Account.TopicEffects(r.ctx, r.who, r.topic(), params)
 	if err != nil {
 		return nil, err
 	}
-	p.AcceptRemovals = hasRemovals(warnings)
 
 	g, err := r.openTopic(engine.ActionConfigure)
 	if err != nil {
 		return nil, err
 	}
 
-	run := func() (apitypes.TopicSwitched, error) {
-		done, err := r.api.options.Account.SwitchTopic(r.ctx, r.who, r.topic(), p)
-		if err != nil {
-			return apitypes.TopicSwitched{}, err
-		}
-		return apitypes.TopicSwitched{
-			Topic:    r.topic().Name,
-			Stage:    in.To,
-			Findings: append([]upstream.Finding{}, done.Findings...),
-			Removed:  done.Removed,
-		}, nil
-	}
-	details := func(preview apitypes.Preview) (any, error) {
-		p.DryRun = true
-		done, err := run()
-		if err != nil {
-			return nil, err
-		}
-		preview.Effects = append(preview.Effects, findingNotes(done.Findings)...)
-		return apitypes.TopicSwitchPreview{TopicSwitched: done, Preview: preview}, nil
-	}
 	return &action{
-		effects:    warnings,
+		effects:    effects,
 		resourceID: g.ID.String(),
-		details:    details,
-		apply:      func() (any, error) { return run() },
+		details:    func(preview apitypes.Preview) (any, error) { return previewTopicSwitch(r, params, preview) },
+		apply:      func() (any, error) { return runTopicSwitch(r, params) },
+	}, nil
+}
+
+func previewTopicSwitch(r *request, params upstream.SwitchParams, preview apitypes.Preview) (any, error) {
+	params.DryRun = true
+	done, err := runTopicSwitch(r, params)
+	if err != nil {
+		return nil, err
+	}
+
+	preview.Effects = append(preview.Effects, findingNotes(done.Findings)...)
+	return apitypes.TopicSwitchPreview{TopicSwitched: done, Preview: preview}, nil
+}
+
+func runTopicSwitch(r *request, params upstream.SwitchParams) (apitypes.TopicSwitched, error) {
+	done, err := r.api.options.Account.SwitchTopic(r.ctx, r.who, r.topic(), params)
+	if err != nil {
+		return apitypes.TopicSwitched{}, err
+	}
+
+	return apitypes.TopicSwitched{
+		Topic:    r.topic().Name,
+		Stage:    params.To,
+		Findings: append([]upstream.Finding{}, done.Findings...),
+		Removed:  done.Removed,
 	}, nil
 }
 
 // switchParams audits the request for a switch, and returns its parameters.
 func switchParams(r *request, in apitypes.Switch) upstream.SwitchParams {
 	r.audit("to %.20q, force %t, senders paused %t", in.To, in.Force, in.SendersPaused)
-	return upstream.SwitchParams{To: in.To, Force: in.Force, SendersPaused: in.SendersPaused}
-}
-
-// hasRemovals reports whether a switch applies removals on AWS. It runs only if the caller has accepted each of them.
-func hasRemovals(warnings []apitypes.Effect) bool {
-	return slices.ContainsFunc(warnings, func(w apitypes.Effect) bool { return strings.HasPrefix(w.Code, upstream.CodeRemoval) })
+	return upstream.SwitchParams{
+		To:             in.To,
+		Force:          in.Force,
+		SendersPaused:  in.SendersPaused,
+		AcceptRemovals: in.AcceptRemovals,
+	}
 }
 
 func findingNotes(findings []upstream.Finding) (notes []apitypes.Effect) {
