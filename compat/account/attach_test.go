@@ -210,7 +210,7 @@ func TestStatusLeadsThroughTheMigration(t *testing.T) {
 			}
 		}
 
-		wantNext("queues migrate switch jobs --to pull", "", "")
+		wantNext("queues migrate switch jobs --to local", "", "")
 		w.must(w.switchQueue("jobs", upstream.Pull))
 		wantNext("queues migrate switch jobs --to local", "", "")
 		w.must(w.switchQueue("jobs", upstream.Local))

@@ -60,7 +60,7 @@ func (w *world) wantStaysInProxy(name, reason string) {
 // wantLeavesProxy checks that the status advises the switch of a queue, and that it needs no force.
 func (w *world) wantLeavesProxy(name string) {
 	w.Helper()
-	want := "queues migrate switch " + name + " --to pull"
+	want := "queues migrate switch " + name + " --to local"
 	if blockers, next := w.adviceFor(name); next != want {
 		w.Errorf("the status advises %q with the blockers %q, want %q", next, blockers, want)
 	}

@@ -17,6 +17,8 @@ import (
 type Detached struct {
 	// RemovedTopics names the topics in Proxy, whose local copies are deleted.
 	RemovedTopics []string
+	// QueuesInProxy names the queues whose messages stay on AWS.
+	QueuesInProxy []string
 	// SyncFailures has a sentence for a failure of the whole last sync, and for each local topic that the sync has not
 	// brought up to date.
 	SyncFailures []string
@@ -122,6 +124,12 @@ func (s *Service) CheckDetach(ctx context.Context, who engine.Principal, force b
 	}
 	plan.NotImported = s.notImported(queues, topics)
 	plan.Outdated = s.outdatedCopies(plan.NotImported)
+
+	for _, u := range s.options.Upstreams.All() {
+		if u.Queue.Namespace == a.Namespace() && u.Stage == upstream.Proxy {
+			plan.QueuesInProxy = append(plan.QueuesInProxy, u.Queue.Name)
+		}
+	}
 	return plan, nil
 }
 

@@ -146,8 +146,9 @@ func TestForceAcceptsTheRisksOfPulling(t *testing.T) {
 	attached(t, func(w *world) {
 		w.app.must(setOnJobs(strings.Replace(redriveToDead, ":3", ":1", 1)))
 		w.app.must("sqs:CreateQueue {'QueueName':'slow.fifo','Attributes':{'FifoQueue':'true','DelaySeconds':'5'}}")
+		next := map[string]string{"jobs": "jobs --to local --force", "slow.fifo": "slow.fifo --to pull --force"}
 		for name, risk := range map[string]string{"jobs": "dead-letter a batch", "slow.fifo": "delayed twice"} {
-			w.wantText(w.status().Queues, name+" --to pull --force")
+			w.wantText(w.status().Queues, next[name])
 			w.wantText(w.switchQueue(name, upstream.Pull), risk)
 			done, err := w.SwitchQueue(w.Context(), operator, engine.QueueName{Namespace: home, Name: name}, upstream.SwitchParams{To: upstream.Pull, Force: true})
 			w.must(err)

@@ -21,7 +21,7 @@ func TestAdviceForDeadLettersFollowsTheirSources(t *testing.T) {
 	attached(t, func(w *world) {
 		w.must(w.switchQueue("jobs", upstream.Local))
 		w.deadLetter("poison")
-		w.wantNext("dead", "queues migrate switch dead --to pull")
+		w.wantNext("dead", "queues migrate switch dead --to local")
 		w.must(w.switchQueue("jobs", upstream.Proxy))
 		w.wantNext("dead", "queues migrate return dead")
 	})

@@ -30,6 +30,8 @@ func (u upstreamState) equal(o upstreamState) bool {
 	return sameStage && sameMessages && slices.Equal(u.notices, o.notices)
 }
 
+func (u upstreamState) forwardsSends() bool { return u.stage != "" && u.stage != upstream.Local }
+
 // upstreamsAt returns the stage and notices of each upstream, or nil if there are no upstreams.
 func (mon *Monitor) upstreamsAt(now time.Time) (all map[engine.QueueID]upstreamState) {
 	if mon.Upstreams == nil {

@@ -52,17 +52,21 @@ func (s *Service) CheckPulled(ctx context.Context, q *engine.Queue, operation, r
 	if err != nil {
 		return err
 	}
-	if !current.pulls() {
+	if !current.exists() || current.Stage == Proxy {
 		return nil
 	}
 
-	d, err := retryingClient{l.remote()}.Describe(ctx)
+	var d Description
+	if err = l.checkUsable(current); err == nil {
+		d, err = retryingClient{l.remote()}.Describe(ctx)
+	}
+
 	var reason string
 	switch {
-	case errors.Is(err, ErrMissing), err != nil && current.Stage == Local: // a local queue works without its upstream
+	case errors.Is(err, ErrMissing):
 		return nil
 	case err != nil:
-		reason = "cannot be read: " + strings.TrimSuffix(textOf(err), ".")
+		reason = fmt.Sprintf("cannot be read, so its messages could arrive after %s: %s", operation, strings.TrimSuffix(textOf(err), "."))
 	case total(d.Counts) > 0:
 		reason = fmt.Sprintf("still reports messages (%d), which would arrive after %s: %s, or wait until they have been pulled", total(d.Counts), operation, remedy)
 	default:

@@ -75,7 +75,7 @@ func TestMoveTaskIsRejectedWhileDeadLettersWaitUpstream(t *testing.T) {
 	})
 }
 
-func TestOnlyALocalQueueCanBePurgedDuringAnOutage(t *testing.T) {
+func TestPurgeIsRejectedDuringAnOutage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		n := w.start()
 		local, _ := n.pair("q", nil)
@@ -84,6 +84,11 @@ func TestOnlyALocalQueueCanBePurgedDuringAnOutage(t *testing.T) {
 
 		w.wantError(local.open(engine.ActionPurge).Purge(w.Context()), engine.NotLocal, "in the stage pull, and its upstream cannot be read")
 		n.completeSwitch("q", upstream.Local)
+		w.wantError(local.open(engine.ActionPurge).Purge(w.Context()), engine.NotLocal, "in the stage local, and its upstream cannot be read")
+
+		// A deleted upstream has no messages.
+		w.aws.SetHook(nil)
+		w.aws.Delete("q")
 		w.check(local.open(engine.ActionPurge).Purge(w.Context()))
 	})
 }

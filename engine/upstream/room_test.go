@@ -486,3 +486,22 @@ func TestPulledMessagesDoNotCountOnBothSides(t *testing.T) {
 		wantTotal()
 	})
 }
+
+func TestFIFOBacklogBeyondTheLimitReturnsWithStuckConsumers(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Queue = 40_000
+		n := w.start()
+		local, remote := n.pair("q.fifo", nil)
+		local.wantReceive("")
+		backlog := numberedBodies("a", 100, 1000)
+		local.send(backlog)
+
+		n.completeSwitch("q.fifo", upstream.Pull)
+		time.Sleep(5 * time.Minute)
+		remote.wantCount(0)
+
+		n.completeSwitch("q.fifo", upstream.Proxy)
+		n.wantReturn("q.fifo", true, 100, 0)
+		remote.wantDrain(backlog)
+	})
+}

@@ -100,3 +100,93 @@ func TestErasurePromisesNoDeletionInProxy(t *testing.T) {
 
 	m.run(piped(""), "purge jobs* --where kind=bad --dry-run").wantExit(0, "0 messages in 0 queues", "in the stage proxy")
 }
+
+func TestAttachedQueueTakesTheSettingsOfItsUpstream(t *testing.T) {
+	m := newMove(t)
+	const onAWS = `{"QueueName":%q,"Attributes":{"VisibilityTimeout":"900","DelaySeconds":"600","MessageRetentionPeriod":"1209600"}}`
+	m.aws.sqs("CreateQueue", onAWS, "jobs")
+	m.aws.sqs("CreateQueue", onAWS, "declared")
+	m.mustRun("create jobs")
+	wantSettings := func(queue string, visibility float64) {
+		t.Helper()
+		var shown struct {
+			Queue struct{ Settings map[string]any }
+		}
+		m.run(piped(""), "show "+queue).wantExit(0).decode(&shown)
+		for name, want := range map[string]float64{"visibilityTimeoutSeconds": visibility, "delaySeconds": 600, "retentionSeconds": 1209600} {
+			if got := shown.Queue.Settings[name]; got != want {
+				t.Errorf("%s has the %s %v, want %v", queue, name, got, want)
+			}
+		}
+	}
+
+	m.run(typed(""), "migrate attach --profile work --upstream-region us-east-1 jobs", m.urlOf("jobs")).
+		wantExit(0, "VisibilityTimeout changes from 30 to 900", "DelaySeconds changes from 0 to 600")
+	wantSettings("jobs", 900)
+
+	file := "queues: {declared: {attributes: {VisibilityTimeout: 60}, upstream: {profile: work, region: us-east-1, url: '" + m.urlOf("declared") + "'}}}"
+	for range 2 {
+		m.applyConfig(file).wantExit(0)
+		wantSettings("declared", 60)
+	}
+}
+
+func TestRedriveFailsWhileDeadLettersRemainUpstream(t *testing.T) {
+	m := newMove(t, "dead", "jobs")
+	m.add("dead")
+	m.poll("dead")
+	m.aws.mustRun("send dead --delay 10m later")
+	m.mustRun("migrate switch dead --to local --yes", "send dead here")
+
+	m.run(piped(""), "redrive dead --to jobs --yes").wantExit(1, "the upstream of dead had 1 more")
+
+	m.wantVisible("jobs", 1)
+}
+
+func TestSwitchReturnsIfTheQueueHasNoRoom(t *testing.T) {
+	m := newMove(t)
+	m.fixture = startFixture(t, server.Config{Sync: "off", EncryptionKeys: newKeyFile(t), MaxQueueBytes: 4000}, "jobs")
+	m.pollsUpstreams = true
+	m.aws.mustRun("create jobs")
+	m.add("jobs")
+	m.poll("jobs")
+	m.aws.mustRun("send jobs " + strings.Repeat("x", 5000))
+	m.mustRun("migrate switch jobs --to pull --yes")
+	polltest.Until(t, "the message is pulled", func() bool {
+		return strings.Contains(m.run(piped(""), "migrate status").out.String(), `"localMessages":1`)
+	})
+
+	m.run(piped(""), "migrate switch jobs --to local --yes").wantExit(1, "stays in the stage pull", "--max-queue-bytes")
+}
+
+func TestPullStopsAtItsLimit(t *testing.T) {
+	m := newMove(t)
+	m.fixture = startFixture(t, server.Config{Sync: "off", EncryptionKeys: newKeyFile(t), MaxPullBytes: 4000}, "jobs")
+	m.pollsUpstreams = true
+	m.aws.mustRun("create jobs")
+	m.add("jobs")
+	m.poll("jobs")
+	for range 15 {
+		m.aws.mustRun("send jobs " + strings.Repeat("x", 1000))
+	}
+
+	m.mustRun("migrate switch jobs --to pull --yes")
+
+	polltest.Until(t, "the status reports that the pull has stopped", func() bool {
+		m.clock.Advance(time.Second)
+		return strings.Contains(m.run(piped(""), "migrate status").out.String(), "--max-pull-bytes")
+	})
+	m.aws.wantVisible("jobs", 5)
+}
+
+func TestMissingKeyDoesNotFailTheSendsOfAQueueInProxy(t *testing.T) {
+	m := newMoveWithKeys(t)
+	m.aws.sqs("CreateQueue", `{"QueueName":"jobs","Attributes":{"KmsMasterKeyId":"arn:aws:kms:us-east-1:000000000000:key/1234abcd"}}`)
+	m.mustRun("migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr(), "send jobs a")
+
+	if said := m.run(typed(""), "status").out.String(); strings.Contains(said, "Sends fail") {
+		t.Errorf("the status is %q, want no claim that sends fail", said)
+	}
+	m.run(typed(""), "migrate check").wantExit(1, "queues admin encryption create 1234abcd")
+	m.run(piped(""), "migrate detach --yes").wantExit(0, "still in proxy: jobs")
+}

@@ -74,7 +74,6 @@ func TestSummaryGroupsProblemsAndAdvisesOnlyReadyResources(t *testing.T) {
 		}
 	}
 	want := []string{
-		"migrate switch --queue 'jobs-0,jobs-1,jobs-2,jobs-3' --to pull",
 		"migrate switch --queue 'jobs-0,jobs-1,jobs-2,jobs-3' --to local",
 		"migrate switch --topic 'news-0,news-1,news-2,news-3' --to local",
 	}

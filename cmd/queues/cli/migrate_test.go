@@ -211,7 +211,7 @@ func TestAdviceUsesTheSettingsOfASingleUpstream(t *testing.T) {
 	m.aws.applyConfig("queues: {dead: , jobs: {redrive: {deadLetterQueue: dead, maxReceiveCount: 2}}}").wantExit(0)
 	m.add("jobs")
 	m.poll("jobs")
-	m.run(typed(""), "migrate status").wantExit(0).wantLastLine("Next: queues migrate switch jobs --to pull --force")
+	m.run(typed(""), "migrate status").wantExit(0).wantLastLine("Next: queues migrate switch jobs --to local --force")
 }
 
 func TestQueueWithoutAKnownConsumerStaysInProxy(t *testing.T) {
@@ -259,7 +259,7 @@ func TestRollbackIncludesTheDeadLetterQueueOfASubscription(t *testing.T) {
 	m.wantListed("undelivered proxy")
 
 	m.run(typed(""), "migrate switch jobs --to local --yes").wantExit(0)
-	m.run(typed(""), "migrate status undelivered").wantExit(0, "Next: queues migrate switch undelivered --to pull")
+	m.run(typed(""), "migrate status undelivered").wantExit(0, "Next: queues migrate switch undelivered --to local")
 }
 
 func TestSingleDeadLetterQueueWaitsForASourceThatOnlyTheUpstreamNames(t *testing.T) {
@@ -312,7 +312,7 @@ func TestAccountIsMigratedAcrossARestore(t *testing.T) {
 	m.run(typed(""), attach).wantExit(0, "with 1 queue and 1 topic")
 	m.poll("jobs")
 
-	m.run(typed(""), "migrate status").wantExit(0, "Next: queues migrate switch jobs --to pull", "The queue jobs is not local.").wantRow("news proxy")
+	m.run(typed(""), "migrate status").wantExit(0, "Next: queues migrate switch jobs --to local", "The queue jobs is not local.").wantRow("news proxy")
 	m.run(typed(""), "topic publish news forwarded").wantExit(0, "Published to news on AWS")
 	m.aws.wantVisible("jobs", 1)
 	m.sqs("CreateQueue", `{"QueueName":"new"}`)

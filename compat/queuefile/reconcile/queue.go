@@ -14,6 +14,7 @@ import (
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/engine/topic"
+	"queues/engine/upstream"
 	"queues/protocol"
 )
 
@@ -33,6 +34,8 @@ type queueStep struct {
 	// skipsUpstream is true if the file still has an upstream that was removed by hand.
 	setsUpstream  bool
 	skipsUpstream bool
+	// upstreamSettings are what the queue takes from a new upstream.
+	upstreamSettings []upstream.SettingChange
 	// seeds is true if the file's messages are to be sent.
 	seeds bool
 	// grants are the topics that the queue must allow although the file gives it no policy. newGrants

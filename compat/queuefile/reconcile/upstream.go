@@ -57,9 +57,11 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 	want = jsonOf(declared.Address)
 	if have == nil && p.records[s.id].Settings[keyUpstream] != want {
 		// Other failures are accepted, because a server must start with its file while AWS is down.
-		if _, err := p.Upstreams.DescribeAddress(ctx, p.caller.Who, declared.Address); errors.Is(err, upstream.ErrMissing) {
+		remote, err := p.Upstreams.DescribeAddress(ctx, p.caller.Who, declared.Address)
+		if errors.Is(err, upstream.ErrMissing) {
 			p.reject(s.resource, "its upstream does not exist, or the server's AWS credentials cannot see it: check the URL and the profile")
 		}
+		p.planUpstreamSettings(s, remote)
 	}
 
 	first := cmp.Or(declared.Stage, upstream.Proxy)
@@ -90,6 +92,16 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 		p.note(s.resource, "%s", upstream.PolicyWarning)
 	}
 	return want, p.rejectIfInvalid(s.resource, p.Upstreams.CheckAddress(s.Name, declared.Address))
+}
+
+// planUpstreamSettings takes the settings that the file does not declare from a new upstream. remote is nil if that cannot be read.
+func (p *planner) planUpstreamSettings(s *queueStep, remote *upstream.Description) {
+	for _, c := range upstream.SettingChanges(s.after, remote) {
+		if _, isDeclared := s.Attributes[c.Attribute]; !isDeclared {
+			s.upstreamSettings = append(s.upstreamSettings, c)
+			p.note(s.resource, "it takes %s %s from its upstream.", c.Attribute, c.To)
+		}
+	}
 }
 
 // warnOfStage describes an upstream that skips the stage proxy, and with it the checks of a switch.
@@ -168,6 +180,9 @@ func (p *planner) putUpstream(ctx context.Context, s *queueStep) error {
 		return p.removeUpstream(ctx, s.Name)
 	}
 
+	if err := p.Upstreams.TakeSettings(ctx, p.caller.Who, s.Name, s.upstreamSettings); err != nil {
+		return err
+	}
 	_, err := p.Upstreams.Add(ctx, p.caller.Who, s.Name, s.Upstream.Address, cmp.Or(s.Upstream.Stage, upstream.Proxy))
 	return err
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"queues/compat/account"
 	"queues/engine/upstream"
@@ -80,6 +81,10 @@ func detachEffects(d account.Detached) []apitypes.Effect {
 	for _, resource := range d.NotImported {
 		code := fmt.Sprintf("not_imported:%s:%s", resource.Type, resource.Name)
 		effects = append(effects, warning(code, "The %s has not been imported, so it stays on AWS, and its clients must call AWS: %s.", resource.ResourceName, resource.Error))
+	}
+	if len(d.QueuesInProxy) > 0 {
+		const text = "These queues are still in proxy: %s. Their messages stay on AWS. After the detach they no longer follow its settings, and cannot be purged through this server until you switch them."
+		effects = append(effects, warning("queues_in_proxy", text, strings.Join(d.QueuesInProxy, ", ")))
 	}
 	for _, name := range d.RemovedTopics {
 		effects = append(effects, warning("topic:"+name, "After the detach, the topic %s exists only on AWS.", name))

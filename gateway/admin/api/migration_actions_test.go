@@ -107,5 +107,5 @@ func TestDetachRemovesOnlyAcceptedTopics(t *testing.T) {
 	e.do("DELETE", path, nil).wantError(409, "not_accepted").wantText("topic:news")
 	e.get("/api/migration?"+inAttachable).wantFields("topics.*.topic", "[news]")
 
-	e.do("DELETE", path+"&accept=topic:news", nil).wantStatus(200).wantFields("removedTopics", "[news]")
+	e.do("DELETE", path+"&accept=topic:news&accept=queues_in_proxy", nil).wantStatus(200).wantFields("removedTopics", "[news]")
 }

@@ -26,7 +26,7 @@ func (e *env) attachAccount() {
 	_, err = e.awsAccount.Direct(e.t.Context(), sns.Service, protocol.Call{Operation: sns.CreateTopic, Input: &sns.CreateTopicInput{Name: new("news")}})
 	e.must(err)
 	e.do("PUT", "/api/migration/account?"+inAttachable, "{}").wantStatus(200).wantFields(
-		"account.id", "111111111111", "queues.0.next", "queues migrate switch jobs --to pull", "topics.0.stage", "proxy")
+		"account.id", "111111111111", "queues.0.next", "queues migrate switch jobs --to local", "topics.0.stage", "proxy")
 }
 
 func TestLastSyncIgnoresFailedAttempts(t *testing.T) {

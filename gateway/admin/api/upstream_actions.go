@@ -18,23 +18,29 @@ func putUpstream(r *request) (*action, error) {
 
 	r.exchange.Waiting(true)
 	defer r.exchange.Waiting(false)
-	old, err := r.api.options.Upstreams.CheckAdd(r.ctx, r.who, r.queue(), in.Address)
+	plan, err := r.api.options.Upstreams.CheckAdd(r.ctx, r.who, r.queue(), in.Address)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.requireUnchanged(credentialsOf(in.Address), credentialsOf(old)); err != nil {
+	if err := r.requireUnchanged(addressFields(in.Address), addressFields(plan.Old)); err != nil {
 		return nil, err
 	}
 
 	a := &action{resourceID: g.ID.String()}
-	if old.URL == "" {
+	if plan.Old.URL == "" {
 		a.effects = append(a.effects, note("stage", "%s starts in the stage proxy, which forwards its sends and receives to the upstream.", g.Name.Name))
+		for _, c := range plan.Settings {
+			a.effects = append(a.effects, note("setting:"+c.Attribute, "%s changes from %s to %s, as on the upstream.", c.Attribute, c.From, c.To))
+		}
 		if r.api.engine.HasAuthorizer() {
 			a.effects = append(a.effects, warning("policy", "%s", upstream.PolicyWarning))
 		}
 	}
 
 	a.apply = func() (any, error) {
+		if err := r.api.options.Upstreams.TakeSettings(r.ctx, r.who, r.queue(), plan.Settings); err != nil {
+			return nil, err
+		}
 		if _, err := r.api.options.Upstreams.Add(r.ctx, r.who, r.queue(), in.Address, upstream.Proxy); err != nil {
 			return nil, err
 		}
@@ -52,9 +58,10 @@ func putUpstream(r *request) (*action, error) {
 	return a, nil
 }
 
-// credentialsOf returns the fields that putUpstream replaces, including those that are empty.
-func credentialsOf(a upstream.Address) map[string]string {
-	return map[string]string{"profile": a.Profile, "region": a.Region}
+// addressFields returns the fields that putUpstream replaces, including those that are empty. The URL shows whether
+// somebody has detached the queue.
+func addressFields(a upstream.Address) map[string]string {
+	return map[string]string{"url": a.URL, "profile": a.Profile, "region": a.Region}
 }
 
 // decodeForce returns the parameter of a request to detach a queue or the account.

@@ -128,3 +128,16 @@ func TestPublishFailsUntilEachSubscribedQueueIsLocal(t *testing.T) {
 		}
 	}
 }
+
+func TestEditOfCredentialsDoesNotAttachADetachedQueue(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	const path = "/api/queues/q/upstream"
+	const edit = `{"url":"` + upstreamURL + `q","profile":"prod","accept":["policy"],"was":{"url":"` + upstreamURL + `q","profile":"","region":""}}`
+	e.createWithUpstream("q")
+	e.do("DELETE", path+"?force=true&accept=upstream_messages", nil).wantStatus(204)
+
+	e.do("PUT", path, edit).wantError(409, "changed_meanwhile")
+
+	e.do("GET", path, nil).wantError(404, "upstream_not_found")
+}

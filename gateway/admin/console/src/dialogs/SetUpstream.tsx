@@ -14,8 +14,8 @@ export function SetUpstream({
   resourceId: string
   existing?: Schema['Upstream']
 }) {
-  const was = { profile: existing?.profile ?? '', region: existing?.region ?? '' }
-  const [form, setForm] = useState({ url: existing?.url ?? '', ...was })
+  const was = { url: existing?.url ?? '', profile: existing?.profile ?? '', region: existing?.region ?? '' }
+  const [form, setForm] = useState(was)
   const edit = (change: Partial<typeof form>) => setForm({ ...form, ...change })
 
   return (

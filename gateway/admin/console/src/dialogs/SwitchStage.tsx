@@ -18,6 +18,7 @@ export function SwitchStage({
   resourceId: string
 }) {
   const [to, setTo] = useState(target)
+  const isRollback = to === 'proxy' || target === 'local'
 
   return (
     <ActionDialog
@@ -29,7 +30,11 @@ export function SwitchStage({
         to !== target &&
         action('post', '/api/queues/{name}/upstream/switch', { name, resourceId, body: { to } })
       }
-      done={() => `${name} is switching to ${to}. To roll back, switch to ${target}.`}
+      done={() =>
+        isRollback
+          ? `Rolled back ${name} to ${to}.`
+          : `${name} is switching to ${to}. To roll back, switch to ${target}.`
+      }
     >
       <fieldset>
         <legend class="soft">Stage</legend>
