@@ -13,7 +13,7 @@ import (
 	"queues/protocol/sqs"
 )
 
-// This file has the parts of SQS that package account needs to import queues and to forward calls.
+// This file has the parts of SQS that package attached needs to import queues and to forward calls.
 
 // WireError converts an error of the engine to an SQS error. An SQS error is returned unchanged.
 func WireError(err error) *protocol.Error { return translate(err, errorContext{}) }

@@ -11,7 +11,7 @@ import (
 	"queues/protocol/sns"
 )
 
-// This file has the parts of SNS that package account needs to import topics and to forward calls.
+// This file has the parts of SNS that package attached needs to import topics and to forward calls.
 
 // WireError converts an error of the engine to an SNS error. An SNS error is returned unchanged.
 func WireError(err error) *protocol.Error { return translate(err) }

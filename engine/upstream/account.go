@@ -93,7 +93,7 @@ var accounts = engine.Records[Account]{
 }
 
 // Attachment stores the attached account and the state of its resources, and keeps all nodes up
-// to date with them. Package compat/account makes the calls to AWS. It is safe for concurrent use.
+// to date with them. Package compat/attached makes the calls to AWS. It is safe for concurrent use.
 type Attachment struct {
 	s *Service
 	// Sync is the periodic sync, which runs on one node. It must be set before [Service.Start], and

@@ -15,5 +15,5 @@
 // This package never creates, configures, purges or deletes an upstream queue. DESIGN.md explains
 // how a switch preserves all messages and FIFO order.
 //
-// [Attachment] stores the state of a whole attached account for package compat/account.
+// [Attachment] stores the state of a whole attached account for package compat/attached.
 package upstream

@@ -16,7 +16,7 @@ import (
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
-	"queues/compat/account"
+	"queues/compat/attached"
 	"queues/engine"
 	"queues/engine/upstream"
 	"queues/gateway"
@@ -26,13 +26,13 @@ import (
 
 // AccountConnector returns a function that creates the SQS and SNS client for an AWS account that is being
 // migrated.
-func AccountConnector(transports Transports, profiles *Profiles) account.Connect {
-	return func(a upstream.AccountAddress) (account.Client, error) {
+func AccountConnector(transports Transports, profiles *Profiles) attached.Connect {
+	return func(a upstream.AccountAddress) (attached.Client, error) {
 		return connectAccount(a, transports, profiles)
 	}
 }
 
-// accountClient implements [account.Client] with the AWS SDK. The SDK's clients get an explicit
+// accountClient implements [attached.Client] with the AWS SDK. The SDK's clients get an explicit
 // endpoint, so they ignore AWS_ENDPOINT_URL, which often names this server.
 type accountClient struct {
 	sqsEndpoint string
@@ -114,7 +114,7 @@ func (c *accountClient) AccountID(ctx context.Context) (string, error) {
 	out, err := c.sts.GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 	if err != nil {
 		err = c.convertError(sqs.Service, err)
-		if !c.isAWS && account.IsPermanent(err) { // other servers may lack STS
+		if !c.isAWS && attached.IsPermanent(err) { // other servers may lack STS
 			return "", nil
 		}
 		return "", err
@@ -138,7 +138,7 @@ func (c *accountClient) Do(ctx context.Context, service *protocol.Service, call 
 	return output, nil
 }
 
-// convertError converts an AWS SDK error to an error of [account.Client]: UpstreamFailed for network,
+// convertError converts an AWS SDK error to an error of [attached.Client]: UpstreamFailed for network,
 // credential and KMS failures, a DeniedError for a missing permission, and otherwise a protocol error. It
 // marks rejected credentials for renewal.
 func (c *accountClient) convertError(service *protocol.Service, err error) error {
@@ -156,7 +156,7 @@ func (c *accountClient) convertError(service *protocol.Service, err error) error
 	}
 
 	status := response.HTTPStatusCode()
-	code := account.UnknownErrorCode
+	code := attached.UnknownErrorCode
 	message := fmt.Sprintf("The upstream responded with status %d.", status)
 	if api, ok := errors.AsType[smithy.APIError](err); ok && api.ErrorCode() != code {
 		code = protocol.Clip(api.ErrorCode(), 80)
@@ -171,7 +171,7 @@ func (c *accountClient) convertError(service *protocol.Service, err error) error
 	case keyCode.MatchString(code):
 		return upstreamFailed("AWS cannot use its KMS key for this server: "+code, nil)
 	case code == "AccessDenied", code == "AccessDeniedException", code == "AuthorizationError":
-		return &account.DeniedError{Permission: deniedPermission(message)}
+		return &attached.DeniedError{Permission: deniedPermission(message)}
 	}
 	return kindOf(service, code, status).New(message)
 }

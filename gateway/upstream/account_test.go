@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"queues/compat/account"
+	"queues/compat/attached"
 	"queues/engine/upstream"
 	"queues/gateway"
 	"queues/protocol"
@@ -144,8 +144,8 @@ func TestAccountErrors(t *testing.T) {
 		r.requests = nil
 
 		_, err := c.Do(t.Context(), test.service, call, "")
-		if !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "secret") || account.IsPermanent(err) != test.isPermanent {
-			t.Errorf("Do(%s) = %v (permanent: %t), want %q (permanent: %t) without the role", call.Operation, err, account.IsPermanent(err), test.want, test.isPermanent)
+		if !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "secret") || attached.IsPermanent(err) != test.isPermanent {
+			t.Errorf("Do(%s) = %v (permanent: %t), want %q (permanent: %t) without the role", call.Operation, err, attached.IsPermanent(err), test.want, test.isPermanent)
 		}
 		if len(r.requests) != 1 {
 			t.Errorf("%s: got %d requests, want 1", test.want, len(r.requests))

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"queues/compat/account"
+	"queues/compat/attached"
 	"queues/engine"
 	"queues/engine/consumer"
 	"queues/engine/upstream"
@@ -61,7 +61,7 @@ func (m gatewayMemory) Release(bytes int64) { m.server.gateway.ReleaseMemory(byt
 
 // openAccount loads the attached AWS account. It must run before anything can change a queue or a topic.
 func (s *Server) openAccount(ctx context.Context) (err error) {
-	options := account.Options{
+	options := attached.Options{
 		Engine:     s.engine,
 		Topics:     s.topics,
 		SNS:        s.sns,
@@ -83,7 +83,7 @@ func (s *Server) openAccount(ctx context.Context) (err error) {
 
 	ctx, cancel := engine.Detach(ctx)
 	defer cancel()
-	s.account, err = account.New(ctx, options)
+	s.account, err = attached.New(ctx, options)
 	return err
 }
 

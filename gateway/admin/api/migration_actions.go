@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"queues/compat/account"
+	"queues/compat/attached"
 	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
 )
@@ -69,7 +69,7 @@ func detachAccount(r *request) (*action, error) {
 }
 
 // detachEffects says what a detach of the account gives up.
-func detachEffects(d account.Detached) []apitypes.Effect {
+func detachEffects(d attached.Detached) []apitypes.Effect {
 	effects := []apitypes.Effect{note("account", "The account cannot be attached again, and topics can no longer be rolled back.")}
 	for _, text := range d.SyncFailures {
 		effects = append(effects, warning("sync", "%s", text))
