@@ -37,6 +37,8 @@ var errClaimEnded = errors.New("the visibility timeout of the pulled messages en
 // upstream would also delete that body.
 var errPointer = errors.New("a binary or large body cannot be pulled: switch the queue to proxy, and let a consumer of the upstream take that message")
 
+func isPointer(m Received) bool { return m.IsPointer }
+
 // setVisibility sets the upstream visibility timeout of messages, with retries. It returns one error or nil per
 // message.
 func (l *link) setVisibility(ctx context.Context, messages []Received, timeout time.Duration) []error {
@@ -101,13 +103,7 @@ func (c *committer) commit(ctx context.Context, b *batch) error {
 		group := c.takeWaiting()
 		err := c.commitAll(ctx, group)
 		for _, member := range group {
-			failure := err
-			if failure != nil && len(group) > 1 { // another batch may be at fault
-				failure = c.commitAll(ctx, []*batch{member})
-			}
-			if failure != nil { // otherwise keep any error that commitAll has set
-				member.err = failure
-			}
+			member.err = cmp.Or(err, member.err) // commitAll sets the error of a batch that it skips
 			member.isSettled = true
 		}
 	}
@@ -135,7 +131,7 @@ func (c *committer) takeWaiting() []*batch {
 }
 
 // commitAll stores several batches in one commit, and retries if another node changes the record of pulled
-// IDs. It skips a batch whose claim has expired, and sets that batch's err.
+// IDs. It skips a batch that it cannot store, and sets that batch's err.
 func (c *committer) commitAll(ctx context.Context, group []*batch) error {
 	for {
 		record, err := c.engine.Record(ctx, pulledKind, c.id.String())
@@ -168,12 +164,14 @@ func (c *committer) commitOnto(ctx context.Context, record engine.Record, group 
 			continue
 		}
 
+		if slices.ContainsFunc(b.messages, isPointer) {
+			c.noteOutcome(stepStore, errPointer)
+			b.err = errPointer
+			continue
+		}
+
 		seen += len(b.messages)
 		for _, m := range b.messages {
-			if m.IsPointer {
-				c.noteOutcome(stepStore, errPointer)
-				return errPointer
-			}
 			if !ids.has(m.ID) {
 				ids = append(ids, pulledID{id: m.ID, at: now})
 				fresh = append(fresh, c.toLocalMessage(m, now.Sub(b.receivedAt)))
@@ -225,7 +223,6 @@ func (c *committer) store(ctx context.Context, messages []engine.NewMessage, ids
 	if err != nil {
 		return nil, err
 	}
-	c.space.take(storedSize(messages))
 
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -52,7 +52,7 @@ type Options struct {
 	MaxPolls int
 	// Memory bounds the messages that are being pulled, or are buffered in Proxy. Nil means no limit.
 	Memory Memory
-	// Space measures how much more the pull may store. Nil means no limit.
+	// Space measures how much more the pull may store. It is called for each poll. Nil means no limit.
 	Space func(context.Context) (Space, error)
 }
 
@@ -64,7 +64,6 @@ type Service struct {
 	clock      engine.Clock
 	leases     *lease.Set
 	proxyPolls chan struct{}
-	space      spaceCache
 
 	reconciler *background.Reconciler
 	attachment *Attachment

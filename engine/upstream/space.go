@@ -3,8 +3,6 @@ package upstream
 import (
 	"context"
 	"errors"
-	"sync"
-	"time"
 )
 
 // Space is how much more the pull may store, on all queues together. A full disk would reject every queue's sends.
@@ -15,46 +13,7 @@ type Space struct {
 	Margin int64
 }
 
-// spaceTTL is how long a measurement of the [Space] is used.
-const spaceTTL = 250 * time.Millisecond
-
 var errNoSpace = errors.New("the store has no space for pulled messages")
-
-// spaceCache holds the last measurement, less what this node has pulled since.
-type spaceCache struct {
-	mu       sync.Mutex
-	space    Space
-	measured time.Time
-}
-
-func (c *spaceCache) take(bytes int64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.space.Free -= bytes
-}
-
-func (s *Service) currentSpace(ctx context.Context) (Space, error) {
-	c := &s.space
-	c.mu.Lock()
-	space, measured := c.space, c.measured
-	c.mu.Unlock()
-
-	now := s.clock.Now()
-	if now.Sub(measured) < spaceTTL {
-		return space, nil
-	}
-
-	space, err := s.options.Space(ctx)
-	if err != nil {
-		return Space{}, err
-	}
-
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.space = space
-	c.measured = now
-	return space, nil
-}
 
 // hasSpace reports whether the pull may store more than bytes. A failure of the store is left to the commit, which reports it.
 func (l *link) hasSpace(ctx context.Context, bytes int64) bool {
@@ -62,7 +21,7 @@ func (l *link) hasSpace(ctx context.Context, bytes int64) bool {
 		return true
 	}
 
-	space, err := l.currentSpace(ctx)
+	space, err := l.options.Space(ctx)
 	if err != nil || space.Free > bytes {
 		return true
 	}

@@ -14,7 +14,6 @@ import (
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/engine/topic"
-	"queues/engine/upstream"
 	"queues/protocol"
 )
 
@@ -35,7 +34,7 @@ type queueStep struct {
 	setsUpstream  bool
 	skipsUpstream bool
 	// upstreamSettings are what the queue takes from a new upstream.
-	upstreamSettings []upstream.SettingChange
+	upstreamSettings []compat.UpstreamSetting
 	// seeds is true if the file's messages are to be sent.
 	seeds bool
 	// grants are the topics that the queue must allow although the file gives it no policy. newGrants

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"queues/compat/effects"
+	"queues/compat"
 	"queues/engine"
 	"queues/engine/upstream"
 )
@@ -96,7 +97,7 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 
 // planUpstreamSettings takes the settings that the file does not declare from a new upstream. remote is nil if that cannot be read.
 func (p *planner) planUpstreamSettings(s *queueStep, remote *upstream.Description) {
-	for _, c := range upstream.SettingChanges(s.after, remote) {
+	for _, c := range compat.UpstreamSettings(s.after, remote) {
 		if _, isDeclared := s.Attributes[c.Attribute]; !isDeclared {
 			s.upstreamSettings = append(s.upstreamSettings, c)
 			p.note(s.resource, "it takes %s %s from its upstream.", c.Attribute, c.To)
@@ -180,7 +181,7 @@ func (p *planner) putUpstream(ctx context.Context, s *queueStep) error {
 		return p.removeUpstream(ctx, s.Name)
 	}
 
-	if err := p.Upstreams.TakeSettings(ctx, p.caller.Who, s.Name, s.upstreamSettings); err != nil {
+	if err := compat.TakeUpstreamSettings(ctx, p.Engine, p.caller.Who, s.Name, s.upstreamSettings); err != nil {
 		return err
 	}
 	_, err := p.Upstreams.Add(ctx, p.caller.Who, s.Name, s.Upstream.Address, cmp.Or(s.Upstream.Stage, upstream.Proxy))

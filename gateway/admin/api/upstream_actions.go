@@ -1,6 +1,7 @@
 package api
 
 import (
+	"queues/compat"
 	"queues/engine"
 	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
@@ -26,10 +27,11 @@ func putUpstream(r *request) (*action, error) {
 		return nil, err
 	}
 
+	settings := compat.UpstreamSettings(g.Queue, plan.Remote)
 	a := &action{resourceID: g.ID.String()}
 	if plan.Old.URL == "" {
 		a.effects = append(a.effects, note("stage", "%s starts in the stage proxy, which forwards its sends and receives to the upstream.", g.Name.Name))
-		for _, c := range plan.Settings {
+		for _, c := range settings {
 			a.effects = append(a.effects, note("setting:"+c.Attribute, "%s changes from %s to %s, as on the upstream.", c.Attribute, c.From, c.To))
 		}
 		if r.api.engine.HasAuthorizer() {
@@ -38,7 +40,7 @@ func putUpstream(r *request) (*action, error) {
 	}
 
 	a.apply = func() (any, error) {
-		if err := r.api.options.Upstreams.TakeSettings(r.ctx, r.who, r.queue(), plan.Settings); err != nil {
+		if err := compat.TakeUpstreamSettings(r.ctx, r.api.engine, r.who, r.queue(), settings); err != nil {
 			return nil, err
 		}
 		if _, err := r.api.options.Upstreams.Add(r.ctx, r.who, r.queue(), in.Address, upstream.Proxy); err != nil {

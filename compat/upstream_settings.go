@@ -1,4 +1,4 @@
-package upstream
+package compat
 
 import (
 	"context"
@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"queues/engine"
+	"queues/engine/upstream"
 )
 
-// SettingChange is a setting that a queue takes from its new upstream. Proxy applies the local settings to forwarded calls,
+// UpstreamSetting is a setting that a queue takes from its new upstream. The stage proxy applies the local settings to forwarded calls,
 // so the queue would otherwise deliver delayed messages early, and repeat running jobs.
-type SettingChange struct {
+type UpstreamSetting struct {
 	// Attribute is the setting's name in SQS. From and To are its values, formatted as in SQS.
 	Attribute string
 	From      string
@@ -19,9 +20,9 @@ type SettingChange struct {
 	apply func(*engine.Settings)
 }
 
-// SettingChanges returns the changes that make a queue behave like its upstream. It omits a value that the upstream has not
+// UpstreamSettings returns the changes that make a queue behave like its upstream. It omits a value that the upstream has not
 // reported, or that exceeds the queue's limits. remote is nil if the upstream has not been read.
-func SettingChanges(local *engine.Queue, remote *Description) (changes []SettingChange) {
+func UpstreamSettings(local *engine.Queue, remote *upstream.Description) (changes []UpstreamSetting) {
 	if remote == nil {
 		return nil
 	}
@@ -30,7 +31,7 @@ func SettingChanges(local *engine.Queue, remote *Description) (changes []Setting
 		changed := *local
 		apply(&changed.Settings)
 		if from != to && changed.CheckLimits(local.Tags) == nil {
-			changes = append(changes, SettingChange{Attribute: attribute, From: fmt.Sprint(from), To: fmt.Sprint(to), apply: apply})
+			changes = append(changes, UpstreamSetting{Attribute: attribute, From: fmt.Sprint(from), To: fmt.Sprint(to), apply: apply})
 		}
 	}
 	seconds := func(d time.Duration) int64 { return int64(d / time.Second) }
@@ -51,13 +52,14 @@ func SettingChanges(local *engine.Queue, remote *Description) (changes []Setting
 	return changes
 }
 
-// TakeSettings applies [SettingChanges] to a queue. It must precede [Service.Add], because Proxy rejects some of them.
-func (s *Service) TakeSettings(ctx context.Context, who engine.Principal, name engine.QueueName, changes []SettingChange) error {
+// TakeUpstreamSettings applies [UpstreamSettings] to a queue. It must precede [upstream.Service.Add], because the
+// stage proxy rejects some of them.
+func TakeUpstreamSettings(ctx context.Context, e *engine.Engine, who engine.Principal, name engine.QueueName, changes []UpstreamSetting) error {
 	if len(changes) == 0 {
 		return nil
 	}
 
-	g, err := s.engine.Open(ctx, who, engine.ActionConfigure, name)
+	g, err := e.Open(ctx, who, engine.ActionConfigure, name)
 	if err != nil {
 		return err
 	}
