@@ -63,7 +63,11 @@ export function Publish({ topic: { name: topic, type, contentBasedDedup }, previ
       {inner && (
         <p class="note">
           This is an SNS envelope. Filter policies apply to the message inside it.{' '}
-          <button type="button" class="link" onClick={() => edit({ ...editableOf(inner), subject: inner.subject })}>
+          <button
+            type="button"
+            class="link"
+            onClick={() => edit({ ...editableOf(inner), subject: inner.subject })}
+          >
             Use the inner message
           </button>
         </p>
