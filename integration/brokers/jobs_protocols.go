@@ -11,13 +11,18 @@ import (
 
 // cycleBatches sends, receives and deletes count messages in batches, with one call at a time like a command.
 func cycleBatches(ctx context.Context, c client, count int) error {
+	return cycle(ctx, c, count, batchSize)
+}
+
+// cycle is like cycleBatches, with perCall messages in each call.
+func cycle(ctx context.Context, c client, count, perCall int) error {
 	messages := newTracker(count)
-	for id := 0; id < count; id += batchSize {
-		if err := c.send(ctx, id, batchSize); err != nil {
+	for id := 0; id < count; id += perCall {
+		if err := c.send(ctx, id, perCall); err != nil {
 			return err
 		}
 
-		ids, err := c.receive(ctx, batchSize)
+		ids, err := c.receive(ctx, perCall)
 		if err != nil {
 			return err
 		}
