@@ -19,6 +19,9 @@
 //     count every missing message. It also changes one byte of a message, which must not be delivered, and may
 //     hold back only its own FIFO group. Finally it flips bits in rows' headers and key columns, mostly in files that are
 //     too large for the check at startup. No group may be reordered, and every missing message must be reported.
+//   - archive, encrypted-archive: kills the server and fills its disk while consumers delete from a standard and a FIFO
+//     queue that have archives. Each deleted message must be archived once, or be counted in a gap that covers its delete.
+//     A replay of a range must deliver exactly its messages, with FIFO groups in the order of their deletes.
 //   - encrypted-crash, encrypted-power, encrypted-faults, encrypted-backup, encrypted-damage: versions of those
 //     parts with rotating encryption keys and bodies of several MiB, including interrupted uploads. Bodies
 //     must be complete, orphaned chunks must be swept, and no file or log may contain plaintext.
@@ -34,9 +37,10 @@
 //     from each fault. As a control, it finally promotes an asynchronous standby, and the checker must
 //     detect the loss. It needs the binaries in QUEUES_TEST_POSTGRES_BIN.
 //   - encrypted-postgres: the same faults with encryption and large bodies.
+//   - postgres-archive: encrypted-archive on two nodes. It also kills PostgreSQL.
 //   - soak: runs a mixed load for hours and checks that resource use does not grow.
 //
-// The last three parts run only if -part names them.
+// The last four parts run only if -part names them.
 //
 // Package load generates the traffic, which includes standard and FIFO topics. Package history checks what
 // the clients observed against the contents of the store. After a violation the command exits with status

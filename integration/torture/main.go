@@ -34,7 +34,7 @@ type settings struct {
 	Record    bool          `help:"Save the report in integration/torture/RESULTS.md."`
 	Part      []string      `placeholder:"NAME" help:"Only these parts: ${parts}."`
 	Seed      uint64        `placeholder:"N" help:"Random seed, to repeat a run; 0 chooses a new seed."`
-	Kills     int           `placeholder:"N" help:"Kills in the part crash (220; short: 40), in the part consumers (100; short: 8), and of nodes in the part postgres (100; short: 10)."`
+	Kills     int           `placeholder:"N" help:"Kills in the part crash (220; short: 40), in the part consumers (100; short: 8), in the archive parts (60; short: 8), and of nodes in the part postgres (100; short: 10)."`
 	Failovers int           `placeholder:"N" help:"Failovers in the part postgres (15; short: 2)."`
 	Cuts      int           `placeholder:"N" help:"Power losses in the part power (400; short: 80); in the part backup half, short a quarter."`
 	Copies    int           `placeholder:"N" help:"Backups in the part backup (60; short: 12)."`
@@ -64,6 +64,8 @@ var parts = []part{
 	{name: "faults", run: diskFaults},
 	{name: "backup", run: backups},
 	{name: "damage", run: damage},
+	{name: "archive", run: archives},
+	{name: "encrypted-archive", run: encrypted(archives)},
 	{name: "encrypted-crash", run: encrypted(crash)},
 	{name: "encrypted-power", run: encrypted(power)},
 	{name: "encrypted-faults", run: encrypted(diskFaults)},
@@ -73,6 +75,7 @@ var parts = []part{
 	{name: "surroundings", run: surroundings},
 	{name: "postgres", run: overPostgres, optIn: true},
 	{name: "encrypted-postgres", run: encrypted(overPostgres), optIn: true},
+	{name: "postgres-archive", run: encrypted(archivesOverPostgres), optIn: true},
 	{name: "soak", run: soak, optIn: true},
 }
 

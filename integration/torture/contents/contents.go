@@ -29,6 +29,8 @@ type Found struct {
 	// Messages has the messages of each queue, in the order in which they are
 	// received.
 	Messages map[string][]history.Stored
+	// Stats has the statistics of each queue from before its messages were read.
+	Stats map[string]engine.QueueStats
 	// Total is the number of messages.
 	Total int
 	// Large is how many of them have their body in chunks.
@@ -116,6 +118,15 @@ func (r *reader) read(ctx context.Context) error {
 		return err
 	}
 
+	stats, err := s.Stats(ctx, engine.StatsParams{})
+	if err != nil {
+		return err
+	}
+	r.Stats = make(map[string]engine.QueueStats)
+	for _, q := range stats.Queues {
+		r.Stats[q.Queue.Name.Name] = q
+	}
+
 	for _, q := range list {
 		if err := removeRedrivePolicy(ctx, s, q); err != nil {
 			return err
@@ -180,7 +191,7 @@ func (r *reader) readQueue(ctx context.Context, q *engine.Queue) error {
 			r.Messages[q.Name.Name] = append(r.Messages[q.Name.Name], stored)
 		}
 
-		gone, err := s.Acknowledge(ctx, engine.AcknowledgeParams{Queue: q.ID, Refs: refs})
+		gone, err := s.Acknowledge(ctx, engine.AcknowledgeParams{Queue: q.ID, Refs: refs, ByOperator: true})
 		if err := errors.Join(err, errors.Join(gone...)); err != nil {
 			return err
 		}

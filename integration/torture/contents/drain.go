@@ -107,7 +107,7 @@ func (d *drainer) drain(ctx context.Context, q *engine.Queue) error {
 		}
 
 		// After a failed delete, the other groups can still be received.
-		_, err = d.store.Acknowledge(ctx, engine.AcknowledgeParams{Queue: q.ID, Refs: refs})
+		_, err = d.store.Acknowledge(ctx, engine.AcknowledgeParams{Queue: q.ID, Refs: refs, ByOperator: true})
 		d.note(err)
 	}
 }
