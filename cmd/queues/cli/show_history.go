@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -80,25 +81,18 @@ func sumRow(title string, values []*int64) terminal.Row {
 func processingRow(h *apitypes.QueueHistory) terminal.Row {
 	const title = "Processing time"
 	means := make([]*int64, len(h.Sums["processed"]))
-	var latest *int64
+	var known []int64
 	for i, processed := range h.Sums["processed"] {
 		if n := valueOf(processed); n > 0 {
-			latest = new((valueOf(h.Sums["processingMs"][i]) + n/2) / n)
-			means[i] = latest
+			means[i] = new((valueOf(h.Sums["processingMs"][i]) + n/2) / n)
+			known = append(known, *means[i])
 		}
 	}
-	if latest == nil {
+	if known == nil {
 		return terminal.Cells(title, "")
 	}
 
-	lowest := *latest
-	for _, mean := range means {
-		if mean != nil {
-			lowest = min(lowest, *mean)
-		}
-	}
-	_, top := highest(means)
-	return terminal.Cells(title, fmt.Sprintf("|%s|  %s to %s, latest %s", chart(means), milliseconds(lowest), milliseconds(top), milliseconds(*latest)))
+	return terminal.Cells(title, fmt.Sprintf("|%s|  lowest %s, highest %s", chart(means), milliseconds(slices.Min(known)), milliseconds(slices.Max(known))))
 }
 
 // peakRow returns a row with a gauge's chart and maximum. The value is empty if the maximum is zero.

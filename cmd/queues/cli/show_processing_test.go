@@ -26,6 +26,6 @@ func TestShowReportsSlowerConsumer(t *testing.T) {
 	w.send("jobs", "deleted by an operator")
 	w.run(piped(""), "receive jobs --delete").wantExit(0)
 
-	w.run(typed(""), "show jobs").wantExit(0, "Processing time: 1.5 s from receive to delete")
-	w.run(typed(""), "show jobs --since 30m").wantExit(0, "Processing time", "150 ms to 1.5 s, latest 1.5 s")
+	w.run(typed(""), "show jobs").wantExit(0, "Processing time: 1.5 s on average")
+	w.run(typed(""), "show jobs --since 30m").wantExit(0, "Processing time", "lowest 150 ms, highest 1.5 s")
 }

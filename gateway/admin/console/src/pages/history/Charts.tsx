@@ -62,7 +62,9 @@ export function Charts({ queue, history, fitsData }: { queue: Queue; history: Hi
   const skipped = fitsData ? emptyPeriods(history) : 0
   const isShown = ({ name, always }: Metric) =>
     always || series[name === 'processing' ? 'processed' : name].some(Boolean)
-  const hidden = METRICS.filter(metric => !isShown(metric)).map(({ title }) => title.toLowerCase())
+  // Without processed messages, the processing time is unknown instead of zero.
+  const isZero = (metric: Metric) => !isShown(metric) && metric.name !== 'processing'
+  const hidden = METRICS.filter(isZero).map(({ title }) => title.toLowerCase())
   const marks = history.marks.map(({ at, kind }) => ({
     at: Date.parse(at),
     tone: kind === 'alarm_fired' ? 'dead' : 'edge',
