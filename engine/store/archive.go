@@ -69,7 +69,8 @@ func (s *Store) acknowledge(ctx context.Context, e *Entry, number rules.Number, 
 
 // mayComeFromArchive reports whether a delete in the partition source had no effect, and might succeed without its archive.
 func mayComeFromArchive(ctx context.Context, err error, source rules.Number) bool {
-	if errors.Is(err, ErrQueueNotFound) || slices.Contains(lockedQueues(err), source) {
+	_, isUnreachable := errors.AsType[UnreachableError](err)
+	if isUnreachable || errors.Is(err, ErrQueueNotFound) || slices.Contains(lockedQueues(err), source) {
 		return false
 	}
 	isUnavailable := engine.HasCode(err, engine.Unavailable) && ctx.Err() == nil

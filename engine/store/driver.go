@@ -274,3 +274,10 @@ type CatalogUpdate struct {
 	Deleted  []rules.Number
 	Complete bool
 }
+
+// UnreachableError marks a failure to reach the database, which no particular queue has caused.
+type UnreachableError struct{ Err error }
+
+func (e UnreachableError) Error() string { return e.Err.Error() }
+
+func (e UnreachableError) Unwrap() error { return e.Err }

@@ -3,12 +3,15 @@
 package postgres
 
 import (
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"queues/engine"
 	"queues/engine/base/polltest"
 	"queues/engine/store"
+	"queues/engine/store/postgres/pgtest"
 )
 
 func TestLockedArchiveDoesNotFailDeletes(t *testing.T) {
@@ -55,5 +58,42 @@ func TestLockedArchiveDoesNotFailDeletes(t *testing.T) {
 				return statsOf(archive).Messages() > 0
 			})
 		})
+	}
+}
+
+func TestOutageLeavesNoGapInArchive(t *testing.T) {
+	t.Parallel()
+	const messages = 8
+	network := networkTo(t, peerServer(t))
+	b := openManualNode(t, Options{URL: pgtest.URLOf(network.Addr()), Schema: DefaultSchema, NoListen: true})
+	b.create("archive", func(p *engine.CreateQueueParams) { p.Tags = map[string]string{engine.TagArchiveSize: "1GiB"} })
+	q := b.create("q", func(p *engine.CreateQueueParams) { p.Tags = map[string]string{engine.TagArchive: "archive"} })
+	b.fill(q, messages, nil)
+	got, err := b.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: messages, Visibility: new(time.Hour)})
+	b.wantOK(err)
+
+	// The consumers repeat their deletes, so the outage ends in the middle of some calls.
+	network.Cut()
+	var failures atomic.Int64
+	var consumers sync.WaitGroup
+	for _, m := range got.Messages {
+		consumers.Go(func() {
+			for t.Context().Err() == nil {
+				if _, err := b.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{m.Ref}}); err == nil {
+					return
+				}
+				failures.Add(1)
+			}
+		})
+		before := failures.Load()
+		polltest.Until(t, "a delete to fail", func() bool { return failures.Load() > before })
+	}
+	network.Heal()
+	consumers.Wait()
+
+	stats, err := b.Stats(t.Context(), engine.StatsParams{Queue: q.ID})
+	b.wantOK(err)
+	if got := stats.Queues[0]; got.Totals.Deleted != messages || len(got.Gaps) > 0 {
+		t.Errorf("%d messages were deleted, with the gaps %+v; want %d and no gap", got.Totals.Deleted, got.Gaps, messages)
 	}
 }

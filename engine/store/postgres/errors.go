@@ -118,6 +118,10 @@ func unavailable(err error) error {
 	case errors.Is(err, errNoConnection):
 		text = "this node has no connection to the database; see the node's log"
 	}
+
+	if retryable(err) || isConnectionError(err) || errors.Is(err, errNoConnection) {
+		err = store.UnreachableError{Err: err}
+	}
 	return &engine.Error{Code: engine.Unavailable, Text: text, Err: err}
 }
 
