@@ -118,6 +118,22 @@ func (c *queuesClient) post(action, headers string) error {
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s: %s: %s", action, response.Status, &c.response)
 	}
+	if response.Close {
+		return c.reconnect()
+	}
+	return nil
+}
+
+// reconnect replaces the connection. The server closes a connection without TLS whose first call is CreateQueue.
+func (c *queuesClient) reconnect() error {
+	conn, err := new(net.Dialer).DialContext(context.Background(), "tcp", c.address)
+	if err != nil {
+		return err
+	}
+
+	c.close()
+	c.conn = conn
+	c.reader.Reset(conn)
 	return nil
 }
 
