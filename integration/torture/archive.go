@@ -27,6 +27,8 @@ type archiveTrial struct {
 	data   string
 	client *wire.Client
 	queues []*archivedQueue
+	// recovered is when the nodes had recovered from the full disk, or zero if it was never full.
+	recovered time.Time
 }
 
 // archives runs the "archive" part.
@@ -206,10 +208,14 @@ func (a *archiveTrial) fillDisk(ctx context.Context) error {
 	}
 
 	a.reportf("%s: the disk was full once", a.name)
-	if err := a.awaitDeletes(ctx); err != nil {
-		return err
-	}
-	return a.call(ctx, "DeleteQueue", wire.Args{"QueueUrl": ballast})
+	err = errors.Join(
+		a.call(ctx, "SendMessage", wire.Args{"QueueUrl": ballast, "MessageBody": "there is room again"}),
+		a.call(ctx, "DeleteQueue", wire.Args{"QueueUrl": ballast}),
+		a.awaitDeletes(ctx),
+		pause(ctx, 2*time.Second), // a node tries a failed archive again after a second
+	)
+	a.recovered = time.Now()
+	return err
 }
 
 // call repeats a call until it succeeds, because a node may still have a connection that a fault has broken.

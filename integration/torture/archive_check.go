@@ -175,6 +175,9 @@ func (a *archiveTrial) checkAccounts(q *archivedQueue, found contents.Found) {
 		violated("the archive lacked %d messages, but %d are counted as skipped and %d as dropped", len(missing), skipped, dropped)
 	}
 	for key, m := range missing {
+		if m.from.After(a.recovered) {
+			violated("messages that were deleted after %v are missing, although the disk had room", a.recovered)
+		}
 		if !slices.ContainsFunc(slices.Concat(source.Gaps, archive.Gaps), func(gap engine.Gap) bool {
 			return gap.Cause != engine.GapRemoved && m.mayHaveBeenDeleted(gap.First, gap.Last)
 		}) {

@@ -21,7 +21,7 @@
 //     too large for the check at startup. No group may be reordered, and every missing message must be reported.
 //   - archive, encrypted-archive: kills the server and fills its disk while consumers delete from a standard and a FIFO
 //     queue that have archives. Each deleted message must be archived once, or be counted in a gap that covers its delete.
-//     A replay of a range must deliver exactly its messages, with FIFO groups in the order of their deletes.
+//     A kill must cause no gap. A replay of a range must deliver exactly its messages, with FIFO groups in the order of their deletes.
 //   - encrypted-crash, encrypted-power, encrypted-faults, encrypted-backup, encrypted-damage: versions of those
 //     parts with rotating encryption keys and bodies of several MiB, including interrupted uploads. Bodies
 //     must be complete, orphaned chunks must be swept, and no file or log may contain plaintext.
