@@ -110,19 +110,20 @@ func (s Scope) retentionEffects(was, is *engine.Queue) ([]Effect, error) {
 		return nil, nil
 	}
 
-	g, stats, err := s.stats(was)
-	if err != nil {
-		return nil, err
-	}
-
 	const field = FieldRetention
-	oldest := stats.Counts.Oldest
 	effect := Note(field, "Messages are kept for %s instead of %s.", diagnose.Period(is.Retention), diagnose.Period(was.Retention))
+	g, stats, err := s.stats(was)
+	oldest := stats.Counts.Oldest
+
+	// A longer period loses nothing, so it is allowed even if the messages cannot be counted.
 	if is.Retention > was.Retention {
 		if was.RetentionWith(oldest) > is.Retention {
 			effect.Text += " Messages from before the last reduction are still kept for " + diagnose.Period(was.EarlierRetention.Period) + "."
 		}
 		return []Effect{effect.of(field)}, nil
+	}
+	if err != nil {
+		return nil, err
 	}
 
 	if age := s.Engine.Clock().Now().Sub(oldest); !oldest.IsZero() && age >= is.Retention {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"queues/engine/base/realtime"
 )
 
 // recheckInterval is the least time between the checks that end a notice.
@@ -18,14 +20,9 @@ func checkUntilResolved(ctx context.Context, check func(context.Context) (isReso
 
 	var checking sync.WaitGroup
 	checking.Go(func() {
-		for !isResolved {
-			select {
-			case <-time.After(max(recheckInterval, 100*time.Since(began))):
-				began = time.Now()
-				isResolved = check(ctx)
-			case <-ctx.Done():
-				return
-			}
+		for !isResolved && realtime.Sleep(ctx, max(recheckInterval, 100*time.Since(began))) {
+			began = time.Now()
+			isResolved = check(ctx)
 		}
 	})
 
