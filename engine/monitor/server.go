@@ -38,6 +38,10 @@ type ServerStatus struct {
 	// UnknownFacts names the policies that reject a principal because of an unknown fact, and the lines that the keys
 	// file lacks. It is empty if there are none.
 	UnknownFacts string
+	// Leftovers names the grants and receivers that are in effect although they have left their configuration file.
+	Leftovers string
+	// Issuers is not nil if the keys of an OpenID Connect issuer could not be fetched.
+	Issuers error
 	// Migration has a sentence for each problem of the attached AWS account.
 	Migration []string
 	// OutdatedPolicies has the sentences of Migration that are about a policy which differs from AWS's.
@@ -164,9 +168,20 @@ func (s ServerStatus) ownNotices() []ServerNotice {
 		}
 	}
 
+	if s.Leftovers != "" && s.ConfigFile == nil {
+		const text = "Grants or receivers that were removed from a configuration file are still in effect. " +
+			`If they are needed, declare them again. Otherwise run "queues config apply" with that file, or remove them by hand.`
+		add(ServerNotice{Code: diagnose.ConfigFile, Text: text, Detail: "This affects " + s.Leftovers + "."})
+	}
+
 	if s.UnknownFacts != "" {
 		const text = "Policies reject some principals until the keys file states the facts that the policies test."
 		add(ServerNotice{Code: diagnose.UnknownFact, Text: text, Detail: s.UnknownFacts})
+	}
+
+	if s.Issuers != nil {
+		const text = "The signing keys of an OpenID Connect issuer cannot be fetched, so tokens that are signed with a new key are rejected."
+		add(ServerNotice{Code: diagnose.Issuer, Text: text, Detail: firstLine(s.Issuers)})
 	}
 
 	if s.Backup.Err != nil {

@@ -11,7 +11,7 @@ import (
 var problemOrder = []diagnose.Code{
 	diagnose.Store, diagnose.QueueLocked, diagnose.VacuumBlocked, diagnose.KeyUnavailable, diagnose.Clock,
 	diagnose.CertificateExpired, diagnose.AuditLog, diagnose.KeysFile, diagnose.EncryptionKeysFile, diagnose.CertificateFile,
-	diagnose.ConfigFile, diagnose.UnknownFact, diagnose.Backup, diagnose.Restored, diagnose.CommitsLost, diagnose.ServerLimit,
+	diagnose.ConfigFile, diagnose.UnknownFact, diagnose.Issuer, diagnose.Backup, diagnose.Restored, diagnose.CommitsLost, diagnose.ServerLimit,
 	diagnose.PolicyOutdated, diagnose.Migration, diagnose.CorruptMessages, diagnose.NotEncrypted, diagnose.Replication,
 	diagnose.CertificateExpiring, diagnose.DeletedTopic,
 }

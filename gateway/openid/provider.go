@@ -55,6 +55,10 @@ type providerKey struct {
 	clientID string
 }
 
+func keyOf(issuer *keyring.Issuer) providerKey {
+	return providerKey{url: issuer.URL, jwksURL: issuer.JWKSURL, clientID: issuer.ClientID}
+}
+
 // provider caches the metadata of one issuer.
 type provider struct {
 	// fetching is a semaphore that lets one request fetch. The others wait for its result.
@@ -65,8 +69,7 @@ type provider struct {
 // metadataOf returns an issuer's metadata, and fetches it first if the cached copy is stale or lacks
 // keyID. It returns an error wrapping [ErrUnreachable] if the fetch failed and the key is not cached.
 func (s *Service) metadataOf(ctx context.Context, issuer *keyring.Issuer, keyID string) (*metadata, error) {
-	key := providerKey{url: issuer.URL, jwksURL: issuer.JWKSURL, clientID: issuer.ClientID}
-	entry, _ := s.providers.LoadOrStore(key, &provider{fetching: make(chan struct{}, 1)})
+	entry, _ := s.providers.LoadOrStore(keyOf(issuer), &provider{fetching: make(chan struct{}, 1)})
 	p := entry.(*provider)
 
 	meta := p.cached.Load()
@@ -77,6 +80,22 @@ func (s *Service) metadataOf(ctx context.Context, issuer *keyring.Issuer, keyID 
 		return nil, fmt.Errorf("%w: %s: %w", ErrUnreachable, issuer.Name, meta.err)
 	}
 	return meta, nil
+}
+
+// FetchErrors returns the errors of the issuers whose keys could not be fetched at the last attempt, or nil. It does not
+// block. A nil Service has no issuers.
+func (s *Service) FetchErrors() error {
+	var failures []error
+	for _, issuer := range s.issuers() {
+		entry, isUsed := s.providers.Load(keyOf(issuer))
+		if !isUsed {
+			continue
+		}
+		if meta := entry.(*provider).cached.Load(); meta != nil && meta.err != nil {
+			failures = append(failures, fmt.Errorf("issuer %s: %w", issuer.Name, meta.err))
+		}
+	}
+	return errors.Join(failures...)
 }
 
 // refresh fetches and caches an issuer's metadata, unless the last attempt was within minAge. If the fetch

@@ -65,6 +65,23 @@ func TestCachedKeysSurviveAnIssuerOutage(t *testing.T) {
 	e.wantAssume("with a new key", e.podToken(), openid.ErrUnreachable)
 }
 
+func TestFetchErrorLastsUntilAFetchSucceeds(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.ours.Intercept(isDown)
+	e.wantAssume("while the issuer is down", e.podToken(), openid.ErrUnreachable)
+	if err := e.FetchErrors(); err == nil || !strings.Contains(err.Error(), "502") {
+		t.Errorf("FetchErrors() = %v, want the status 502", err)
+	}
+
+	e.ours.Intercept(nil)
+	e.advance(10 * time.Second)
+	e.wantAssume("once the issuer is up", e.podToken(), nil)
+	if err := e.FetchErrors(); err != nil {
+		t.Errorf("FetchErrors() = %v, want nil", err)
+	}
+}
+
 func TestKeyFetchesAreRateLimited(t *testing.T) {
 	t.Parallel()
 	for name, intercept := range map[string]func(http.ResponseWriter, *http.Request) bool{"Up": nil, "Down": isDown} {

@@ -310,7 +310,7 @@ func TestUpgradeReportsLeftoversAndErasesSecrets(t *testing.T) {
 	file := c.ConfigFile
 	c.ConfigFile = ""
 	r = run(t, c)
-	r.AwaitOutput(t, "the consumer of the queue left (queues.yaml)")
+	r.WantAdmin(t, "GET /api/server", "", 200, "the consumer of the queue left (queues.yaml)")
 	records, err = engine.AllRecords(t.Context(), r.store, engine.DeclaredRecord)
 	noErrors(t, err)
 	for _, record := range records {
@@ -323,4 +323,7 @@ func TestUpgradeReportsLeftoversAndErasesSecrets(t *testing.T) {
 	wantExit(t, exitFailed, "differs", "config", "plan", "--check", file, "--server", r.AdminAddr())
 	wantExit(t, exitOK, "consumer", "config", "apply", file, "--server", r.AdminAddr())
 	wantExit(t, exitOK, "", "config", "plan", "--check", file, "--server", r.AdminAddr())
+	polltest.Until(t, "the end of the notice", func() bool {
+		return !strings.Contains(r.WantAdmin(t, "GET /api/server", "", 200, ""), "config_file")
+	})
 }

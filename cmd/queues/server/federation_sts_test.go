@@ -139,6 +139,19 @@ func TestPoliciesAndLimitsOfARole(t *testing.T) {
 	}
 }
 
+func TestUnreachableIssuerRaisesANotice(t *testing.T) {
+	t.Parallel()
+	f := federate(t)
+	f.provider.Intercept(func(w http.ResponseWriter, _ *http.Request) bool {
+		w.WriteHeader(http.StatusBadGateway)
+		return true
+	})
+	f.postSTS(t, url.Values{})
+
+	f.AdminToken = f.addOperator(t)
+	f.WantAdmin(t, "GET /api/server", "", 200, `"code":"issuer"`)
+}
+
 func TestResponsesOfAssumeRole(t *testing.T) {
 	t.Parallel()
 	f := federate(t)

@@ -45,6 +45,9 @@ func (s *Server) status() monitor.ServerStatus {
 		status.Certificate = monitor.CertificateStatus{Expires: expires, NeedsRenewal: needsRenewal, Expired: time.Now().After(expires)}
 	}
 
+	status.Issuers = creds.openID.FetchErrors()
+
+	status.Leftovers, _ = s.leftovers.Load().(string) // it is unset until the first check
 	if s.fileWatcher != nil {
 		status.ConfigFile = s.fileWatcher.Err()
 	}
