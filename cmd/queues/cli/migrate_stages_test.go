@@ -187,6 +187,6 @@ func TestMissingKeyDoesNotFailTheSendsOfAQueueInProxy(t *testing.T) {
 	if said := m.run(typed(""), "status").out.String(); strings.Contains(said, "Sends fail") {
 		t.Errorf("the status is %q, want no claim that sends fail", said)
 	}
-	m.run(typed(""), "migrate check").wantExit(1, "queues admin encryption create 1234abcd")
+	m.run(piped(""), "migrate check").wantExit(1, "queues admin encryption create 1234abcd")
 	m.run(piped(""), "migrate detach --yes").wantExit(0, "still in proxy: jobs")
 }
