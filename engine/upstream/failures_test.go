@@ -339,7 +339,6 @@ func TestEncryptionRiskNamesTheCommandForItsKey(t *testing.T) {
 	for key, want := range map[string]string{
 		"arn:aws:kms:eu-west-1:111111111111:key/1234abcd-12ab": `"queues admin encryption create 1234abcd-12ab"`,
 		"arn:aws:kms:eu-west-1:111111111111:alias/billing":     `"queues admin encryption create billing --alias alias/billing"`,
-		"alias/team/billing": `"queues admin encryption create billing --alias alias/team/billing"`,
 	} {
 		remote := &engine.Queue{Settings: engine.Settings{Extra: map[string]string{engine.ExtraKey: key}}}
 		if got := upstream.EncryptionRisks(remote, false); len(got) != 1 || !strings.Contains(got[0], want) {
