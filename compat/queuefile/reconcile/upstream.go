@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
-	"queues/compat/effects"
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/upstream"
 )
