@@ -87,8 +87,11 @@ func TestArchiveTagsThatCannotWorkAreRejected(t *testing.T) {
 	}{
 		{queue: "q", tags: pairs(engine.TagArchive, "q"), want: "The queue q cannot be its own archive."},
 		{queue: "q", tags: pairs("queues:Archive", "archive"), want: "The tag queues:Archive would have no effect. Name it queues:archive."},
-		{queue: "q", tags: pairs(engine.TagArchive, "arn:aws:sqs:us-east-1:000000000000:archive"),
-			want: "The tag queues:archive must be the name of a queue in the same account and region, such as orders-archive."},
+		{
+			queue: "q",
+			tags:  pairs(engine.TagArchive, "arn:aws:sqs:us-east-1:000000000000:archive"),
+			want:  "The tag queues:archive must be the name of a queue in the same account and region, such as orders-archive.",
+		},
 		{queue: "q", tags: pairs(engine.TagArchive, "busy"), want: "The queue busy is not an archive. Give it the tag queues:archive-size first, or name another queue."},
 		{queue: "q.fifo", tags: pairs(engine.TagArchive, "archive"), want: "The archive archive must have the same type (standard or FIFO) as q.fifo."},
 		{queue: "q", tags: pairs(engine.TagArchiveSize, "1GB"), want: "The tag queues:archive-size must be a size of at least 1MiB, such as 10GiB."},
