@@ -87,7 +87,9 @@ func DryRun(ctx context.Context, config Config, stdout io.Writer) error {
 		notes = append(notes, config.source().DeniedTopics(ctx, files.authorizer, time.Now())...)
 	}
 	if fileErr == nil && config.hasConfigFile() {
-		fileErr = config.checkSourceSecurity(files.authorizer)
+		warnings, err := config.dryRunSource(files.authorizer)
+		notes = append(notes, warnings...)
+		fileErr = err
 	}
 	logConfigWarnings(log, notes)
 	encryptionErr := files.openEncryptionKeys()

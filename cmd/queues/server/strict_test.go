@@ -202,3 +202,21 @@ func TestStrictServer(t *testing.T) {
 		}
 	}
 }
+
+func TestStrictStartsOnceTheFileLacksThePublicStatement(t *testing.T) {
+	t.Parallel()
+	const (
+		partner = `{Effect: Allow, Principal: {AWS: "111122223333"}, Action: "sqs:SendMessage"}`
+		anyone  = `{Effect: Allow, Principal: "*", Action: "sqs:SendMessage"}`
+	)
+	c, admin := strictConfig(t)
+	lax := c
+	lax.Strict = false
+	lax.Declare = "queues: {a: {policy: {Statement: [" + partner + ", " + anyone + "]}}}"
+	admin.runOverTLS(lax)
+	noErrors(t, admin.r.End(t))
+
+	c.Declare = "queues: {a: {policy: {Statement: [" + partner + "]}}}"
+	admin.runOverTLS(c)
+	admin.r.AwaitOutput(t, "(strict mode)")
+}

@@ -108,7 +108,10 @@ func (p *planner) end(e grantEnd) {
 				return err
 			}
 		}
-		if e.isPartial {
+		switch {
+		case e.isPartial && changes:
+			return p.forgetWholePolicy(ctx, e.resource)
+		case e.isPartial:
 			return nil
 		}
 		return p.forgetGrant(ctx, e.resource, key, e.grant)
@@ -177,16 +180,11 @@ func (p *planner) endSubscriber(ctx context.Context, d *droppedResource) (handle
 		return false, nil
 	}
 
-	// Files without an owner often have the same name. If the queue is missing too, this is probably another such
-	// file, which subscribes its own queues to the same topic.
 	isOwn := p.isWatcher() && p.records[d.id].Watched
-	if p.unnamed && !isOwn && d.subscription.Protocol == topic.SQS {
-		q, err := p.Engine.LookupName(ctx, d.subscription.Queue)
-		if ignoreCode(err, engine.QueueNotFound) != nil {
+	if p.unnamed && !isOwn {
+		isInFile := func(q *engine.Queue) bool { return p.named[q.Name] != nil }
+		if isOthers, err := p.mayBeOfAnotherFile(ctx, d.subscription, p.records, isInFile); isOthers || err != nil {
 			return false, err
-		}
-		if err == nil && p.named[q.Name] == nil && p.hasDeclared(p.records[q.ID.String()]) {
-			return false, nil
 		}
 	}
 

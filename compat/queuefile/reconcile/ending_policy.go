@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 
 	"queues/compat"
@@ -141,4 +142,43 @@ func (p *planner) topicPolicyEnding(t *topicStep, g grant) grantEnd {
 		})
 	}
 	return e
+}
+
+// postponesPolicy reports whether a new policy must wait until the file has settled, because it may be half-written.
+// The fix of a policy that --strict rejects cannot wait, because the server would not start.
+func (p *planner) postponesPolicy(r *resource, d Difference) bool {
+	if !p.request.postpones || !isPartOfJSON(d.File, d.Server) {
+		return false
+	}
+
+	stored := &engine.Queue{Name: r.name, Settings: engine.Settings{Extra: map[string]string{engine.ExtraPolicy: d.Server}}}
+	return p.Engine.CheckSecurity(&engine.Settings{}, stored) == nil
+}
+
+// isPartOfJSON reports whether a document has nothing that another document lacks, as if it had been cut short.
+func isPartOfJSON(part, whole string) bool {
+	var p, w any
+	return json.Unmarshal([]byte(part), &p) == nil && json.Unmarshal([]byte(whole), &w) == nil && isPartOf(p, w)
+}
+
+func isPartOf(part, whole any) bool {
+	switch part := part.(type) {
+	case map[string]any:
+		fields, _ := whole.(map[string]any)
+		for key, value := range part {
+			if !isPartOf(value, fields[key]) {
+				return false
+			}
+		}
+		return true
+	case []any:
+		items, _ := whole.([]any)
+		for _, item := range part {
+			if !slices.ContainsFunc(items, func(other any) bool { return isPartOf(item, other) }) {
+				return false
+			}
+		}
+		return true
+	}
+	return part == nil || part == whole
 }

@@ -236,6 +236,9 @@ func TestRemovedPolicyKeepsAStatementThatManyTopicsNeed(t *testing.T) {
 
 	s.want(file("{queues: {a: }, "+topics), "update a Policy", "no room")
 	s.wantAccess("a: anyone")
+
+	s.watch("{queues: {a: {policy: {Statement: [" + anyoneMaySend + ", " + partnerMayReceive + "]}}}, " + topics)
+	s.wantAccess("a: anyone", "a: partner")
 }
 
 func TestRemovedSubscriberKeepsItsWaitingMessages(t *testing.T) {
@@ -285,12 +288,71 @@ func TestFileEndsNothingOfAnotherFile(t *testing.T) {
 
 func TestFilesWithoutOwnersShareATopic(t *testing.T) {
 	t.Parallel()
-	const service = "{queues: {%s: }, topics: {t: {subscriptions: [{queue: %[1]s}]}}}"
+	const service = `{queues: {%s: }, topics: {t: {subscriptions: [{queue: %[1]s}, {url: "https://example.com/%[1]s"}]}}}`
 	s := newServerWithPush(t)
 	s.apply(fmt.Sprintf(service, "a"))
 	s.apply(fmt.Sprintf(service, "b"))
 	s.watch(fmt.Sprintf(service, "c")).advance(time.Minute)
-	s.wantAccess("t: sqs", "t: sqs", "t: sqs")
+	s.apply(fmt.Sprintf(service, "b"))
+	s.wantAccess("t: https", "t: https", "t: https", "t: sqs", "t: sqs", "t: sqs")
+	s.wantLeftovers()
+
+	s.apply("{queues: {a: }, topics: {t: }}")
+	s.wantAccess("t: https", "t: https", "t: sqs", "t: sqs")
+}
+
+func TestWatcherEndsASubscriberAfterItsOwnerWasRenamed(t *testing.T) {
+	t.Parallel()
+	s := newServerWithPush(t)
+	f := s.watch("owner: old\n" + withAccess)
+	f.save("owner: new\n" + withAccess)
+	f.save("owner: new\n" + withoutAccess)
+	f.advance(10 * time.Second)
+	s.wantAccess()
+}
+
+func TestPolicyThatIsCutShortEndsNothing(t *testing.T) {
+	t.Parallel()
+	const (
+		text  = "{queues: {a: {policy: {Statement: [%s]}}}, topics: {t: {policy: {Statement: [%s]}}}}"
+		guard = `{Sid: guard, Effect: Deny, Principal: "*", Action: "sns:DeleteTopic", Resource: "*"}`
+	)
+	whole := fmt.Sprintf(text, partnerMayReceive+", "+anyoneMaySend+", "+nobodyMayPurge, partnerMayJoin+", "+guard)
+	short := fmt.Sprintf(text, partnerMayReceive, partnerMayJoin)
+	s := newServerWithPush(t)
+	f := s.watch(whole)
+
+	f.save(short)
+	s.wantAccess("a: partner", "a: anyone", "a: guard", "t: partner", "t: guard")
+	f.advance(10 * time.Second)
+	s.wantAccess("a: partner", "t: partner")
+
+	f.save(whole)
+	s.wantAccess("a: partner", "a: anyone", "a: guard", "t: partner", "t: guard")
+}
+
+func TestManualStatementSurvivesAHalfWrittenFile(t *testing.T) {
+	t.Parallel()
+	const (
+		whole  = "{topics: {t: }, queues: {a: {policy: {Statement: [" + partnerMayReceive + "]}}}}"
+		manual = `{"Sid":"manual","Effect":"Deny","Principal":"*","Action":"sqs:PurgeQueue","Resource":"*"}`
+	)
+	for name, half := range map[string]string{
+		"WithoutPolicy": "{topics: {t: }, queues: {a: }}",
+		"WithoutQueue":  "{topics: {t: }}",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newServerWithPush(t)
+			f := s.watch(whole)
+			s.setPolicy(func(policy string) string { return strings.Replace(policy, "[", "["+manual+",", 1) })
+
+			f.save(half)
+			f.save(whole)
+			f.advance(time.Minute)
+			s.wantAccess("a: manual", "a: partner")
+		})
+	}
 }
 
 func TestGrantEndsAfterAnotherFileTookOverItsQueue(t *testing.T) {

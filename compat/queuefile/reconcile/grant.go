@@ -21,6 +21,8 @@ type grant struct {
 	Owner string `json:"owner"`
 	// Digests identify the policy's Allow statements, or the subscription's endpoint.
 	Digests []string `json:"digests,omitempty"`
+	// Policy is the digest of the whole policy.
+	Policy string `json:"policy,omitempty"`
 	// Unknown is true if a release of format 3 saw the setting leave the file, and so forgot its value.
 	Unknown bool `json:"unknown,omitempty"`
 	// Watched is true if a server has read the declaration from its own file. A [Watcher] ends nothing else.
@@ -35,6 +37,7 @@ func newGrant(owner string, of engine.QueueName, key, value string) grant {
 		return g
 	}
 
+	g.Policy = digest(of, value)
 	for _, statement := range statementsOf(value) {
 		if isAllow(statement) {
 			g.Digests = append(g.Digests, digest(of, statement))
@@ -133,6 +136,17 @@ func (p *planner) forgetGrant(ctx context.Context, r *resource, key string, g gr
 	return p.edit(ctx, r.id, func(stored *record) {
 		if stored.Grants[key].Owner == g.Owner {
 			delete(stored.Grants, key)
+		}
+	})
+}
+
+// forgetWholePolicy records that a part of a policy has ended, so that the part is restored if the file declares the
+// policy again.
+func (p *planner) forgetWholePolicy(ctx context.Context, r *resource) error {
+	return p.edit(ctx, r.id, func(stored *record) {
+		if g, ok := stored.Grants[keyPolicy]; ok {
+			g.Policy = ""
+			stored.Grants[keyPolicy] = g
 		}
 	})
 }

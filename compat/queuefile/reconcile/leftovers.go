@@ -90,6 +90,12 @@ func (s *Service) leftoversOfTopic(ctx context.Context, r record, records map[st
 	}
 
 	if sub := t.SubscriptionByID(r.key); sub != nil {
+		if r.Unnamed {
+			isInFile := func(q *engine.Queue) bool { return !records[q.ID.String()].Dropped }
+			if isOthers, err := s.mayBeOfAnotherFile(ctx, sub, records, isInFile); isOthers || err != nil {
+				return nil, err
+			}
+		}
 		return []string{"the subscription of " + sub.Subscriber() + " to the topic " + t.Name.Name}, nil
 	}
 	policy := t.Attributes[topic.Policy]

@@ -28,6 +28,11 @@ func (p *planner) changedByHand(r *resource, key string, declared settings) bool
 		return false
 	}
 	last := p.records[r.id]
+	// The grant outlasts a half-written version of the file that lacked the policy or its queue.
+	if g := last.Grants[key]; g.Owner == p.owner && g.Policy == digest(r.name, declared[key]) {
+		return true
+	}
+
 	applied, wasDeclared := last.Settings[key]
 	wasDeclared = wasDeclared || r.kind == ofSubscriber // a file owns a subscriber as a whole
 	return last.Owner == p.owner && !last.Dropped && wasDeclared && applied == declared[key]
@@ -35,7 +40,8 @@ func (p *planner) changedByHand(r *resource, key string, declared settings) bool
 
 // withoutManualChanges returns the differences that this apply resolves. If the server applies its own
 // file, they exclude the settings that were changed by hand, because such a change may be what keeps
-// messages from being lost, and nobody has asked to revert it. They also exclude what [Service.run] holds back.
+// messages from being lost, and nobody has asked to revert it. They also exclude what [Service.run] holds back,
+// and a policy that may be half-written.
 func (p *planner) withoutManualChanges(r *resource, diffs []Difference, declared settings) []Difference {
 	if p.request.manualChanges == revertSafely {
 		return diffs
@@ -48,6 +54,12 @@ func (p *planner) withoutManualChanges(r *resource, diffs []Difference, declared
 		}
 		if p.changedByHand(r, d.Setting, declared) {
 			p.noteManualChange(r, d.Setting)
+			return true
+		}
+
+		if d.Setting == keyPolicy && p.postponesPolicy(r, d) {
+			p.notePostponed(r, "a part of Policy")
+			r.heldBack = append(r.heldBack, d.Setting)
 			return true
 		}
 
@@ -68,7 +80,7 @@ func (p *planner) noteManualChange(r *resource, setting string) {
 // subscriberRecord returns the settings to record for a subscriber with the given attributes. They are
 // hashed, because a filter policy can be as large as a whole record.
 func subscriberRecord(protocol topic.Protocol, attributes settings) settings {
-	recorded := settings{"Protocol": string(protocol)}
+	recorded := settings{keyProtocol: string(protocol)}
 	for _, name := range queuefile.SubscriberAttributes() {
 		value := attributes[name]
 		if name == topic.FilterPolicy || name == topic.FilterPolicyScope { // they only work as a pair

@@ -5,7 +5,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"queues/engine"
+	"queues/engine/topic"
 )
+
+// maxNeighbors limits [record].Neighbors.
+const maxNeighbors = 8
 
 // droppedSettings returns the keys of the settings that the configuration file used to declare for r, that
 // are not in declaredKeys, and that still differ from their defaults. They are returned in pruned, to be reset,
@@ -46,6 +52,12 @@ func (p *planner) claim(res *resource, declared settings, left []string) {
 		Sharers:  without(old.Sharers, p.owner),
 		Granted:  old.Granted,
 	}
+	if p.unnamed && res.kind == ofSubscriber && declared[keyProtocol] != string(topic.SQS) {
+		for _, s := range p.steps[:min(len(p.steps), maxNeighbors)] {
+			r.Neighbors = append(r.Neighbors, s.Name)
+		}
+	}
+
 	// The next apply would take a setting that is recorded but not written for a manual change.
 	for _, key := range res.heldBack {
 		keepEntry(r.Settings, old.Settings, key)
@@ -65,7 +77,8 @@ func (p *planner) claim(res *resource, declared settings, left []string) {
 		switch {
 		case len(declared) > 0 || gainedOwner:
 			p.noteTakeover(res, old.Owner)
-			if !old.Unnamed {
+			isRenamed := p.isWatcher() && old.Watched
+			if !old.Unnamed && !isRenamed {
 				r.Sharers = append(r.Sharers, old.Owner)
 			}
 		case p.unnamed || slices.Contains(old.Sharers, p.owner) || !res.mayConfigure():
@@ -146,6 +159,32 @@ func (p *planner) release(ctx context.Context, res *resource) error {
 func (p *planner) hasDeclared(r record) bool {
 	isListed := p.isThisFile(r.Owner, r.Watched) || slices.Contains(r.Sharers, p.owner)
 	return isListed && p.mayAccess(r.Queue)
+}
+
+// mayBeOfAnotherFile reports whether a missing subscriber probably belongs to another file, because files without an
+// owner often have the same name. That is so if the file also lacks the subscriber's queue, or all the queues that
+// were declared together with a URL or function.
+func (s *Service) mayBeOfAnotherFile(ctx context.Context, sub *topic.Subscription, records map[string]record, isInFile func(*engine.Queue) bool) (bool, error) {
+	r := records[sub.ID]
+	queues := r.Neighbors
+	if sub.Protocol == topic.SQS {
+		queues = []engine.QueueName{sub.Queue}
+	}
+
+	lacksQueue := false
+	for _, name := range queues {
+		q, err := s.Engine.LookupName(ctx, name)
+		switch {
+		case engine.HasCode(err, engine.QueueNotFound):
+			continue
+		case err != nil:
+			return false, err
+		case isInFile(q):
+			return false, nil
+		}
+		lacksQueue = lacksQueue || slices.Contains(records[q.ID.String()].owners(), r.Owner)
+	}
+	return lacksQueue, nil
 }
 
 // owners returns the owner names of all files that declare the resource.

@@ -22,6 +22,7 @@ const (
 // The keys of [settings] that get special treatment.
 const (
 	keyPolicy       = "Policy"
+	keyProtocol     = "Protocol"
 	keyRedrive      = "RedrivePolicy"
 	keyRetention    = "MessageRetentionPeriod"
 	keySubscription = "consumer"
@@ -81,6 +82,9 @@ type record struct {
 	Watched bool `json:"watched,omitempty"`
 	// Unnamed is true if Owner is only the name of the file.
 	Unnamed bool `json:"unnamed,omitempty"`
+	// Neighbors are some queues of the file, for a URL or function subscriber of a file without an owner. See
+	// [Service.mayBeOfAnotherFile].
+	Neighbors []engine.QueueName `json:"neighbors,omitempty"`
 	// Sharers are the owners of other files that name the queue. They keep it from being pruned.
 	Sharers []string `json:"sharers,omitempty"`
 	// Left lists the settings that were removed from the file, and Dropped is true if the whole resource

@@ -1,22 +1,14 @@
 package reconcile
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
-	"queues/compat"
 	"queues/compat/eventsource"
 	"queues/compat/queuefile"
-	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/base/configfile"
-	"queues/engine/topic"
 )
 
 // Source describes where a server reads its configuration file.
@@ -46,75 +38,6 @@ type loaded struct {
 func (s Source) Check() ([]eventsource.Function, []configfile.Problem, error) {
 	l, err := s.load(func(string) {})
 	return l.functions, l.notes, err
-}
-
-// CheckSecurity returns an error for each queue and topic whose encryption or policy a server with these options would
-// reject. It is for a dry run without the store, so it treats all of them as new. It returns nil for an invalid
-// file, which [Source.Check] reports.
-func (s Source) CheckSecurity(o engine.Options) error {
-	f, _, err := s.Read(func(string) {})
-	if err != nil {
-		return nil //nolint:nilerr // Check reports it
-	}
-
-	var problems []error
-	add := func(subject string, err error) {
-		if err != nil {
-			problems = append(problems, invalid("%s: %s: %v", s.Path, subject, err))
-		}
-	}
-
-	for _, e := range f.Entries(s.Home) {
-		attributes := map[string]string{keyPolicy: string(e.Policy)}
-		maps.Copy(attributes, e.Attributes)
-		q, rejected := compat.WithAttributes(compat.DefaultQueue(e.Name), attributes, o.Authorizer != nil)
-		if rejected != nil {
-			add(e.Name.Name, errors.New(rejectionText(rejected)))
-			continue
-		}
-		add(e.Name.Name, o.CheckNewQueue(q))
-	}
-
-	rules := topics.Options{HasAuthorizer: o.Authorizer != nil}
-	for _, t := range f.TopicEntries(s.Home) {
-		q := &engine.Queue{Name: engine.QueueName(t.Name), Settings: engine.Settings{Extra: map[string]string{}}}
-		for name, value := range t.AllAttributes() {
-			add("topic "+t.Name.Name, rules.SetAttribute(t.Name, q.Extra, name, value))
-		}
-		add("topic "+t.Name.Name, o.CheckNewQueue(q))
-	}
-	return errors.Join(problems...)
-}
-
-// DeniedTopics returns a warning for each subscribed queue that may drop a topic's messages because of its
-// policy. It is for a dry run without the store, so it knows only what the file declares. It returns nil
-// for an invalid file, which [Source.Check] reports.
-func (s Source) DeniedTopics(ctx context.Context, authorizer engine.Authorizer, now time.Time) (warnings []configfile.Problem) {
-	f, _, err := s.Read(func(string) {})
-	if err != nil {
-		return nil
-	}
-
-	policies := map[engine.QueueName]string{}
-	for _, e := range f.Entries(s.Home) {
-		policies[e.Name] = string(e.Policy)
-	}
-
-	grants := f.ImpliedGrants(s.Home)
-	for _, t := range f.TopicEntries(s.Home) {
-		for _, subscriber := range t.Subscriptions {
-			for _, name := range subscriber.Queues(t.Name) {
-				q := &engine.Queue{Name: name, Settings: engine.Settings{Extra: map[string]string{engine.ExtraPolicy: policies[name]}}}
-				if slices.Contains(grants[name], t.Name) || authorizer.Authorize(ctx, topic.SendAccess(t.Name, q, now)) == nil {
-					continue
-				}
-				text := fmt.Sprintf("the queue %s drops the messages of the topic %s, unless its policy allows sqs:SendMessage to the service sns.amazonaws.com for %s",
-					name.Name, t.Name.Name, t.Name.ARN())
-				warnings = append(warnings, configfile.Problem{File: s.Path, Text: text})
-			}
-		}
-	}
-	return warnings
 }
 
 // load reads the file, resolves its secrets and validates its functions. It calls watch with the path of
