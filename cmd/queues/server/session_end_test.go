@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"queues/cmd/queues/internal/servertest"
+	"queues/engine"
 	"queues/engine/auth/keyring"
 	"queues/engine/base/system"
 	"queues/gateway/openid/openidtest"
@@ -180,6 +181,35 @@ func TestRoleSessionsStayEndedWhenTheirTrustIsRestored(t *testing.T) {
 	f.wantSession(t, "a person's session after the rule was removed and restored", person, 401)
 	f.wantList(t, "with new credentials", f.assume(t, "worker", "pod"), "<nil>")
 	f.wantSession(t, "a person's new session", f.signInPerson(t, ""), 200)
+}
+
+func TestEndingDatedAheadRejectsOnlyEarlierSessions(t *testing.T) {
+	t.Parallel()
+	f := newFederated(t)
+	token := createToken(t, f.settings.Keys, "operator")
+	f.running = run(t, f.settings)
+	cookie, _ := f.signIn(t, token)
+	service := f.assume(t, "worker", "pod")
+
+	// Record the loss of every source, as a start with the clock far ahead and other keys would.
+	for id, sources := range f.credentials.keys.SessionSources() {
+		record, err := f.store.Record(t.Context(), engine.SignedOutRecord, "principal/"+id)
+		noErrors(t, err)
+		loss := map[string]any{"at": time.Now().AddDate(10, 0, 0), "lost": sources}
+		record.Value, err = json.Marshal(map[string]any{"endings": []any{loss}})
+		noErrors(t, err)
+		_, err = f.store.PutRecord(t.Context(), record)
+		noErrors(t, err)
+	}
+	noErrors(t, f.End(t))
+	f.running = run(t, f.settings)
+
+	fresh, _ := f.signIn(t, token)
+	f.wantSession(t, "a token's earlier session", cookie, 401)
+	f.wantList(t, "with earlier credentials", service, "InvalidClientTokenId")
+	f.wantSession(t, "a token's new session", fresh, 200)
+	f.wantSession(t, "a person's new session", f.signInPerson(t, ""), 200)
+	f.wantList(t, "with new credentials", f.assume(t, "worker", "pod"), "<nil>")
 }
 
 func TestRoleSessionStaysEndedWhenItsExpiredPrincipalIsExtended(t *testing.T) {

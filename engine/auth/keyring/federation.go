@@ -57,13 +57,13 @@ type RoleSession struct {
 	// Issued and Expires are in Unix seconds.
 	Issued  int64 `json:"iat"`
 	Expires int64 `json:"exp"`
-	// IssuedMicroseconds adds the fraction of a second to Issued.
-	IssuedMicroseconds int `json:"us,omitempty"`
+	// IssuedMicroseconds is the time from Issued to the beginning in [RoleSession.Origin].
+	IssuedMicroseconds int64 `json:"us,omitempty"`
 }
 
 // Origin returns when and how the session began.
 func (s *RoleSession) Origin() SessionOrigin {
-	issued := time.Unix(s.Issued, int64(s.IssuedMicroseconds)*1000)
+	issued := time.UnixMicro(s.Issued*1e6 + s.IssuedMicroseconds)
 	return SessionOrigin{PrincipalID: s.PrincipalID, Issued: issued, claims: s.Claims}
 }
 
@@ -101,7 +101,7 @@ func (f *Federation) Assume(roleARN string, request SessionRequest) (*Key, error
 // leading hyphen for an option. The secret is derived from the key's random ID, and about one ID in four is suitable.
 func (f *Federation) issueKey(s *snapshot, request SessionRequest, p *Principal, trusted Claims) *Key {
 	for {
-		key := f.open(s, forSessionToken, f.seal(s, forSessionToken, request.session("ASIA", p, trusted)))
+		key := f.open(s, forSessionToken, f.seal(s, forSessionToken, f.newSession(request, "ASIA", p, trusted)))
 		if key == nil || !strings.ContainsAny(key.Secret.Reveal(), "-_") {
 			return key
 		}
@@ -116,7 +116,7 @@ func (f *Federation) SignIn(request SessionRequest) (*Key, error) {
 	for _, p := range s.principals {
 		claims, trusted := p.trusts(request.Claims)
 		if trusted && !hasExpired(p.Expires, request.Now) {
-			cookie := f.seal(s, forCookie, request.session("SESN", p, claims))
+			cookie := f.seal(s, forCookie, f.newSession(request, "SESN", p, claims))
 			return f.open(s, forCookie, cookie), nil
 		}
 	}
@@ -224,8 +224,8 @@ func (f *Federation) open(s *snapshot, purpose, sealed string) *Key {
 	return key
 }
 
-// session returns a new session of principal p, with a random key ID that starts with idPrefix.
-func (r SessionRequest) session(idPrefix string, p *Principal, trusted Claims) RoleSession {
+// newSession returns a new session of principal p, with a random key ID that starts with idPrefix.
+func (f *Federation) newSession(r SessionRequest, idPrefix string, p *Principal, trusted Claims) RoleSession {
 	return RoleSession{
 		Claims:             trusted,
 		KeyID:              idPrefix + rand.Text()[:16],
@@ -233,6 +233,6 @@ func (r SessionRequest) session(idPrefix string, p *Principal, trusted Claims) R
 		Name:               r.Name,
 		Issued:             r.Now.Unix(),
 		Expires:            r.Now.Add(r.Duration).Unix(),
-		IssuedMicroseconds: r.Now.Nanosecond() / 1000,
+		IssuedMicroseconds: f.Keys.beginning(p, r.Now).UnixMicro() - r.Now.Unix()*1e6,
 	}
 }

@@ -39,6 +39,8 @@ type Keyring struct {
 	options  Options
 	snapshot atomic.Pointer[snapshot]
 	files    *configfile.Watcher
+	// beginnings holds the function from [Keyring.SetBeginnings].
+	beginnings atomic.Value
 	// salt holds the string from [Keyring.SetCookieSalt].
 	salt atomic.Value
 	// audited has the entries of the last file, if there is an audit log. Only load uses it.

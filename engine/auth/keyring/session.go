@@ -65,7 +65,7 @@ func (s *Sessions) Begin(token string, now time.Time, lifetime time.Duration) (s
 	content := tokenSession{
 		tokenID:    t.ID,
 		end:        now.Add(lifetime).Unix(),
-		issued:     now.UnixMicro(),
+		issued:     s.Keys.beginning(t.Owner, now).UnixMicro(),
 		generation: t.SessionGeneration,
 		nonce:      rand.Text(),
 	}

@@ -20,12 +20,26 @@ type SessionSource struct {
 // SessionOrigin says when and how a genuine session began.
 type SessionOrigin struct {
 	PrincipalID string
-	Issued      time.Time
+	// Issued can be later than the real time. See [Keyring.SetBeginnings].
+	Issued time.Time
 
 	// A session has either a token or claims.
 	token      string
 	generation int
 	claims     Claims
+}
+
+// SetBeginnings sets the function that chooses the [SessionOrigin].Issued of a principal's new session, which must
+// not be before now. It does not affect when the session expires.
+func (k *Keyring) SetBeginnings(choose func(principalID string, now time.Time) time.Time) {
+	k.beginnings.Store(choose)
+}
+
+func (k *Keyring) beginning(p *Principal, now time.Time) time.Time {
+	if choose, isSet := k.beginnings.Load().(func(string, time.Time) time.Time); isSet {
+		return choose(p.Who.ID, now)
+	}
+	return now
 }
 
 // SessionSources returns the enabled sources, including expired ones, by the ID of their principal.

@@ -42,8 +42,9 @@ func EndConsoleSessions(ctx context.Context, store engine.RecordStore) error {
 // History remembers when tokens and trust rules stopped being valid, so that undoing a change of the keys file
 // does not bring their sessions back. It is safe for concurrent use.
 type History struct {
-	keys *keyring.Keyring
-	log  *slog.Logger
+	keys    *keyring.Keyring
+	log     *slog.Logger
+	started startTime
 
 	// stored has the records that the first pass has read. Only the reconciler uses it.
 	stored map[string]principalHistory
@@ -61,6 +62,7 @@ func NewHistory(keys *keyring.Keyring, log *slog.Logger) *History {
 	return &History{
 		keys:    keys,
 		log:     log,
+		started: startNow(),
 		stored:  map[string]principalHistory{},
 		unsaved: map[string]bool{},
 	}
@@ -69,6 +71,7 @@ func NewHistory(keys *keyring.Keyring, log *slog.Logger) *History {
 // Start records the changes of the keys, including those made while no server ran, and follows the records of
 // other nodes until stop is called. It returns after the first attempt to do so, or when ctx is canceled.
 func (h *History) Start(ctx context.Context, e *engine.Engine) (stop func()) {
+	h.keys.SetBeginnings(h.beginning)
 	h.keys.OnReload(func() {
 		h.observe()
 		e.Notify(engine.RecordsOf(histories.Kind))
@@ -108,6 +111,13 @@ func (h *History) Rejects(session keyring.SessionOrigin) bool {
 	return h.principals == nil || h.principals[session.PrincipalID].hasEnded(session)
 }
 
+// beginning returns a time for a new session that no known ending covers.
+func (h *History) beginning(principalID string, now time.Time) time.Time {
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	return h.principals[principalID].afterEndings(now)
+}
+
 func (h *History) apply(_ context.Context, r engine.Record) error {
 	if r.Key == saltKey {
 		h.keys.SetCookieSalt(salts.Decode(r))
@@ -124,7 +134,7 @@ func (h *History) apply(_ context.Context, r engine.Record) error {
 	// Take only the endings, because another node may have an older or newer keys file for a moment.
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.principals[id] = h.principals[id].withEndings(histories.Decode(r).Endings, wallTime())
+	h.principals[id] = h.principals[id].withEndings(histories.Decode(r).Endings, h.started.certainTime())
 	return nil
 }
 
@@ -156,7 +166,7 @@ func (h *History) advance() {
 	sources := h.keys.SessionSources()
 	for _, id := range slices.AppendSeq(slices.Collect(maps.Keys(sources)), maps.Keys(h.principals)) {
 		before := h.principals[id]
-		after := before.withSources(sources[id], now)
+		after := before.withSources(sources[id], now).withEndings(nil, h.started.certainTime())
 		if !after.equal(before) {
 			h.principals[id] = after
 			h.unsaved[id] = true
@@ -175,7 +185,7 @@ func (h *History) save(ctx context.Context, store engine.RecordStore) error {
 
 	for id, own := range pending {
 		_, err := histories.Update(ctx, store, principalPrefix+id, func(stored principalHistory) (*principalHistory, error) {
-			merged := own.withEndings(stored.Endings, wallTime())
+			merged := own.withEndings(stored.Endings, h.started.certainTime())
 			if merged.equal(principalHistory{}) {
 				return nil, nil
 			}

@@ -29,17 +29,25 @@ func (e ending) sameAs(other ending) bool {
 func (p principalHistory) hasEnded(session keyring.SessionOrigin) bool {
 	admits := func(s keyring.SessionSource) bool { return s.Admits(session) }
 	return slices.ContainsFunc(p.Endings, func(e ending) bool {
-		// An ending that a wrong clock has dated far ahead must not reject every session until then.
-		age := e.At.Sub(session.Issued)
-		wasLive := age >= 0 && age <= keyring.MaxSessionDuration
-		return wasLive && slices.ContainsFunc(e.Lost, admits) && !slices.ContainsFunc(e.Kept, admits)
+		return !session.Issued.After(e.At) && slices.ContainsFunc(e.Lost, admits) && !slices.ContainsFunc(e.Kept, admits)
 	})
+}
+
+// afterEndings returns now, or a time just after the last ending if a wrong clock has dated that ending ahead. New
+// sessions and endings get this time, so that they stay in order.
+func (p principalHistory) afterEndings(now time.Time) time.Time {
+	for _, e := range p.Endings {
+		if next := e.At.Add(time.Microsecond); next.After(now) {
+			now = next
+		}
+	}
+	return now
 }
 
 // withSources returns the history after the keys were loaded. An expired source rejects its sessions by itself, so it
 // is lost only when the keys change its expiry. A wrong clock alone therefore ends nothing.
 func (p principalHistory) withSources(current []keyring.SessionSource, now time.Time) principalHistory {
-	loss := ending{At: now}
+	loss := ending{At: p.afterEndings(now)}
 	for _, old := range p.Sources {
 		continues := func(s keyring.SessionSource) bool {
 			isExtendedLate := old.HasExpired(now) && !s.Expires.Equal(old.Expires)
@@ -52,7 +60,7 @@ func (p principalHistory) withSources(current []keyring.SessionSource, now time.
 
 	p.Sources = current
 	if loss.Lost == nil {
-		return p.withEndings(nil, now)
+		return p
 	}
 
 	// Trust rules expire with their principal, which leaves no rule to keep a session.
@@ -60,14 +68,15 @@ func (p principalHistory) withSources(current []keyring.SessionSource, now time.
 	if !slices.ContainsFunc(loss.Lost, isExpiredTrust) {
 		loss.Kept = slices.DeleteFunc(slices.Clone(current), func(s keyring.SessionSource) bool { return s.Token != "" })
 	}
-	return p.withEndings([]ending{loss}, now)
+	return p.withEndings([]ending{loss}, time.Time{})
 }
 
-// withEndings adds the endings that the history lacks, and drops the endings whose sessions have all expired.
-func (p principalHistory) withEndings(more []ending, now time.Time) principalHistory {
+// withEndings adds the endings that the history lacks, and drops the endings whose sessions had all expired
+// at the time certain.
+func (p principalHistory) withEndings(more []ending, certain time.Time) principalHistory {
 	var all []ending
 	for _, e := range slices.Concat(p.Endings, more) {
-		if now.Sub(e.At) <= keyring.MaxSessionDuration && !slices.ContainsFunc(all, e.sameAs) {
+		if certain.Sub(e.At) <= keyring.MaxSessionDuration && !slices.ContainsFunc(all, e.sameAs) {
 			all = append(all, e)
 		}
 	}

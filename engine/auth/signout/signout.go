@@ -32,13 +32,8 @@ var ErrTooMany = fmt.Errorf("the principal has signed out of %d sessions that ha
 // sessions maps the digest of a cookie to the Unix time, in seconds, by which its session expires.
 type sessions map[string]int64
 
-func (s sessions) removeExpired() {
-	now := wallTime().Unix()
-	maps.DeleteFunc(s, func(_ string, expires int64) bool { return expires < now })
-}
-
-func wallTime() time.Time {
-	return time.Now().Round(0) //nolint:forbidigo // sessions expire in real time, whatever the test clock says
+func (s sessions) removeExpired(now time.Time) {
+	maps.DeleteFunc(s, func(_ string, expires int64) bool { return expires < now.Unix() })
 }
 
 var records = engine.Records[sessions]{
@@ -59,9 +54,10 @@ func digest(text string) string {
 
 // List is one node's copy of the signed-out sessions. It is safe for concurrent use.
 type List struct {
-	engine *engine.Engine
-	log    *slog.Logger
-	loaded atomic.Bool
+	engine  *engine.Engine
+	log     *slog.Logger
+	started startTime
+	loaded  atomic.Bool
 
 	mu    sync.RWMutex
 	known sessions
@@ -69,7 +65,7 @@ type List struct {
 
 // New returns a list that rejects every session until [List.Start] has read the store.
 func New(e *engine.Engine, log *slog.Logger) *List {
-	return &List{engine: e, log: log, known: sessions{}}
+	return &List{engine: e, log: log, started: startNow(), known: sessions{}}
 }
 
 // Start loads the sessions that were signed out on any node, and keeps the list up to date until stop is
@@ -100,7 +96,7 @@ func (l *List) apply(_ context.Context, r engine.Record) error {
 func (l *List) afterPass(context.Context) (due time.Time, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.known.removeExpired()
+	l.known.removeExpired(l.started.certainTime())
 	l.loaded.Store(true)
 	return time.Time{}, nil
 }
@@ -128,7 +124,10 @@ func (l *List) Rejects(session string) bool {
 // the session's own expiry. Add returns [ErrTooMany] or an error of the store.
 func (l *List) Add(ctx context.Context, principal, session string, expires time.Time) error {
 	stored, err := records.Update(ctx, l.engine, digest(principal), func(s sessions) (*sessions, error) {
-		s.removeExpired()
+		s.removeExpired(l.started.certainTime())
+		if len(s) >= maxPerPrincipal {
+			s.removeExpired(wallTime())
+		}
 		if len(s) >= maxPerPrincipal {
 			return nil, ErrTooMany
 		}
