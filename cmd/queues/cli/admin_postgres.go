@@ -72,6 +72,6 @@ func (c postgresRenewCommand) prepare(ctx context.Context, o postgres.Options) (
 	if err != nil {
 		return server.PausedCounts{}, err
 	}
-	paused, err := server.PrepareRestored(ctx, store, store.Clock().Now(), c.Resume)
+	paused, err := server.PrepareRestored(ctx, store, store.Identity(), store.Clock().Now(), c.Resume)
 	return paused, errors.Join(err, store.Close())
 }

@@ -53,7 +53,7 @@ func (c backupRestoreCommand) Run(ctx context.Context, env Env) error {
 	o := sqlite.Options{Dir: c.Data, Clock: engine.NewSystemClock(), Log: commandLog(env.Err)}
 	var paused server.PausedCounts
 	o.OnRestore = func(ctx context.Context, records engine.RecordStore) (err error) {
-		paused, err = server.PrepareRestored(ctx, records, o.Clock.Now(), c.Resume)
+		paused, err = server.PrepareRestored(ctx, records, "", o.Clock.Now(), c.Resume)
 		return err
 	}
 

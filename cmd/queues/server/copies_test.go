@@ -88,6 +88,20 @@ func TestPauseFollowsTheRecordedIdentity(t *testing.T) {
 	}
 }
 
+func TestCopyOfDataRenewedUnderARunningNodeIsPaused(t *testing.T) {
+	t.Parallel()
+	r := run(t, onFreePorts(t))
+	r.addWebhook(t, unusedURL)
+	noErrors(t, recordIdentity(t.Context(), r.store, "original"))
+	_, err := PrepareRestored(t.Context(), r.store, "original", time.Now(), true)
+	noErrors(t, err)
+
+	starting := &Server{config: r.config, log: r.log, store: storeAt{store: r.store, identity: "copy"}}
+	noErrors(t, starting.pauseIfCopied(t.Context()))
+
+	r.wantPaused(t, true)
+}
+
 func TestCopyOfTheImagesDataIsPausedOnlyIfAnotherServerHasServedIt(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -133,7 +147,7 @@ func TestRestoredNoticeDoesNotHideTheCountdownToExpiry(t *testing.T) {
 	t.Parallel()
 	c := onFreePorts(t)
 	past := runInThePast(t, c)
-	_, err := PrepareRestored(t.Context(), past.store, past.config.Clock.Now(), false)
+	_, err := PrepareRestored(t.Context(), past.store, "", past.config.Clock.Now(), false)
 	noErrors(t, err, past.End(t))
 
 	r := run(t, c)

@@ -14,7 +14,7 @@ import (
 
 // restore restarts the server as if its data came from a backup.
 func (s *shop) restore() {
-	_, err := PrepareRestored(s.t.Context(), s.store, s.clock.Now(), false)
+	_, err := PrepareRestored(s.t.Context(), s.store, "", s.clock.Now(), false)
 	noErrors(s.t, err)
 	s.restart(func(*Config) {})
 }

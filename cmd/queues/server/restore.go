@@ -21,9 +21,9 @@ type PausedCounts struct {
 }
 
 // PrepareRestored prepares restored data for its first start. Unless resume is set, it pauses everything that
-// calls other systems. It clears the recorded identity, so that the server does not treat the data as a copy.
-// It also ends all console sessions.
-func PrepareRestored(ctx context.Context, records engine.RecordStore, now time.Time, resume bool) (paused PausedCounts, err error) {
+// calls other systems. It clears a recorded identity that differs from the store's identity, so that the server does
+// not treat the data as a copy. It also ends all console sessions.
+func PrepareRestored(ctx context.Context, records engine.RecordStore, identity string, now time.Time, resume bool) (paused PausedCounts, err error) {
 	if err := signout.EndConsoleSessions(ctx, records); err != nil {
 		return paused, err
 	}
@@ -32,6 +32,14 @@ func PrepareRestored(ctx context.Context, records engine.RecordStore, now time.T
 		if paused, err = pauseRestored(ctx, records, now); err != nil {
 			return paused, err
 		}
+	}
+
+	recorded, err := identities.Get(ctx, records, identityKey)
+	if err != nil {
+		return paused, err
+	}
+	if identity != "" && recorded.ID == identity { // running nodes would not record it again
+		return paused, nil
 	}
 	return paused, recordIdentity(ctx, records, "")
 }
