@@ -7,7 +7,8 @@ type GapCause uint8
 
 // The causes of gaps. The first two are recorded with the source queue, and the others with the archive.
 const (
-	// GapNotSetUp covers the time before the queue had its archive. Its messages are not counted.
+	// GapNotSetUp covers the time in which the queue did not use its archive, or had an upstream, whose deletes are not
+	// archived. Its messages are not counted.
 	GapNotSetUp GapCause = iota
 	// GapSkipped means that messages were deleted without a copy, because the archive was missing, unavailable or
 	// smaller than the message, or the disk was full.
@@ -27,6 +28,14 @@ func (c GapCause) String() string {
 
 // IsOfSource reports whether the source queue records the gaps with this cause.
 func (c GapCause) IsOfSource() bool { return c <= GapSkipped }
+
+// EndsUnarchivedPeriod reports whether a store must record a [GapNotSetUp] when it changes a queue from old to q.
+// deleted is the number of messages that have been deleted from the queue.
+func (q *Queue) EndsUnarchivedPeriod(old *Queue, deleted int64) bool {
+	startsLate := q.ArchiveName() != old.ArchiveName() && deleted > 0
+	losesUpstream := old.HasUpstream && !q.HasUpstream
+	return q.HasArchive() && (startsLate || losesUpstream)
+}
 
 // Gap is a period for which an archive lacks some or all of the deleted messages. A store keeps only a few gaps of each
 // cause. It joins the others, so a gap may be longer than necessary, but every missing message is in one.

@@ -93,14 +93,6 @@ func (v *View) archivedQueues(archive *monitor.Queue) (effects []Effect) {
 	return effects
 }
 
-// NotArchived says that an operator's deletion of messages bypasses the queue's archive, if it has one.
-func NotArchived(q *engine.Queue) []Effect {
-	if !q.HasArchive() {
-		return nil
-	}
-	return []Effect{Warning("not-archived", "These messages are not archived, so they cannot be replayed. The archive %s keeps the messages that it already has.", q.ArchiveName().Name)}
-}
-
 // Replay describes a redrive from an archive of the messages that were deleted in a range, which is zero if the messages are named.
 func (v *View) Replay(archive engine.QueueName, r monitor.ArchiveRange) []Effect {
 	effects := []Effect{Note("replay", "Each message gets a new MessageId. It leaves the archive, and returns with a new time when a consumer deletes it again.")}
@@ -109,11 +101,8 @@ func (v *View) Replay(archive engine.QueueName, r monitor.ArchiveRange) []Effect
 	}
 
 	effects = append(effects, Note("range", "The range covers the messages that were deleted from %s until before %s.", v.timestamp(r.From), v.timestamp(r.Before)))
-	if q := v.All.Find(archive); q != nil && len(q.ArchivedQueues) == 0 {
-		effects = append(effects, Warning("gap:unknown", "No queue uses %s as its archive now, so it is unknown whether the range is complete.", archive.Name))
-	}
 	for _, gap := range v.All.ArchiveGaps(archive, r) {
-		effect := Warning(fmt.Sprintf("gap:%s:%s", gap.Cause, gap.Queue), "%s", v.DescribeGap(gap))
+		effect := Warning(fmt.Sprintf("gap:%s:%s", gap.Cause, gap.Queue), "%s", v.DescribeGap(archive, gap))
 		effect.Warning = gap.Cause != engine.GapRemoved // a trial, or an earlier part of the replay, has this effect
 		effects = append(effects, effect)
 	}
@@ -121,10 +110,13 @@ func (v *View) Replay(archive engine.QueueName, r monitor.ArchiveRange) []Effect
 }
 
 // DescribeGap says in a sentence which messages an archive lacks, and why.
-func (v *View) DescribeGap(gap monitor.ArchiveGap) string {
+func (v *View) DescribeGap(archive engine.QueueName, gap monitor.ArchiveGap) string {
 	first, last := v.timestamp(gap.First), v.timestamp(gap.Last)
-	if gap.Cause == engine.GapNotSetUp {
-		return fmt.Sprintf("The archive may lack the messages that were deleted from %s before %s, when it was set up.", gap.Queue, last)
+	switch {
+	case gap.Cause == engine.GapNotSetUp && gap.Queue == archive.Name:
+		return fmt.Sprintf("No queue uses %s as its archive now, so it is unknown which messages it lacks.", archive.Name)
+	case gap.Cause == engine.GapNotSetUp:
+		return fmt.Sprintf("The archive may lack messages that were deleted from %s before %s, while that queue did not use this archive or had an upstream.", gap.Queue, last)
 	}
 
 	when := "between " + first + " and " + last

@@ -2,12 +2,14 @@ package queuefile
 
 import (
 	"cmp"
+	"encoding/json"
+	"maps"
 
 	"queues/compat"
 	"queues/engine"
 )
 
-// expandArchives replaces each "archive" key with the tags that it stands for. It declares the archive unless the file
+// expandArchives adds the tags that each "archive" key stands for. It declares the archive unless the file
 // does, and gives it the default size unless the file gives it a size.
 func (r *reader) expandArchives(f *File) {
 	sections := f.sections(engine.Namespace{})
@@ -27,11 +29,35 @@ func (r *reader) expandArchives(f *File) {
 					queues = other.Queues
 				}
 			}
-			queues[q.Archive] = cmp.Or(queues[q.Archive], &Queue{})
-			queues[q.Archive].setTag(engine.TagArchiveSize, engine.DefaultArchiveSize(engine.ByteLimits{}))
-			q.Archive = ""
+			archive := cmp.Or(queues[q.Archive], &Queue{})
+			archive.isSizeImplied = archive.isSizeImplied || archive.Tags[engine.TagArchiveSize] == ""
+			archive.setTag(engine.TagArchiveSize, engine.DefaultArchiveSize(engine.ByteLimits{}))
+			queues[q.Archive] = archive
 		}
 	}
+}
+
+// WithArchiveSize returns the declaration with this size, if it is of an archive whose size the file does not state.
+func (q *Queue) WithArchiveSize(size string) *Queue {
+	if !q.isSizeImplied {
+		return q
+	}
+
+	sized := *q
+	sized.Tags = maps.Clone(q.Tags)
+	sized.Tags[engine.TagArchiveSize] = size
+	return &sized
+}
+
+// MarshalJSON omits an implied size, because the server would take it for the user's choice.
+func (q *Queue) MarshalJSON() ([]byte, error) {
+	type plain Queue
+	written := plain(*q)
+	if q.isSizeImplied {
+		written.Tags = maps.Clone(q.Tags)
+		delete(written.Tags, engine.TagArchiveSize)
+	}
+	return json.Marshal(written)
 }
 
 // setTag sets a tag unless the queue has it, and returns the tag's value.

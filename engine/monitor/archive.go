@@ -46,6 +46,8 @@ func (v *View) archiveFault(q *Queue) string {
 type ArchiveRange struct {
 	engine.TimeRange
 	Sources []string
+	// Found names queues of which the range is known to have messages. It selects nothing.
+	Found []string
 }
 
 // ArchiveGap covers the gaps of one cause that one queue has recorded.
@@ -62,20 +64,31 @@ func (v *View) ArchiveGaps(name engine.QueueName, r ArchiveRange) (found []Archi
 		return nil
 	}
 
-	add := func(q *Queue, gap engine.Gap) {
+	add := func(queue string, gap engine.Gap) {
 		isLater := !r.Before.IsZero() && !gap.First.Before(r.Before)
 		if isLater || gap.Last.Before(r.From) {
 			return
 		}
 
-		i := slices.IndexFunc(found, func(g ArchiveGap) bool { return g.Cause == gap.Cause && g.Queue == q.Queue.Name.Name })
+		i := slices.IndexFunc(found, func(g ArchiveGap) bool { return g.Cause == gap.Cause && g.Queue == queue })
 		if i < 0 {
-			found = append(found, ArchiveGap{Gap: gap, Queue: q.Queue.Name.Name})
+			found = append(found, ArchiveGap{Gap: gap, Queue: queue})
 			return
 		}
 		found[i].First = engine.Earliest(found[i].First, gap.First)
 		found[i].Last = engine.Latest(found[i].Last, gap.Last)
 		found[i].Messages += gap.Messages
+	}
+
+	// Nothing records the deletes of a queue that has stopped using the archive.
+	unknown := engine.Gap{Cause: engine.GapNotSetUp, First: archive.Queue.Created, Last: v.Now}
+	if len(archive.ArchivedQueues) == 0 {
+		add(name.Name, unknown)
+	}
+	for _, sourceName := range slices.Concat(r.Sources, r.Found) {
+		if !slices.Contains(archive.ArchivedQueues, sourceName) {
+			add(sourceName, unknown)
+		}
 	}
 
 	for _, sourceName := range archive.ArchivedQueues {
@@ -85,27 +98,31 @@ func (v *View) ArchiveGaps(name engine.QueueName, r ArchiveRange) (found []Archi
 		}
 		for _, gap := range source.Gaps {
 			if gap.Cause.IsOfSource() {
-				add(source, gap)
+				add(sourceName, gap)
 			}
+		}
+
+		if source.Queue.HasUpstream { // the store records this gap when the upstream is removed
+			add(sourceName, engine.Gap{Cause: engine.GapNotSetUp, First: source.Queue.Created, Last: v.Now})
 		}
 
 		// An earlier archive of the same name may have taken deletes that this archive has not seen.
 		isNewer := archive.Queue.Created.After(source.Queue.Created)
 		if isNewer && source.Totals.Deleted > 0 {
-			add(source, engine.Gap{Cause: engine.GapNotSetUp, First: source.Queue.Created, Last: archive.Queue.Created})
+			add(sourceName, engine.Gap{Cause: engine.GapNotSetUp, First: source.Queue.Created, Last: archive.Queue.Created})
 		}
 	}
 
 	for _, gap := range archive.Gaps {
 		if !gap.Cause.IsOfSource() {
-			add(archive, gap)
+			add(name.Name, gap)
 		}
 	}
 
 	// Expired messages cannot be found even before a sweep has counted them.
 	oldest := archive.Counts.Oldest
 	if expiredUpTo := v.Now.Add(-archive.Queue.RetentionWith(oldest)); !oldest.IsZero() && !oldest.After(expiredUpTo) {
-		add(archive, engine.Gap{Cause: engine.GapExpired, First: oldest, Last: expiredUpTo})
+		add(name.Name, engine.Gap{Cause: engine.GapExpired, First: oldest, Last: expiredUpTo})
 	}
 	return found
 }

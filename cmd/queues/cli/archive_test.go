@@ -2,6 +2,8 @@ package cli_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -54,6 +56,7 @@ func TestReplayOfFIFOQueueKeepsOrderOfDeletes(t *testing.T) {
 
 	w.run(piped(""), "purge kept.fifo --before 150s --yes").wantExit(0, `"messages":300`)
 	w.run(typed(""), "show kept.fifo --before 150s").wantExit(0, "No message matches.", "The archive lacks 600 messages")
+	w.run(typed(""), "show kept.fifo --save "+filepath.Join(t.TempDir(), "kept.jsonl")).wantExit(0, "The archive lacks 600 messages")
 }
 
 func TestUpdateSetsAndRemovesArchive(t *testing.T) {
@@ -68,5 +71,21 @@ func TestUpdateSetsAndRemovesArchive(t *testing.T) {
 	w.run(typed(""), "update jobs --no-archive").wantExit(0, "no longer kept")
 	if got := w.detail("jobs").Archive; got != "" {
 		t.Errorf("the archive is %q after --no-archive, want none", got)
+	}
+}
+
+func TestFileWithoutASizeKeepsTheArchivesSize(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{})
+	file := filepath.Join(t.TempDir(), "queues.yaml")
+	if err := os.WriteFile(file, []byte("queues: {jobs: {archive: kept}}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	w.run(typed(""), "config apply "+file).wantExit(0)
+	w.run(typed(""), "update kept --tag queues:archive-size=10GiB").wantExit(0)
+	w.run(typed(""), "config apply "+file).wantExit(0)
+	if got := w.detail("kept").ArchiveSize; got != 10<<30 {
+		t.Errorf("the archive's size is %d, want 10 GiB", got)
 	}
 }

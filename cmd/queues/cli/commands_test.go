@@ -175,6 +175,7 @@ func TestUsageErrors(t *testing.T) {
 		"serve --config a --config b":      "--config takes one value",
 		"dev a.yaml --config b.yaml":       "either a project or --config",
 		"redrive dead --first --yes":       "--first cannot be combined with --yes",
+		"show jobs* --after 1h":            "name one queue",
 		"send jobs body --from file":       "cannot be combined with a body",
 		"run jobs --url x:1 --handler a.b": "exactly one of",
 		"run jobs --url x:1 --filter {}":   "--filter applies only to functions",

@@ -16,6 +16,8 @@ type savedMessages struct {
 	File  string `json:"file"`
 	// Unsearched says which messages may be missing from the file.
 	Unsearched []apitypes.Unsearched `json:"unsearched"`
+	// Gaps says which deleted messages an archive lacks.
+	Gaps []apitypes.Gap `json:"gaps,omitempty"`
 }
 
 // saveMatches writes the selected messages to a file, and leaves them in their queues. It keeps the file even if it could
@@ -44,6 +46,10 @@ func (c *showCommand) saveMatches(ctx context.Context, s *session) error {
 		request.searchTime = time.Since(start)
 		request.allowsUnreadable = true
 		result.Unsearched = found.Unsearched
+
+		if result.Gaps, err = c.gapsIfArchive(ctx, s); err != nil {
+			return err
+		}
 	}
 
 	saved, err := s.saveMessages(ctx, request)
@@ -60,6 +66,7 @@ func (c *showCommand) saveMatches(ctx context.Context, s *session) error {
 		s.narration().Say(terminal.Dim, "%s", s.loadAdvice(ctx, c.Flags, c.Name, c.Save))
 	}
 
+	s.printGaps(result.Gaps)
 	s.warnOfUnsearched("Not read", result.Unsearched)
 	if len(result.Unsearched) > 0 {
 		return fmt.Errorf("%s may be incomplete, because some messages could not be read", c.Save)
@@ -74,4 +81,17 @@ func (s *session) existingSequence(ctx context.Context, queue, id string) (strin
 		return "", err
 	}
 	return sequence, s.Get(ctx, queuePath(queue)+"/messages/"+sequence, nil, new(apitypes.MessageDetail))
+}
+
+// gapsIfArchive returns the gaps in the selected range if the command names an archive.
+func (c *showCommand) gapsIfArchive(ctx context.Context, s *session) ([]apitypes.Gap, error) {
+	if apitypes.IsPattern(c.Name) {
+		return nil, nil
+	}
+
+	var q apitypes.QueueDetail
+	if err := s.Get(ctx, queuePath(c.Name), nil, &q); err != nil || !q.IsArchive {
+		return nil, err
+	}
+	return c.gaps(ctx, s, c.Name)
 }

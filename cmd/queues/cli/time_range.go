@@ -72,6 +72,6 @@ func (f *Filter) gaps(ctx context.Context, s *session, archive string) ([]apityp
 
 func (s *session) printGaps(gaps []apitypes.Gap) {
 	for _, gap := range gaps {
-		s.out.Say(terminal.Warn, "%s", s.local(gap.Text))
+		s.narration().Say(terminal.Warn, "%s", s.local(gap.Text))
 	}
 }

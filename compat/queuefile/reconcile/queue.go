@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -71,6 +72,7 @@ func (p *planner) planQueues(ctx context.Context, f *queuefile.File) error {
 		if err := p.loadQueue(ctx, s); err != nil {
 			return err
 		}
+		s.Queue = s.WithArchiveSize(cmp.Or(s.before.Tags[engine.TagArchiveSize], engine.DefaultArchiveSize(p.Engine.MaxBytes())))
 		p.declare(s.resource)
 		p.steps = append(p.steps, s)
 		p.named[e.Name] = s

@@ -26,6 +26,7 @@ func archiveTests() []test {
 		test{"NeverArchives", testArchiveNeverArchives},
 		test{"JoinsOldGaps", testArchiveJoinsOldGaps},
 		test{"RecordsLateSetUp", testArchiveRecordsLateSetUp},
+		test{"RecordsTimeWithUpstream", testArchiveRecordsTimeWithUpstream},
 		test{"LeavesSendersTheirSpace", testArchiveLeavesSendersTheirSpace},
 		test{"SizesShareAccountLimit", testArchiveSizesShareAccountLimit},
 	)
@@ -269,6 +270,15 @@ func testArchiveRecordsLateSetUp(_ testing.TB, e *env) {
 	e.consume(q, message("b")) // with several nodes, before the others have heard of the change
 
 	wantPeek(e, archive, engine.PeekParams{}, "b")
+	e.wantGaps(q, engine.Gap{Cause: engine.GapNotSetUp, First: q.Created, Last: e.clock.Now()})
+}
+
+func testArchiveRecordsTimeWithUpstream(_ testing.TB, e *env) {
+	q := e.create("q", withTag(engine.TagArchive, "archive"))
+	e.update(q, func(q *engine.Queue) { q.HasUpstream = true })
+
+	e.clock.Advance(time.Hour)
+	e.update(q, func(q *engine.Queue) { q.HasUpstream = false })
 	e.wantGaps(q, engine.Gap{Cause: engine.GapNotSetUp, First: q.Created, Last: e.clock.Now()})
 }
 

@@ -185,7 +185,7 @@ func (m *Model) UpdateQueue(ctx context.Context, p engine.UpdateQueueParams) (*e
 	}
 
 	report := m.settleAndReport(q, now)
-	if changed.HasArchive() && changed.ArchiveName() != q.ArchiveName() && q.stats.Totals.Deleted > 0 {
+	if changed.EndsUnarchivedPeriod(q.Queue, q.stats.Totals.Deleted) {
 		q.addGap(engine.Gap{Cause: engine.GapNotSetUp, First: q.Created, Last: now})
 	}
 	if q.Paused && !changed.Paused {

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"queues/compat"
-	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/monitor"
+	"queues/engine/triage"
 	"queues/engine/triage/search"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
@@ -79,11 +79,28 @@ func (r *request) addArchive(change *queueChange, tags map[string]string) error 
 	return nil
 }
 
-// notArchived is for functions that have a variable named effects.
-var notArchived = effects.NotArchived
+// notArchived says that an operator's deletion of messages bypasses the queue's archive, if it has one.
+func notArchived(q *engine.Queue) []apitypes.Effect {
+	if !q.HasArchive() {
+		return nil
+	}
+	return []apitypes.Effect{warning("not-archived",
+		"These messages are not archived, so they cannot be replayed. The archive %s keeps the messages that it already has.", q.ArchiveName().Name)}
+}
 
 func archiveRangeOf(f *search.Filter) monitor.ArchiveRange {
 	return monitor.ArchiveRange{TimeRange: f.Arrival(), Sources: f.From}
+}
+
+// replayedRange returns the range of a replay. Unless the request names a target, the plan's targets are the sources.
+func (b *bulkRequest) replayedRange(plan *triage.Plan) monitor.ArchiveRange {
+	replayed := archiveRangeOf(&b.Filter)
+	if b.To.Name == "" {
+		for _, target := range plan.Targets {
+			replayed.Found = append(replayed.Found, target.Queue.Name)
+		}
+	}
+	return replayed
 }
 
 // archiveGaps returns what a queue lacks in the range of a filter, if it is an archive.
@@ -103,7 +120,7 @@ func (r *request) archiveGaps(q *engine.Queue, f *search.Filter) (gaps []apitype
 			First:    stamp(gap.First),
 			Last:     stamp(gap.Last),
 			Messages: gap.Messages,
-			Text:     v.DescribeGap(gap),
+			Text:     v.DescribeGap(q.Name, gap),
 		})
 	}
 	return gaps, nil

@@ -118,6 +118,23 @@ func TestReplayWarnsOfExpiredMessagesAndALateArchive(t *testing.T) {
 	e.do("POST", "/api/queues/kept/redrive", `{"dryRun":true,`+secondMinute+`}`).wantText("gap:not_set_up:q")
 }
 
+func TestQueueThatLeftItsArchiveIsAGap(t *testing.T) {
+	e := withArchive(t)
+	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":null}}`).wantStatus(200)
+	e.get("/api/queues/kept/messages").wantText("No queue uses kept")
+
+	e.do("POST", "/api/queues", `{"name":"other","tags":{"queues:archive":"kept"}}`).wantStatus(201)
+	e.get("/api/queues/kept/messages?from=q").wantFields("gaps.*.cause", "[not_set_up]", "gaps.0.queue", "q")
+	e.do("POST", "/api/queues/kept/redrive", `{"dryRun":true,`+secondMinute+`}`).wantText("gap:not_set_up:q")
+}
+
+func TestQueueWithAnUpstreamIsAGap(t *testing.T) {
+	e := withArchive(t)
+	e.must(e.engine.Local(e.open("q", engine.ActionInspect).Queue).SetHasUpstream(t.Context(), true))
+
+	e.get("/api/queues/kept/messages").wantFields("gaps.*.cause", "[not_set_up]", "gaps.0.queue", "q")
+}
+
 func TestArchiveHasNoNoticesAboutWaitingMessages(t *testing.T) {
 	e := withArchive(t)
 	e.advance(90 * time.Hour)

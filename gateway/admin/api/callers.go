@@ -39,6 +39,17 @@ func (v *callerView) callers(all requestlog.Callers) apitypes.Callers {
 	return out
 }
 
+// withoutStoppedWorkers removes the addresses that were silent at their receiver's last call, so that the number of
+// addresses follows the size of a fleet. Senders keep their addresses, because a rare sender is silent most of the time.
+func withoutStoppedWorkers(receivers requestlog.Callers) requestlog.Callers {
+	for i := range receivers.List {
+		c := &receivers.List[i]
+		c.Addresses = slices.DeleteFunc(c.Addresses, func(a requestlog.Address) bool { return c.Last.Sub(a.Last) >= silentAfter })
+		c.HasMoreAddresses = len(c.Addresses) == requestlog.MaxAddresses
+	}
+	return receivers
+}
+
 // recordSend lists the caller among a queue's senders, because a script can send through this port too.
 func (r *request) recordSend(queue engine.QueueID, messages int) {
 	r.api.options.Calls.RecordSend(queue, r.exchange.Who(), messages)

@@ -29,7 +29,7 @@ func (v *callerView) detail(q *monitor.Queue) *apitypes.QueueDetail {
 		Topics:         v.feeds(q),
 		ArrivedHour:    v.arrivedLastHour(q),
 		Senders:        v.callers(v.api.options.Calls.Senders(q.Queue.ID)),
-		Receivers:      v.callers(v.api.options.Calls.Receivers(q.Queue.ID)),
+		Receivers:      v.callers(withoutStoppedWorkers(v.api.options.Calls.Receivers(q.Queue.ID))),
 		Can:            v.permissions(q.Queue),
 		Partitions:     q.Queue.Partitions(),
 		FailingCalls:   v.failingCallsTo(q.Queue.Name),

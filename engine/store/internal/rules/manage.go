@@ -22,7 +22,7 @@ func (q *Queue) Configure(settings *engine.Queue, revision int64) {
 	q.Queue = settings
 	q.State.Revision = revision
 
-	if q.HasArchive() && q.ArchiveName() != old.ArchiveName() && q.State.Ledger.Totals.Deleted > 0 {
+	if q.EndsUnarchivedPeriod(old, q.State.Ledger.Totals.Deleted) {
 		q.State.addGaps(gap{cause: engine.GapNotSetUp, first: TimeOf(q.Created), last: q.now})
 	}
 
