@@ -33,7 +33,8 @@ const MaxErrorBytes = 1 << 10
 type Edit struct {
 	Sequence uint64
 	Op       EditOp
-	// UndoesReceive makes an EditRelease give the message its receive back, as [Store].Release does.
+	// UndoesReceive makes an EditRelease give the message its receive back, as [Store].Release does. In a FIFO
+	// queue, the message may already be visible again.
 	UndoesReceive bool
 	// Target is where EditMove and EditDeadLetter put the message. For EditMove it
 	// may be the message's own queue.

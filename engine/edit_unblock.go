@@ -39,8 +39,9 @@ const (
 
 // EditAndUnblock applies edits like [Grant.Edit] and then unblocks the affected FIFO groups. If the first
 // message of a group is removed or moved and params.InFlight is set, the group's other in-flight messages
-// become visible immediately. Those on their last receive get it back, because they would otherwise become dead letters
-// without another attempt. It also records a [Removal] for each repeatedly received message.
+// become visible immediately. Wherever in its batch the message was, the others get their last receive back, because they
+// would otherwise become dead letters without another attempt. It also records a [Removal] for each repeatedly received
+// message.
 //
 // The removals and the releases are separate commits. If they fail, the failure is only logged, so that a
 // message can be removed even when the disk is full.
@@ -68,20 +69,64 @@ func (g Grant) EditAndUnblock(ctx context.Context, params EditParams, targets ..
 		return EditResult{}, err
 	}
 
+	exhausted, err := g.exhaustedWith(ctx, leaving, params.InFlight)
+	if err != nil {
+		return EditResult{}, err
+	}
+
 	g.recordRemovals(ctx, leaving)
 	res, err := g.Edit(ctx, params, targets...)
 	if err != nil {
 		return EditResult{}, err
 	}
 
-	unblocked := map[string]bool{}
+	hasLeft := map[uint64]bool{}
 	for i, done := range res.Edits {
-		if group, isHead := heads[params.Edits[i].Sequence]; isHead && done.Err == nil {
-			unblocked[group] = true
+		hasLeft[params.Edits[i].Sequence] = done.Err == nil
+	}
+
+	unblocked, spared := map[string]bool{}, map[string]bool{}
+	for _, m := range leaving {
+		if _, isHead := heads[m.Sequence]; isHead && hasLeft[m.Sequence] {
+			unblocked[m.Group] = true
+		}
+		if g.hasUsedLastReceive(&m) && hasLeft[m.Sequence] {
+			spared[m.Group] = true
 		}
 	}
-	res.Released = g.releaseInFlight(ctx, slices.DeleteFunc(inFlight, func(m Peeked) bool { return !unblocked[m.Group] }))
+
+	// A message must not be in both lists, or it would get two receives back.
+	inFlight = slices.DeleteFunc(inFlight, func(m Peeked) bool { return !unblocked[m.Group] })
+	exhausted = slices.DeleteFunc(exhausted, func(m Peeked) bool {
+		return !spared[m.Group] || slices.ContainsFunc(inFlight, func(other Peeked) bool { return other.Sequence == m.Sequence })
+	})
+	res.Released = g.releaseBatches(ctx, slices.Concat(exhausted, inFlight))
 	return res, nil
+}
+
+func (g Grant) hasUsedLastReceive(m *Peeked) bool {
+	return g.Redrive != nil && m.ReceivesHere >= max(g.Redrive.MaxReceives, 1)
+}
+
+// exhaustedWith returns the messages that have used their last receive in the same group as a leaving message.
+func (g Grant) exhaustedWith(ctx context.Context, leaving []Peeked, evenInFlight bool) ([]Peeked, error) {
+	groups := map[string]bool{}
+	for _, m := range leaving {
+		if g.hasUsedLastReceive(&m) {
+			groups[m.Group] = true
+		}
+	}
+	if len(groups) == 0 {
+		return nil, nil
+	}
+
+	found, err := g.peekPages(ctx, PeekParams{})
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(found, func(m Peeked) bool {
+		return !groups[m.Group] || !g.hasUsedLastReceive(&m) || m.State == StateInFlight && !evenInFlight
+	}), nil
 }
 
 // messagesLeavingGroups returns the received messages that the edits take out of FIFO groups, oldest first.
@@ -179,14 +224,13 @@ func (g Grant) recordRemovals(ctx context.Context, leaving []Peeked) {
 	}
 }
 
-// releaseInFlight makes in-flight messages visible, and returns the messages for which that succeeded. It logs
-// errors.
-func (g Grant) releaseInFlight(ctx context.Context, inFlight []Peeked) (released []Peeked) {
-	for chunk := range slices.Chunk(inFlight, MaxEdits) {
+// releaseBatches makes messages visible and undoes each last receive. It returns the messages that were in flight
+// until then, and logs errors.
+func (g Grant) releaseBatches(ctx context.Context, messages []Peeked) (released []Peeked) {
+	for chunk := range slices.Chunk(messages, MaxEdits) {
 		var p EditParams
 		for _, m := range chunk {
-			isLast := g.Redrive != nil && m.ReceivesHere >= g.Redrive.MaxReceives
-			p.Edits = append(p.Edits, Edit{Sequence: m.Sequence, Op: EditRelease, UndoesReceive: isLast})
+			p.Edits = append(p.Edits, Edit{Sequence: m.Sequence, Op: EditRelease, UndoesReceive: g.hasUsedLastReceive(&m)})
 		}
 		res, err := g.Edit(ctx, p)
 		if err != nil {
@@ -195,7 +239,7 @@ func (g Grant) releaseInFlight(ctx context.Context, inFlight []Peeked) (released
 		}
 
 		for i, done := range res.Edits {
-			if done.Err == nil {
+			if done.Err == nil && chunk[i].State == StateInFlight {
 				released = append(released, chunk[i])
 			}
 		}

@@ -64,12 +64,14 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 	case e.Op == engine.EditSetError:
 		msg.lastError = cmp.Or(e.LastError, msg.lastError)
 		return engine.Sent{}, nil
+	case e.Op == engine.EditRelease && e.UndoesReceive && msg.receivesHere > 0 && (msg.place == inFlight || q.Kind == engine.FIFO):
+		if msg.place == inFlight {
+			q.uncommitted.Undone++
+		}
+		msg.undoReceive(now, 0)
+		return engine.Sent{}, nil
 	case e.Op == engine.EditRelease && msg.place != inFlight:
 		return engine.Sent{}, fail(engine.MessageNotInFlight, "the message is not in flight")
-	case e.Op == engine.EditRelease && e.UndoesReceive:
-		msg.undoReceive(now, 0)
-		q.uncommitted.Undone++
-		return engine.Sent{}, nil
 	case e.Op == engine.EditRelease:
 		msg.hide(now, 0)
 		msg.touched = true

@@ -60,9 +60,11 @@ func (rt *randomTest) edit() {
 			lastError = pick(rt.gen, "", "first error", "second error")
 		}
 
-		rt.log.note("Edit %v, in flight %v: op %d on %s, to %v, as %v, error %q", q, p.InFlight, op, found[i].Body, to, content, lastError)
-		p.Edits = append(p.Edits, engine.Edit{Sequence: found[i].Sequence, Op: op, Target: to.real, Content: content, LastError: lastError})
-		m.Edits = append(m.Edits, engine.Edit{Sequence: modelFound[i].Sequence, Op: op, Target: to.model, Content: content, LastError: lastError})
+		undoes := op == engine.EditRelease && rt.gen.chance(2)
+
+		rt.log.note("Edit %v, in flight %v: op %d on %s, to %v, as %v, error %q, undoes %v", q, p.InFlight, op, found[i].Body, to, content, lastError, undoes)
+		p.Edits = append(p.Edits, engine.Edit{Sequence: found[i].Sequence, Op: op, Target: to.real, Content: content, LastError: lastError, UndoesReceive: undoes})
+		m.Edits = append(m.Edits, engine.Edit{Sequence: modelFound[i].Sequence, Op: op, Target: to.model, Content: content, LastError: lastError, UndoesReceive: undoes})
 		bodies = append(bodies, found[i].Body)
 	}
 

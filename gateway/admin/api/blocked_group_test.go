@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 )
@@ -59,18 +60,37 @@ func TestRemovingALaterMessageReleasesNothing(t *testing.T) {
 
 func TestRestOfABatchGetsItsLastReceiveBack(t *testing.T) {
 	t.Parallel()
-	e := setup{}.stored(t).start(t)
-	e.create("dlq.fifo")
-	e.create("q.fifo", redrive("dlq.fifo", 2))
-	sent := e.sendMany("q.fifo", 12)
-	e.receive("q.fifo", 10)
-	e.advance(time.Minute)
-	e.receive("q.fifo", 10)
+	for name, test := range map[string]struct {
+		maxReceives int
+		moved       int
+		wait        time.Duration
+	}{
+		"First":               {maxReceives: 2},
+		"Later":               {maxReceives: 2, moved: 3},
+		"FirstAfterTimeout":   {maxReceives: 2, wait: time.Minute},
+		"LaterAfterTimeout":   {maxReceives: 2, moved: 3, wait: time.Minute},
+		"OnlyReceive":         {maxReceives: 1, moved: 3},
+		"OnlyReceiveTimedOut": {maxReceives: 1, moved: 3, wait: time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := setup{}.stored(t).start(t)
+			e.create("dlq.fifo")
+			e.create("q.fifo", redrive("dlq.fifo", test.maxReceives))
+			sent := e.sendMany("q.fifo", 12)
+			for range test.maxReceives {
+				e.advance(time.Minute)
+				e.receive("q.fifo", 10)
+			}
+			e.advance(test.wait)
 
-	e.do("POST", pathOf("q.fifo", sent[0].Sequence)+"/dead-letter", nil).wantStatus(204)
+			e.do("POST", pathOf("q.fifo", sent[test.moved].Sequence)+"/dead-letter", `{"accept":["reorder"]}`).wantStatus(204)
 
-	if got := e.receive("q.fifo", 10); len(got) != 10 || got[0].ID != sent[1].ID || got[0].Receives != 2 {
-		t.Errorf("Receive() = %+v, want 10 messages that begin with the second, at its second receive", got)
+			first := slices.Delete(sent, test.moved, test.moved+1)[0]
+			if got := e.receive("q.fifo", 10); len(got) != 10 || got[0].ID != first.ID || got[0].Receives != test.maxReceives {
+				t.Errorf("Receive() = %+v, want 10 messages that begin with the oldest, at its last receive", got)
+			}
+			e.get("/api/queues/dlq.fifo").wantFields("visible", 1)
+		})
 	}
-	e.get("/api/queues/dlq.fifo").wantFields("visible", 1)
 }

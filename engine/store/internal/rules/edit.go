@@ -103,11 +103,11 @@ func (ed editor) apply(e engine.Edit, to *Queue) (engine.Sent, error) {
 	case e.Op == engine.EditSetError:
 		q.rows.setLastError(m, e.LastError)
 		return engine.Sent{}, nil
-	case e.Op == engine.EditRelease && !q.inFlight(m):
-		return engine.Sent{}, reject(engine.MessageNotInFlight, "the message is not in flight")
-	case e.Op == engine.EditRelease && e.UndoesReceive:
+	case e.Op == engine.EditRelease && e.UndoesReceive && m.Receives > 0 && (q.inFlight(m) || q.fifo()):
 		q.undoReceive(m, 0)
 		return engine.Sent{}, nil
+	case e.Op == engine.EditRelease && !q.inFlight(m):
+		return engine.Sent{}, reject(engine.MessageNotInFlight, "the message is not in flight")
 	case e.Op == engine.EditRelease:
 		m.Touched = true
 		q.endHiding(m)
