@@ -72,6 +72,7 @@ const (
 	NotJSON       Reason = "no_json"
 	NoField       Reason = "no_field"
 	NotNumber     Reason = "not_number"
+	OtherType     Reason = "other_type"
 	Envelope      Reason = "envelope"
 	InBoth        Reason = "in_both"
 	Encoding      Reason = "encoding"
@@ -95,6 +96,7 @@ var reasonTexts = map[Reason]string{
 	NotJSON:       "the body is not a JSON object or array",
 	NoField:       "the body lacks the field to copy, has no place for the new field, or has the field twice",
 	NotNumber:     payload.ErrNotNumber.Error(),
+	OtherType:     payload.ErrOtherType.Error(),
 	Envelope:      payload.ErrEnvelope.Error(),
 	InBoth:        payload.ErrInBoth.Error(),
 	Encoding:      payload.ErrEncoding.Error(),

@@ -210,6 +210,8 @@ func (s *selector) change(it *item, m *engine.Peeked) Reason {
 		return Encoding
 	case errors.Is(err, payload.ErrNotNumber):
 		return NotNumber
+	case errors.Is(err, payload.ErrOtherType):
+		return OtherType
 	case errors.Is(err, payload.ErrEnvelope):
 		return Envelope
 	case errors.Is(err, payload.ErrInBoth):

@@ -243,3 +243,20 @@ func TestErasureCoversTheArchiveOfASelectedQueue(t *testing.T) {
 	w.wantVisible("history", 1)
 	w.wantVisible("orders", 0)
 }
+
+func TestRedriveFailsIfAMalformedBodyHasTheValue(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "parked", "orders")
+	w.sendAll("parked", ofCustomer, `{"customer":"c7","to`)
+
+	w.run(piped(""), "redrive parked --to orders --where customer=c7 --yes").wantExit(1, "1 message could not be searched", `"moved":1`)
+	w.wantVisible("orders", 1)
+}
+
+func TestLoadCommandNamesTheDefaultRegion(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "orders")
+	w.sendAll("orders", ofCustomer)
+
+	w.run(piped(""), "purge * --where customer=c7 --yes --save", filepath.Join(t.TempDir(), "c7.jsonl")).wantExit(0, " --region us-east-1")
+}

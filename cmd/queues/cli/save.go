@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,10 +94,8 @@ func (s *session) loadAdvice(ctx context.Context, f Flags, queues, path string) 
 		path = "./" + path
 	}
 
-	// The file may be loaded in another shell, which lacks the profile that has chosen the region.
-	if region := s.describe(ctx).Region; f.Region == "" && region != "us-east-1" {
-		f.Region = region
-	}
+	// The file may be loaded in another shell, whose profile chooses another region.
+	f.Region = cmp.Or(f.Region, s.describe(ctx).Region)
 	flags := f.namespaceFlags()
 	if f.Server != "127.0.0.1:9325" {
 		flags += " --server " + shell.Quote(f.Server)

@@ -99,7 +99,7 @@ func New(ctx context.Context, services Services, request Request) (*Erasure, err
 	e := &Erasure{services: services, request: request, ctx: ctx, otherCopies: otherCopiesOf(request.Filter)}
 	var paths []string
 	for path, values := range request.Filter.Where {
-		paths = append(paths, path)
+		paths = append(paths, strings.TrimPrefix(path, search.AttributePrefix))
 		e.values = append(e.values, values...)
 	}
 	if slices.ContainsFunc(slices.Concat(paths, e.values, request.Filter.Errors), func(text string) bool { return strings.TrimSpace(text) == "" }) {

@@ -67,20 +67,30 @@ func ParseAssignment(text string) (Assignment, error) {
 func isValue(text string) bool { return json.Valid([]byte(text)) && engine.IsText(text) }
 
 // withTypeIn returns the assignment with its text as JSON, if the field is a number, a boolean, an object or an array in
-// body. It returns ErrNotNumber instead of replacing a number by anything else.
+// body. It returns ErrOtherType if the text is not a value of that type.
 func (a Assignment) withTypeIn(body root) (Assignment, error) {
 	var e editor
 	_, err := e.run(body, a.Path)
-	hasType := err == nil && e.oldValue != "null" && e.oldValue[0] != '"'
-	text := strings.TrimSpace(unquote(a.Value))
-	if hasType && number.MatchString(e.oldValue) && !number.MatchString(text) {
-		return Assignment{}, ErrNotNumber
+	if hasType := err == nil && e.oldValue != "null" && e.oldValue[0] != '"'; !hasType {
+		return a, nil
 	}
 
-	if hasType && isValue(text) {
-		a.Value = text
+	a.Value = strings.TrimSpace(unquote(a.Value))
+	if !isValue(a.Value) || typeOf(a.Value) != typeOf(e.oldValue) {
+		return Assignment{}, ErrOtherType
 	}
 	return a, nil
+}
+
+// typeOf returns a byte that is the same for all valid JSON values of one type.
+func typeOf(value string) byte {
+	switch {
+	case value == "false":
+		return 't'
+	case number.MatchString(value):
+		return '0'
+	}
+	return value[0]
 }
 
 // valueIn returns the JSON value that a assigns in body, or "" if it removes the field.

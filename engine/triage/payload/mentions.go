@@ -3,23 +3,25 @@ package payload
 import (
 	"encoding/base64"
 	"io"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
-// Mentions reports whether a text has one of the values as a whole word, with or without JSON's escapes.
+// Mentions reports whether a text has one of the values as a whole word, with or without the escapes of JSON and URLs.
 func Mentions(text string, values []string) bool {
 	for range maxDepth {
 		if slices.ContainsFunc(values, func(value string) bool { return hasWord(text, value) }) {
 			return true
 		}
-		if !strings.Contains(text, `\`) {
+		if !strings.ContainsAny(text, `\%`) {
 			break
 		}
 
-		unescaped := escapes.ReplaceAllStringFunc(text, func(run string) string { return unquote(`"` + run + `"`) })
+		unescaped := escapes.ReplaceAllStringFunc(text, unescape)
 		if unescaped == text {
 			break
 		}
@@ -29,7 +31,15 @@ func Mentions(text string, values []string) bool {
 }
 
 // escapes matches a run of escapes, so that a surrogate pair stays together.
-var escapes = regexp.MustCompile(`(\\["\\/bfnrt]|\\u[[:xdigit:]]{4})+`)
+var escapes = regexp.MustCompile(`(\\["\\/bfnrt]|\\u[[:xdigit:]]{4})+|(%[[:xdigit:]]{2})+`)
+
+func unescape(run string) string {
+	if run[0] != '%' {
+		return unquote(`"` + run + `"`)
+	}
+	text, _ := url.PathUnescape(run) // escapes matches only valid runs
+	return text
+}
 
 // hasWord reports whether word occurs in text without an ASCII letter or digit next to it, so that c70 is not c7.
 func hasWord(text, word string) bool {
@@ -56,13 +66,13 @@ func isAlphanumeric(r rune) bool {
 
 // suspect marks the body as incomplete if a text that is not valid JSON may have a field all the same, as a truncated
 // body, Python's NaN or XML does. That is the case if the text has one of the values and the last key of the path, even
-// behind a damaged encoding.
+// behind a damaged encoding, and if the text is opaque.
 func (d *decoder) suspect(text, path string, values []string, depth int) {
 	key := path[strings.LastIndex(path, ".")+1:]
 	if _, err := strconv.Atoi(key); err == nil {
 		key = "[" // an index is not written
 	}
-	if Mentions(text, values) && (strings.Contains(text, key) || Mentions(text, []string{key})) {
+	if isOpaque(text) || Mentions(text, values) && (strings.Contains(text, key) || Mentions(text, []string{key})) {
 		d.incomplete = true
 	}
 
@@ -78,6 +88,21 @@ func (d *decoder) suspect(text, path string, values []string, depth int) {
 			d.suspect(content, path, values, depth+1)
 		}
 	}
+}
+
+// minOpaque is the length from which a text without padding is taken for base64. Most IDs are shorter.
+const minOpaque = 40
+
+// isOpaque reports whether a whole text, which could not be decoded, has the form of base64. It may be damaged, or
+// contain Protobuf, ciphertext or an unknown compression. Digests and UUIDs are ruled out, because they have only one case.
+func isOpaque(text string) bool {
+	text = strings.TrimSpace(text)
+	isOther := func(r rune) bool { return !isAlphanumeric(r) && !strings.ContainsRune("+/-_=\r\n", r) }
+	isPadded := len(text) >= minBase64 && len(text)%4 == 0 && strings.HasSuffix(text, "=")
+	if len(text) < minOpaque && !isPadded || strings.ContainsFunc(text, isOther) {
+		return false
+	}
+	return strings.ContainsFunc(text, unicode.IsLower) && strings.ContainsFunc(text, unicode.IsUpper)
 }
 
 // toStandardBase64 also removes the escapes that base64 can have in a JSON string.

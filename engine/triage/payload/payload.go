@@ -32,6 +32,8 @@ type Body struct {
 	Encodings []string
 	// Incomplete is true if a part was left encoded because it is too large or nested too deeply.
 	Incomplete bool
+	// Opaque is true if the body or a payload in it looks like base64, but is damaged or does not contain text.
+	Opaque bool
 	// Cost is the number of bytes that were decoded, including those that were discarded.
 	Cost int
 }
@@ -72,6 +74,7 @@ func expandBody(u unwrapped, d decoder, limit int) Body {
 		Text:       text,
 		Encodings:  e.encodings,
 		Incomplete: e.incomplete,
+		Opaque:     e.hasOpaque,
 		Cost:       limit - e.remaining,
 	}
 }
@@ -80,6 +83,7 @@ func expandBody(u unwrapped, d decoder, limit int) Body {
 type expander struct {
 	decoder
 	encodings []string
+	hasOpaque bool
 }
 
 func (e *expander) note(layers ...layer) {
@@ -95,6 +99,7 @@ func (e *expander) note(layers ...layer) {
 func (e *expander) expand(u unwrapped, depth int) string {
 	text := u.content
 	if first := skip(text, 0); first == len(text) || !isContainer(text[first:]) {
+		e.hasOpaque = e.hasOpaque || isOpaque(text)
 		return text
 	}
 
@@ -116,6 +121,7 @@ func (e *expander) expand(u unwrapped, depth int) string {
 
 		opened := e.open(unquote(raw), start == payloadAt, depth)
 		if len(opened.layers) == 0 {
+			e.hasOpaque = e.hasOpaque || start == payloadAt && isOpaque(opened.content)
 			continue
 		}
 		if copied == 0 && !u.isDocument && !isDocument(text) {

@@ -14,6 +14,7 @@ var (
 	ErrAmbiguous = errors.New("the body has the field more than once")
 	ErrInBoth    = errors.New("both the SNS envelope and its payload have the field; to change the payload, begin the path with Message, as in Message.Type")
 	ErrNotNumber = errors.New("the value cannot be converted to a number")
+	ErrOtherType = errors.New("the new value does not have the field's JSON type")
 	ErrEnvelope  = errors.New("the field would be added to an envelope; use a path inside the payload, such as body.1.id for Celery")
 	ErrTooLarge  = errors.New("the body is too large or nested too deeply to decode")
 	ErrEncoding  = errors.New("the sender's encoding cannot be reproduced, such as base64 with line breaks")

@@ -154,7 +154,7 @@ func (match *matcher) lacksBody(m *engine.Peeked) bool {
 
 func (match *matcher) hasText(m *engine.Peeked) bool {
 	body := match.budget.Decode(m.Body)
-	match.incomplete = body.Incomplete
+	match.incomplete = body.Incomplete || body.Opaque
 	in := match.contains
 	isPartOfID := len(match.Text) >= minIDPrefix && (strings.HasPrefix(m.ID.String(), match.Text) || in(m.Dedup))
 	inAttribute := func(a engine.Attribute) bool { return in(a.Name) || in(string(a.Value)) }

@@ -10,6 +10,9 @@ import (
 	"queues/engine"
 )
 
+// inBzip2 is {"customer":"c7"} in a compression that the server does not decode.
+const inBzip2 = "QlpoOTFBWSZTWQL8UssAAAeZgBAAAJAKAp4KIAAimBoaCAaAAxeI+KyyRtcLuSKcKEgBfillgA=="
+
 func inBase64(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
 
 // inCutGzip compresses a text, and removes the end of the stream.
@@ -45,6 +48,10 @@ func TestMalformedBodyWithTheValueCountsAsUnsearched(t *testing.T) {
 		{name: "TruncatedBase64", body: inBase64(valid)[:29], where: "customer=c7", wantSkipped: 1},
 		{name: "TruncatedGzip", body: inCutGzip(valid), where: "customer=c7", wantSkipped: 1},
 		{name: "MessagePack", body: inBase64("\x81\xa8customer\xa2c7"), where: "customer=c7", wantSkipped: 1},
+		{name: "PercentEncoded", body: "payload=%7B%22customer%22%3A%22c7%22%7D", where: "customer=c7", wantSkipped: 1},
+		{name: "Protobuf", body: inBase64("\x0a\x02c7\x10\x01\x18"), where: "customer=c7", wantSkipped: 1},
+		{name: "Bzip2", body: inBzip2, where: "customer=c7", wantSkipped: 1},
+		{name: "Bzip2InEnvelope", body: inEnvelope(inBzip2), where: "customer=c7", wantSkipped: 1},
 		{name: "InEnvelope", body: inEnvelope(withNaN), where: "customer=c7", wantSkipped: 1},
 		{name: "InEnvelopeByFullPath", body: inEnvelope(withNaN), where: "Message.customer=c7", wantSkipped: 1},
 		{name: "TruncatedEnvelope", body: inEnvelope(valid)[:150], where: "customer=c7", wantSkipped: 1},
@@ -62,6 +69,8 @@ func TestMalformedBodyWithTheValueCountsAsUnsearched(t *testing.T) {
 
 		{name: "OtherCustomer", body: withNaN, where: "customer=c8"},
 		{name: "LongerValue", body: `{"customer": "c70", "total": NaN}`, where: "customer=c7"},
+		{name: "UUID", body: "0db1ef73-cd2a-4d9a-a106-ce8806b857f3", where: "customer=c7"},
+		{name: "Digest", body: strings.Repeat("9f86d081", 8), where: "customer=c7"},
 		{name: "TextWithoutTheKey", body: "hello c7", where: "customer=c7"},
 		{name: "OtherConditionFails", body: inEnvelope(withNaN), where: "Subject=returned customer=c7"},
 		{name: "MalformedFieldOffThePath", body: `{"customer":"c8","note":"{customer c7"}`, where: "customer=c7"},
@@ -78,6 +87,31 @@ func TestMalformedBodyWithTheValueCountsAsUnsearched(t *testing.T) {
 			matches := f.CountingMatcher(&skipped)(&engine.Peeked{Message: engine.Message{Body: test.body}})
 			if matches || skipped != test.wantSkipped {
 				t.Errorf("the matcher of %s on %s = %t, and skipped %d; want false and %d", test.where, test.body, matches, skipped, test.wantSkipped)
+			}
+		})
+	}
+}
+
+func TestTextSearchCountsUndecodedBase64AsUnsearched(t *testing.T) {
+	t.Parallel()
+	const order = `{"customer":"c7","total":12,"currency":"EUR"}`
+	for name, test := range map[string]struct {
+		body        string
+		wantSkipped int
+	}{
+		"TruncatedBase64": {body: inBase64(order)[:45], wantSkipped: 1},
+		"TruncatedGzip":   {body: inCutGzip(order), wantSkipped: 1},
+		"Bzip2":           {body: inBzip2, wantSkipped: 1},
+		"InEnvelope":      {body: inEnvelope(inCutGzip(order)), wantSkipped: 1},
+		"OtherCustomer":   {body: inBase64(strings.ReplaceAll(order, "c7", "c8"))},
+		"Signature":       {body: `{"Signature":"` + inBzip2 + `"}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			skipped := 0
+			matches := Filter{Text: `"c7"`}.CountingMatcher(&skipped)(&engine.Peeked{Message: engine.Message{Body: test.body}})
+			if matches || skipped != test.wantSkipped {
+				t.Errorf("the matcher on %s = %t, and skipped %d; want false and %d", test.body, matches, skipped, test.wantSkipped)
 			}
 		})
 	}

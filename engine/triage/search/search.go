@@ -68,7 +68,7 @@ type Progress struct {
 	// Scanned is how many messages this step examined.
 	Scanned int
 	// Skipped is how many of those did not match, but have a body that the search needed
-	// and could not read: it is large, binary, corrupt, cannot be decrypted, or is not valid JSON
+	// and could not read: it is large, binary even in base64, corrupt, cannot be decrypted, or is not valid JSON
 	// although it has the wanted value. FirstSkipped is the sequence number of the first.
 	Skipped      int
 	FirstSkipped uint64

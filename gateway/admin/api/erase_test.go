@@ -96,7 +96,7 @@ func TestErasureRefusesAnEmptyPathOrValue(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)
 	e.create("orders")
-	for _, condition := range []string{"customer=", "customer= ", "=c7", "attribute:customer=", "error:last="} {
+	for _, condition := range []string{"customer=", "customer= ", "=c7", "attribute:=c7", "attribute:customer=", "error:last="} {
 		e.do("POST", "/api/erase", `{"queues":"*","dryRun":true,"where":["shop=eu","`+condition+`"]}`).wantError(400, "invalid_request")
 	}
 }
