@@ -258,5 +258,5 @@ func TestLoadCommandNamesTheDefaultRegion(t *testing.T) {
 	w := newFixture(t, server.Config{}, "orders")
 	w.sendAll("orders", ofCustomer)
 
-	w.run(piped(""), "purge * --where customer=c7 --yes --save", filepath.Join(t.TempDir(), "c7.jsonl")).wantExit(0, " --region us-east-1")
+	w.run(piped(""), "purge * --where customer=c7 --yes", "--save", filepath.Join(t.TempDir(), "c7.jsonl")).wantExit(0, " --region us-east-1")
 }

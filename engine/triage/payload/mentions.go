@@ -90,11 +90,15 @@ func (d *decoder) suspect(text, path string, values []string, depth int) {
 	}
 }
 
-// minOpaque is the length from which a text without padding is taken for base64. Most IDs are shorter.
-const minOpaque = 40
+const (
+	// minOpaque is the length from which a text without padding is taken for base64. Most IDs are shorter.
+	minOpaque = 40
+	// maxDigest is the length of SHA-512 in hex.
+	maxDigest = 128
+)
 
-// isOpaque reports whether a whole text, which could not be decoded, has the form of base64. It may be damaged, or
-// contain Protobuf, ciphertext or an unknown compression. Digests and UUIDs are ruled out, because they have only one case.
+// isOpaque reports whether a whole text, which could not be decoded, has the form of base64 or hex. It may be
+// damaged, or contain Protobuf, ciphertext or an unknown compression. Digests and UUIDs are short and have only one case.
 func isOpaque(text string) bool {
 	text = strings.TrimSpace(text)
 	isOther := func(r rune) bool { return !isAlphanumeric(r) && !strings.ContainsRune("+/-_=\r\n", r) }
@@ -102,7 +106,7 @@ func isOpaque(text string) bool {
 	if len(text) < minOpaque && !isPadded || strings.ContainsFunc(text, isOther) {
 		return false
 	}
-	return strings.ContainsFunc(text, unicode.IsLower) && strings.ContainsFunc(text, unicode.IsUpper)
+	return len(text) > maxDigest || strings.ContainsFunc(text, unicode.IsLower) && strings.ContainsFunc(text, unicode.IsUpper)
 }
 
 // toStandardBase64 also removes the escapes that base64 can have in a JSON string.

@@ -50,6 +50,7 @@ func TestMalformedBodyWithTheValueCountsAsUnsearched(t *testing.T) {
 		{name: "MessagePack", body: inBase64("\x81\xa8customer\xa2c7"), where: "customer=c7", wantSkipped: 1},
 		{name: "PercentEncoded", body: "payload=%7B%22customer%22%3A%22c7%22%7D", where: "customer=c7", wantSkipped: 1},
 		{name: "Protobuf", body: inBase64("\x0a\x02c7\x10\x01\x18"), where: "customer=c7", wantSkipped: 1},
+		{name: "Hex", body: strings.Repeat("7b22", 40), where: "customer=c7", wantSkipped: 1},
 		{name: "Bzip2", body: inBzip2, where: "customer=c7", wantSkipped: 1},
 		{name: "Bzip2InEnvelope", body: inEnvelope(inBzip2), where: "customer=c7", wantSkipped: 1},
 		{name: "InEnvelope", body: inEnvelope(withNaN), where: "customer=c7", wantSkipped: 1},
