@@ -248,12 +248,12 @@ func (e *Engine) grant(ctx context.Context, access Access) (Grant, error) {
 	}
 
 	// Only authorized callers learn whether the queue exists.
-	if auth := e.options.Authorizer; auth != nil {
+	if e.HasAuthorizer() {
 		access.Queue = queue
 		if access.Action == ActionCreate {
 			access.Queue = nil
 		}
-		if err := auth.Authorize(ctx, access); err != nil {
+		if err := e.authorizeQueue(ctx, access); err != nil {
 			return Grant{}, err
 		}
 	}
@@ -274,6 +274,32 @@ func (e *Engine) grant(ctx context.Context, access Access) (Grant, error) {
 		g.updater = new(access.Who)
 	}
 	return g, nil
+}
+
+// authorizeQueue asks the authorizer about an access to a queue. Reading an archive must also not be denied for any queue
+// that uses it, or the archive would be a way around that Deny.
+func (e *Engine) authorizeQueue(ctx context.Context, a Access) error {
+	if err := e.options.Authorizer.Authorize(ctx, a); err != nil {
+		return err
+	}
+
+	readsBodies := a.Action == ActionPeek || a.Action == ActionReceive
+	if !readsBodies || a.Queue == nil || !a.Queue.IsArchive() {
+		return nil
+	}
+
+	sources, err := allQueues(func(after string) (ListQueuesResult, error) {
+		return e.store.ListSources(ctx, ListSourcesParams{Target: a.Name, OfArchive: true, After: after, Limit: 1000})
+	})
+	if err != nil {
+		return err
+	}
+	for _, source := range sources {
+		if err := (Grant{Queue: source, engine: e}).RejectIfDenied(ctx, a.Who, a.Action); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // AuthorizeTarget returns AccessDenied if the principal may not direct messages into a queue by
@@ -323,7 +349,7 @@ func (e *Engine) May(ctx context.Context, who Principal, action Action, q *Queue
 	if action != ActionCreate {
 		a.Queue = q
 	}
-	return e.options.Authorizer == nil || e.options.Authorizer.Authorize(ctx, a) == nil
+	return !e.HasAuthorizer() || e.authorizeQueue(ctx, a) == nil
 }
 
 // Reidentifier is a [RequestInfo] whose credentials can be revoked while the request waits.

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"queues/compat"
 	"queues/engine"
 	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
@@ -71,9 +70,6 @@ func archiveNameEffects(was, is *engine.Queue) []Effect {
 	}
 
 	effects := []Effect{Note("archive", "From now on, each message that a consumer deletes moves to %s.", archive)}
-	if compat.PolicyOf(is) != "" {
-		effects = append(effects, Warning("archive-policy", "The policy of %s does not apply to its archive. The policy of %s decides who may read the deleted messages.", is.Name.Name, archive))
-	}
 	if is.HasUpstream {
 		effects = append(effects, Warning("archive-upstream", "%s has an upstream. Messages that are deleted there, as all are in stage proxy, are not archived.", is.Name.Name))
 	}

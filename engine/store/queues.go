@@ -79,7 +79,7 @@ func (s *Store) ListQueues(ctx context.Context, p engine.ListQueuesParams) (engi
 // ListSources returns one page of the queues that use p.Target as their dead-letter queue.
 func (s *Store) ListSources(ctx context.Context, p engine.ListSourcesParams) (engine.ListQueuesResult, error) {
 	page := engine.ListQueuesParams{Namespace: p.Target.Namespace, After: p.After, Limit: p.Limit}
-	return s.listQueues(ctx, page, func(e *Entry) bool { return e.Redrive != nil && e.Redrive.Target == p.Target })
+	return s.listQueues(ctx, page, func(e *Entry) bool { return p.Selects(e.Queue) })
 }
 
 func (s *Store) listQueues(ctx context.Context, p engine.ListQueuesParams, pass func(*Entry) bool) (engine.ListQueuesResult, error) {

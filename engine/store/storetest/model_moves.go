@@ -55,7 +55,7 @@ func (m *Model) ListSources(ctx context.Context, p engine.ListSourcesParams) (en
 	}
 	var all []*engine.Queue
 	for _, q := range m.data.queues {
-		if q.Redrive != nil && q.Redrive.Target == p.Target && q.Name.Namespace == p.Target.Namespace && q.Name.Name > p.After {
+		if p.Selects(copyQueue(q.Queue)) && q.Name.Namespace == p.Target.Namespace && q.Name.Name > p.After {
 			all = append(all, copyQueue(q.Queue))
 		}
 	}

@@ -181,3 +181,21 @@ func (r response) wantLacking(text string) response {
 	}
 	return r
 }
+
+func TestArchiveIsNoWayAroundADenyOnItsSource(t *testing.T) {
+	t.Parallel()
+	e := setup{keys: true}.stored(t).start(t).asOperator()
+	for queue, archive := range map[string]string{"q": "kept", "other": "other-kept"} {
+		e.do("POST", "/api/queues", fmt.Sprintf(`{"name":%q,"tags":{"queues:archive":%q},"createArchive":true}`, queue, archive)).wantStatus(201)
+		e.send(queue, "secret")
+		e.deleteAll(queue)
+	}
+	e.get("/api/queues/kept/messages/1/body").wantText("secret")
+
+	e.deny("/api/queues/q", "sqs:ReceiveMessage")
+
+	e.do("GET", "/api/queues/kept/messages/1/body", nil).wantError(403, "access_denied")
+	e.do("POST", "/api/queues/kept/receive", `{}`).wantError(403, "access_denied")
+	e.get("/api/queues/kept").wantFields("can.bodies", false)
+	e.get("/api/queues/other-kept/messages/1/body").wantText("secret")
+}

@@ -123,7 +123,7 @@ var matrix = map[string]struct {
 
 	"getMigration":   {"GET /migration", "sqs:ListQueues"},
 	"attachAccount":  {"PUT /migration/account?" + inAttachable + " {}", "queue:Operate sqs:ListQueues"},
-	"detachAccount":  {"DELETE /migration/account?force=true&accept=topic:news", "queue:Operate"},
+	"detachAccount":  {"DELETE /migration/account?force=true&accept=topic:news&accept=queues_in_proxy", "queue:Operate"},
 	"checkAccount":   {"POST /migration/account/check {}", "queue:Operate"},
 	"resumeAccount":  {"POST /migration/account/resume {}", "queue:Operate"},
 	"switchTopic":    {"POST /topics/news/upstream/switch?" + inAttachable + ` {"to":"local"}`, "queue:Operate sns:SetTopicAttributes@news"},
