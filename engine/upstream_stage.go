@@ -71,8 +71,9 @@ func (g Grant) checkMoveTask(ctx context.Context, targets []*Queue) error {
 	runsOnBothSides := HasCode(rejection, NotLocal) && e.IsAttached(g.Name.Namespace)
 
 	if !runsOnBothSides || g.Kind == FIFO {
+		const movesAll = true
 		for _, to := range targets {
-			if err := e.CheckMove(ctx, g.Queue, to); err != nil {
+			if err := e.checkMove(ctx, g.Queue, to, movesAll); err != nil {
 				return err
 			}
 		}
@@ -103,11 +104,17 @@ func (g Grant) checkPurge(ctx context.Context) error {
 	return g.engine.upstreams.CheckPulled(ctx, g.Queue, "the purge", "purge the upstream first")
 }
 
-// CheckMove returns NotLocal if the stage of the queue to forbids redriving the local messages of from to it.
+// CheckMove returns NotLocal if a migration forbids redriving a batch of local messages from one queue to another.
 // [Grant.Edit] and [Grant.StartMove] make the same check, so only dry runs need to call CheckMove.
 func (e *Engine) CheckMove(ctx context.Context, from, to *Queue) error {
-	if !to.HasUpstream || e.upstreams == nil || from.Name.Hidden() {
+	const movesAll = false
+	return e.checkMove(ctx, from, to, movesAll)
+}
+
+func (e *Engine) checkMove(ctx context.Context, from, to *Queue, movesAll bool) error {
+	isMigrating := from.HasUpstream || to.HasUpstream
+	if !isMigrating || e.upstreams == nil || from.Name.Hidden() {
 		return nil
 	}
-	return e.upstreams.CheckMove(ctx, from, to)
+	return e.upstreams.CheckMove(ctx, from, to, movesAll)
 }

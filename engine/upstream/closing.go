@@ -84,7 +84,7 @@ func (p *puller) findObstacle(ctx context.Context, cached state) string {
 		return "paused senders, because the FIFO queue has a delay now"
 	case !p.hasSpace(ctx, 0):
 		return "free space in the store, without which it cannot pull"
-	case !p.hasRoom(ctx, q):
+	case !p.hasRoom(ctx, q, 0):
 		return "consumers to bring the queue and its account under half of --max-queue-bytes and --max-account-bytes"
 	}
 	return ""

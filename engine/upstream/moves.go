@@ -11,15 +11,18 @@ import (
 
 // CheckMove implements [engine.Upstreams]. A redriven message is stored locally, where the consumers of the upstream never
 // get it. In a FIFO queue it would also overtake its group, because receives assume that local messages are the oldest.
-func (s *Service) CheckMove(ctx context.Context, from, to *engine.Queue) error {
+func (s *Service) CheckMove(ctx context.Context, from, to *engine.Queue, movesAll bool) error {
+	isDeadLetter := from.Redrive != nil && from.Redrive.Target == to.Name
+	if from.ID == to.ID || isDeadLetter {
+		return nil
+	}
+
 	target, err := s.stateOf(ctx, to)
 	if err != nil {
 		return err
 	}
-
-	isDeadLetter := from.Redrive != nil && from.Redrive.Target == to.Name
-	if target.Stage != Proxy || from.ID == to.ID || isDeadLetter {
-		return nil
+	if target.Stage != Proxy {
+		return s.checkRoomForMove(ctx, from, to, movesAll)
 	}
 
 	source, err := s.stateOf(ctx, from)
@@ -43,6 +46,31 @@ func (s *Service) CheckMove(ctx context.Context, from, to *engine.Queue) error {
 		text += fmt.Sprintf(`, or run "queues migrate return %s" and redrive them on the upstream`, from.Name.Name)
 	}
 	return &engine.Error{Code: engine.NotLocal, Text: text}
+}
+
+// checkRoomForMove returns NotLocal if exempt messages would take the room of senders, because moves ignore the storage
+// limits. A redrive retries its batch, so it continues at the speed of the consumers.
+func (s *Service) checkRoomForMove(ctx context.Context, from, to *engine.Queue, movesAll bool) error {
+	if !s.hasLimits() || from.ExemptBytes == 0 || to.ExemptBytes == engine.AllBytes {
+		return nil
+	}
+
+	var incoming int64
+	remedy := "wait until consumers have made room"
+	if movesAll {
+		source, err := s.sizeOfQueue(ctx, from.ID)
+		if err != nil {
+			return err
+		}
+		incoming = min(source.own, source.exemption)
+		remedy = `use "queues redrive", which moves them as consumers make room`
+	}
+
+	if s.hasRoom(ctx, to, incoming) {
+		return nil
+	}
+	const text = "the migrated messages of %s count toward no storage limit, and %s has no room for them under --max-queue-bytes or --max-account-bytes: %s"
+	return &engine.Error{Code: engine.NotLocal, Text: fmt.Sprintf(text, from.Name.Name, to.Name.Name, remedy)}
 }
 
 // CheckPulled implements [engine.Upstreams]. It asks the upstream, whose waiting and delayed messages would be pulled after

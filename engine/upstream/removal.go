@@ -17,8 +17,9 @@ import (
 const MissingMeanings = "AWS gives the same answer for a deleted queue and for a queue that the server's credentials cannot see. " +
 	"Detach only a queue that was deleted, because messages would otherwise stay on AWS."
 
-// Remove detaches a queue from its upstream. Unless force is set, it returns InvalidUpstream if the queue is not Local or
-// its upstream still exists. The caller must have the operator's confirmation, because of the [MissingMeanings].
+// Remove detaches a queue from its upstream. Unless force is set, it returns InvalidUpstream if the queue is not Local, its
+// upstream still exists, or it still needs its exemption.
+// The caller must have the operator's confirmation, because of the [MissingMeanings].
 func (s *Service) Remove(ctx context.Context, who engine.Principal, name engine.QueueName, force bool) error {
 	l, err := s.findRemovable(ctx, who, name, force)
 	if err != nil {
@@ -81,12 +82,27 @@ func (l *link) checkRemoval(ctx context.Context) error {
 	_, err := retryingClient{l.remote()}.Describe(ctx)
 	switch {
 	case errors.Is(err, ErrMissing):
-		return nil
+		return l.checkExemptionEnded(ctx)
 	case err != nil:
 		const text = "cannot check whether the upstream of %s still exists, because %s. Try again when it can be read, or leave its messages on AWS with --force"
 		return invalid(text, name, strings.TrimSuffix(textOf(err), "."))
 	}
 	return invalid(`the upstream of %s still exists, so this server keeps pulling from it: see "queues migrate status %[1]s", or leave its messages on AWS with --force`, name)
+}
+
+// checkExemptionEnded returns InvalidUpstream if the queue still has an exemption, which a detach would end.
+func (l *link) checkExemptionEnded(ctx context.Context) error {
+	q, err := l.engine.Lookup(ctx, engine.QueueKey{ID: l.id})
+	if err != nil {
+		return err
+	}
+	if !l.hasLimits() || q.ExemptBytes == 0 {
+		return nil
+	}
+
+	const text = "a detach would count the migrated messages of %s and its dead-letter queues toward the storage limits, so sends to any queue could fail: " +
+		"consume or delete those messages, raise --max-queue-bytes and --max-account-bytes, or accept that with --force"
+	return invalid(text, l.name.Name)
 }
 
 // Senders lists what is configured to send to an upstream. It is incomplete, because IAM policies can admit other

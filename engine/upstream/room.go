@@ -68,14 +68,15 @@ func (s *Service) fits(ctx context.Context, q *engine.Queue, z size, incoming in
 	return room > 0 && s.engine.Local(q).CheckSize(ctx, engine.ByteLimits{Account: room}) == nil
 }
 
-// hasRoom reports whether a queue is small enough to become Local. Its dead letters do not hold it back.
-func (s *Service) hasRoom(ctx context.Context, q *engine.Queue) bool {
+// hasRoom reports whether a queue is small enough to be Local, after it has stored incoming bytes. Its dead letters do not
+// hold it back.
+func (s *Service) hasRoom(ctx context.Context, q *engine.Queue, incoming int64) bool {
 	if !s.hasLimits() {
 		return true
 	}
 
 	z, err := s.sizeOfQueue(ctx, q.ID)
-	return err == nil && s.fits(ctx, q, size{own: z.own, exemption: z.exemption}, 0)
+	return err == nil && s.fits(ctx, q, size{own: z.own, exemption: z.exemption}, incoming)
 }
 
 func (s *Service) hasLimits() bool { return s.engine.MaxBytes() != engine.ByteLimits{} }
@@ -108,6 +109,13 @@ func (c *committer) exempt(ctx context.Context, messages []engine.NewMessage) er
 	q, err := c.engine.Lookup(ctx, engine.QueueKey{ID: c.id})
 	if err != nil {
 		return err
+	}
+
+	if cached.Stage == Local && q.ExemptBytes > 0 {
+		if err := c.endingExemption.Acquire(ctx); err != nil {
+			return err
+		}
+		defer c.endingExemption.Release()
 	}
 
 	wanted := int64(engine.AllBytes)

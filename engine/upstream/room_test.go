@@ -3,11 +3,13 @@ package upstream_test
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
 
 	"queues/engine"
+	"queues/engine/triage"
 	"queues/engine/upstream"
 	"queues/engine/upstream/upstreamtest"
 )
@@ -188,6 +190,95 @@ func TestLargeQueueEscapesAnOutageWithoutRejectingSends(t *testing.T) {
 
 		local.send(numberedBodies("s", 35, 1000))
 		local.fill(engine.QueueFull)
+	})
+}
+
+func TestLargeQueueEscapesAnUpstreamThatFailsOnlySends(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Queue = 40_000
+		n := w.start()
+		local, remote := n.pair("q", nil)
+		remote.send(numberedBodies("a", 200, 1000))
+		n.startSwitch("q", upstream.Local)
+		time.Sleep(time.Minute)
+		w.breakCalls(upstream.ActionSend, upstreamtest.ErrLost)
+
+		n.startSwitch("q", upstream.Local)
+
+		local.send("s")
+	})
+}
+
+func TestRedriveOfAPulledBacklogLeavesSendersTheirRoom(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Account = 200_000
+		n := w.start()
+		dead, remote := n.pair("dead", nil)
+		local, _ := n.pair("q", nil)
+		n.completeSwitch("q", upstream.Local)
+		local.configure(func(q *engine.Queue) { q.Redrive = &engine.Redrive{Target: dead.name, MaxReceives: 3} })
+		remote.send(numberedBodies("d", 3000, 100))
+		n.completeSwitch("dead", upstream.Pull)
+		time.Sleep(time.Minute)
+
+		_, err := dead.open(engine.ActionStartMove).StartMove(w.Context(), anybody, new(local.open(engine.ActionSend)), 0)
+		w.wantError(err, engine.NotLocal, `use "queues redrive"`)
+
+		bulk := triage.New(n.engine, slog.New(slog.DiscardHandler))
+		bulk.Start()
+		defer bulk.Close()
+		_, _, err = bulk.Do(w.Context(), anybody, triage.Request{Kind: triage.Redrive, Queue: dead.name, To: local.name}, triage.Approval{})
+		w.check(err)
+		time.Sleep(time.Minute)
+
+		n.create("other").send("s")
+		local.wantFirstReceives(3000)
+		dead.wantCount(0)
+	})
+}
+
+func TestDetachWaitsUntilThePulledBacklogFitsTheLimits(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Account = 60_000
+		n := w.start()
+		local, remote := n.pair("q", nil)
+		n.completeSwitch("q", upstream.Local)
+		remote.send(numberedBodies("a", 200, 1000))
+		time.Sleep(time.Minute)
+		w.aws.Delete("q")
+
+		const force = false
+		w.wantError(n.Remove(w.Context(), anybody, local.name, force), engine.InvalidUpstream, "sends to any queue could fail")
+
+		local.wantFirstReceives(200)
+		time.Sleep(time.Minute)
+		w.check(n.Remove(w.Context(), anybody, local.name, force))
+	})
+}
+
+func TestQueuesThatBecomeLocalTogetherDoNotTakeTheSameRoom(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Account = 100_000
+		n := w.start()
+		names := []string{"a", "b", "c", "d", "e", "f"}
+		for _, name := range names {
+			_, remote := n.pair(name, nil)
+			remote.send(numberedBodies("m", 40, 1000))
+			n.completeSwitch(name, upstream.Pull)
+		}
+		time.Sleep(time.Minute)
+
+		// The store answers all checks of the account's size together, once a second.
+		n.failsSend.Store(new(func(engine.SendParams) bool {
+			time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
+			return false
+		}))
+		for _, name := range names {
+			go n.startSwitch(name, upstream.Local)
+		}
+		time.Sleep(time.Minute)
+
+		n.create("other").send(numberedBodies("s", 40, 1000))
 	})
 }
 

@@ -157,6 +157,10 @@ func TestSwitchReturnsIfTheQueueHasNoRoom(t *testing.T) {
 	})
 
 	m.run(piped(""), "migrate switch jobs --to local --yes").wantExit(1, "stays in the stage pull", "--max-queue-bytes")
+
+	// A pattern repeats the pending switch, which no longer waits once the upstream fails.
+	m.aws.mustRun("delete jobs --yes")
+	m.run(typed(""), "migrate switch --queue * --to local --yes").wantExit(0, "To undo")
 }
 
 func TestPullStopsAtItsLimit(t *testing.T) {
