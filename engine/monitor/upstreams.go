@@ -97,6 +97,12 @@ func (q *Queue) TotalCounts() (counts engine.Counts, isComplete bool) {
 	return counts, u.hasCounts || u.stage == "" || u.stage == upstream.Local
 }
 
+// TotalMessages returns the number of messages in the queue and its upstream together.
+func (q *Queue) TotalMessages() int64 {
+	counts, _ := q.TotalCounts()
+	return counts.Visible + counts.InFlight + counts.Delayed
+}
+
 // OldestSent returns when the oldest local message that is not delayed was sent, which for a pulled message is before
 // its arrival. It is zero if the queue is empty.
 func (q *Queue) OldestSent() time.Time { return engine.Earliest(q.oldestUndelayed(), q.pulled.sent) }

@@ -63,7 +63,7 @@ func TestMigrationOfAnAttachedAccount(t *testing.T) {
 
 	aws.send("jobs", "waits upstream")
 	p.visit("/q/jobs")
-	p.see("its messages are in its upstream and cannot be listed")
+	p.see("The counts include 1 message in the upstream, which cannot be listed")
 	p.seeNo("The queue is empty")
 
 	const changes = "Create.*|Purge|Delete.*|Edit.*|Add tags|Unsubscribe|Detach.*|Retain.*|Save.*"

@@ -63,7 +63,7 @@ func TestSwitchToLocalAndBack(t *testing.T) {
 	p.see("jobs will switch from local to proxy.")
 	p.seeNo("Every consumer")
 	p.submitDialog()
-	p.see("To roll back, switch to local.", "Stage: proxy. Standard", "Stage proxy")
+	p.see("Rolled back jobs to proxy.", "Stage: proxy. Standard", "Stage proxy")
 }
 
 func TestDetachAfterTheUpstreamIsDeleted(t *testing.T) {
@@ -106,4 +106,33 @@ func TestMistypedUpstreamIsNotAttached(t *testing.T) {
 	p.press(input.Escape)
 	s.send("bills", "stored here")
 	p.see("stored here")
+}
+
+func TestCountsIncludeTheUpstream(t *testing.T) {
+	aws := start(t, t.TempDir())
+	s := startWithEnv(t, []string{"AWS_ACCESS_KEY_ID=server", "AWS_SECRET_ACCESS_KEY=any"}, t.TempDir())
+	for _, side := range []*process{aws, s} {
+		side.create("jobs-dlq")
+		side.create("jobs", "RedrivePolicy", redrivePolicy("jobs-dlq", 5))
+	}
+	aws.send("jobs", "first", "second")
+	aws.send("jobs-dlq", "a", "b", "c")
+	for _, name := range []string{"jobs-dlq", "jobs"} {
+		address := fmt.Sprintf(`{"url": "%s/000000000000/%s", "region": "us-east-1"}`, aws.Endpoint, name)
+		s.admin("PUT", "/queues/"+name+"/upstream", address, &struct{}{})
+	}
+
+	p := open(t, s.console, "/")
+	p.see("jobs proxy – 2 0 – unknown")
+	p.visit("/dead")
+	p.see("3 dead letters")
+	p.visit("/q/jobs-dlq")
+	p.see("3 dead letters", "The counts include 3 messages in the upstream")
+	p.visit("/q/jobs")
+	p.see("Available 2", "Dead letters 3")
+	p.picture("counts")
+	p.audit()
+
+	aws.send("jobs", "third")
+	p.see("Available 3")
 }

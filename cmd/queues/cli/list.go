@@ -11,6 +11,7 @@ import (
 
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/monitor/diagnose"
+	"queues/engine/upstream"
 	"queues/gateway/admin/apitypes"
 )
 
@@ -124,8 +125,8 @@ func (s *session) printQueueTable(queues []verbatim[apitypes.Queue]) {
 	}
 
 	s.out.Table(append(columns, flowColumns...), rows)
-	if hasStages {
-		s.out.Say(terminal.Dim, `These are the local messages. "queues migrate status" also counts the messages in each upstream.`)
+	if slices.ContainsFunc(queues, func(q verbatim[apitypes.Queue]) bool { return q.value.UpstreamUncounted }) {
+		s.out.Say(terminal.Warn, `A count with "+?" omits the upstream, which has not reported its messages. Run "queues migrate status".`)
 	}
 }
 
@@ -236,5 +237,17 @@ func (f timeFormat) flow(q *apitypes.Queue) []string {
 	if q.DeadLetters == nil && q.DeadLetteredHour == 0 {
 		deadLettered = terminal.None
 	}
-	return []string{number(q.Sent), number(q.Delayed), number(q.Visible), f.age(q.Oldest.Time), q.Trend.Text, number(q.InFlight), number(q.Deleted), deadLettered}
+
+	sent, deleted := number(q.Sent), number(q.Deleted)
+	if q.Stage == upstream.Proxy { // the traffic bypasses this server's store
+		sent, deleted, deadLettered = terminal.None, terminal.None, terminal.None
+	}
+
+	size := func(n int64) string {
+		if q.UpstreamUncounted {
+			return number(n) + "+?"
+		}
+		return number(n)
+	}
+	return []string{sent, size(q.Delayed), size(q.Visible), f.age(q.Oldest.Time), q.Trend.Text, size(q.InFlight), deleted, deadLettered}
 }

@@ -194,3 +194,12 @@ func TestMissingKeyDoesNotFailTheSendsOfAQueueInProxy(t *testing.T) {
 	m.run(piped(""), "migrate check").wantExit(1, "queues admin encryption create 1234abcd")
 	m.run(piped(""), "migrate detach --yes").wantExit(0, "still in proxy: jobs")
 }
+
+func TestListCountsTheMessagesInTheUpstream(t *testing.T) {
+	m := newMove(t, "jobs")
+	m.aws.run(piped(""), "send jobs a").wantExit(0)
+	m.add("jobs")
+
+	m.run(piped(""), "list").wantExit(0, `"visible":1`, `"upstreamMessages":1`)
+	m.run(typed(""), "list").wantExit(0, "unknown")
+}

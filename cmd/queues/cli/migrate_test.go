@@ -129,7 +129,7 @@ func TestUpstreamIsAddedShownAndRemoved(t *testing.T) {
 	m.run(typed(""), "show jobs").wantExit(0).wantRow("Upstream " + m.urlOf("jobs"))
 	list := m.run(typed(""), "list").wantExit(0)
 	list.wantRow("Queue Stage avg/min")
-	list.wantRow("jobs proxy 0")
+	list.wantRow("jobs proxy – 0 1 – unknown")
 	var listed struct {
 		Queues []struct {
 			Queue   string

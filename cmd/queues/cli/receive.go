@@ -190,7 +190,7 @@ func (c *receiveCommand) whyNone(ctx context.Context, s *session) string {
 		return "No message was received."
 	case q.Paused:
 		return fmt.Sprintf(`%s is paused. Run "queues resume %[1]s%s" to resume it.`, c.Name, c.namespaceFlags())
-	case q.Stage == "proxy": // the counts do not include the upstream
+	case q.Stage == "proxy" || q.UpstreamMessages > 0 || q.UpstreamUncounted:
 		return "No message was received from the upstream of " + c.Name + "."
 	case q.Messages() == 0:
 		return c.Name + " is empty."

@@ -13,6 +13,8 @@ const (
 	Emptying State = "emptying"
 	Paused   State = "paused"
 	Idle     State = "idle"
+	// Unknown is the trend in the proxy stage, where messages bypass this server's store.
+	Unknown State = "unknown"
 )
 
 // Trend describes whether a queue's backlog is growing, shrinking or steady.
@@ -49,6 +51,8 @@ func TrendOf(q Queue) Trend {
 	switch {
 	case q.Paused:
 		return Trend{State: Paused}
+	case !q.ProxiesSince.IsZero():
+		return Trend{State: Unknown}
 	case q.Minute == Activity{} && q.InFlight > 0: // a consumer may be working on a long job
 		return Trend{State: Steady}
 	case q.Minute == Activity{}:

@@ -61,7 +61,8 @@ func renderOnce(r *request, open func(*request) (page, error)) (*renderedPage, e
 	if err != nil {
 		return nil, err
 	}
-	s, err := viewFor(r, 0)
+	showsAllQueues := r.vars["name"] == ""
+	s, err := viewWithUpstreams(r, 0, showsAllQueues)
 	if err != nil {
 		return nil, err
 	}
@@ -181,7 +182,8 @@ func followPage(r *request, p page, since revision, wait time.Duration) (*render
 			return nil, err
 		}
 
-		s, err := viewFor(r, maxAge)
+		const showsAllQueues = true // in the summary
+		s, err := viewWithUpstreams(r, maxAge, showsAllQueues)
 		if err != nil {
 			return nil, err
 		}

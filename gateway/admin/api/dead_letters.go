@@ -37,9 +37,12 @@ func deadLettersPage(r *request) (page, error) {
 
 			name := q.Queue.Name.Name
 			if s.holdsDeadLetters(q) && s.matchesSearch(query.find, q, name) {
-				p.add(sortKey{first: -q.Messages(), name: name}, q)
-				list.Count += q.Messages()
+				p.add(sortKey{first: -q.TotalMessages(), name: name}, q)
+				list.Count += q.TotalMessages()
 				list.Hour += s.arrivedLastHour(q)
+				if _, isComplete := q.TotalCounts(); !isComplete {
+					list.Uncounted++
+				}
 			}
 		}
 
@@ -47,7 +50,7 @@ func deadLettersPage(r *request) (page, error) {
 		for _, q := range queues {
 			list.Queues = append(list.Queues, apitypes.DeadLetterQueue{
 				Name:         q.Queue.Name.Name,
-				Count:        q.Messages(),
+				Count:        q.TotalMessages(),
 				Hour:         s.arrivedLastHour(q),
 				Sources:      s.sources(q),
 				Topics:       s.deadLetterTopics(q),

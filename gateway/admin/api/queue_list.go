@@ -23,7 +23,7 @@ func shownBy(q *monitor.Queue, now time.Time) [len(showNames)]bool {
 // isIdle reports whether a queue holds no messages, and none was sent or received in the last hour. The traffic of
 // a queue in proxy mode is unknown, because it bypasses the store.
 func isIdle(q *monitor.Queue, now time.Time) bool {
-	return q.Messages() == 0 && !q.IsProxy() && now.Sub(engine.Latest(q.LastSend, q.LastReceive)) >= time.Hour
+	return q.TotalMessages() == 0 && !q.IsProxy() && now.Sub(engine.Latest(q.LastSend, q.LastReceive)) >= time.Hour
 }
 
 func (v *callerView) summary() apitypes.Summary {
@@ -36,7 +36,7 @@ func (v *callerView) summary() apitypes.Summary {
 			}
 		}
 		if v.holdsDeadLetters(q) {
-			dead += q.Messages()
+			dead += q.TotalMessages()
 		}
 	}
 
@@ -68,7 +68,7 @@ func queueSortKey(q *monitor.Queue, order string, now time.Time) sortKey {
 	case "oldest":
 		at.first = oldest
 	case "visible":
-		at.first = -q.Counts.Visible
+		at.first = -totalVisible(q)
 	case "sent":
 		at.first = -q.Minute.Sent
 	}

@@ -11,15 +11,18 @@ import (
 )
 
 func (v *callerView) row(q *monitor.Queue) apitypes.Queue {
+	counts, isComplete := q.TotalCounts()
 	return apitypes.Queue{
 		Name:              q.Queue.Name.Name,
 		Type:              wire.Type(q.Queue),
 		Paused:            q.Queue.Paused,
 		IsDeadLetterQueue: len(q.Sources) > 0,
 		IsArchive:         q.Queue.IsArchive(),
-		Visible:           q.Counts.Visible,
-		Delayed:           q.Counts.Delayed,
-		InFlight:          q.Counts.InFlight,
+		Visible:           counts.Visible,
+		Delayed:           counts.Delayed,
+		InFlight:          counts.InFlight,
+		UpstreamMessages:  q.TotalMessages() - q.Messages(),
+		UpstreamUncounted: !isComplete,
 		Oldest:            stamp(q.WaitsSince(v.view.Now)),
 		LastSend:          stamp(q.LastSend),
 		LastReceive:       stamp(q.LastReceive),
@@ -63,7 +66,13 @@ func (v *callerView) target(q *monitor.Queue) *apitypes.Target {
 	target := v.view.Target(q)
 	t := &apitypes.Target{Queue: r.Target.Name, MaxReceiveCount: r.MaxReceives, Missing: target == nil}
 	if v.sees(target) {
-		t.Count = new(target.Messages())
+		t.Count = new(target.TotalMessages())
 	}
 	return t
+}
+
+// totalVisible returns the number of available messages in a queue and its upstream.
+func totalVisible(q *monitor.Queue) int64 {
+	counts, _ := q.TotalCounts()
+	return counts.Visible
 }

@@ -120,7 +120,7 @@ func (v *callerView) wire(q *monitor.Queue) apitypes.TopologyQueue {
 	return apitypes.TopologyQueue{
 		Name:             q.Queue.Name.Name,
 		Paused:           q.Queue.Paused,
-		Visible:          q.Counts.Visible,
+		Visible:          totalVisible(q),
 		Sent:             q.Minute.Sent,
 		Received:         q.Minute.Received,
 		DeadLettered:     q.Minute.Dead,

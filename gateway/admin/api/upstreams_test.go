@@ -75,6 +75,7 @@ func TestFailingUpstreamIsShown(t *testing.T) {
 	e.get("/api/queues").wantFields("queues.0.notice.code", "upstream_failing")
 
 	e.aws.SetHook(nil)
+	e.clock.Advance(upstream.CountsTTL)
 	e.get("/api/queues/q/upstream").wantFields("upstreamMessages", 0, "error", nil)
 	e.get("/api/queues").wantFields("queues.0.notice", nil)
 }
@@ -140,4 +141,23 @@ func TestEditOfCredentialsDoesNotAttachADetachedQueue(t *testing.T) {
 	e.do("PUT", path, edit).wantError(409, "changed_meanwhile")
 
 	e.do("GET", path, nil).wantError(404, "upstream_not_found")
+}
+
+func TestCountsIncludeTheUpstream(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.createWithUpstream("q")
+	e.send("q", "a", "b")
+
+	e.clock.Advance(time.Minute)
+	e.get("/api/queues").wantFields("queues.0.visible", 2, "queues.0.upstreamMessages", 2, "queues.0.trend.state", "unknown")
+	e.get("/api/topology").wantFields("queues.0.visible", 2)
+
+	e.send("q", "c")
+	e.clock.Advance(upstream.CountsTTL)
+	e.get("/api/queues/q").wantFields("visible", 3, "upstreamUncounted", nil)
+
+	e.aws.SetHook(func(upstream.Action, bool) error { return upstreamtest.ErrLost })
+	e.clock.Advance(time.Hour)
+	e.get("/api/queues/q").wantFields("visible", 0, "upstreamUncounted", true)
 }

@@ -99,6 +99,8 @@ type DeadLetterList struct {
 
 	// Hidden counts the dead-letter queues that the caller's queues use, but that the caller may not see.
 	Hidden int `json:"hidden,omitempty"`
+	// Uncounted counts the dead-letter queues whose upstreams have not reported their counts lately.
+	Uncounted int `json:"uncounted,omitempty"`
 }
 
 // DeadLetterQueue is a row in the list of dead-letter queues.

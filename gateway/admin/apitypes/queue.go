@@ -35,10 +35,14 @@ type Queue struct {
 	Notice   *Notice   `json:"notice,omitempty"`
 	// Stage is the migration stage, or empty if the queue has no upstream.
 	Stage upstream.Stage `json:"stage,omitempty"`
+	// UpstreamMessages is how many of the messages in Visible, Delayed and InFlight are in the upstream.
+	UpstreamMessages int64 `json:"upstreamMessages,omitempty"`
+	// UpstreamUncounted is true if the counts omit the upstream, because it has not reported them lately.
+	UpstreamUncounted bool `json:"upstreamUncounted,omitempty"`
 }
 
-// Messages returns how many messages the queue holds.
-func (q *Queue) Messages() int64 { return q.Delayed + q.Visible + q.InFlight }
+// Messages returns how many messages the queue holds on this server, without the messages in its upstream.
+func (q *Queue) Messages() int64 { return q.Delayed + q.Visible + q.InFlight - q.UpstreamMessages }
 
 // History has one value per minute for the last hour. A series is empty if all its values are zero.
 type History struct {

@@ -34,7 +34,11 @@ export function DeadLettersPage() {
     <>
       <PageHeader
         title={
-          list.count ? pluralize(list.count, 'dead letter') : list.hidden ? 'Dead letters' : 'No dead letters'
+          list.count
+            ? pluralize(list.count, 'dead letter')
+            : list.hidden || list.uncounted
+              ? 'Dead letters'
+              : 'No dead letters'
         }
         about={
           list.total > 0 &&
@@ -49,6 +53,12 @@ export function DeadLettersPage() {
         <p class="note calm">
           Your queues use {pluralize(list.hidden, 'dead-letter queue')} that you may not view, whose messages
           are not counted here.
+        </p>
+      )}
+      {list.uncounted && (
+        <p class="note calm">
+          The counts omit {pluralize(list.uncounted, 'upstream that has', 'upstreams that have')} not
+          responded. <a href={href('/migration')}>View the migration</a>
         </p>
       )}
       <Tasks version={list} />

@@ -18,6 +18,7 @@ const TREND_TONES = {
   fails: 'warn',
   emptying: '',
   paused: '',
+  unknown: 'soft',
 }
 
 interface Props {
@@ -106,23 +107,25 @@ function Row({ queue, can, showsClue }: { queue: Queue; can: Schema['Can']; show
           </a>
         </td>
         <td class="num not-phone">
-          <Count n={queue.sent} />
+          {queue.stage === 'proxy' ? <None label="unknown" /> : <Count n={queue.sent} />}
         </td>
         <td class="num">
-          <Count n={queue.visible} />
+          <Size queue={queue} n={queue.visible} />
         </td>
         <td class="num not-phone">
-          <Count n={queue.inFlight} />
+          <Size queue={queue} n={queue.inFlight} />
         </td>
         <td class="num oldest">{queue.oldest ? <Age at={queue.oldest} /> : <None />}</td>
         <td class="history desktop-only">
-          <Sparkline
-            showsValue
-            values={queue.history.visible}
-            label={`Messages available in the last hour, now ${formatInteger(queue.visible)}`}
-            minScale={Math.max(10, queue.sent)}
-            tone={tone === 'soft' && !problems.length ? 'quiet' : ''}
-          />
+          {queue.stage !== 'proxy' && (
+            <Sparkline
+              showsValue
+              values={queue.history.visible}
+              label={`Messages available in the last hour, now ${formatInteger(queue.visible)}`}
+              minScale={Math.max(10, queue.sent)}
+              tone={tone === 'soft' && !problems.length ? 'quiet' : ''}
+            />
+          )}
         </td>
         <td class={`trend not-phone ${tone}`}>
           {trend.text}
@@ -193,8 +196,13 @@ function Problem({ queue, notice, above, can, showsClue }: ProblemProps) {
   )
 }
 
-function DeadLettered({ queue: { deadLetters, deadLetteredHour } }: { queue: Queue }) {
+/** A number of messages, which is unknown if it would omit the queue's upstream. */
+const Size = ({ queue, n }: { queue: Queue; n: number }) =>
+  queue.upstreamUncounted ? <None label="The upstream has not reported its messages" /> : <Count n={n} />
+
+function DeadLettered({ queue: { deadLetters, deadLetteredHour, stage } }: { queue: Queue }) {
   if (!deadLetters) return <None label="No dead-letter queue" />
+  if (stage === 'proxy') return <None label="unknown" />
   if (!deadLetteredHour) return <Count n={0} />
   return (
     <a

@@ -81,7 +81,9 @@ function Stage({
 }) {
   const { label, tone, bars } = STAGES[name]
   const history = queue.history[name]
-  const value = name === 'dead' ? queue.deadLetters?.count : queue[name]
+  // In the proxy stage, the server knows the number of messages, but neither their rates nor their history.
+  const isProxy = queue.stage === 'proxy'
+  const value = name === 'dead' ? queue.deadLetters?.count : isProxy && bars ? undefined : queue[name]
   const at = useStore(cursorIndex)
   return (
     <div class="stage">
@@ -91,14 +93,14 @@ function Stage({
       <p class="figure">
         <b class="large">
           {value === undefined ? (
-            <None label={queue.deadLetters ? 'unknown' : 'none'} />
+            <None label={bars || queue.deadLetters ? 'unknown' : 'none'} />
           ) : (
             <Count n={at === undefined ? value : (history?.[at] ?? 0)} tone={name === 'dead' ? 'dead' : ''} />
           )}
         </b>{' '}
         <span class="soft cut">{at === undefined ? children : `at ${minuteAt(at)}`}</span>
       </p>
-      {value !== undefined && (
+      {value !== undefined && !isProxy && (
         <Sparkline
           values={history}
           bars={bars}

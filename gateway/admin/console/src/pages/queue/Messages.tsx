@@ -80,8 +80,8 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
       . <a href={filterHref(NO_FILTER)}>Show all {formatInteger(total)}</a>{' '}
       {find && showsRecent && <a href={filterHref({ state: 'recent' })}>Search recent messages</a>}
     </>
-  ) : queue.stage === 'proxy' ? (
-    'The queue is in the proxy stage, so its messages are in its upstream and cannot be listed.'
+  ) : queue.stage === 'proxy' || queue.upstreamMessages || queue.upstreamUncounted ? (
+    'No local messages.'
   ) : showsRecent && queue.lastSend ? (
     <>
       The queue is empty. The last message was sent at <Time at={queue.lastSend} />.{' '}

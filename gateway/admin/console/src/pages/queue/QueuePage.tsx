@@ -23,6 +23,7 @@ import { Flow } from './Flow'
 import { Messages } from './Messages'
 import { Problems } from './Problems'
 import { stagePrefix, type Queue } from './queue'
+import { UpstreamNote } from './Upstream'
 import { ViewTabs } from './ViewTabs'
 import { setPaused } from './remedy'
 
@@ -50,6 +51,7 @@ export function QueuePage({ name, id, consumer, server }: Props) {
     <Fragment key={queue.resourceId}>
       <Announce queues={[queue]} />
       <ErrorMessage error={error} />
+      <UpstreamNote queue={queue} />
       {consumer ? (
         <ConsumerPage key={consumer} queue={queue} name={consumer} />
       ) : view === 'history' && !id ? (

@@ -2,7 +2,7 @@ import { Tabs } from '../../parts/controls'
 import { param } from '../../state/route'
 import { formatInteger } from '../../text/format'
 import { useShowsRecent } from '../recent/load'
-import { messageCount, type Queue } from './queue'
+import { totalCount, type Queue } from './queue'
 
 export const STATES = { visible: 'Available', in_flight: 'In flight', delayed: 'Delayed' }
 
@@ -16,5 +16,5 @@ export function StateTabs({ queue, narrow }: { queue: Queue; narrow: boolean }) 
       `${text} ${formatInteger(counts[key as keyof typeof STATES])}`,
     ])
   if (useShowsRecent(queue.can)) tabs.push(['recent', 'Recent'])
-  return <Tabs name="state" options={[['', `All ${formatInteger(messageCount(queue))}`], ...tabs]} />
+  return <Tabs name="state" options={[['', `All ${formatInteger(totalCount(queue))}`], ...tabs]} />
 }

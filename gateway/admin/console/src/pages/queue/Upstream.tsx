@@ -10,6 +10,7 @@ import { DetailList } from '../../parts/DetailList'
 import { Age, Count, Time } from '../../parts/values'
 import { ErrorMessage } from '../../parts/states'
 import { dialog } from '../../state/frame'
+import { pluralize } from '../../text/format'
 import { Address } from './Address'
 import type { Queue } from './queue'
 
@@ -113,5 +114,18 @@ function UpstreamStatus({ upstream }: { upstream: Schema['Upstream'] }) {
         </p>
       )}
     </>
+  )
+}
+
+/** Says what every view of a queue omits during its migration. */
+export function UpstreamNote({ queue: { stage, upstreamMessages, upstreamUncounted } }: { queue: Queue }) {
+  if (stage !== 'proxy' && !upstreamMessages && !upstreamUncounted) return null
+  return (
+    <p class="note calm below-4">
+      {upstreamUncounted && 'The upstream has not reported its messages, so the counts omit them. '}
+      {!!upstreamMessages &&
+        `The counts include ${pluralize(upstreamMessages, 'message')} in the upstream, which cannot be listed or searched. `}
+      {stage === 'proxy' && 'Charts and Recent omit the messages that pass through the upstream.'}
+    </p>
   )
 }

@@ -45,7 +45,11 @@ export const DURATIONS = [
   },
 ] as const
 
-export const messageCount = (queue: Schema['Queue']) => queue.visible + queue.inFlight + queue.delayed
+/** Counts the messages in a queue and its upstream. */
+export const totalCount = (queue: Schema['Queue']) => queue.visible + queue.inFlight + queue.delayed
+
+/** Counts the messages on this server, which are the only messages that can be listed, exported or redriven. */
+export const messageCount = (queue: Schema['Queue']) => totalCount(queue) - (queue.upstreamMessages ?? 0)
 
 /** Returns a prefix for the page's subtitle, such as "Stage: proxy. ", if the queue is being migrated. */
 export const stagePrefix = ({ stage }: Schema['Queue']) => (stage ? `Stage: ${stage}. ` : '')

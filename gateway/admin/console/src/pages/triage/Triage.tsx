@@ -11,7 +11,7 @@ import { pluralize, formatInteger, summarizeNames } from '../../text/format'
 import { FailingCalls } from '../overview/FailingCalls'
 import { MessageTable } from '../queue/MessageTable'
 import { Problems } from '../queue/Problems'
-import { messageNoun, messageCount, type Queue } from '../queue/queue'
+import { messageNoun, messageCount, totalCount, type Queue } from '../queue/queue'
 import { useMessages } from '../queue/useMessages'
 import { ViewTabs } from '../queue/ViewTabs'
 import { ArchiveRange, timeParam } from './ArchiveRange'
@@ -42,6 +42,11 @@ export function Triage({ queue, server }: { queue: Queue; server?: Schema['Serve
 
   const total = messageCount(queue)
   const noun = messageNoun(queue)
+  const title = queue.upstreamUncounted
+    ? `At least ${pluralize(total, noun)}`
+    : totalCount(queue)
+      ? pluralize(totalCount(queue), noun)
+      : `No ${noun}s`
   const rows = list.data?.rows ?? []
   const chosen = can.edit ? selection.chosen : undefined
   const matching = hasFilter(filter) ? (list.isWhole ? rows.length : planned) : total
@@ -85,7 +90,7 @@ export function Triage({ queue, server }: { queue: Queue; server?: Schema['Serve
     <>
       <ViewTabs queue={queue} current="triage" />
       <PageHeader
-        title={total ? pluralize(total, noun) : `No ${noun}s`}
+        title={title}
         about={
           <>
             in {name}
