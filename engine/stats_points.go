@@ -44,6 +44,8 @@ const (
 	Configured
 	// Redriven means that messages were redriven from the queue, individually or by a move task.
 	Redriven
+	// Removed means that an operator deleted selected messages.
+	Removed
 )
 
 // Peak holds a queue's highest message counts during an interval.

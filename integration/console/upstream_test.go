@@ -42,6 +42,8 @@ func TestSwitchToLocalAndBack(t *testing.T) {
 	p.click("radio", "local: .*")
 	p.see("maxReceiveCount is 1")
 	p.picture("stop")
+	p.click("checkbox", "Switch even if a check fails.*")
+	p.see("jobs will switch from proxy to local.")
 	p.press(input.Escape)
 	p.hasFocus("button", "Switch…")
 

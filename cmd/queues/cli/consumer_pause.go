@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strings"
 
+	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
 	"queues/engine/consumer"
 	"queues/gateway/admin/apitypes"
@@ -112,7 +113,8 @@ func (c *consumerTestCommand) Run(ctx context.Context, s *session) error {
 	}
 
 	var got verbatim[apitypes.Delivery]
-	if err := s.Send(ctx, http.MethodPost, consumerPath(found)+"/test", struct{}{}, &got); err != nil {
+	test := adminclient.Request{Method: http.MethodPost, Path: consumerPath(found) + "/test", Body: struct{}{}, Long: true}
+	if err := s.Write(ctx, test, &got); err != nil {
 		return err
 	}
 

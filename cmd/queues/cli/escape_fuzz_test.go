@@ -35,7 +35,7 @@ func FuzzAnswers(f *testing.F) {
 
 		s.printQueue(&q, nil, "")
 		s.printCallers(queueRoles(&q)...)
-		s.printMessages(&q, []verbatim[apitypes.Message]{{value: m.value.Message}}, true)
+		s.printMessages(&q, []verbatim[apitypes.Message]{{value: m.value.Message}}, "", true)
 		var recent apitypes.RecentRow
 		if json.Unmarshal(answer, &recent) == nil {
 			s.printRecentTable(q.Name, &apitypes.RecentList{Messages: []apitypes.RecentRow{recent}})

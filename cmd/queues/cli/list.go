@@ -126,7 +126,7 @@ func (s *session) printQueueTable(queues []verbatim[apitypes.Queue]) {
 
 	s.out.Table(append(columns, flowColumns...), rows)
 	if slices.ContainsFunc(queues, func(q verbatim[apitypes.Queue]) bool { return q.value.UpstreamUncounted }) {
-		s.out.Say(terminal.Warn, `A count with "+?" omits the upstream, which has not reported its messages. Run "queues migrate status".`)
+		s.out.Say(terminal.Warn, textUncounted)
 	}
 }
 
@@ -218,6 +218,8 @@ func (s *session) printEmptyHint(ctx context.Context) error {
 	)
 	return nil
 }
+
+const textUncounted = `A count with "+?" omits the upstream, which has not reported its messages. Run "queues migrate status".`
 
 // flowColumns are the columns of a queue's statistics, in the order of a message's lifecycle.
 var flowColumns = []terminal.Column{

@@ -17,6 +17,7 @@ import (
 	"queues/cmd/queues/server"
 	"queues/engine"
 	"queues/engine/base/realtime"
+	"queues/engine/monitor/diagnose"
 	"queues/gateway"
 	"queues/gateway/admin/apitypes"
 )
@@ -151,14 +152,17 @@ func (s *session) conclude(ctx context.Context, f *Flags, err error) error {
 }
 
 // useServerClock makes the session compute ages with the server's clock, which tests can advance.
-// It warns about a server-wide problem, and returns the server's description.
+// It warns about a server-wide problem, and returns the server's description. Mere information is left to "queues list"
+// and "queues status", unless it concerns the clock.
 func (s *session) useServerClock(ctx context.Context) (apitypes.Server, error) {
 	at, err := s.Server(ctx)
 	if err != nil {
 		return at, err
 	}
 	s.now = func() time.Time { return at.Now.Time }
-	s.errOut.Say(terminal.Alert, "%s", s.notice(at.ServerNotice))
+	if n := at.ServerNotice; n != nil && (!n.Informational || n.Code == diagnose.Clock) {
+		s.errOut.Say(terminal.Alert, "%s", s.notice(n))
+	}
 	return at, nil
 }
 

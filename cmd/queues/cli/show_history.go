@@ -19,6 +19,7 @@ var markTexts = map[string]string{
 	"purged":      "The queue was purged",
 	"configured":  "The queue's settings changed",
 	"redriven":    "Messages were redriven from the queue",
+	"removed":     "An operator removed messages from the queue",
 	"alarm_fired": "Alarm fired:",
 	"alarm_ended": "Alarm resolved:",
 }

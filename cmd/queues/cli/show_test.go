@@ -251,3 +251,25 @@ func TestAdviceForBlockedGroupKeepsTheMessage(t *testing.T) {
 
 	w.run(typed(""), "show q.fifo").wantExit(0, "is blocked", "--save", "q.fifo-1.jsonl")
 }
+
+func TestShowSaysWhetherItListsAllMatches(t *testing.T) {
+	t.Parallel()
+	m := newFixture(t, server.Config{}, "jobs")
+	for _, body := range []string{"red", "red", "blue"} {
+		m.run(piped(""), "send jobs", body).wantExit(0)
+	}
+
+	m.run(typed(""), "show jobs --find red").wantExit(0, "2 matches among 3 messages")
+	m.run(typed(""), "show jobs --find red --limit 1").wantExit(0, "Stopped after 1 match; raise --limit")
+}
+
+func TestShowOmitsInformationAboutTheServer(t *testing.T) {
+	t.Parallel()
+	w := startFixture(t, server.Config{Backups: t.TempDir()}, "jobs")
+
+	const notice = "on the same disk"
+	w.run(typed(""), "list").wantExit(0, notice)
+	if got := w.run(typed(""), "show jobs").wantExit(0); strings.Contains(got.err.String(), notice) {
+		t.Errorf("queues show printed %q, want no notice about the backups", got.err.String())
+	}
+}

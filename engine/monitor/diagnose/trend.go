@@ -1,6 +1,9 @@
 package diagnose
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // State summarizes how a queue's backlog is changing.
 type State string
@@ -65,7 +68,8 @@ func TrendOf(q Queue) Trend {
 	switch {
 	case growth > 0:
 		added := q.Visible - q.VisibleBefore[len(q.VisibleBefore)-minutes]
-		return Trend{State: Behind, Growth: growth, Added: added, Period: trendPeriod(q, minutes)}
+		period := trendPeriod(q, minutes)
+		return Trend{State: Behind, Growth: growth, Added: added, Period: min(period, cmp.Or(q.Age, period))}
 	case isFailing(q): // the backlog is small only because messages are in flight or dead-lettered
 		return Trend{State: Fails}
 	case deletesLate(q):

@@ -82,6 +82,7 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 	case e.Op == engine.EditRemove:
 		q.remove(msg)
 		q.uncommittedLifetime.Removed++
+		q.marks |= engine.Removed
 		return engine.Sent{}, nil
 	case q.Kind == engine.FIFO && !evenHeld && q.groups[msg.Group].head.place == inFlight:
 		return engine.Sent{}, fail(engine.MessageInFlight, "the first message of its group is in flight")

@@ -139,7 +139,14 @@ func testPointsMarks(t testing.TB, e *env) {
 		}
 	}
 
-	for _, do := range []func(){setTimeout, setTimeout, resend} { // the second changes nothing
+	remove := func() {
+		edit := engine.Edit{Sequence: e.send(q, "b")[0].Sequence, Op: engine.EditRemove}
+		if _, err := e.store.Edit(context.Background(), engine.EditParams{Queue: q.ID, Edits: []engine.Edit{edit}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for _, do := range []func(){setTimeout, setTimeout, resend, remove} { // the second changes nothing
 		do()
 		e.clock.Advance(time.Minute)
 	}
@@ -148,11 +155,11 @@ func testPointsMarks(t testing.TB, e *env) {
 	for _, p := range pointsOf(e, q, engine.ByMinute, start) {
 		got = append(got, p.Marks)
 	}
-	if d := cmp.Diff([]engine.Marks{engine.Configured, engine.Redriven}, got); d != "" {
+	if d := cmp.Diff([]engine.Marks{engine.Configured, engine.Redriven, engine.Removed}, got); d != "" {
 		t.Errorf("the marks from Points (-want +got):\n%s", d)
 	}
-	if minutes := statsOf(e, q).Minutes; len(minutes) != 1 {
-		t.Errorf("the statistics have %+v, want only the minute with a message", minutes)
+	if minutes := statsOf(e, q).Minutes; len(minutes) != 2 {
+		t.Errorf("the statistics have %+v, want only the minutes with a message", minutes)
 	}
 }
 

@@ -29,6 +29,14 @@ type Report struct {
 	Plan string `json:"plan,omitempty"`
 	// Removes is true if applying the plan removes anything, so that a user should confirm it.
 	Removes bool `json:"removes,omitempty"`
+	// InFlight has the first match in flight of a few queues. Only a dry run sets it.
+	InFlight []Match `json:"inFlight,omitempty"`
+}
+
+// Match identifies a matching message.
+type Match struct {
+	Queue    string `json:"queue"`
+	Sequence uint64 `json:"sequence,string"`
 }
 
 // QueueMatches is the number of matches in one queue.
@@ -42,6 +50,10 @@ func (e *Erasure) report(next string) Report {
 	r.Removes = e.Phase == previewing && e.isShared
 	failures := map[string]string{}
 	for _, f := range e.Planned {
+		if e.Phase == previewing && f.InFlight > 0 && len(r.InFlight) < maxListed {
+			r.InFlight = append(r.InFlight, Match{Queue: f.Name, Sequence: f.FirstInFlight})
+		}
+
 		n := f.Deleted
 		if e.Phase == previewing {
 			n = f.deletable()

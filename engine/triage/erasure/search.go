@@ -190,6 +190,7 @@ func (e *Erasure) scan(g engine.Grant, f *finding, after uint64) (uint64, error)
 	progress, err := e.services.Triage.Searcher().Step(e.ctx, g, query, func(m *engine.Peeked) bool {
 		if m.State == engine.StateInFlight && !f.IsTopic {
 			f.InFlight++
+			f.FirstInFlight = cmp.Or(f.FirstInFlight, m.Sequence)
 		} else {
 			f.Count++
 		}

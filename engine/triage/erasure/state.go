@@ -52,6 +52,8 @@ type finding struct {
 	Count    int64 `json:",omitempty"`
 	InFlight int64 `json:",omitempty"`
 	Recent   int64 `json:",omitempty"`
+	// FirstInFlight is the sequence number of the first match in flight.
+	FirstInFlight uint64 `json:",omitempty"`
 	// Errors counts the last errors, of functions and of other messages, that may quote a match.
 	Errors int64 `json:",omitempty"`
 	// Unsearched counts the messages that could not be read, and FirstUnsearched is the sequence number of the first.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"time"
 
 	"queues/engine"
 	"queues/engine/consumer"
@@ -20,9 +19,6 @@ var manageActions = [...]engine.Action{engine.ActionInspect, engine.ActionConfig
 
 // resumeActions lists the permissions needed to resume a consumer without changing it.
 var resumeActions = [...]engine.Action{engine.ActionInspect, engine.ActionPause, engine.ActionReceive, engine.ActionAcknowledge}
-
-// testTimeout is the timeout of a test delivery. It is shorter than the admin port's write timeout.
-const testTimeout = 25 * time.Second
 
 var errNoConsumer = jsonapi.Errorf(http.StatusNotFound, "consumer_not_found", "The queue has no such consumer.")
 
@@ -170,9 +166,7 @@ func testConsumer(r *request) (any, error) {
 		return nil, err
 	}
 
-	ctx, cancel := r.waitContext(r.api.engine.Clock().Now().Add(testTimeout))
-	defer cancel()
-	record, err := r.api.options.Consumers.Test(ctx, c.ID)
+	record, err := r.api.options.Consumers.Test(r.ctx, c.ID)
 	if err != nil {
 		return nil, consumerError(err)
 	}

@@ -72,3 +72,13 @@ func TestFailingNoticeCountsEveryReceiveOfABurst(t *testing.T) {
 	e.advance(time.Minute)
 	e.get("/api/queues/q").wantFields("notice.text", "Messages are failing: 40 of the last 40 receives timed out or were released.")
 }
+
+func TestTrendIsNoOlderThanItsQueue(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.create("q")
+	e.sendMany("q", 200)
+
+	e.clock.Advance(22 * time.Second)
+	e.get("/api/queues/q").wantFields("trend.text", "+200 in 22 s")
+}

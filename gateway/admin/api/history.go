@@ -31,7 +31,7 @@ func sizesOf(p engine.Peak) []int64 {
 var markKinds = []struct {
 	mark engine.Marks
 	name string
-}{{engine.Purged, "purged"}, {engine.Configured, "configured"}, {engine.Redriven, "redriven"}}
+}{{engine.Purged, "purged"}, {engine.Configured, "configured"}, {engine.Redriven, "redriven"}, {engine.Removed, "removed"}}
 
 var alarmMarkKinds = map[alarm.State]string{alarm.Firing: "alarm_fired", alarm.OK: "alarm_ended"}
 

@@ -14,6 +14,7 @@ import (
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 	"queues/gateway/requestlog"
+	"queues/protocol/sns"
 	"queues/protocol/sqs"
 )
 
@@ -147,7 +148,8 @@ func callMentions(c *requestlog.Call, text string) bool {
 	has := func(field string) bool { return strings.Contains(strings.ToLower(field), text) }
 	fields := []string{c.Queue.Name, c.Topic, c.Action, c.Who.Name, c.Who.Address, c.Who.Client}
 	if c.Failure != nil {
-		fields = append(fields, c.Failure.Code, queryCodeOf(c.Failure.Code))
+		fields = append(fields, c.Failure.Code)
+		fields = append(fields, clientCodesOf(c.Failure.Code)...)
 	}
 	if c.Injected != nil {
 		fields = append(fields, "injected "+c.Injected.String())
@@ -155,15 +157,17 @@ func callMentions(c *requestlog.Call, text string) bool {
 	return slices.ContainsFunc(fields, has)
 }
 
-// queryCodeOf returns the other name of an SQS error, which boto3 and the AWS CLI print, or "" if there is none.
-func queryCodeOf(shape string) string {
-	for _, kind := range sqs.Service.Kinds() {
-		if kind.Shape == shape {
-			return kind.QueryCode
+// clientCodesOf returns the names under which clients print an error. The log has its shape without "Exception".
+func clientCodesOf(logged string) (codes []string) {
+	for _, kind := range errorKinds {
+		if strings.TrimSuffix(kind.Shape, "Exception") == logged {
+			codes = append(codes, kind.Shape, kind.QueryCode)
 		}
 	}
-	return ""
+	return codes
 }
+
+var errorKinds = slices.Concat(sqs.Service.Kinds(), sns.Service.Kinds())
 
 func callRowOf(c *requestlog.Call, places func(string, bool) []engine.Namespace) apitypes.Call {
 	space := cmp.Or(c.Queue.Namespace, c.Who.Namespace)

@@ -117,6 +117,7 @@ func (ed editor) apply(e engine.Edit, to *Queue) (engine.Sent, error) {
 	case e.Op == engine.EditRemove:
 		q.remove(m)
 		q.State.Lifetime.Removed++
+		q.History().Mark(engine.Removed)
 		return engine.Sent{}, nil
 	case !ed.evenInFlight && q.fifo() && q.inFlight(q.retention().liveHead(m)):
 		return engine.Sent{}, reject(engine.MessageInFlight, "the first message of its group is in flight")

@@ -25,7 +25,7 @@ export async function sleep(signal: AbortSignal, ms: number, ...stores: Observab
 const MAX_BACKOFF_MS = 8000
 
 const isTransient = (error: unknown): error is ApiError =>
-  error instanceof ApiError && [0, 429, 503].includes(error.status)
+  error instanceof ApiError && [0, 503].includes(error.status)
 
 /** Records that the server is unavailable, and schedules the next retry with exponential backoff. */
 function recordOutage({ status, message }: ApiError) {
@@ -36,7 +36,7 @@ function recordOutage({ status, message }: ApiError) {
 }
 
 /**
- * Calls read, retrying on network errors and on the statuses 429 and 503. All callers share one backoff
+ * Calls read, retrying on network errors and on the status 503. All callers share one backoff
  * timer. No attempt is made while the tab is hidden.
  */
 export async function withRetry<T>(signal: AbortSignal, read: () => Promise<T>): Promise<T> {

@@ -7,7 +7,7 @@ import { formatBody } from './pretty'
 
 const shown = (body: string) => textOf(formatBody(body).lines).split('\n')
 
-test('JSON keeps its numbers, escapes, order and repeated keys', () => {
+test('JSON keeps its numbers, order and repeated keys', () => {
   deepEqual(shown('{"2":12345678901234567890,"1":[1.10,-0,1E400],"1":"\\u00e9\\",","e":{}}'), [
     '{',
     '  "2": 12345678901234567890,',
@@ -16,10 +16,16 @@ test('JSON keeps its numbers, escapes, order and repeated keys', () => {
     '    -0,',
     '    1E400',
     '  ],',
-    '  "1": "\\u00e9\\",",',
+    '  "1": "é\\",",',
     '  "e": {}',
     '}',
   ])
+})
+
+test('JSON decodes only the escapes of visible characters', () => {
+  deepEqual(shown('"\\u00c4 \\ud83d\\ude00"'), ['"Ä 😀"'])
+  const kept = '"\\\\u00c4 \\u0022 \\u202e \\u00a0 \\ud83d \\n"'
+  deepEqual(shown(kept), [kept])
 })
 
 test('XML is indented, and its entities are not expanded', () => {

@@ -9,7 +9,8 @@ import { Field, Input } from '../parts/controls'
 import { PageHeader } from '../parts/PageHeader'
 import { Logo } from '../parts/Icon'
 import { ErrorMessage } from '../parts/states'
-import { showToast } from '../state/frame'
+import { dialog, showToast, status } from '../state/frame'
+import { useStore } from '../state/store'
 import { Cancel, Dialog } from './Dialog'
 import { backToPage, finishSignIn, ProviderButtons, useIssuers } from './Providers'
 
@@ -93,11 +94,12 @@ export function SignInCallbackPage({ issuer }: { issuer: string }) {
   )
 }
 
-export function SignInDialog() {
+function SignInDialog({ hint }: { hint?: string }) {
   const { fields, submit } = useSignIn()
   const issuers = useIssuers()
   return (
     <Dialog title={issuers.length ? 'Sign in' : 'Sign in with a token'} class="slim" onSubmit={submit}>
+      <p>{hint}</p>
       <ProviderButtons issuers={issuers} />
       {fields}
       <div class="bar">
@@ -107,6 +109,19 @@ export function SignInDialog() {
         </button>
       </div>
     </Dialog>
+  )
+}
+
+/** Tells a user with limited permissions how to get more, because the console hides forbidden actions. */
+function LimitedAccess() {
+  const can = useStore(status)?.can
+  if (!can) return null
+  const changes = [can.edit, can.send, can.create, can.configure, can.pause, can.purge, can.delete]
+  if (can.bodies && changes.every(Boolean)) return null
+  return (
+    <button class="plain soft not-phone" onClick={() => dialog.set(<SignInDialog hint={can.hint} />)}>
+      {changes.some(Boolean) ? 'Limited access' : 'Read-only'}
+    </button>
   )
 }
 
@@ -125,6 +140,7 @@ export function Account({ who }: { who: string }) {
           {person}
         </span>
       )}
+      <LimitedAccess />
       <button class="plain" title={`Signed in as ${who}`} onClick={signOut}>
         Sign out
       </button>

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks'
 import { action } from '../api/action'
 import type { Schema } from '../api/client'
+import { Checkbox } from '../parts/controls'
 import { ActionDialog } from './ActionDialog'
 
 const STAGES = [
@@ -18,6 +19,7 @@ export function SwitchStage({
   resourceId: string
 }) {
   const [to, setTo] = useState(target)
+  const [force, setForce] = useState(false)
   const isRollback = to === 'proxy' || target === 'local'
 
   return (
@@ -28,7 +30,7 @@ export function SwitchStage({
       once
       action={
         to !== target &&
-        action('post', '/api/queues/{name}/upstream/switch', { name, resourceId, body: { to } })
+        action('post', '/api/queues/{name}/upstream/switch', { name, resourceId, body: { to, force } })
       }
       done={() =>
         isRollback
@@ -53,6 +55,9 @@ export function SwitchStage({
           </label>
         ))}
       </fieldset>
+      <Checkbox checked={force} set={setForce}>
+        Switch even if a check fails (<code>--force</code>)
+      </Checkbox>
     </ActionDialog>
   )
 }

@@ -20,7 +20,7 @@ import { ErrorMessage } from '../parts/states'
 import { attached, keepsRecent, toast } from '../state/frame'
 import { href, param, route, shownQueue, shownTopic } from '../state/route'
 import { useStore } from '../state/store'
-import { Banners, PermissionsBanner } from './Banners'
+import { Banners } from './Banners'
 import { TopBar } from './TopBar'
 import { Views } from './Views'
 
@@ -43,7 +43,6 @@ export function App() {
       <TopBar server={server} />
       <main>
         <Banners />
-        <PermissionsBanner server={server} />
         <Views server={server} />
         <Fragment key={param('in')}>
           <Page server={server} />

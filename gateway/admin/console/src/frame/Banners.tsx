@@ -1,9 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
-import type { Schema } from '../api/client'
 import { retryNow } from '../api/retry'
-import { SignInDialog } from '../dialogs/SignIn'
 import { ServerText } from '../parts/values'
-import { dialog, status } from '../state/frame'
+import { status } from '../state/frame'
 import { outage } from '../state/live'
 import { useStore } from '../state/store'
 import { formatAge, formatTime } from '../text/format'
@@ -42,23 +40,6 @@ function OutageBanner({ since, retryAt, reason }: { since: number; retryAt: numb
       date. Retrying in {formatAge(seconds)}.{' '}
       <button class="link" onClick={retryNow}>
         Retry now
-      </button>
-    </p>
-  )
-}
-
-/** Tells a user with limited permissions how to get more, because the console hides forbidden actions. */
-export function PermissionsBanner({ server }: { server?: Schema['Server'] }) {
-  const can = useStore(status)?.can
-  if (!can || !server?.who) return null
-  const changes = [can.edit, can.send, can.create, can.configure, can.pause, can.purge, can.delete]
-  if (can.bodies && changes.every(Boolean)) return null
-  return (
-    <p class="note calm below-4">
-      {!changes.some(Boolean) && `You have read-only access${can.bodies ? '' : ', without message bodies'}. `}
-      {can.hint}{' '}
-      <button class="link" onClick={() => dialog.set(<SignInDialog />)}>
-        Sign in with another token
       </button>
     </p>
   )

@@ -114,7 +114,7 @@ export function SearchProgress({
 /** A list item with a check mark or a warning icon, such as a finding of a dry run. */
 export const Finding = ({ warning, children }: { warning?: boolean; children: ComponentChildren }) => (
   <li class="point">
-    {warning ? <Icon name="warning" tone="warn" label="Warning" /> : <Icon name="deleted" tone="flight" />}
+    {warning ? <Icon name="warning" tone="warn" label="Warning" /> : <Icon name="gone" tone="soft" />}
     <div>{children}</div>
   </li>
 )

@@ -3,6 +3,7 @@ import { useChanges } from '../../api/useChanges'
 import { Chart } from '../../parts/Chart'
 import { Search, Tabs } from '../../parts/controls'
 import { PageHeader } from '../../parts/PageHeader'
+import { PAGE_SIZE } from '../../parts/Pager'
 import { LiveTable } from '../../parts/LiveTable'
 import { ErrorMessage, PagePlaceholder } from '../../parts/states'
 import { dialog } from '../../state/frame'
@@ -82,6 +83,9 @@ export function CallsPage({ server }: { server?: Schema['Server'] }) {
           </tbody>
         )}
       </LiveTable>
+      {calls.length >= PAGE_SIZE && (
+        <p class="soft above-2">Only the newest {PAGE_SIZE} calls are listed. Filter to find older calls.</p>
+      )}
       {calls.length === 0 && (
         <p class="above-4">
           {find || show ? (

@@ -70,7 +70,8 @@ function ConsumerHeader({ consumer }: { consumer: Consumer }) {
   const test = () =>
     run(async () => {
       setTested(undefined)
-      setTested(await api('post', '/api/queues/{name}/consumers/{consumer}/test', at))
+      const { signal } = new AbortController() // lifts the time limit, because the consumer has its own timeout
+      setTested(await api('post', '/api/queues/{name}/consumers/{consumer}/test', { ...at, signal }))
     })
 
   return (

@@ -70,6 +70,7 @@ const EVENT_LABELS: Record<Schema['Mark']['kind'], string> = {
   purged: 'The queue was purged',
   configured: 'The configuration was changed',
   redriven: 'Messages were redriven from the queue',
+  removed: 'An operator removed messages from the queue',
   alarm_fired: 'An alarm fired',
   alarm_ended: 'An alarm was resolved',
 }
