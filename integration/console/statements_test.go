@@ -37,6 +37,7 @@ func TestSecondPurgeIsNoOutage(t *testing.T) {
 
 	p := open(t, s.console, "/q/jobs")
 	p.click("button", "Purge")
+	p.click("checkbox", "Download the messages first")
 	p.see("only once in 60 seconds")
 	p.seeNo("No response since")
 }
