@@ -65,10 +65,8 @@ func (m *Model) edit(q *modelQueue, e engine.Edit, evenHeld bool, now time.Time)
 		msg.lastError = cmp.Or(e.LastError, msg.lastError)
 		return engine.Sent{}, nil
 	case e.Op == engine.EditRelease && e.UndoesReceive && msg.receivesHere > 0 && (msg.place == inFlight || q.Kind == engine.FIFO):
-		if msg.place == inFlight {
-			q.uncommitted.Undone++
-		}
 		msg.undoReceive(now, 0)
+		q.uncommitted.Undone++
 		return engine.Sent{}, nil
 	case e.Op == engine.EditRelease && msg.place != inFlight:
 		return engine.Sent{}, fail(engine.MessageNotInFlight, "the message is not in flight")
