@@ -151,7 +151,7 @@ func TestDialogOfAQueue(t *testing.T) {
 
 		c.admin("PATCH", "/queues/guarded", `{"allowTopic":"arn:aws:sns:us-east-1:000000000000:orders"}`, nil)
 		p.click("button", "Save")
-		p.see("somebody has changed attributes.Policy")
+		p.see("The saved value is now: Policy .*:orders")
 		if got := c.queueAttribute("guarded", "Policy"); !strings.Contains(got, ":orders") {
 			t.Errorf("the policy is %s, want the statement for the topic", got)
 		}

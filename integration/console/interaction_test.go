@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/go-rod/rod"
@@ -124,7 +125,8 @@ func (p *page) hasFocus(role, name string) {
 	p.evalOnElement(role, name, `() => { if (this !== document.activeElement) throw 'the focus is on ' + document.activeElement.outerHTML.slice(0, 200) }`)
 }
 
-// click clicks with the mouse, once the element is enabled, stands still and is not covered.
+// click clicks with the mouse, once the element is enabled, stands still and is not covered. Every click on a
+// button, link or check box is a double click, so that all tests check that its second click does nothing.
 func (p *page) click(role, name string) {
 	p.t.Helper()
 	p.clicks++
@@ -143,6 +145,16 @@ func (p *page) click(role, name string) {
 		check(p.t, p.tab.Mouse.MoveTo(proto.Point{X: at.Value.Get("x").Num(), Y: at.Value.Get("y").Num()}))
 		return p.tab.Mouse.Click(proto.InputMouseButtonLeft, 1)
 	})
+
+	if slices.Contains([]string{"button", "link", "checkbox"}, role) && !p.allowOtherHosts.Load() {
+		p.clickAgain()
+	}
+}
+
+// clickAgain makes the second click of a double click, on whatever is under the pointer by now.
+func (p *page) clickAgain() {
+	p.t.Helper()
+	check(p.t, p.tab.Mouse.Click(proto.InputMouseButtonLeft, 2))
 }
 
 // fill clicks into a field and replaces its text.
@@ -181,6 +193,27 @@ func (p *page) tabTo(role, name string) {
 		}
 		return errors.New("it gets no visible focus by Tab")
 	})
+}
+
+// activate reaches a control with Tab, and presses Enter once it is enabled.
+func (p *page) activate(role, name string) {
+	p.t.Helper()
+	p.evalOnElement(role, name, `() => { if (this.disabled || this.ariaDisabled === 'true') throw 'it is disabled' }`)
+	p.tabTo(role, name)
+	p.press(input.Enter)
+}
+
+// typeInto reaches a field with Tab, and replaces its text.
+func (p *page) typeInto(role, name, text string) {
+	p.t.Helper()
+	p.tabTo(role, name)
+	p.pressCtrl('a')
+	p.write(text)
+}
+
+func (p *page) hasValue(role, name, want string) {
+	p.t.Helper()
+	p.evalOnElement(role, name, fmt.Sprintf(`() => { if (this.value !== %q) throw 'its value is ' + this.value }`, want))
 }
 
 // readDownload waits for a download, deletes the file and returns its content.

@@ -235,7 +235,7 @@ func TestSubscriptionDialogDoesNotOverwriteAColleague(t *testing.T) {
 
 	p.fill("textbox", "Filter policy - optional", `{"by":["me"]}`)
 	p.pressCtrl(input.Enter)
-	p.see("somebody has changed filter")
+	p.see("The saved value is now: Filter policy .*them")
 	if got := s.queues("config export"); !strings.Contains(got, "them") {
 		t.Errorf("the configuration is\n%s\nwant the colleague's filter", got)
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"reflect"
 	"slices"
+	"strings"
 
 	"queues/gateway/internal/jsonapi"
 )
@@ -32,41 +33,47 @@ func (r *request) requireUnchanged(edit, current any, merged ...string) error {
 	}
 
 	c := comparison{merged: merged}
-	r.replaced = c.compare("", edited, r.consent.Was, stored)
-	if r.consent.Was == nil || c.conflict == "" {
+	r.replaced = c.compare(nil, edited, r.consent.Was, stored)
+	if r.consent.Was == nil || len(c.conflicts) == 0 {
 		return nil
 	}
 
+	field := strings.Join(c.conflicts[0].Path, ".")
 	refusal := jsonapi.Errorf(http.StatusConflict, "changed_meanwhile",
-		"Nothing was changed, because somebody has changed %.200s since you looked at it. Look at its new value, and edit it again.", c.conflict)
-	refusal.Details.Field = c.conflict
+		"Nothing was changed, because somebody has changed %.200s since you looked at it. Look at its new value, and edit it again.", field)
+	refusal.Details.Field = field
+	refusal.Details.Conflicts = c.conflicts
 	return refusal
 }
 
 // comparison finds the fields of an edit that somebody else has changed.
 type comparison struct {
-	merged []string
-	// conflict is the path of the first such field.
-	conflict string
+	merged    []string
+	conflicts []conflict
+}
+
+// conflict is a field that somebody else has changed, and its new value.
+type conflict struct {
+	Path  []string `json:"path"`
+	Value any      `json:"value"`
 }
 
 // compare checks the edited fields of the object at prefix, and returns their stored values.
-func (c *comparison) compare(prefix string, edited, was, stored map[string]any) map[string]any {
+func (c *comparison) compare(prefix []string, edited, was, stored map[string]any) map[string]any {
 	replaced := map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(edited)) {
-		path := prefix + name
-		if fields, ok := edited[name].(map[string]any); ok && slices.Contains(c.merged, path) {
+		path := append(slices.Clip(prefix), name)
+		if fields, ok := edited[name].(map[string]any); ok && slices.Contains(c.merged, strings.Join(path, ".")) {
 			wasFields, _ := was[name].(map[string]any)
 			storedFields, _ := stored[name].(map[string]any)
-			replaced[name] = c.compare(path+".", fields, wasFields, storedFields)
+			replaced[name] = c.compare(path, fields, wasFields, storedFields)
 			continue
 		}
 
 		// If somebody has made the same change, this edit overwrites nothing.
 		replaced[name] = stored[name]
-		overwrites := !sameField(name, stored, was) && !sameField(name, stored, edited)
-		if overwrites && c.conflict == "" {
-			c.conflict = path
+		if !sameField(name, stored, was) && !sameField(name, stored, edited) {
+			c.conflicts = append(c.conflicts, conflict{Path: path, Value: stored[name]})
 		}
 	}
 	return replaced

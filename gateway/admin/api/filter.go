@@ -19,7 +19,7 @@ const (
 )
 
 func selectsNothing(s *apitypes.Selection) bool {
-	return len(s.Sequences)+len(s.Find)+len(s.State)+len(s.From)+len(s.Where)+len(s.ArrivedFrom)+len(s.ArrivedBefore) == 0
+	return len(s.Sequences)+len(s.Find)+len(s.Search)+len(s.State)+len(s.From)+len(s.Where)+len(s.ArrivedFrom)+len(s.ArrivedBefore) == 0
 }
 
 // queryFilter parses the message filter in the request's query parameters.
@@ -28,6 +28,7 @@ func queryFilter(r *request) (search.Filter, error) {
 	return r.filterWithRange(&apitypes.Selection{
 		Sequences:     q["sequences"],
 		Find:          q.Get("find"),
+		Search:        q.Get("search"),
 		State:         q.Get("state"),
 		From:          q["from"],
 		Where:         q["where"],
@@ -69,7 +70,33 @@ func (r *request) parseTime(text string) (time.Time, error) {
 	return at.Add(r.skew().Ahead).UTC(), nil
 }
 
+// isCondition reports whether the text of a search field means PATH=VALUE. JSON, XML, URLs and base64 also contain
+// equals signs, and are searched for as text.
+func isCondition(text string) bool {
+	path, value, _ := strings.Cut(text, "=")
+	return path != "" && value != "" && !strings.ContainsAny(path, `"<?`) && !strings.ContainsAny(value[:1], `="`)
+}
+
+// resolveSearch returns a selection in which Search has become a condition or the text to find.
+func resolveSearch(s apitypes.Selection) *apitypes.Selection {
+	quoted := strings.TrimSuffix(strings.TrimPrefix(s.Search, `"`), `"`)
+	switch {
+	case isCondition(s.Search):
+		s.Where = append(slices.Clip(s.Where), s.Search)
+	case s.Search == `"`+quoted+`"` && isCondition(quoted):
+		s.Find = quoted
+	case s.Search != "":
+		s.Find = s.Search
+	}
+	return &s
+}
+
 func filterOf(s *apitypes.Selection) (search.Filter, error) {
+	if s.Search != "" && s.Find != "" {
+		return search.Filter{}, jsonapi.Invalid("Give either search or find.")
+	}
+	s = resolveSearch(*s)
+
 	state := slices.Index(stateNames, s.State)
 	f := search.Filter{
 		Text:  s.Find,

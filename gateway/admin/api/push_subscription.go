@@ -130,6 +130,11 @@ func (r *request) pushEdit(change subscription.Change, stored *subscription.Subs
 
 // shownPushSettings describes a subscription without secrets in the shape of a change, as its details show it.
 func shownPushSettings(sub *subscription.Subscription) any {
+	settings := sub.Settings
+	if sub.Format == subscription.FormatSQSD {
+		settings.BatchTimeoutSeconds = 0
+	}
+
 	address, _, _ := strings.Cut(sub.Endpoint, "?")
 	return struct {
 		subscription.Settings
@@ -137,7 +142,7 @@ func shownPushSettings(sub *subscription.Subscription) any {
 		Format   subscription.Format `json:"format"`
 		Headers  map[string]string   `json:"headers"`
 		Revision int64               `json:"revision"`
-	}{Settings: sub.Settings, Endpoint: address, Format: sub.Format, Headers: sub.Headers, Revision: sub.Revision}
+	}{Settings: settings, Endpoint: address, Format: sub.Format, Headers: sub.Headers, Revision: sub.Revision}
 }
 
 // pushEffects describes the edit of a push subscription.

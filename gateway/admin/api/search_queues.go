@@ -55,6 +55,10 @@ func searchQueues(r *request) (any, error) {
 		return nil, err
 	}
 
+	if text := r.query.Get("search"); isCondition(text) {
+		s.result.Condition = text
+	}
+
 	// Only the first step pays for a look at every queue. The extra queue of a later step is where the next begins.
 	c := coverage{pattern: s.pattern, from: s.from.queue}
 	isFirst := s.from.queue == ""

@@ -20,6 +20,8 @@ type QueuesSearch struct {
 	// Scanned counts the messages that the step has examined, and Finished the queues that it has finished.
 	Scanned  int `json:"scanned"`
 	Finished int `json:"finished"`
+	// Condition is the parameter search, if it was read as a condition on a field.
+	Condition string `json:"condition,omitempty"`
 	// Total is set only in the first step.
 	Total *SearchTotal `json:"total,omitempty"`
 	Next  string       `json:"next,omitempty"`

@@ -41,6 +41,8 @@ type Details struct {
 	Sources []string `json:"sources,omitempty"`
 	// Field is the field of an edit that somebody else has changed, in the admin API.
 	Field string `json:"field,omitempty"`
+	// Conflicts are all such fields, with their new values.
+	Conflicts any `json:"conflicts,omitempty"`
 	// Effects are the effects of an action of the admin API that has a warning which was not accepted.
 	Effects any `json:"effects,omitempty"`
 	// Loaded is what a load of saved messages has done before it failed, in the admin API.

@@ -28,6 +28,8 @@ export const POLL = { interval: () => 3000, polls: () => true }
 export interface Loaded<T> {
   /** The latest data. Unless the phase is "done", it may be partial or belong to a previous key. */
   data?: T
+  /** Like data, but never that of another name. A preview uses this, so that it disappears when its inputs change. */
+  current?: T
   error?: Error
   phase: 'loading' | 'partial' | 'stopped' | 'done' | 'failed'
   stop(): void
@@ -43,7 +45,8 @@ export function useLoad<T>(
   load: (signal: AbortSignal, context: LoadContext<T>) => Promise<T>,
   options: Options<T> = {},
 ): Loaded<T> {
-  const key = JSON.stringify([name, useStore(mutationCount)])
+  const subject = JSON.stringify([name])
+  const key = subject + useStore(mutationCount)
   const [state, setState] = useState<Omit<Loaded<T>, 'stop'> & { key?: string }>({ phase: 'loading' })
   const [version] = useState(() => new Store(options.version))
   const running = useRef<AbortController>()
@@ -83,5 +86,8 @@ export function useLoad<T>(
     running.current?.abort()
     setState(old => ({ key, data: old.key === key ? old.data : undefined, phase: 'stopped' }))
   }
-  return state.key === key ? { ...state, stop } : { data: state.data, phase: 'loading', stop }
+  const current = state.key?.startsWith(subject) && !state.error ? state.data : undefined
+  return state.key === key
+    ? { ...state, current, stop }
+    : { data: state.data, current, phase: 'loading', stop }
 }

@@ -73,7 +73,7 @@ export function usePreview<T>(action: Action<T> | false, once?: boolean) {
   }
 
   return {
-    effects: (action && shown?.preview.effects) || [],
+    effects: (!error && current?.preview.effects) || [],
     error: action ? error : undefined,
     isFresh,
     confirm,

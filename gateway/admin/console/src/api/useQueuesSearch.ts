@@ -1,8 +1,9 @@
+import { DEBOUNCE_MS } from '../parts/controls'
 import { api, type Query, type Schema } from './client'
 import { useLoad, type LoadContext } from './useLoad'
 
 /** Selects the queues and the messages of a search across queues. */
-export type QueuesQuery = Pick<Query<'/api/messages'>, 'queues' | 'find' | 'where'>
+export type QueuesQuery = Pick<Query<'/api/messages'>, 'queues' | 'search'>
 
 /** The sum of the steps of a search across queues. */
 export interface Found {
@@ -11,6 +12,8 @@ export interface Found {
   /** The number of all matches in each queue that has any. */
   matches: Map<string, number>
   matched: number
+  /** The search text, if the server has read it as a condition on a field. */
+  condition?: string
   /** Maps each reason why messages were not searched to its queues, and each queue to a count or to zero. */
   unsearched: Map<string, Map<string, number>>
   scanned: number
@@ -37,6 +40,7 @@ async function search(
     })
 
     found.hits.push(...step.messages)
+    found.condition = step.condition
     found.scanned += step.scanned
     found.of = step.total?.messages ?? found.of
     for (const { queue, count } of step.matches) {
@@ -54,4 +58,6 @@ async function search(
 
 /** Searches queues to their end. It lists up to `limit` matches, and counts the rest. A false query disables it. */
 export const useQueuesSearch = (query: QueuesQuery | false, limit: number) =>
-  useLoad<Found>(query && [query, limit], (signal, context) => search(query || {}, limit, signal, context))
+  useLoad<Found>(query && [query, limit], (signal, context) => search(query || {}, limit, signal, context), {
+    delay: DEBOUNCE_MS,
+  })

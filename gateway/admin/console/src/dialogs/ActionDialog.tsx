@@ -1,12 +1,13 @@
 import type { ComponentChildren, VNode } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
-import type { Action, Effect, Preview } from '../api/action'
+import type { Action, Conflict, Effect, Preview } from '../api/action'
 import { ApiError } from '../api/client'
 import { useAction } from '../api/useAction'
 import { usePreview } from '../api/usePreview'
 import { ErrorMessage, Finding } from '../parts/states'
 import { ServerText } from '../parts/values'
 import { dialog, showToast } from '../state/frame'
+import { Conflicts, type Labels } from './Conflicts'
 import { Cancel, closeDialog, Dialog } from './Dialog'
 
 /** A confirmation for the toast, the next dialog to open, or nothing to keep the dialog open. */
@@ -36,6 +37,8 @@ interface Look {
   /** Marks the submit button as destructive. */
   destroys?: boolean
   disabled?: boolean
+  /** The labels of an edit's fields, for showing what somebody else has changed. */
+  labels?: Labels
   /** More buttons, at the start of the bar. */
   extra?: ComponentChildren
   children?: ComponentChildren
@@ -47,7 +50,9 @@ interface Look {
  */
 export function ActionDialog<T>(props: Look & (WithPreview<T> | WithoutPreview)) {
   const { title, button, destroys, disabled, extra, children } = props
-  const action = 'action' in props && !!button && props.action
+  const [replaced, setReplaced] = useState<Conflict[]>([])
+  const wanted = 'action' in props && !!button && props.action
+  const action = wanted && replaced.reduce((edit, conflict) => edit.replacing(conflict), wanted)
   const preview = usePreview(action, 'once' in props && props.once)
   const { run, busy, error } = useAction()
   const [closing] = useState(() => new AbortController())
@@ -57,6 +62,14 @@ export function ActionDialog<T>(props: Look & (WithPreview<T> | WithoutPreview))
   // An error belongs to the request that caused it.
   const [submitted, setSubmitted] = useState<string | false>()
   const isCurrent = submitted === (action && action.key)
+  const failure = (isCurrent && error) || (busy ? undefined : preview.error)
+  const conflicts = failure instanceof ApiError ? failure.details?.conflicts : undefined
+
+  function keepMine() {
+    const others = replaced.filter(old => !conflicts?.some(({ path }) => String(path) === String(old.path)))
+    setReplaced([...others, ...(conflicts ?? [])])
+    document.querySelector<HTMLElement>('dialog [type=submit]')?.focus()
+  }
 
   async function perform(): Promise<Outcome> {
     if ('call' in props) return props.call(signal)
@@ -91,8 +104,13 @@ export function ActionDialog<T>(props: Look & (WithPreview<T> | WithoutPreview))
   return (
     <Dialog title={title} class={props.class} onSubmit={button ? submit : closeDialog}>
       {children}
-      <Effects effects={preview.effects} />
-      <ErrorMessage error={(isCurrent && error) || (busy ? undefined : preview.error)} />
+      <Effects effects={conflicts ? [] : preview.effects} />
+      <Conflicts
+        conflicts={conflicts ?? (action ? replaced : [])}
+        labels={props.labels}
+        keepMine={conflicts && keepMine}
+      />
+      <ErrorMessage error={conflicts ? undefined : failure} />
       <div class="bar">
         {extra}
         <Cancel text={button ? 'Cancel' : 'Close'} />
@@ -115,7 +133,7 @@ export function ActionDialog<T>(props: Look & (WithPreview<T> | WithoutPreview))
 function Effects({ effects }: { effects: Effect[] }) {
   if (!effects.length) return null
   return (
-    <div class="explanation">
+    <div class="explanation effects">
       <h3>What will happen</h3>
       <ul>
         {effects.map(effect => (

@@ -33,6 +33,17 @@ const titleOf = (alarm?: Schema['Alarm']) => (alarm ? `Edit alarm ${alarm.name}`
 /** The name of the channel that the dialog creates if no channel exists. */
 const FIRST_CHANNEL = 'webhook'
 
+const LABELS = {
+  trigger: 'Condition',
+  metric: 'Metric',
+  notices: 'Notices',
+  above: 'Greater than',
+  below: 'Lower than',
+  forSeconds: 'Period',
+  queues: 'Queue name',
+  notify: 'Notify',
+}
+
 /** Creates or changes an alarm. It needs queue:Operate. */
 export function AlarmDialog(props: Props) {
   const { data, error } = useLoad([], signal => api('get', '/api/alarms', { signal }))
@@ -98,6 +109,7 @@ function Form({ queue, metric, alarm, list }: Props & { list: Schema['AlarmList'
       class="slim"
       button={alarm ? `Update ${name}` : 'Create alarm'}
       action={request}
+      labels={isSum(rule.metric) ? LABELS : { ...LABELS, forSeconds: 'For at least' }}
       done={saved}
     >
       <Field label="Metric">
@@ -169,7 +181,7 @@ function Condition({ rule, set }: { rule: Rule; set(rule: Rule): void }) {
                 type="number"
                 min={0}
                 defaultValue={String(threshold)}
-                set={text => setThreshold(side, Number(text))}
+                set={text => setThreshold(side, parseFloat(text))}
               />
             </Field>
           </>

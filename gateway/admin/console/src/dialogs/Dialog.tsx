@@ -1,17 +1,19 @@
 import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { dialog } from '../state/frame'
-import { navigate, currentHref, route, shownQueue } from '../state/route'
+import { navigate, currentHref, route, setInput, shownQueue } from '../state/route'
 
 /** The value of the URL parameter `send` when no queue is selected. It is not a valid queue name. */
 export const ANY_QUEUE = '*'
 
 export const openSend = () => navigate(currentHref({ send: shownQueue().name ?? ANY_QUEUE }), 'replace')
+export const openSearch = () => setInput('search', {})
 export const openNewQueue = () => navigate(currentHref({ new: 1 }), 'replace')
 export const openSettings = (name: string) => navigate(currentHref({ settings: name }), 'replace')
 
 export function closeDialog() {
   document.querySelector('dialog')?.close() // close now, because a modal dialog traps the focus
+  if (!dialog.get()) setInput('search', undefined) // a dialog that the search has opened returns to it
   dialog.set(undefined)
   const named = ['send', 'new', 'settings', 'keys'].filter(name => route.get().params.has(name))
   if (named.length) navigate(currentHref(Object.fromEntries(named.map(name => [name, undefined]))), 'replace')

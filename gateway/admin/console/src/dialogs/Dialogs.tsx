@@ -1,15 +1,16 @@
 import { useEffect } from 'preact/hooks'
 import type { Schema } from '../api/client'
 import { dialog, useOwnsConfiguration } from '../state/frame'
-import { param, route } from '../state/route'
+import { param, route, useInput } from '../state/route'
 import { useStore } from '../state/store'
 import { ANY_QUEUE } from './Dialog'
+import { GlobalSearch, type SearchInputs } from './GlobalSearch'
 import { Shortcuts } from './Shortcuts'
 import { NewQueue } from './NewQueue'
 import { Send } from './Send'
 import { Settings } from './Settings'
 
-/** Renders the dialog in the `dialog` store or, if the store is empty, the dialog that the URL requests. */
+/** Renders the dialog in the `dialog` store or, if the store is empty, the dialog that the history entry requests. */
 export function Dialogs({ server }: { server?: Schema['Server'] }) {
   const opened = useStore(dialog)
   useEffect(
@@ -17,10 +18,12 @@ export function Dialogs({ server }: { server?: Schema['Server'] }) {
     [],
   )
   const ownsConfiguration = useOwnsConfiguration()
+  const [search] = useInput<SearchInputs>('search')
   const send = param('send')
   const settings = param('settings')
 
   if (opened) return opened
+  if (search) return <GlobalSearch inputs={search} />
   if (send) return <Send to={send === ANY_QUEUE ? '' : send} />
   if (settings && ownsConfiguration) return <Settings name={settings} />
   if (param('new') && ownsConfiguration) return <NewQueue />

@@ -6,6 +6,7 @@ import { urlOf, type Schema } from '../api/client'
 import { downloadAndCount } from '../api/download'
 import { Checkbox } from '../parts/controls'
 import { Finding, Loading } from '../parts/states'
+import { setInput } from '../state/route'
 import { formatInteger, pluralize } from '../text/format'
 import { ActionDialog } from './ActionDialog'
 import { ConfirmName } from './Delete'
@@ -54,6 +55,7 @@ export function Erase({ queues, where }: { queues: string; where: string[] }) {
   }
 
   function finish({ messages, recent, remaining, next }: Erasure) {
+    setInput('search', undefined) // the history must not keep the erased value
     if (next) return `Stopped after deleting ${pluralize(messages, 'message')}.`
     let text = `Deleted ${pluralize(messages, 'message')}, and removed ${formatInteger(recent)} from Recent.`
     // The download includes the matches in flight, because they may become visible before the deletion.

@@ -1,18 +1,15 @@
-import { useState } from 'preact/hooks'
 import { api } from '../api/client'
 import { useLoad } from '../api/useLoad'
-import { useQueuesSearch, type QueuesQuery } from '../api/useQueuesSearch'
+import { useQueuesSearch } from '../api/useQueuesSearch'
 import { Input } from '../parts/controls'
 import { ErrorMessage } from '../parts/states'
-import { navigate, href, queuePath, topicPath } from '../state/route'
+import { navigate, href, queuePath, setInput, topicPath } from '../state/route'
 import { Cancel, closeDialog, Dialog } from './Dialog'
 import { MessageSearch } from './MessageSearch'
 
 const MAX_NAMES = 8
 /** How many more matches "Show more" lists. */
 const HITS_PER_PAGE = 500
-/** Matches a text that can be a condition on a field, such as customer=c7. */
-const CONDITION = /^[\w.:-]+=[^=]/
 
 /** Returns the first few queues and topics whose names contain `find`, with prefix matches first. */
 async function findByName(find: string, signal?: AbortSignal) {
@@ -42,33 +39,35 @@ function moveFocus(event: KeyboardEvent) {
   stops[stops.indexOf(event.target as HTMLElement) + by]?.focus()
 }
 
+export interface SearchInputs {
+  typed?: string
+  pattern?: string
+  /** How many messages to list. It is zero while only names are searched. */
+  limit?: number
+}
+
 /** The global search, which finds queues and topics by name, and messages by ID, text or field. */
-export function GlobalSearch() {
-  const [typed, setTyped] = useState('')
-  const [pattern, setPattern] = useState('')
-  const [asked, setAsked] = useState<{ query: QueuesQuery; limit: number }>()
+export function GlobalSearch({ inputs }: { inputs: SearchInputs }) {
+  const { typed = '', pattern = '', limit = 0 } = inputs
+  const edit = (change: SearchInputs) => setInput('search', { ...inputs, ...change })
   const find = typed.trim()
-  const queues = pattern.replaceAll(' ', '')
   const names = useLoad([find], signal => findByName(find, signal), { delay: 50 })
 
-  const query = asked?.query
-  const searching = !!query && (query.find ?? query.where?.[0]) === find
-  const search = useQueuesSearch(searching && query, asked?.limit ?? 0)
-  const ask = (filter: QueuesQuery) => setAsked({ query: { ...filter, queues }, limit: HITS_PER_PAGE })
+  const query = { search: find, queues: pattern.replaceAll(' ', '') }
+  const search = useQueuesSearch(limit > 0 && query, limit)
+  const showMore = () => edit({ limit: limit + HITS_PER_PAGE })
 
   async function openFirst() {
-    if (searching && query.queues !== queues) return ask(query)
+    if (limit) return document.querySelector<HTMLElement>('.matches a')?.click()
 
     // The user can press Enter before the names have loaded. If loading fails, fall back to the message
     // search, which displays errors.
-    const [first] = names.phase === 'done' ? names.data! : await findByName(find).catch(() => [])
-    const hit = searching && search.phase !== 'loading' && search.data?.hits[0]
-    const path = hit ? queuePath(hit.queue, hit.sequence) : first?.path
-    if (path) {
+    const [first] = names.current ?? (await findByName(find).catch(() => []))
+    if (first) {
       closeDialog()
-      navigate(href(path))
-    } else if (find && !searching) {
-      ask(CONDITION.test(find) ? { where: [find] } : { find })
+      navigate(href(first.path))
+    } else if (find) {
+      showMore()
     }
   }
 
@@ -81,23 +80,20 @@ export function GlobalSearch() {
             aria-label="Search"
             placeholder="Queue, topic, message ID, text or field=value"
             value={typed}
-            set={setTyped}
+            set={typed => edit({ typed, limit: typed.trim() === find ? limit : 0 })}
           />
-          {searching && (
+          {limit > 0 && (
             <Input
               aria-label="Queues to search"
               placeholder="In queues, such as orders*"
               value={pattern}
-              set={setPattern}
+              set={pattern => edit({ pattern })}
+              onKeyDown={event => event.key === 'Enter' && event.preventDefault()}
             />
           )}
         </div>
-        {searching ? (
-          <MessageSearch
-            query={query}
-            search={search}
-            onShowMore={() => setAsked({ query, limit: (asked?.limit ?? 0) + HITS_PER_PAGE })}
-          />
+        {limit > 0 ? (
+          <MessageSearch query={query} search={search} onShowMore={showMore} />
         ) : (
           <>
             <ul class="hits above-2" onClick={closeDialog}>
@@ -121,13 +117,8 @@ export function GlobalSearch() {
       </div>
       <div class="bar">
         {find && (
-          <button type="button" onClick={() => ask({ find })}>
+          <button type="button" onClick={() => edit({ limit: limit || HITS_PER_PAGE })}>
             Search all messages
-          </button>
-        )}
-        {CONDITION.test(find) && (
-          <button type="button" onClick={() => ask({ where: [find] })}>
-            Search by field
           </button>
         )}
         <Cancel />

@@ -48,7 +48,7 @@ export function Load({ sendWhole, ...props }: Props) {
     try {
       await pass.run(file, signal, show('Checking'))
     } catch (error) {
-      if (signal.aborted) return
+      if (signal.aborted) return pass
       const code = error instanceof ApiError && error.code
       if (code === 'other_queue') setMerge(false)
       const reason = code === 'outcome_unknown' ? 'The server did not respond.' : (error as Error).message
@@ -57,8 +57,9 @@ export function Load({ sendWhole, ...props }: Props) {
     if (pass.isComplete && pass.done <= options.skip) {
       throw new Error(`Nothing was sent, because ${file.name} has ${pluralize(pass.done, 'message')}.`)
     }
+    return pass
   }
-  async function send(file: File, signal: AbortSignal) {
+  async function send(file: File, checked: Pass, signal: AbortSignal) {
     const pass = new Pass(options, false)
     // The result must not replace a dialog that the user has opened meanwhile.
     const report = (text: string) =>
@@ -67,9 +68,13 @@ export function Load({ sendWhole, ...props }: Props) {
     try {
       await pass.run(file, signal, show('Sending'))
     } catch (error) {
-      setSkip(String(pass.next))
+      // Only the user can find out how much of a part arrived if its response is lost.
+      const isUnknown =
+        error instanceof ApiError && ['outcome_unknown', 'done_not_shown'].includes(error.code)
+      const end = checked.partEnds.find(end => end > pass.next) ?? checked.done
+      setSkip(isUnknown ? '' : String(pass.next))
       const before = pass.sent ? ` Before that: ${pass.summary}` : ''
-      const text = `${(error as Error).message}${before} ${resume()}`
+      const text = `${(error as Error).message}${before} ${isUnknown ? describeUncertain(pass.next, end) : resume()}`
       if (signal.aborted) return report(text)
       throw new Error(`${text} ${describeUnreadable(pass)}`.trim())
     }
@@ -79,8 +84,8 @@ export function Load({ sendWhole, ...props }: Props) {
   async function call(signal: AbortSignal) {
     if (!file) return
     try {
-      await check(file, signal)
-      return signal.aborted ? 'Stopped. Nothing was sent.' : await send(file, signal)
+      const checked = await check(file, signal)
+      return signal.aborted ? 'Stopped. Nothing was sent.' : await send(file, checked, signal)
     } finally {
       setStatus(undefined)
     }
@@ -129,6 +134,10 @@ export function Load({ sendWhole, ...props }: Props) {
     </ActionDialog>
   )
 }
+
+const describeUncertain = (certain: number, end: number) =>
+  `Messages ${formatInteger(certain + 1)} to ${formatInteger(end)} of the file may have been sent. ` +
+  `Check the queue, and then skip ${formatInteger(certain)} if none of them arrived, or ${formatInteger(end)} if all did.`
 
 function describeUnreadable({ unreadable }: Pass) {
   if (!unreadable.length) return ''

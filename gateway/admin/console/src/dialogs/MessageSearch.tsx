@@ -5,7 +5,7 @@ import { STATES } from '../pages/queue/StateTabs'
 import { SearchProgress } from '../parts/states'
 import { dialog, keepsRecent } from '../state/frame'
 import { href, queuePath } from '../state/route'
-import { formatInteger, pluralize } from '../text/format'
+import { formatInteger, noMatch, pluralize } from '../text/format'
 import { closeDialog } from './Dialog'
 import { Erase } from './Erase'
 
@@ -15,12 +15,16 @@ interface Props {
   onShowMore(): void
 }
 
+/** The search stays open in the history entry that a link leaves, so that Back returns to it. */
+function closeIfOnThisPage(event: Event) {
+  if ((event.target as Element).closest('a')?.pathname === location.pathname) closeDialog()
+}
+
 /** The results of a search across queues: its progress, what it could not read, and the matches. */
 export function MessageSearch({ query, search, onShowMore }: Props) {
   const found = search.phase === 'loading' ? undefined : search.data
   const isDone = search.phase === 'done'
-  const [condition = ''] = query.where ?? []
-  const sought = query.find ?? condition.slice(condition.indexOf('=') + 1)
+  const sought = found?.condition?.slice(found.condition.indexOf('=') + 1) ?? query.search ?? ''
 
   return (
     <>
@@ -28,19 +32,19 @@ export function MessageSearch({ query, search, onShowMore }: Props) {
       <p class="above-2" role="status">
         {isDone && found && <Summary query={query} found={found} />}
       </p>
-      {isDone && query.where && (
+      {isDone && found?.condition && (
         <p class="above-2">
           <button
             type="button"
             class="destroy"
-            onClick={() => dialog.set(<Erase queues={query.queues || '*'} where={query.where!} />)}
+            onClick={() => dialog.set(<Erase queues={query.queues || '*'} where={[found.condition!]} />)}
           >
             Erase…
           </button>
         </p>
       )}
       {found && <Unsearched found={found} />}
-      <ul class="hits matches above-2" onClick={closeDialog}>
+      <ul class="hits matches above-2" onClick={closeIfOnThisPage}>
         {found?.hits.map(hit => (
           <li key={`${hit.queue} ${hit.sequence}`}>
             <a class="cut" href={`${href(queuePath(hit.queue, hit.sequence))}#${hit.messageId}`}>
@@ -65,13 +69,13 @@ export function MessageSearch({ query, search, onShowMore }: Props) {
 }
 
 function Summary({ query, found }: { query: QueuesQuery; found: Found }) {
-  const { find, where } = query
+  const { search } = query
   if (!found.matched) {
     return (
       <>
-        No message {find ? `contains “${find}” in its ID, body or attributes` : `has the field ${where}`}.{' '}
-        {find && keepsRecent.get() && (
-          <a href={href('/recent', { find })} onClick={closeDialog}>
+        No message {noMatch(search)}{' '}
+        {keepsRecent.get() && (
+          <a href={href('/recent', { find: search })} onClick={closeDialog}>
             Search recent messages
           </a>
         )}

@@ -167,6 +167,14 @@ const FIFO_TOPIC: FieldSpec[] = [
   ['FifoThroughputScope', 'FIFO throughput scope', ['Topic', 'MessageGroup']],
 ]
 
+const labelsOf = (rows: FieldSpec[]) => Object.fromEntries(rows.map(([name, label]) => [name, label]))
+
+export const MORE_LABELS = {
+  ...labelsOf([KEY_REUSE, REDRIVE_ALLOW, ...FIFO, ...LIMITS, DEDUP_WINDOW, PARTITIONS]),
+  SqsManagedSseEnabled: ENCRYPTIONS.server,
+  KmsMasterKeyId: 'Encryption key',
+}
+
 export function TopicSettings({ topic, canEdit }: { topic: Topic; canEdit: boolean }) {
   const before = topic.attributes ?? {}
   const [values, setValues] = useState(before)
@@ -177,6 +185,7 @@ export function TopicSettings({ topic, canEdit }: { topic: Topic; canEdit: boole
       title={`Configuration of ${topic.name}`}
       button={canEdit && 'Save'}
       disabled={!isChanged}
+      labels={labelsOf([...TOPIC, ...FIFO_TOPIC])}
       action={isChanged && editResource(topic, { attributes })}
       done={() => `Updated the configuration of ${topic.name}.`}
     >

@@ -70,7 +70,7 @@ function PolicySimulator({ of, policy, firstAction }: { of: Resource; policy: st
   const [keys, setKeys] = useState<Pair[]>([])
   const { name } = of
   const body = { who: who.trim(), action: action.trim(), with: Object.fromEntries(keys), policy }
-  const { data, error } = useLoad(
+  const { current: data, error } = useLoad(
     body,
     signal =>
       isQueue(of)

@@ -113,7 +113,7 @@ export function Publish({ topic: { name: topic, type, contentBasedDedup }, previ
         ) : dryRun.error ? (
           <ErrorMessage error={dryRun.error} />
         ) : (
-          dryRun.data && <Outcomes outcomes={dryRun.data.outcomes} />
+          dryRun.current && <Outcomes outcomes={dryRun.current.outcomes} />
         )}
       </div>
     </ActionDialog>

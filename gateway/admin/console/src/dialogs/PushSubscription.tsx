@@ -30,6 +30,14 @@ const NUMERIC_FIELDS = [
 /** The settings for which an empty field is sent as null, which restores the default. */
 const NULLABLE: readonly string[] = ['maxRetries', 'retryDelaySeconds']
 
+const LABELS = {
+  ...Object.fromEntries(NUMERIC_FIELDS.map(([key, label]) => [key, label])),
+  endpoint: 'URL',
+  format: 'Format',
+  headers: 'Headers',
+  revision: 'URL and headers',
+}
+
 interface Props {
   queue: string
   /** Identifies the existing subscription, or else the queue. */
@@ -42,10 +50,14 @@ interface Props {
 export function PushSubscriptionDialog({ queue: name, resourceId, existing, headerNames = [] }: Props) {
   const [touched, setTouched] = useState<Settings>({})
   const [headers, setHeaders] = useState<Pair[]>()
-  const body = { ...touched, headers: headers && Object.fromEntries(headers) }
-  const shown = { ...existing, ...body }
+  const shown = { ...existing, ...touched }
   const set = (changed: Settings) => setTouched({ ...touched, ...changed })
   const numbers = NUMERIC_FIELDS.filter(([key]) => shown.format !== 'sqsd' || !key.startsWith('batch'))
+
+  // sqsd has no batches. Another format gets the batch that the form shows, not one that is stored but unused.
+  const { batchSize, batchTimeoutSeconds } =
+    shown.format === 'sqsd' ? ({} as Settings) : touched.format ? shown : touched
+  const body = { ...touched, batchSize, batchTimeoutSeconds, headers: headers && Object.fromEntries(headers) }
 
   const was = { ...existing, headers: Object.fromEntries(headerNames.map(name => [name, '(hidden)'])) }
   const request = existing
@@ -64,6 +76,7 @@ export function PushSubscriptionDialog({ queue: name, resourceId, existing, head
       title={existing ? `Push subscription of ${name}` : `Push ${name} to a URL`}
       button={existing ? 'Save' : 'Subscribe'}
       action={request}
+      labels={LABELS}
       done={done}
     >
       <Field label="URL">

@@ -22,6 +22,7 @@ export function SetUpstream({
     <ActionDialog
       title={`Upstream of ${name}`}
       button={existing ? 'Save' : 'Attach upstream'}
+      labels={{ url: 'Queue URL', profile: 'AWS profile', region: 'Region' }}
       once
       action={
         !!form.url &&

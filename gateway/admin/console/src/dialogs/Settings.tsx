@@ -13,10 +13,21 @@ import { dialog } from '../state/frame'
 import { ActionDialog } from './ActionDialog'
 import { DeleteQueue } from './Delete'
 import { Close, Dialog } from './Dialog'
-import { changedAttributes, encryptionOf, MoreSettings } from './MoreSettings'
+import { changedAttributes, encryptionOf, MORE_LABELS, MoreSettings } from './MoreSettings'
 import { changedEntries } from './resource'
 
 type Values = Schema['Settings']
+
+const LABELS = {
+  ...Object.fromEntries(DURATIONS.map(({ key, label }) => [key, label])),
+  ...MORE_LABELS,
+  maxMessageBytes: 'Maximum message size',
+  redrive: 'Redrive policy',
+  deadLetterQueue: 'Dead-letter queue',
+  maxReceiveCount: 'Maximum receives',
+  contentBasedDedup: 'Content-based deduplication',
+  [ARCHIVE_TAG]: 'Keep deleted messages in',
+}
 
 /** Edits a queue's configuration. Values in `proposed` are prefilled as unsaved changes. */
 export function Settings({ name, proposed }: { name: string; proposed?: Values }) {
@@ -70,6 +81,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
     <ActionDialog
       title={`Configuration of ${name}`}
       class="high"
+      labels={LABELS}
       button={queue.can.configure && 'Save'}
       action={isComplete && action('patch', '/api/queues/{name}', { name, resourceId, body })}
       done={() => `Updated the configuration of ${name}.`}
@@ -88,14 +100,14 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
           </Field>
         ))}
         <SizeField
-          label="Maximum message size"
+          label={LABELS.maxMessageBytes}
           hint={'MaximumMessageSize' + managedSuffix(queue, 'MaximumMessageSize')}
           initial={values.maxMessageBytes ?? 0}
           set={maxMessageBytes => set({ maxMessageBytes })}
         />
       </div>
       <div class="columns">
-        <Field label="Dead-letter queue" hint={'RedrivePolicy' + managedSuffix(queue, 'RedrivePolicy')}>
+        <Field label={LABELS.deadLetterQueue} hint={'RedrivePolicy' + managedSuffix(queue, 'RedrivePolicy')}>
           <QueuePicker
             empty="none"
             sameTypeAs={name}
@@ -106,7 +118,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
           />
         </Field>
         {redrive && (
-          <Field label="Maximum receives" hint="maxReceiveCount">
+          <Field label={LABELS.maxReceiveCount} hint="maxReceiveCount">
             <Input
               type="number"
               required

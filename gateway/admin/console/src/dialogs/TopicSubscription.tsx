@@ -12,6 +12,14 @@ import { changedEntries } from './resource'
 const KINDS = { queue: 'Queue', arn: 'Queue ARN', url: 'URL', function: 'Function' }
 type Kind = keyof typeof KINDS
 
+const LABELS = {
+  raw: 'Raw message delivery',
+  filter: 'Filter policy',
+  filterScope: 'Filter policy scope',
+  deadLetterQueue: 'Dead-letter queue',
+  deliveryPolicy: 'Delivery policy',
+}
+
 function kindOf(protocol = 'sqs'): Kind {
   if (protocol.startsWith('http')) return 'url'
   return protocol === 'lambda' ? 'function' : 'queue'
@@ -77,6 +85,7 @@ export function TopicSubscriptionDialog({
       button={existing ? 'Save' : 'Subscribe'}
       disabled={!existing && !subscriber}
       action={!!(existing || subscriber) && request}
+      labels={LABELS}
       done={done}
     >
       {!existing && (
@@ -138,6 +147,21 @@ export function TopicSubscriptionDialog({
     </ActionDialog>
   )
 }
+
+/** Subscribes a queue again with the same settings, which adds the statement that its policy lacks. */
+export const AllowTopic = ({ topic, queue }: { topic: Schema['TopicDetail']; queue: string }) => (
+  <ActionDialog
+    title={`Allow the topic ${topic.name} to send messages?`}
+    class="slim"
+    button="Allow"
+    action={action('post', '/api/topics/{topic}/subscriptions', {
+      topic: topic.name,
+      resourceId: topic.resourceId,
+      body: { queue, update: true },
+    })}
+    done={() => `Allowed the topic ${topic.name} to send messages.`}
+  />
+)
 
 export function Unsubscribe({
   topic,

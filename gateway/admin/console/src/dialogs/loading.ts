@@ -44,6 +44,8 @@ export class Pass {
   queues = new Set<string>()
   unreadable: number[] = []
   isComplete = false
+  /** The value of done after each part. */
+  partEnds: number[] = []
 
   constructor(
     readonly options: LoadOptions,
@@ -76,6 +78,7 @@ export class Pass {
           signal: end - start > 2 * PART_BYTES ? signal : undefined,
         })
         this.add(loaded)
+        this.partEnds.push(this.done)
         firstLine = loaded.nextLine
       } catch (error) {
         if (error instanceof ApiError && error.details?.loaded) this.add(error.details.loaded)

@@ -1,8 +1,8 @@
 import type { Schema } from '../api/client'
-import { GlobalSearch } from '../dialogs/GlobalSearch'
+import { openSearch } from '../dialogs/Dialog'
 import { Select } from '../parts/controls'
 import { Icon, Logo } from '../parts/Icon'
-import { dialog, status } from '../state/frame'
+import { status } from '../state/frame'
 import { live, outage, toggleLive } from '../state/live'
 import { toggleTheme } from '../state/preferences'
 import { navigate, currentHref, href } from '../state/route'
@@ -46,12 +46,7 @@ export function TopBar({ server }: { server?: Schema['Server'] }) {
           </a>
         ))}
       </nav>
-      <button
-        class="goto"
-        data-key="/"
-        aria-label="Search queues and messages"
-        onClick={() => dialog.set(<GlobalSearch />)}
-      >
+      <button class="goto" data-key="/" aria-label="Search queues and messages" onClick={openSearch}>
         <Icon name="find" />
         <span class="cut">Search queues and messages</span>
         <kbd aria-hidden="true">/</kbd>

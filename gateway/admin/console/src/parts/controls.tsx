@@ -116,7 +116,7 @@ export const ButtonTabs = <K extends string>({
 export const DEBOUNCE_MS = 200
 
 /**
- * A search field that writes its text to the URL parameter `name`, after a debounce delay. `byTag` adds a
+ * A search field that writes its text to the URL parameter `name`, after a debounce delay or when the user leaves it. `byTag` adds a
  * hint about tag filters to the placeholder.
  */
 export function Search({ label, name = 'find', byTag }: { label: string; name?: string; byTag?: boolean }) {
@@ -126,11 +126,15 @@ export function Search({ label, name = 'find', byTag }: { label: string; name?: 
   useLayoutEffect(() => setText(typed => (typed.trim() === find ? typed : find)), [find])
   useEffect(() => () => clearTimeout(timer.current), [])
 
+  function apply(value: string) {
+    clearTimeout(timer.current)
+    const wanted = value.trim() // a pasted text often ends with a space
+    if (wanted !== (param(name) ?? '')) navigate(filterHref({ [name]: wanted }), 'replace')
+  }
   function type(value: string) {
     setText(value)
     clearTimeout(timer.current)
-    const filter = { [name]: value.trim() } // a pasted text often ends with a space
-    timer.current = window.setTimeout(() => navigate(filterHref(filter), 'replace'), DEBOUNCE_MS)
+    timer.current = window.setTimeout(() => apply(value), DEBOUNCE_MS)
   }
   const placeholder = byTag ? 'Filter by name or tag:team=shop' : label
   return (
@@ -141,6 +145,7 @@ export function Search({ label, name = 'find', byTag }: { label: string; name?: 
       aria-label={label}
       value={text}
       set={type}
+      onChange={() => apply(text)}
     />
   )
 }
@@ -153,10 +158,7 @@ interface DeleteProps {
   onDelete(): void
 }
 
-/**
- * A button that shows `question` on the first click and calls onDelete on the second. A double click does
- * not count as confirmation.
- */
+/** A button that shows `question` on the first click and calls onDelete on the second. */
 export function DeleteButton({
   text = 'Delete',
   question = 'Delete permanently?',
@@ -164,10 +166,9 @@ export function DeleteButton({
   onDelete,
 }: DeleteProps) {
   const [asking, setAsking] = useState(false)
-  function click(event: MouseEvent) {
-    const isConfirmed = asking && event.detail < 2
-    setAsking(!isConfirmed)
-    if (isConfirmed) onDelete()
+  function click() {
+    setAsking(!asking)
+    if (asking) onDelete()
   }
   return (
     <button

@@ -1,6 +1,6 @@
 // Client-side routing. The URL contains the page and its filters, so that every view can be shared.
 
-import { Store } from './store'
+import { Store, useStore } from './store'
 
 export type Params = Record<string, string | number | boolean | string[] | undefined>
 
@@ -67,12 +67,35 @@ export function navigate(url: string, how: 'push' | 'replace' = 'push') {
   const previous = route.get().path
   history[`${how}State`](null, '', url)
   if (location.pathname !== previous) scrollTo(0, 0)
-  route.set(read(previous))
+  arrive()
+}
+
+/** What the user has entered on the current page. It can be personal data, so it is not part of the URL. */
+const inputs = new Store<Record<string, unknown>>(history.state ?? {})
+
+/** Shows the current history entry. The inputs stay while the page is the same, and otherwise come from the entry. */
+function arrive() {
+  const { path, params } = route.get()
+  const next = read(path)
+  if (next.path === path && next.params.get('in') === params.get('in')) history.replaceState(inputs.get(), '')
+  else inputs.set(history.state ?? {})
+  route.set(next)
+}
+
+/** Changes an input of the current page. The value undefined removes it. */
+export function setInput(name: string, value: unknown) {
+  inputs.set({ ...inputs.get(), [name]: value })
+  history.replaceState(inputs.get(), '')
+}
+
+/** Like useState, but keeps the value in the history entry, so that it survives Back and a reload. */
+export function useInput<T>(name: string) {
+  return [useStore(inputs)[name] as T | undefined, (value?: T) => setInput(name, value)] as const
 }
 
 /** Handles internal links and the browser's Back and Forward buttons without reloading the page. */
 export function startRouter() {
-  addEventListener('popstate', () => route.set(read(route.get().path)))
+  addEventListener('popstate', arrive)
   addEventListener('click', event => {
     const link = (event.target as Element).closest('a')
     const modified = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey

@@ -106,3 +106,7 @@ export function summarizeNames(names: string[], shown = 1, total = names.length)
 /** Formats a share as a percentage. Only none is 0%, and only all is 100%. */
 export const formatShare = (count: number, of: number) =>
   count > 0 && 100 * count < of ? '<1%' : `${Math.floor((100 * count) / of)}%`
+
+/** Completes "No message …" for the text of a search field. */
+export const noMatch = (search = '') =>
+  `matches “${search}”.${/^[^"]+=/.test(search) ? ' To find it as text and not as a field, put it in double quotes.' : ''}`

@@ -93,6 +93,7 @@ function ChannelDialog({ channel }: { channel?: Channel }) {
     <ActionDialog
       title={channel ? `Edit channel ${name}` : 'Create channel'}
       class="slim"
+      labels={{ destination: 'Webhook URL or topic name' }}
       button={channel ? `Update ${name}` : 'Create channel'}
       action={!!name && (!!to || rotateSecret) && request}
       done={({ signingSecret }) =>

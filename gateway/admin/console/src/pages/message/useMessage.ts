@@ -22,7 +22,7 @@ export function useMessage(queue: Queue, id: string) {
   // Any change of the URL drops the fragment, so this runs after every render.
   useLayoutEffect(() => {
     if (data && data.sequence === shownQueue().id && !location.hash)
-      history.replaceState(null, '', `#${data.messageId}`)
+      history.replaceState(history.state, '', `#${data.messageId}`)
   })
 
   if (data && !isLinkedMessage(data)) return { gone: true }

@@ -6,7 +6,7 @@ import { Receives, Time } from '../../parts/values'
 import { dialog } from '../../state/frame'
 import { now } from '../../state/live'
 import { filterHref, navigate, currentHref, oneOf, param, queuePath } from '../../state/route'
-import { formatInteger } from '../../text/format'
+import { formatInteger, noMatch } from '../../text/format'
 import { useShowsRecent } from '../recent/load'
 import { MessageTable } from './MessageTable'
 import { messageCount, type Queue } from './queue'
@@ -41,7 +41,7 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
   const sentFrom = Date.parse(param('sentFrom') ?? '') ? param('sentFrom') : undefined
   const order = param('order') === 'newest' ? 'newest' : 'oldest'
   const sends = useTail(queue)
-  const list = useMessages(queue, { find, state, sentFrom, order, after }, sends.total)
+  const list = useMessages(queue, { search: find, state, sentFrom, order, after }, sends.total)
   const page = list.data
   const isFiltered = find || state || sentFrom || after
   const rows = useMemo(
@@ -72,12 +72,8 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
   const empty = isFiltered ? (
     <>
       No message{' '}
-      {find
-        ? `contains “${find}” in its body or attributes`
-        : state
-          ? `is ${STATES[state].toLowerCase()}`
-          : 'was sent after that point'}
-      . <a href={filterHref(NO_FILTER)}>Show all {formatInteger(total)}</a>{' '}
+      {find ? noMatch(find) : state ? `is ${STATES[state].toLowerCase()}.` : 'was sent after that point.'}{' '}
+      <a href={filterHref(NO_FILTER)}>Show all {formatInteger(total)}</a>{' '}
       {find && showsRecent && <a href={filterHref({ state: 'recent' })}>Search recent messages</a>}
     </>
   ) : queue.stage === 'proxy' || queue.upstreamMessages || queue.upstreamUncounted ? (
@@ -109,7 +105,10 @@ export function Messages({ queue, open }: { queue: Queue; open?: string }) {
         )}
         {queue.can.bodies && <Search label="Search bodies and attributes" />}
         {(find || state) && !sentFrom && queue.can.bodies && !open && rows.length > 0 && (
-          <button class="link" onClick={() => dialog.set(<Export queue={queue} chosen={{ find, state }} />)}>
+          <button
+            class="link"
+            onClick={() => dialog.set(<Export queue={queue} chosen={{ search: find, state }} />)}
+          >
             Export matches
           </button>
         )}

@@ -12,7 +12,7 @@ import { ErrorMessage } from '../../parts/states'
 import { dialog } from '../../state/frame'
 import { href, param, queuePath } from '../../state/route'
 import { useStore } from '../../state/store'
-import { pluralize } from '../../text/format'
+import { pluralize, noMatch } from '../../text/format'
 import { BodySummary } from '../queue/MessageTable'
 import type { Queue } from '../queue/queue'
 import { StateTabs } from '../queue/StateTabs'
@@ -47,7 +47,7 @@ export const RecentOfQueue = ({ queue, open }: { queue: Queue; open?: string }) 
 )
 
 function List({ queue, open }: { queue?: Queue; open?: string }) {
-  const query = { find: param('find') }
+  const query = { search: param('find') }
   const { data, error, phase } = useLoad(
     [queue?.name, query],
     signal =>
@@ -99,7 +99,7 @@ function List({ queue, open }: { queue?: Queue; open?: string }) {
           </>
         )}
         rows={messages}
-        source={data && phase === 'done' && query.find}
+        source={data && phase === 'done' && query.search}
         rowKey={row => row.key}
         hold={isReading || !!open}
       >
@@ -144,7 +144,7 @@ function List({ queue, open }: { queue?: Queue; open?: string }) {
       {data && (
         <p class="soft above-2">
           {!data.messages.length &&
-            (query.find ? `No recent messages contain “${query.find}”. ` : 'No recent messages. ')}
+            (query.search ? `No recent message ${noMatch(query.search)} ` : 'No recent messages. ')}
           {data.more && 'Search to find older messages. '}
           This node keeps recent messages in memory until a purge or a restart.{' '}
           {data.otherNodes > 0 &&

@@ -4,7 +4,7 @@ import { useAction } from '../../api/useAction'
 import { jsonLines, tokenize } from '../../body/json'
 import { actAtOnce } from '../../dialogs/ActionDialog'
 import { Close, Dialog } from '../../dialogs/Dialog'
-import { TopicSubscriptionDialog, Unsubscribe } from '../../dialogs/TopicSubscription'
+import { AllowTopic, TopicSubscriptionDialog, Unsubscribe } from '../../dialogs/TopicSubscription'
 import { Code } from '../../parts/Code'
 import { Age, Count, None, Time } from '../../parts/values'
 import { keepHeight, NoticeRow } from '../../parts/NoticeRow'
@@ -77,6 +77,9 @@ function Row({ topic: shown, subscription }: { topic: Topic; subscription: Subsc
   const link = subscriberHref(subscription)
   const { run, error } = useAction()
   const dismiss = () => run(() => dismissNotice(topic, resourceId, id))
+  // A button replaces the command that the notice advises.
+  const [problem = '', command] = notice?.text.split(' To allow it, run "queues topic subscribe ') ?? []
+  const mayAllow = !!command && ownsConfiguration && can.subscribe
 
   return (
     <tbody>
@@ -132,7 +135,12 @@ function Row({ topic: shown, subscription }: { topic: Topic; subscription: Subsc
         </td>
       </tr>
       {notice && (
-        <NoticeRow of={label} text={notice.text} columns={6}>
+        <NoticeRow of={label} text={mayAllow ? problem : notice.text} columns={6}>
+          {mayAllow && (
+            <button onClick={() => dialog.set(<AllowTopic topic={shown} queue={subscription.endpoint} />)}>
+              Allow the topic
+            </button>
+          )}
           {notice.dismissible && can.pause && <button onClick={dismiss}>Dismiss</button>}
         </NoticeRow>
       )}

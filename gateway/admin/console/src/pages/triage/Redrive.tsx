@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect } from 'preact/hooks'
 import { action, warningCodes } from '../../api/action'
 import type { Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
@@ -9,7 +9,7 @@ import { Checkbox, Field, Select } from '../../parts/controls'
 import { isFifo, QueuePicker } from '../../parts/QueuePicker'
 import { ErrorMessage, SearchProgress } from '../../parts/states'
 import { dialog } from '../../state/frame'
-import { route } from '../../state/route'
+import { route, useInput } from '../../state/route'
 import { formatAge, pluralize, formatInteger, summarizeNames } from '../../text/format'
 import type { Queue } from '../queue/queue'
 import type { Row } from '../queue/useMessages'
@@ -21,6 +21,13 @@ import { selectionRequest, useDryRun, type MessageSelection, type Plan } from '.
 
 const RATES = [1, 10, 50, 500]
 const DEFAULT_RATE = 50
+
+interface Form {
+  to?: string
+  rate?: number
+  changes?: Change[]
+  reorder?: boolean
+}
 
 interface Props {
   queue: Queue
@@ -34,10 +41,9 @@ interface Props {
 
 export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   const { name, resourceId } = queue
-  const [to, setTo] = useState('')
-  const [rate, setRate] = useState(DEFAULT_RATE)
-  const [edited, setChanges] = useState<Change[]>()
-  const [reorder, setReorder] = useState(false)
+  const [form, setForm] = useInput<Form>('redrive')
+  const { to = '', rate = DEFAULT_RATE, changes: edited, reorder = false } = form ?? {}
+  const edit = (change: Form) => setForm({ ...form, ...change })
   const { run, error } = useAction()
 
   // Preselect the field that the messages were filtered by, because it most likely needs the change.
@@ -57,19 +63,30 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   const lacksRange = queue.isArchive && !chosen.sequences && !(chosen.arrivedFrom && chosen.arrivedBefore)
   const hasTarget = (to || hasSources) && !lacksRange
   const dryRun = useDryRun(queue, hasTarget ? request : undefined)
-  const plan = hasTarget && dryRun.phase !== 'partial' && dryRun.phase !== 'stopped' ? dryRun.data : undefined
+  const plan =
+    hasTarget && dryRun.phase !== 'partial' && dryRun.phase !== 'stopped' ? dryRun.current : undefined
   const n = plan?.count ?? 0
   // A loss is left for the dialog of actAtOnce, because the button confirms only the redrive.
   const accept = warningCodes(plan?.effects.filter(effect => !effect.loss) ?? [])
   const isFresh = useIsFresh(accept)
   const isReady = dryRun.phase === 'done' && n > 0 && !isFresh && !changes.some(lacksField)
-  const trial = useTrial(JSON.stringify(request))
+  const trial = useTrial(JSON.stringify([resourceId, request]))
   const wasDeleted = trial.task?.outcome === 'deleted'
   const matched = plan?.matched
   useEffect(() => {
     onCount(matched)
     return () => onCount()
   }, [matched])
+
+  // A trial must not overtake its group, so a FIFO queue may have no message to try.
+  const trialRun = useDryRun(queue, isFifo(name) && n > 0 ? { ...request, first: true } : undefined)
+  const noTrial = !trial.isOpen && !wasDeleted && trialRun.error
+
+  function finish() {
+    setForm()
+    trial.forget()
+    onDone()
+  }
 
   // Only messages that the dry run saw are affected. Later arrivals stay.
   function post(how: Schema['Redrive'], done: (result: Plan) => string) {
@@ -88,7 +105,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   }
   const redrive = () =>
     post({ maxMessagesPerSecond: rate || undefined }, done => {
-      onDone()
+      finish()
       const names = plan?.targets.map(target => target.queue) ?? []
       const where = summarizeNames(names, 2)
       return done.task
@@ -96,8 +113,9 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
         : `Redrove ${countOf(done.count, n)} to ${where}.`
     })
   function nextStep() {
-    if (wasDeleted && n === 0) return { text: 'Done', act: onDone, enabled: true }
+    if (wasDeleted && plan?.count === 0) return { text: 'Done', act: finish, enabled: true }
     if (wasDeleted) return { text: `Redrive the other ${formatInteger(n)}`, act: redrive, enabled: isReady }
+    if (noTrial) return { text: `Redrive ${formatInteger(n)}`, act: redrive, enabled: isReady }
     const text = trial.task && !trial.isOpen ? 'Try another' : 'Try one first'
     return { text, act: tryOne, enabled: isReady && !trial.isOpen }
   }
@@ -116,22 +134,22 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
             empty={hasSources ? 'Source queues' : 'Choose a queue'}
             sameTypeAs={name}
             value={to}
-            set={setTo}
+            set={to => edit({ to })}
           />
         </Field>
       )}
       {queue.can.bodies && (
-        <Changes changes={changes} paths={fields.map(([path]) => path)} set={setChanges} />
+        <Changes changes={changes} paths={fields.map(([path]) => path)} set={changes => edit({ changes })} />
       )}
       <Field label="Rate">
         <Select
           value={String(rate)}
           options={[...speeds, ['0', 'as fast as possible']]}
-          set={rate => setRate(Number(rate))}
+          set={rate => edit({ rate: Number(rate) })}
         />
       </Field>
       {isFifo(name) && (
-        <Checkbox checked={reorder} set={setReorder}>
+        <Checkbox checked={reorder} set={reorder => edit({ reorder })}>
           Allow messages to change their order in a group
         </Checkbox>
       )}
@@ -141,6 +159,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
       {hasTarget && <SearchProgress search={dryRun} found={dryRun.data?.matched} />}
       {plan && (plan.matched > 0 || !trial.task) && <DryRun plan={plan} tried={!!trial.task} />}
       <ul aria-live="polite">{trial.task && <Trial task={trial.task} />}</ul>
+      {noTrial && <p class="note calm above-2">{noTrial.message}</p>}
       <ErrorMessage error={error ?? trial.error} />
       <div class="bar above-4">
         <button
@@ -151,14 +170,14 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
         >
           {main.text}
         </button>
-        {!wasDeleted && (
+        {!wasDeleted && !noTrial && (
           <button aria-disabled={!isReady} onClick={redrive}>
             Redrive {plan && formatInteger(n)}
           </button>
         )}
         <button
           class="destroy push"
-          onClick={() => dialog.set(<DeleteSelected queue={queue} chosen={chosen} onDone={onDone} />)}
+          onClick={() => dialog.set(<DeleteSelected queue={queue} chosen={chosen} onDone={finish} />)}
         >
           Delete
         </button>

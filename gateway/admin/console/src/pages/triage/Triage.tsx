@@ -7,7 +7,7 @@ import { PageHeader } from '../../parts/PageHeader'
 import { Tasks } from '../../parts/Tasks'
 import { dialog } from '../../state/frame'
 import { filterHref, navigate, currentHref, href, param, route } from '../../state/route'
-import { pluralize, formatInteger, summarizeNames } from '../../text/format'
+import { pluralize, formatInteger, noMatch, summarizeNames } from '../../text/format'
 import { FailingCalls } from '../overview/FailingCalls'
 import { MessageTable } from '../queue/MessageTable'
 import { Problems } from '../queue/Problems'
@@ -28,7 +28,7 @@ export function Triage({ queue, server }: { queue: Queue; server?: Schema['Serve
   const { name, can, firstExpires, sources } = queue
   const { params } = route.get()
   const filter = {
-    find: param('find'),
+    search: param('find'),
     from: params.getAll('from'),
     where: params.getAll('where'),
     arrivedFrom: timeParam('arrivedFrom'),
@@ -36,7 +36,7 @@ export function Triage({ queue, server }: { queue: Queue; server?: Schema['Serve
   }
   const list = useMessages(queue, { ...filter, order: 'newest', after: param('after') })
   const shared = useCommonValues(name, {}, queue)
-  const selection = useSelection(filter, list.isWhole)
+  const selection = useSelection(queue.resourceId, filter, list.isWhole)
   const [planned, setPlanned] = useState<number>()
   const panel = useRef<HTMLElement>(null)
 
@@ -73,7 +73,7 @@ export function Triage({ queue, server }: { queue: Queue; server?: Schema['Serve
     requestAnimationFrame(() => panel.current?.focus()) // a phone hides the panel until the next render
   }
   function finish() {
-    selection.setAll(false)
+    selection.reset()
     navigate(filterHref(NO_FILTER), 'replace')
     document.querySelector('h1')?.focus()
   }
@@ -186,9 +186,8 @@ export function Triage({ queue, server }: { queue: Queue; server?: Schema['Serve
               )}
               empty={
                 <>
-                  No message contains{' '}
-                  {filter.find ? `“${filter.find}” in its body or attributes` : 'the selected values'}
-                  {(filter.arrivedFrom || filter.arrivedBefore) && ' in this time range'}. {showAll}
+                  No message{(filter.arrivedFrom || filter.arrivedBefore) && ' in this time range'}{' '}
+                  {filter.search ? noMatch(filter.search) : 'contains the selected values.'} {showAll}
                 </>
               }
             />

@@ -8,11 +8,11 @@ export type Plan = Schema['Plan']
 /** A set of messages: either a list of sequence numbers, or a filter with optional exceptions. */
 export type MessageSelection = Pick<
   Schema['Delete'],
-  'sequences' | 'find' | 'from' | 'where' | 'arrivedFrom' | 'arrivedBefore' | 'except'
+  'sequences' | 'search' | 'from' | 'where' | 'arrivedFrom' | 'arrivedBefore' | 'except'
 >
 
-export const hasFilter = ({ find, from, where, arrivedFrom, arrivedBefore }: MessageSelection) =>
-  !!(find || from?.length || where?.length || arrivedFrom || arrivedBefore)
+export const hasFilter = ({ search, from, where, arrivedFrom, arrivedBefore }: MessageSelection) =>
+  !!(search || from?.length || where?.length || arrivedFrom || arrivedBefore)
 
 /** Converts a selection to request fields. The API requires `all: true` instead of an empty filter. */
 export const selectionRequest = (chosen: MessageSelection): Schema['Delete'] =>

@@ -1,14 +1,14 @@
-import { useRef, useState } from 'preact/hooks'
-import { param } from '../../state/route'
+import { useRef } from 'preact/hooks'
+import { param, useInput } from '../../state/route'
 import type { Row } from '../queue/useMessages'
 import type { MessageSelection } from './useDryRun'
 
 /**
- * Tracks which messages are selected. Changing the filter resets the selection. A filter by field value,
+ * Tracks which messages are selected. Changing the filter or recreating the queue resets the selection. A filter by field value,
  * source queue or time range initially selects all matching messages.
  */
-export function useSelection(filter: MessageSelection, allAreShown: boolean) {
-  const key = JSON.stringify(filter)
+export function useSelection(resourceId: string, filter: MessageSelection, allAreShown: boolean) {
+  const key = JSON.stringify([resourceId, filter])
   const start = {
     key,
     all: !!(
@@ -20,12 +20,10 @@ export function useSelection(filter: MessageSelection, allAreShown: boolean) {
     /** The selected sequence numbers or, if `all` is set, the excluded sequence numbers. */
     ids: [] as string[],
   }
-  const state = useRef(start)
   const anchor = useRef<string>()
-  const [, render] = useState(start)
-  if (state.current.key !== key) state.current = start
-  const { all, ids } = state.current
-  const set = (all: boolean, ids: string[] = []) => render((state.current = { key, all, ids }))
+  const [saved, save] = useInput<typeof start>('selection')
+  const { all, ids } = saved?.key === key ? saved : start
+  const set = (all: boolean, ids: string[] = []) => save({ key, all, ids })
   const has = (id: string) => all !== ids.includes(id)
 
   /** Selects or deselects a row. With `range`, it selects all rows from the last toggled row to this row. */
@@ -50,5 +48,5 @@ export function useSelection(filter: MessageSelection, allAreShown: boolean) {
   const chosen: MessageSelection | undefined = all
     ? { ...filter, except: named }
     : named && { sequences: ids }
-  return { chosen, toggle, has, setAll: (all: boolean) => set(all) }
+  return { chosen, toggle, has, setAll: (all: boolean) => set(all), reset: () => save() }
 }
