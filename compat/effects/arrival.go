@@ -11,7 +11,7 @@ import (
 // Arrival describes what keeps consumers from getting the messages that a redrive sends to a queue with the
 // given delay.
 func (s Scope) Arrival(to *engine.Queue, delay time.Duration) (effects []Effect) {
-	name := s.queueLabel(to.Name)
+	name := s.QueueLabel(to.Name)
 	if delay >= to.Retention {
 		effects = append(effects, expiryOnArrival(name, "the delay is at least as long as the retention period"))
 	}
@@ -39,7 +39,7 @@ func (s Scope) DeadLetterExpiry(from, to *engine.Queue, sent time.Time) []Effect
 		return nil
 	}
 
-	name := s.queueLabel(to.Name)
+	name := s.QueueLabel(to.Name)
 	left := to.Retention - s.Engine.Clock().Now().Sub(sent)
 	if left <= 0 {
 		return []Effect{expiryOnArrival(name, "a dead letter keeps its original timestamp, and this message is older than the retention period")}

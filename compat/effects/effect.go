@@ -1,5 +1,6 @@
 // Package effects decides what a change does to messages and to the resources that depend on its subject. The admin
-// API, the Queues API and the configuration file all call it, so a change has the same effects on every path.
+// API and the configuration file both call it, so a change has the same effects on both paths. The Queues API cannot ask
+// for consent, so it uses only [Scope.TopicsSendingTo], to refuse a deletion.
 //
 // A rule changes nothing. It returns each consequence as a [Note], a [Warning] or a [Loss], and names only what the
 // caller may see. The clients know no rule, so a new Loss is refused without a change to any of them.

@@ -17,7 +17,7 @@ func (s Scope) LongDelay(was, is *engine.Queue) []Effect {
 		return nil
 	}
 
-	name := s.queueLabel(is.Name)
+	name := s.QueueLabel(is.Name)
 	return []Effect{Loss("long_delay:"+name, "%s delays messages for %s and keeps them for %s, so they expire before they become visible.",
 		name, diagnose.Period(is.Delay), diagnose.Period(is.Retention))}
 }
@@ -30,9 +30,9 @@ func (v *View) Expiry(changed ...*engine.Queue) []Effect {
 	for _, q := range changed {
 		next.changed[q.Name] = q
 		if was := v.All.Find(q.Name); was != nil && delaysStored(was, q) {
-			effects = append(effects, Warning("stored_delay:"+v.queueLabel(q.Name),
+			effects = append(effects, Warning("stored_delay:"+v.QueueLabel(q.Name),
 				"%s is a FIFO queue, so the longer delay also hides the messages that are waiting in it, until %s after each was sent.",
-				v.queueLabel(q.Name), diagnose.Period(q.Delay)))
+				v.QueueLabel(q.Name), diagnose.Period(q.Delay)))
 		}
 	}
 
@@ -107,7 +107,7 @@ func (n nextSettings) shortRetention(source *engine.Queue) []Effect {
 		return []Effect{Warning("short_retention",
 			"The dead-letter queue keeps messages for less time than a source queue does. %s", monitor.ShortRetentionRisk)}
 	}
-	return []Effect{Warning("short_retention:"+n.queueLabel(source.Name),
+	return []Effect{Warning("short_retention:"+n.QueueLabel(source.Name),
 		"%s keeps messages for %s, which is less than its source queue %s does. %s",
-		n.queueLabel(target.Name), diagnose.Period(target.Retention), n.queueLabel(source.Name), monitor.ShortRetentionRisk)}
+		n.QueueLabel(target.Name), diagnose.Period(target.Retention), n.QueueLabel(source.Name), monitor.ShortRetentionRisk)}
 }

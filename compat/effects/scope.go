@@ -59,8 +59,8 @@ func (s Scope) named(name string) engine.QueueName {
 	return engine.QueueName{Namespace: s.Home, Name: name}
 }
 
-// queueLabel returns a queue's name, or its ARN if it is not in the caller's namespace.
-func (s Scope) queueLabel(name engine.QueueName) string {
+// QueueLabel returns a queue's name, or its ARN if it is not in the caller's namespace.
+func (s Scope) QueueLabel(name engine.QueueName) string {
 	if name.Namespace != s.Home {
 		return compat.QueueARN(name)
 	}

@@ -96,6 +96,20 @@ func SubscriptionAttributes(before *topic.Subscription, attributes map[string]st
 	return []Effect{Warning("deadLetterQueue", "Messages that cannot be delivered are dropped instead of going to %s.", before.DeadLetterQueue.Name)}
 }
 
+// CodeMissingQueue starts the code of [MissingQueue].
+const CodeMissingQueue = "missing-queue"
+
+// MissingQueue returns the loss of a subscription whose queue or dead-letter queue does not exist.
+func MissingQueue(name engine.QueueName) Effect {
+	return Loss(CodeMissingQueue+":"+name.Name,
+		"The queue %s does not exist in %s, so the topic cannot send messages to it. Check the name, or create the queue first.", name.Name, name.Region)
+}
+
+// RejectingQueue returns the loss of a subscription whose queue or dead-letter queue rejects the topic. Reason is a clause.
+func RejectingQueue(name engine.QueueName, reason string) Effect {
+	return Loss("rejected:"+name.Name, "The topic cannot send messages to %s, because %s.", name.Name, reason)
+}
+
 // Backlogs describes the messages that still wait for a subscription after its removal. An empty ID stands
 // for all subscriptions of the topic.
 func (s Scope) Backlogs(t *topic.Topic, id string) ([]Effect, error) {
@@ -141,7 +155,7 @@ func PushUpdate(before, after *subscription.Subscription) (effects []Effect) {
 // NewConsumer warns if a push subscription or a function that starts on the queue would get no messages.
 func (v *View) NewConsumer(name engine.QueueName) []Effect {
 	if q := v.All.Find(name); q != nil && q.IsProxy() {
-		return []Effect{Warning("upstream", "The queue %s is in stage proxy. %s", v.queueLabel(name), upstream.ProxyConsumerWarning)}
+		return []Effect{Warning("upstream", "The queue %s is in stage proxy. %s", v.QueueLabel(name), upstream.ProxyConsumerWarning)}
 	}
 	return nil
 }
@@ -151,7 +165,7 @@ const CodeAllowTopic = "allow-topic"
 
 // Admission describes how a new queue treats the subscriptions that use its name already.
 func (s Scope) Admission(a topics.Admission) (effects []Effect) {
-	queue := s.queueLabel(a.Queue.Name)
+	queue := s.QueueLabel(a.Queue.Name)
 	for _, from := range a.Allowed {
 		effects = append(effects, Note(CodeAllowTopic+":"+s.TopicLabel(from)+":"+queue,
 			"The topic %s already has a subscription that uses %s, so the queue's policy gets a statement that allows the topic.", s.TopicLabel(from), queue))

@@ -46,7 +46,7 @@ func policyFor(sid, source string) string {
 
 func losingChanges() []losingChange {
 	const send = "send jobs.fifo hello --group g --dedup d"
-	others := policyFor("OtherTopics", "*:other")
+	denial := strings.Replace(policyFor("NoTopics", "*"), "Allow", "Deny", 1)
 
 	return []losingChange{{
 		name:   "RetentionDeletesOldMessages",
@@ -90,11 +90,11 @@ func losingChanges() []losingChange {
 	}, {
 		name:     "PolicyLocksOutTheTopic",
 		before:   "{policy: " + policyFor("Orders", "*:orders.fifo") + "}",
-		after:    "{policy: " + others + "}",
+		after:    "{policy: " + denial + "}",
 		given:    runsCommands(),
-		patch:    fmt.Sprintf(`"attributes":{"Policy":%q}`, others),
+		patch:    fmt.Sprintf(`"attributes":{"Policy":%q}`, denial),
 		wantLoss: "The new policy would reject every message of the topic orders.fifo, which delivers to this queue.",
-		changed:  "OtherTopics",
+		changed:  "NoTopics",
 	}}
 }
 
@@ -250,6 +250,89 @@ func TestRefusalBlocksNeitherFunctionsNorTheEndOfAGrant(t *testing.T) {
 	w.run(piped(""), "show -n0 jobs").wantExit(0, `"delaySeconds":0,`, "NewGrant")
 	w.run(piped(""), "consumer list").wantExit(0, "work")
 	polltest.Until(t, "the end of the push subscription", func() bool { return omits("consumer list", "127.0.0.1:1")(w) })
+}
+
+func TestWatchedPolicyEndsOtherGrantsAndKeepsTheSubscribedTopic(t *testing.T) {
+	t.Parallel()
+	w, _ := withKeys(t)
+	original := declare("{policy: " + policyFor("OldGrant", "*") + "}")
+	w.watch(original)
+
+	w.must(servertest.SaveText(w.config.ConfigFile, declare("{policy: "+policyFor("NewGrant", "*:other")+"}")))
+	w.awaitServerNotice("would reject every message of the topic orders.fifo")
+
+	// A second apply must not take the added statement for a manual change.
+	w.stop()
+	w.start()
+	w.awaitServerNotice("would reject every message of the topic orders.fifo")
+
+	w.run(piped(""), "show -n0 jobs.fifo").wantExit(0, "NewGrant")
+	if prints("show -n0 jobs.fifo", "OldGrant")(w) {
+		t.Error("the policy still has OldGrant, want that grant ended")
+	}
+	w.mustRun("topic publish orders.fifo hello --group g --dedup d")
+	w.wantVisible("jobs.fifo", 1)
+
+	w.must(servertest.SaveText(w.config.ConfigFile, original))
+	polltest.Until(t, "the return of the original policy", func() bool { return prints("show -n0 jobs.fifo", "OldGrant")(w) })
+}
+
+func TestQueuesThatDependOnAHeldBackQueueAreCreated(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{}, "dead", "kept")
+	w.mustRun("send kept hello")
+	w.request(http.MethodPatch, w.proxy.URL+"/api/queues/dead", `{"attributes":{"RedriveAllowPolicy":"{\"redrivePermission\":\"denyAll\"}"}}`)
+
+	w.watch(`queues:
+  dead: {attributes: {MessageRetentionPeriod: 1m, DelaySeconds: 2m, RedriveAllowPolicy: '{"redrivePermission":"allowAll"}'}}
+  kept: {tags: {'queues:archive-size': 1MiB}}
+  jobs: {redrive: {deadLetterQueue: dead, maxReceiveCount: 7}, tags: {'queues:archive': kept}}
+`)
+	w.awaitServerNotice("held back")
+	w.run(piped(""), "show -n0 jobs").wantExit(0, `"maxReceiveCount":7`)
+
+	w.mustRun("purge kept --yes")
+	w.stop()
+	w.start()
+	w.run(piped(""), "show -n0 jobs").wantExit(0, `"queues:archive":"kept"`)
+}
+
+func TestFileNeedsForceToSubscribeAnUnreachableQueue(t *testing.T) {
+	t.Parallel()
+	const missing = "'arn:aws:sqs:us-east-1:000000000000:missing'"
+	for name, c := range map[string]struct{ queue, subscriber, wantLoss string }{
+		"MissingQueue":           {"{}", "{queue: " + missing + "}", "The queue missing does not exist"},
+		"MissingDeadLetterQueue": {"{}", "{queue: jobs, deadLetterQueue: " + missing + "}", "The queue missing does not exist"},
+		"RejectingQueue":         {"{policy: " + policyFor("Other", "*:other") + "}", "{queue: jobs}", "The topic cannot send messages to jobs"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w, _ := withKeys(t)
+			text := "queues: {jobs: " + c.queue + "}\ntopics: {orders: {subscriptions: [" + c.subscriber + "]}}\n"
+			file := filepath.Join(t.TempDir(), "queues.yaml")
+			w.must(servertest.SaveText(file, text))
+
+			w.run(piped(""), "config apply", file).wantExit(2, c.wantLoss, "--force")
+			w.run(piped(""), "config apply --force", file).wantExit(0, c.wantLoss)
+
+			// The subscription exists now, so the file changes nothing.
+			w.run(piped(""), "config apply", file).wantExit(0, c.wantLoss)
+
+			watched, _ := withKeys(t)
+			watched.watch(text)
+			watched.run(piped(""), "config plan --check", file).wantExit(0, c.wantLoss)
+		})
+	}
+}
+
+func TestFileStatesALockOutFromADeadLetterQueue(t *testing.T) {
+	t.Parallel()
+	w, _ := withKeys(t)
+	w.watch("queues: {jobs: , dead: }\ntopics: {orders: {subscriptions: [{queue: jobs, deadLetterQueue: dead}]}}\n")
+
+	file := filepath.Join(t.TempDir(), "other.yaml")
+	w.must(servertest.SaveText(file, "queues: {dead: {policy: "+policyFor("Other", "*:other")+"}}\n"))
+	w.run(piped(""), "config apply", file).wantExit(1, "the dead letters of its subscription will be dropped", "--force")
 }
 
 func TestPushOnAQueueInProxyIsWarnedOf(t *testing.T) {

@@ -9,22 +9,14 @@ import (
 	"queues/engine"
 )
 
-// loss is a change of an existing resource that the server marks as a loss of messages.
-type loss struct {
-	// resource is the label of the resource, and text says what is lost and how to go on.
-	resource string
-	text     string
-	// isOfPolicy is true if the resource's new policy may be the cause.
-	isOfPolicy bool
-}
-
 const forceAdvice = `run "queues config apply --force"`
 
 // state adds effects of a resource's change to the plan's notes, and the warnings among them to its warnings.
 func (p *planner) state(r *resource, stated ...effects.Effect) {
 	for _, effect := range stated {
 		if effect.Loss && r.exists {
-			p.losses = append(p.losses, loss{resource: r.label(), text: effect.Text + " Change the file, or " + forceAdvice + "."})
+			p.losses = append(p.losses, effect.Text+" Change the file, or "+forceAdvice+".")
+			p.holdBack(r)
 		}
 		p.list(effect)
 	}
@@ -46,12 +38,18 @@ func (p *planner) warn(r *resource, stated ...effects.Effect) {
 
 // requireForce is like warn for a loss for which even a dry run needs [Request].DeleteMessages. Advice says how to
 // change the file instead.
-func (p *planner) requireForce(r *resource, effect effects.Effect, advice string, isOfPolicy bool) {
+func (p *planner) requireForce(r *resource, effect effects.Effect, advice string) {
+	p.refuse(r, effect, advice)
+	p.holdBack(r)
+}
+
+// refuse is like requireForce, but leaves it to the caller what a [Watcher] holds back.
+func (p *planner) refuse(r *resource, effect effects.Effect, advice string) {
 	effect = effects.About(r.label(), effect)[0]
 	text := fmt.Sprintf("%s %s, or %s.", effect.Text, advice, forceAdvice)
 	p.list(effect)
-	p.losses = append(p.losses, loss{resource: r.label(), text: text, isOfPolicy: isOfPolicy})
-	if !p.request.DeleteMessages && p.request.holdsBack == nil {
+	p.losses = append(p.losses, text)
+	if !p.request.DeleteMessages && !p.isWatcher() {
 		p.problems = append(p.problems, text)
 	}
 }
@@ -107,10 +105,10 @@ func (p *planner) stateQueueEffects(s *queueStep) error {
 			p.warn(s.resource, effect)
 		case effect.Field == effects.FieldRetention:
 			effect.Code = "retention"
-			p.requireForce(s.resource, effect, s.retentionAdvice(), false)
+			p.requireForce(s.resource, effect, s.retentionAdvice())
 		default:
 			s.update.ArchiveStored = s.update.ArchiveStored || effect.Code == effects.CodeArchiveDrops
-			p.requireForce(s.resource, effect, "Change the file", false)
+			p.requireForce(s.resource, effect, "Change the file")
 		}
 	}
 

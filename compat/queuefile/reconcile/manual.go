@@ -63,9 +63,7 @@ func (p *planner) withoutManualChanges(r *resource, diffs []Difference, declared
 			return true
 		}
 
-		holdsPolicy, isHeld := p.request.holdsBack[r.label()]
-		mayEndGrant := d.Setting == keyPolicy && !holdsPolicy
-		if !isHeld || mayEndGrant {
+		if !p.request.holdsBack.includes(r, d.Setting) {
 			return false
 		}
 		r.heldBack = append(r.heldBack, d.Setting)

@@ -26,9 +26,8 @@ type Request struct {
 	postpones bool
 
 	manualChanges manualChanges
-	// holdsBack has the labels of the resources whose settings stay as they are. A new policy is still applied, because
-	// it may end a grant, unless the value is true. It is nil unless [Service.run] handles the losses.
-	holdsBack map[string]bool
+	// holdsBack is set only for the second plan of [Service.run].
+	holdsBack holds
 }
 
 // Plan lists the changes that applying a file has made, or would make in a dry run.

@@ -54,7 +54,9 @@ type planner struct {
 	// listed has the index of each declared resource in result.Changes.
 	listed   map[*resource]int
 	problems []string
-	losses   []loss
+	// losses say what the changes of existing resources would lose, and holds how a [Watcher] avoids that.
+	losses []string
+	holds  holds
 }
 
 // plan computes the changes that make the server match the configuration file f, without applying them. It

@@ -35,7 +35,7 @@ func (p *planner) allowTopics(ctx context.Context, s *queueStep) {
 			continue
 		}
 
-		// If the policy is full or denies the topic explicitly, noteRejections reports the drop.
+		// If the policy is full or denies the topic explicitly, checkQueues reports the drop.
 		if extended, ok := topics.WithPermission(ctx, p.Topics, from, s.after); ok {
 			s.after = extended
 			s.newGrants = append(s.newGrants, from)
@@ -95,6 +95,7 @@ func (p *planner) checkPolicies(ctx context.Context) error {
 			continue
 		}
 
+		var lockedOut []topic.Name
 		checked := map[topic.Name]bool{}
 		for _, ref := range p.references[s.resourceKey] {
 			from := topic.Name(ref.from.name)
@@ -102,7 +103,7 @@ func (p *planner) checkPolicies(ctx context.Context) error {
 				continue
 			}
 
-			sender := effects.Sender{Topic: from}
+			sender := effects.Sender{Topic: from, SendsDeadLetters: ref.sendsDeadLetters}
 			sender.IsVisible = p.checkTopicAccess(ctx, p.accessTo(from), engine.ActionInspect, engine.ActionListSubscriptions) == nil
 			lockOut := p.rules.LockOut(sender, s.before, s.after)
 			if lockOut == nil {
@@ -123,11 +124,13 @@ func (p *planner) checkPolicies(ctx context.Context) error {
 			checked[from] = true
 			source := "that topic"
 			if sender.IsVisible {
-				lockOut[0].Code = "policy:" + p.topicName(from)
+				lockOut[0].Code = "policy:" + p.rules.TopicLabel(from)
 				source = from.ARN()
 			}
-			p.requireForce(s.resource, lockOut[0], "Allow sqs:SendMessage to the service sns.amazonaws.com for "+source+" in the policy", true)
+			p.refuse(s.resource, lockOut[0], "Allow sqs:SendMessage to the service sns.amazonaws.com for "+source+" in the policy")
+			lockedOut = append(lockedOut, from)
 		}
+		p.holdBackLockOut(ctx, s, lockedOut)
 	}
 	return nil
 }

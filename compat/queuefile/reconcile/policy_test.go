@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"queues/compat"
+	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/enginetest"
@@ -71,8 +73,14 @@ func TestServersOwnFileKeepsASubscriptionWorking(t *testing.T) {
 	s.start(withPolicy("sqs:PurgeQueue"))
 	s.wantAllowed("refunds", true)
 
-	edited := Request{Text: withPolicy("sqs:DeleteQueue"), manualChanges: keepManual}
-	s.want(edited, "refused", "every message of the topic refunds")
+	edited, err := queuefile.Parse("", []byte(withPolicy("sqs:DeleteQueue")))
+	s.must(err)
+	plan, err := s.run(t.Context(), s.caller, Request{Name: "queues.yaml", manualChanges: keepManual}, edited)
+	s.must(err)
+
+	if want := "every message of the topic refunds"; !strings.Contains(fmt.Sprint(plan.refusal), want) {
+		t.Errorf("the refusal is %v, want %q", plan.refusal, want)
+	}
 	s.wantAllowed("refunds", true)
 }
 

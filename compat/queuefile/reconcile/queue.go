@@ -46,18 +46,10 @@ type queueStep struct {
 	granted []string
 }
 
-// displayName returns the name of a queue, or its ARN if it is in another namespace.
-func (p *planner) displayName(name engine.QueueName) string {
-	if name.Namespace == p.caller.Home {
-		return name.Name
-	}
-	return compat.QueueARN(name)
-}
-
 // queueResource returns the identity, display name and permission check with which the planner tracks a
 // queue. q is nil if the queue does not exist yet.
 func (p *planner) queueResource(ctx context.Context, name engine.QueueName, q *engine.Queue) *resource {
-	r := &resource{resourceKey: queueKey(name), subject: Change{Queue: p.displayName(name)}, exists: q != nil}
+	r := &resource{resourceKey: queueKey(name), subject: Change{Queue: p.rules.QueueLabel(name)}, exists: q != nil}
 	if r.exists {
 		r.id = q.ID.String()
 		r.mayConfigure = func() bool { return p.Engine.May(ctx, p.caller.Who, engine.ActionConfigure, q) }
@@ -68,6 +60,7 @@ func (p *planner) queueResource(ctx context.Context, name engine.QueueName, q *e
 func (p *planner) planQueues(ctx context.Context, f *queuefile.File) error {
 	grants := f.ImpliedGrants(p.caller.Home)
 	for _, e := range f.Entries(p.caller.Home) {
+		e.Queue = cmp.Or(p.request.holdsBack.substitutes[e.Name], e.Queue)
 		s := &queueStep{Entry: e, grants: grants[e.Name]}
 		if err := p.loadQueue(ctx, s); err != nil {
 			return err
@@ -232,12 +225,7 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) (err error) {
 // messages that the operator may want to save.
 func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared settings) error {
 	_, setsRetention := s.update.Attributes[keyRetention]
-	if !s.exists || !setsRetention || s.after.Retention >= s.before.Retention {
-		return nil
-	}
-
-	p.note(s.resource, "the shorter retention deletes messages that are older than %s.", s.after.Retention)
-	if !p.changedByHand(s.resource, keyRetention, declared) {
+	if !s.exists || !setsRetention || s.after.Retention >= s.before.Retention || !p.changedByHand(s.resource, keyRetention, declared) {
 		return nil
 	}
 
@@ -247,7 +235,7 @@ func (p *planner) checkRetention(ctx context.Context, s *queueStep, declared set
 	}
 	if n > 0 {
 		effect := effects.Loss("retention", "the retention was raised by hand, and the queue's messages could expire under the file's.")
-		p.requireForce(s.resource, effect, s.retentionAdvice(), false)
+		p.requireForce(s.resource, effect, s.retentionAdvice())
 	}
 	return nil
 }

@@ -24,6 +24,7 @@ const (
 	keyPolicy       = "Policy"
 	keyProtocol     = "Protocol"
 	keyRedrive      = "RedrivePolicy"
+	keyRedriveAllow = "RedriveAllowPolicy"
 	keyRetention    = "MessageRetentionPeriod"
 	keySubscription = "consumer"
 	keyUpstream     = "upstream"

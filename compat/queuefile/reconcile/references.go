@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"queues/compat"
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/monitor/alarm"
@@ -17,6 +18,8 @@ type reference struct {
 	to   resourceKey
 	// reason tells the caller why the target cannot be pruned.
 	reason string
+	// sendsDeadLetters is true if the target is the dead-letter queue of a subscriber.
+	sendsDeadLetters bool
 }
 
 // addReferences records dependencies between resources, such as a queue's use of a dead-letter queue, so
@@ -95,13 +98,18 @@ func (p *planner) topicPhrase(ctx context.Context, t *topic.Topic) string {
 	if !p.Topics.May(ctx, p.caller.Who, engine.ActionInspect, t) {
 		return "a topic that you may not see"
 	}
-	return "the topic " + p.topicName(t.Name)
+	return "the topic " + p.rules.TopicLabel(t.Name)
 }
 
-func subscriberReferences(subscriber resourceKey, topicPhrase string, queues ...engine.QueueName) (refs []reference) {
+func subscriberReferences(subscriber resourceKey, topicPhrase, endpoint string, queues ...engine.QueueName) (refs []reference) {
 	reason := topicPhrase + " delivers messages to it"
 	for _, queue := range queues {
-		refs = append(refs, reference{from: subscriber, to: queueKey(queue), reason: reason})
+		refs = append(refs, reference{
+			from:             subscriber,
+			to:               queueKey(queue),
+			reason:           reason,
+			sendsDeadLetters: compat.QueueARN(queue) != endpoint,
+		})
 	}
 	return refs
 }
@@ -137,7 +145,7 @@ func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 		phrase := p.topicPhrase(ctx, g.Topic)
 		for _, sub := range g.Subscriptions() {
 			if sub.State == topic.Confirmed {
-				p.addStoredReferences(subscriberReferences(subscriberKey(t.Name, sub.ID), phrase, sub.Queue, sub.DeadLetterQueue)...)
+				p.addStoredReferences(subscriberReferences(subscriberKey(t.Name, sub.ID), phrase, sub.Endpoint, sub.Queue, sub.DeadLetterQueue)...)
 			}
 		}
 	}

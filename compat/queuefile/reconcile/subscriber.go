@@ -34,7 +34,7 @@ func (p *planner) subscriberName(protocol topic.Protocol, endpoint string) strin
 	queue, _ := compat.ParseQueueARN(endpoint)
 	switch {
 	case protocol == topic.SQS:
-		return "queue " + p.displayName(queue)
+		return "queue " + p.rules.QueueLabel(queue)
 	case protocol == topic.Lambda:
 		return "function " + topic.FunctionOf(endpoint)
 	case protocol.IsHTTP() && !p.caller.Operator:
@@ -50,7 +50,7 @@ func (p *planner) subscriberName(protocol topic.Protocol, endpoint string) strin
 func (p *planner) subscriberResource(ctx context.Context, of topic.Name, name string, sub *topic.Subscription) *resource {
 	r := &resource{
 		resourceKey: subscriberKey(of, ""),
-		subject:     Change{Topic: p.topicName(of), Subscriber: name},
+		subject:     Change{Topic: p.rules.TopicLabel(of), Subscriber: name},
 		exists:      sub != nil,
 	}
 	if r.exists {
@@ -87,7 +87,7 @@ func (p *planner) planSubscribers(ctx context.Context, t *topicStep) error {
 		if err := p.compareSubscriber(ctx, s); err != nil {
 			return err
 		}
-		p.addReferences(subscriberReferences(s.resourceKey, "the topic "+p.topicName(t.Name), s.declared.Queues(t.Name)...)...)
+		p.addReferences(subscriberReferences(s.resourceKey, "the topic "+p.rules.TopicLabel(t.Name), s.wanted.Endpoint, s.declared.Queues(t.Name)...)...)
 		p.addPermissionCheck(func(ctx context.Context) error { return p.authorizeSubscriber(ctx, s) })
 
 		sub := topic.Subscription{
@@ -234,7 +234,7 @@ func (p *planner) compareSubscriber(ctx context.Context, s *subscriberStep) erro
 	p.addChange(s.resource, diffs)
 	p.claim(s.resource, declared, nil)
 	p.notePending(s)
-	return p.noteRejections(ctx, s)
+	return p.checkQueues(ctx, s)
 }
 
 // projectSubscriber sets s.wanted.Attributes to those of the existing subscription with diffs resolved. It
@@ -250,7 +250,7 @@ func (p *planner) projectSubscriber(s *subscriberStep, diffs []Difference, decla
 		removesDeadLetterQueue := d.Setting == topic.RedrivePolicy && d.File == ""
 		if removesDeadLetterQueue && p.changedByHand(s.resource, d.Setting, declared) {
 			effect := effects.Loss("deadLetterQueue", "its dead-letter queue was added by hand, and would be removed.")
-			p.requireForce(s.resource, effect, "Write deadLetterQueue in the file", false)
+			p.requireForce(s.resource, effect, "Write deadLetterQueue in the file")
 		}
 	}
 
@@ -301,25 +301,41 @@ func (p *planner) notePending(s *subscriberStep) {
 	}
 }
 
-// noteRejections warns if the subscriber's queue or dead-letter queue will be missing or will deny the
-// topic after the apply.
-func (p *planner) noteRejections(ctx context.Context, s *subscriberStep) error {
+// checkQueues states a loss if the subscriber gets a queue or a dead-letter queue that will be missing or will deny the
+// topic after the apply. If the subscriber uses that queue already, the file changes nothing, so it only gets a note.
+func (p *planner) checkQueues(ctx context.Context, s *subscriberStep) error {
 	from := s.wanted.Topic
 	for _, name := range s.declared.Queues(from) {
-		q, err := p.queueAfter(ctx, name)
-		switch {
+		var effect effects.Effect
+		switch q, err := p.queueAfter(ctx, name); {
 		case engine.HasCode(err, engine.AccessDenied):
 			continue // a warning would reveal the queue to the caller
 		case engine.HasCode(err, engine.QueueNotFound):
-			p.note(s.resource, "the queue %s does not exist, and receives no messages until it is created.", p.displayName(name))
+			effect = effects.MissingQueue(name)
 		case err != nil:
 			return err
-		case !p.Topics.QueueAllows(ctx, from, q):
-			p.note(s.resource, "the queue %s would reject every message from the topic. Its policy must allow sqs:SendMessage to the service sns.amazonaws.com for %s.",
-				p.displayName(name), from.ARN())
+		case p.Topics.QueueAllows(ctx, from, q):
+			continue
+		default:
+			effect = effects.RejectingQueue(name, "its policy does not allow sqs:SendMessage to the service sns.amazonaws.com for "+from.ARN())
+		}
+
+		if s.startsUsing(name) {
+			p.warn(s.resource, effect)
+		} else {
+			p.note(s.resource, "%s", effect.Text)
 		}
 	}
 	return nil
+}
+
+// startsUsing reports whether the apply gives the subscriber one of its declared queues.
+func (s *subscriberStep) startsUsing(queue engine.QueueName) bool {
+	if s.existing == nil {
+		return true
+	}
+	setsDeadLetterQueue := s.wanted.Attributes[topic.RedrivePolicy] != s.existing.Attributes[topic.RedrivePolicy]
+	return setsDeadLetterQueue && queue != s.existing.Queue && queue != s.existing.DeadLetterQueue
 }
 
 // queueAfter returns a queue as it will be after the apply, or AccessDenied if the caller may not inspect

@@ -54,18 +54,10 @@ func (p *planner) accessTo(name topic.Name) engine.Access {
 	return engine.Access{Who: p.principalIn(name.Account), Name: engine.QueueName(name)}
 }
 
-// topicName returns the name of a topic, or its ARN if it is in another namespace.
-func (p *planner) topicName(name topic.Name) string {
-	if name.Namespace == p.caller.Home {
-		return name.Name
-	}
-	return name.ARN()
-}
-
 // topicResource returns the identity, display name and permission check with which the planner tracks a
 // topic. t is nil if the topic does not exist yet.
 func (p *planner) topicResource(ctx context.Context, name topic.Name, t *topic.Topic) *resource {
-	r := &resource{resourceKey: topicKey(name), subject: Change{Topic: p.topicName(name)}, exists: t != nil}
+	r := &resource{resourceKey: topicKey(name), subject: Change{Topic: p.rules.TopicLabel(name)}, exists: t != nil}
 	if r.exists {
 		r.id = t.ID.String()
 		r.mayConfigure = func() bool { return p.Topics.May(ctx, p.caller.Who, engine.ActionConfigure, t) }

@@ -319,7 +319,7 @@ func TestRejectedTopicsChangeNothing(t *testing.T) {
 	const admits = `{owner: shop, topics: {t: {subscriptions: [{queue: a}]}}, queues: {a: {policy: {Statement: [{Effect: Allow, Action: "sqs:SendMessage",
   Principal: {Service: sns.amazonaws.com}, Resource: "*", Condition: {ArnEquals: {"aws:SourceArn": "arn:aws:sns:us-east-1:000000000000:%s"}}}]}}}}`
 	user := s.as("sqs:*", "sns:*")
-	user.want(file(fmt.Sprintf(admits, "other")), "create a, create topic t, create subscriber queue a of topic t", "the queue a would reject every message from the topic")
+	user.want(file(fmt.Sprintf(admits, "other")), "create a, create topic t, create subscriber queue a of topic t", "The topic cannot send messages to a, because its policy does not allow")
 	plan, err := user.previewing().Apply(t.Context(), user.caller, Request{Name: "f", Text: fmt.Sprintf(admits, "t")})
 	if err != nil || len(plan.Notes) > 0 {
 		t.Errorf("Apply() with a policy that admits the topic returned the notes %v and the error %v, want neither", plan.Notes, err)

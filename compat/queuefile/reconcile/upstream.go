@@ -51,7 +51,7 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 	for _, other := range p.steps {
 		isShared := other != s && other.Upstream != nil && other.Upstream.URL == declared.URL
 		if isShared {
-			p.reject(s.resource, "the file gives that upstream to %s too", p.displayName(other.Name))
+			p.reject(s.resource, "the file gives that upstream to %s too", p.rules.QueueLabel(other.Name))
 		}
 	}
 

@@ -146,7 +146,8 @@ func TestRefusedPruneDoesNotNameAHiddenTopic(t *testing.T) {
 	team := e.as("sqs:*")
 	team.apply("{owner: team, queues: {q: }}").wantStatus(200)
 	operator := e.as("sqs:*", "sns:*")
-	operator.apply("{owner: other, topics: {secret: {subscriptions: [{queue: 'arn:aws:sqs:us-east-1:000000000000:q'}]}}}").wantStatus(200)
+	operator.applyAccepting("rejected:q:subscriber queue q of topic secret",
+		"{owner: other, topics: {secret: {subscriptions: [{queue: 'arn:aws:sqs:us-east-1:000000000000:q'}]}}}").wantStatus(200)
 
 	team.apply("{owner: team}", "prune", "dryRun").wantStatus(400).wantText("cannot be pruned: a topic that you may not see delivers")
 	operator.apply("{owner: team}", "prune", "dryRun").wantStatus(400).wantText("cannot be pruned: the topic secret delivers")

@@ -34,6 +34,12 @@ func (e *env) apply(text string, flags ...string) response {
 	return e.do("POST", "/api/file", body)
 }
 
+// applyAccepting applies a file and accepts one warning.
+func (e *env) applyAccepting(code, text string) response {
+	e.t.Helper()
+	return e.do("POST", "/api/file", map[string]any{"name": "queues.yaml", "text": text, "accept": []string{code}})
+}
+
 // wantText checks that the response contains the texts and does not contain the test secret.
 func (r response) wantText(texts ...string) response {
 	r.t.Helper()
@@ -92,7 +98,7 @@ func TestFileOwnsWhatItNames(t *testing.T) {
 
 	e.apply("{owner: other, queues: {a: }}").wantStatus(200)
 	e.get("/api/queues/a").wantFields("settings.delaySeconds", 1, "settings.receiveWaitSeconds", 3, "tags.x", "y", "declared.owner", "shop")
-	e.apply("{owner: other, queues: {a: {attributes: {MessageRetentionPeriod: 60}}}}").wantText("takes this queue over", "deletes messages")
+	e.apply("{owner: other, queues: {a: {attributes: {MessageRetentionPeriod: 60}}}}").wantText("takes this queue over")
 }
 
 func TestFileDeletesOnlyWhenTold(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/compat/topics"
 	"queues/engine"
 	"queues/engine/topic"
@@ -43,8 +44,7 @@ func (g *topicGrants) planQueue(name engine.QueueName) error {
 
 	// Other errors do not matter, because subscribing needs no permission to inspect the queue.
 	if _, err := g.api.engine.Open(g.ctx, g.callerIn(name).Who(), engine.ActionInspect, name); engine.HasCode(err, engine.QueueNotFound) {
-		g.effects = append(g.effects, loss(apitypes.EffectMissingQueue+":"+name.Name,
-			"The queue %s does not exist in %s, so the topic cannot send messages to it. Check the name, or create the queue first.", name.Name, name.Region))
+		g.effects = append(g.effects, effects.MissingQueue(name))
 		return nil
 	}
 
@@ -73,7 +73,7 @@ func (g *topicGrants) planQueue(name engine.QueueName) error {
 		return err
 	}
 	if rejection != "" {
-		g.effects = append(g.effects, loss("rejected:"+name.Name, "The topic cannot send messages to %s, because %s.", name.Name, rejection))
+		g.effects = append(g.effects, effects.RejectingQueue(name, rejection))
 	}
 	return nil
 }

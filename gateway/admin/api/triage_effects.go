@@ -100,7 +100,7 @@ func (b *bulkRequest) effectsOfMoves(plan *triage.Plan, out *apitypes.Plan) (eff
 // effectsOfChanges states what a redrive's assignments do to the bodies.
 func (b *bulkRequest) effectsOfChanges(plan *triage.Plan) (effects []apitypes.Effect) {
 	if plan.Changed > 0 {
-		effects = append(effects, note("changed", "%s will change, and the original values are not kept.", countText(plan.Changed, "body", "bodies")), senderEffect(b.who))
+		effects = append(effects, note("changed", "%s will change, and the original values are not kept.", diagnose.Count(plan.Changed, "body", "bodies")), senderEffect(b.who))
 	}
 	if len(b.Set) > 0 && plan.Changed < plan.Count {
 		effects = append(effects, warning("unchanged", "%s will be sent unchanged, because the changes make no difference to %s.",
@@ -137,16 +137,9 @@ func unsearchedText(n int64) string {
 	return messagesText(n) + " could not be searched, because the body is binary, over 1 MiB, too large to decode, not valid JSON or unreadable."
 }
 
-func messagesText(n int64) string { return countText(n, "message", "messages") }
+func messagesText(n int64) string { return diagnose.Count(n, "message", "messages") }
 
-func messagesAre(n int64) string { return countText(n, "message is", "messages are") }
-
-func countText(n int64, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return diagnose.Number(n) + " " + many
-}
+func messagesAre(n int64) string { return diagnose.Count(n, "message is", "messages are") }
 
 func itOrThem(n int64) string {
 	if n == 1 {

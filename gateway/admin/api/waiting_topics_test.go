@@ -74,7 +74,7 @@ func TestNewQueueRejectsASubscriptionThatItsCreatorCouldNotMake(t *testing.T) {
 func TestNewQueueRejectsATopicOfAnotherAccount(t *testing.T) {
 	t.Parallel()
 	e := setup{keys: true, api: withFiles}.start(t).asOperator()
-	e.apply(`
+	e.applyAccepting("missing-queue:b:subscriber queue b of topic arn:aws:sns:us-east-1:111111111111:t", `
 account: "111111111111"
 topics:
   t:

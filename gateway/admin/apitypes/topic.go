@@ -185,7 +185,7 @@ type TopicDismissal struct {
 // The codes of a subscription's effects that clients act on. A colon and the queue's name follow.
 const (
 	// EffectMissingQueue warns that the subscribed queue or the dead-letter queue does not exist.
-	EffectMissingQueue = "missing-queue"
+	EffectMissingQueue = effects.CodeMissingQueue
 	// EffectAllowTopic says that a queue's policy gets a statement that allows the topic.
 	EffectAllowTopic = effects.CodeAllowTopic
 )
