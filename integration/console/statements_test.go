@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-rod/rod/lib/input"
+
 	"queues/cmd/queues/dev/demo"
 )
 
@@ -61,4 +63,69 @@ func TestSendTestWaitsForTheSubscriptionsTimeout(t *testing.T) {
 	p.click("button", "Send test")
 	p.see(`\b200\b`)
 	p.seeNo("crashed|did not respond")
+}
+
+func TestDuplicateLinksToItsOriginal(t *testing.T) {
+	s := start(t, t.TempDir(), "--recent")
+	s.create("jobs.fifo")
+	for _, body := range []string{"original", "repeat"} {
+		s.call("SendMessage", "jobs.fifo", demo.Args{"MessageBody": body, "MessageGroupId": "g", "MessageDeduplicationId": "d"})
+	}
+
+	p := open(t, s.console, "/q/jobs.fifo?state=recent")
+	p.see("repeat dropped as a duplicate of message 1", "any queue can displace")
+	p.picture("duplicate")
+	p.audit()
+	p.click("link", "message 1")
+	p.see("Body.*original")
+}
+
+func TestErasedMessageLeavesTheOpenPage(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.create("jobs")
+	s.create("busy")
+	s.send("busy", `{"customer":"c9"}`)
+	s.receive("busy", 1, 600)
+
+	p := open(t, s.console, "/q/jobs")
+	p.see("The queue is empty")
+	s.send("jobs", `{"customer":"c9","card":"top-secret"}`)
+	p.see("top-secret")
+
+	p.click("button", "Search queues and messages")
+	p.fill("textbox", "Search", "customer=c9")
+	p.press(input.Enter)
+	p.click("button", "Erase.*")
+	p.see("1 match remains in flight in busy")
+	p.has("link", "View message 1 in busy")
+	p.picture("preview")
+	p.audit()
+
+	p.fill("textbox", ".*confirm.*", "*")
+	p.submitDialog()
+	p.see("Not everything was erased")
+	p.click("button", "Close")
+	p.seeNo("top-secret")
+}
+
+func TestCorrectedChannelLosesItsError(t *testing.T) {
+	webhook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/wrong" {
+			w.WriteHeader(http.StatusNotFound)
+		}
+	}))
+	defer webhook.Close()
+
+	s := start(t, t.TempDir())
+	s.admin("PUT", "/channels/team", `{"url": "`+webhook.URL+`/wrong"}`, &struct{}{})
+
+	p := open(t, s.console, "/alarms")
+	p.click("button", "Send test")
+	p.see("The test notification failed")
+
+	p.click("button", "Edit")
+	p.fill("textbox", "Webhook URL or topic name", webhook.URL+"/right")
+	p.click("button", "Update team")
+	p.see("team OK")
+	p.seeNo("404")
 }

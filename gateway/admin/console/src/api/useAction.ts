@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { lastControl } from '../frame/clicks'
 import { showToast } from '../state/frame'
 import { mutationCount } from '../state/live'
+import { useStore } from '../state/store'
 
 /**
  * Provides `run`, which performs a mutation, along with its `busy` and `error` state. If the mutation
@@ -9,7 +10,8 @@ import { mutationCount } from '../state/live'
  * retried, and `run` does nothing while a previous call from the same button is in progress.
  */
 export function useAction() {
-  const [state, setState] = useState<{ busy?: boolean; error?: Error }>({})
+  const [state, setState] = useState<{ busy?: boolean; error?: Error; mutations?: number }>({})
+  const mutations = useStore(mutationCount)
   const [running] = useState(() => new Set<Element | null>())
 
   async function run(work: () => Promise<string | void>) {
@@ -24,9 +26,12 @@ export function useAction() {
       setState({ error: error as Error })
     }
     running.delete(control)
-    setState(old => ({ ...old, busy: running.size > 0 || undefined }))
-    mutationCount.set(mutationCount.get() + 1)
+    const mutations = mutationCount.get() + 1
+    setState(old => ({ ...old, busy: running.size > 0 || undefined, mutations }))
+    mutationCount.set(mutations)
   }
 
-  return { ...state, run }
+  // An outcome describes the server as it was, so the user's next change, which may be the remedy, discards it.
+  const isLatest = state.mutations === mutations
+  return { busy: state.busy, error: isLatest ? state.error : undefined, isLatest, run }
 }

@@ -4,13 +4,14 @@ import { useRef, useState } from 'preact/hooks'
 import { action, type Action } from '../api/action'
 import { urlOf, type Schema } from '../api/client'
 import { downloadAndCount } from '../api/download'
+import { forgetSends } from '../pages/queue/useTail'
 import { Checkbox } from '../parts/controls'
 import { Finding, Loading } from '../parts/states'
-import { setInput } from '../state/route'
+import { href, queuePath, setInput } from '../state/route'
 import { formatInteger, pluralize } from '../text/format'
 import { ActionDialog } from './ActionDialog'
 import { ConfirmName } from './Delete'
-import { Close, Dialog } from './Dialog'
+import { Close, closeDialog, Dialog } from './Dialog'
 
 type Erasure = Schema['Erasure']
 
@@ -45,10 +46,14 @@ export function Erase({ queues, where }: { queues: string; where: string[] }) {
       signal?.throwIfAborted()
 
       // A request is short, and ignores the signal so that its counts are known.
-      let done = await part({ plan: plan?.plan, confirm: typed }).send(consent)
+      const erase = (more: Partial<Schema['Erase']>) =>
+        part({ ...more, confirm: typed })
+          .send(consent)
+          .finally(() => forgetSends())
+      let done = await erase({ plan: plan?.plan })
       while (done.next && !signal?.aborted) {
         setProgress(`${formatInteger(done.messages)} deleted…`)
-        done = await part({ after: done.next, confirm: typed }).send(consent)
+        done = await erase({ after: done.next })
       }
       return done
     },
@@ -76,6 +81,14 @@ export function Erase({ queues, where }: { queues: string; where: string[] }) {
       once
       done={finish}
     >
+      {plan?.inFlight?.map(({ queue, sequence }) => (
+        <p class="note">
+          A match in flight cannot be erased.{' '}
+          <a href={href(queuePath(queue, sequence))} onClick={closeDialog}>
+            View message {sequence} in {queue}
+          </a>
+        </p>
+      ))}
       <Checkbox checked={save} set={setSave}>
         Download the messages first
       </Checkbox>

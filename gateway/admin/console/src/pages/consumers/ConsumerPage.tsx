@@ -58,7 +58,7 @@ export function ConsumerPage({ queue, name }: { queue: Queue; name: string }) {
 
 function ConsumerHeader({ consumer }: { consumer: Consumer }) {
   const { queue, kind, state, notice, lastError, lastErrorAt } = consumer
-  const { run, error, busy } = useAction()
+  const { run, error, busy, isLatest } = useAction()
   const [tested, setTested] = useState<Schema['Delivery']>()
   const at = { name: queue, consumer: consumer.name, resourceId: consumer.resourceId }
   const act = (verb: 'pause' | 'resume', button: string) => () =>
@@ -123,7 +123,7 @@ function ConsumerHeader({ consumer }: { consumer: Consumer }) {
       <ErrorMessage error={error} />
       <div role="status">
         {busy && <Loading text="Waiting for the response…" />}
-        {tested && (
+        {tested && isLatest && (
           <p class={`note above-2 ${tested.result === 'answered' ? 'calm' : 'bad'}`}>
             Test: {responseOf(tested)}, after {formatInteger(tested.tookMs)} ms
             {tested.text ? `: ${tested.text}` : '.'}

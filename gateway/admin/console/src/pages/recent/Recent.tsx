@@ -69,6 +69,8 @@ function List({ queue, open }: { queue?: Queue; open?: string }) {
       if (!whole) return 'That message is no longer among the recent messages.'
       openSendAgain(row.queue, whole, whole.outcome)
     })
+  const linkTo = (row: Row) =>
+    href(queuePath(row.queue, row.sequence), { state: 'recent', find: query.search })
   const offersSend = data?.can.send && !open
   const messages = data?.messages ?? []
   const fieldsIn = (row: Row) => fieldsOf(previewOf(row))
@@ -119,15 +121,24 @@ function List({ queue, open }: { queue?: Queue; open?: string }) {
                   </td>
                 )}
                 <td>
-                  <a
-                    class="row-link brief cut"
-                    href={href(queuePath(row.queue, row.sequence), { state: 'recent', ...query })}
-                  >
-                    <BodySummary row={row} fields={fieldsIn(row)} order={order} />
-                  </a>
+                  {row.outcome === 'duplicate' ? ( // it has the sequence number of the original
+                    <span class="brief cut">
+                      <BodySummary row={row} fields={fieldsIn(row)} order={order} />
+                    </span>
+                  ) : (
+                    <a class="row-link brief cut" href={linkTo(row)}>
+                      <BodySummary row={row} fields={fieldsIn(row)} order={order} />
+                    </a>
+                  )}
                 </td>
                 <td class="outcome">
                   <Outcome row={row} />
+                  {row.outcome === 'duplicate' && (
+                    <>
+                      {' '}
+                      of <a href={linkTo(row)}>message {row.sequence}</a>
+                    </>
+                  )}
                 </td>
                 {offersSend && (
                   <td class="again not-phone">
@@ -144,9 +155,10 @@ function List({ queue, open }: { queue?: Queue; open?: string }) {
       {data && (
         <p class="soft above-2">
           {!data.messages.length &&
-            (query.search ? `No recent message ${noMatch(query.search)} ` : 'No recent messages. ')}
+            (query.search ? `No recent message ${noMatch(query.search)} ` : 'No recent messages are kept. ')}
           {data.more && 'Search to find older messages. '}
-          This node keeps recent messages in memory until a purge or a restart.{' '}
+          This node keeps only its latest messages in memory, so the traffic of any queue can displace older
+          messages.{' '}
           {data.otherNodes > 0 &&
             `Messages handled only by ${pluralize(data.otherNodes, 'other node')} are not shown. `}
           {data.otherNodes > 0 &&
