@@ -95,14 +95,22 @@ func TestArchiveTagsThatCannotWorkAreRejected(t *testing.T) {
 		{queue: "q", tags: pairs(engine.TagArchive, "busy"), want: "The queue busy is not an archive. Give it the tag queues:archive-size first, or name another queue."},
 		{queue: "q.fifo", tags: pairs(engine.TagArchive, "archive"), want: "The archive archive must have the same type (standard or FIFO) as q.fifo."},
 		{queue: "q", tags: pairs(engine.TagArchiveSize, "1GB"), want: "The tag queues:archive-size must be a size of at least 1MiB, such as 10GiB."},
-		{queue: "archive", tags: pairs(engine.TagArchive, "other"),
-			want: "The queue archive cannot both be an archive and have an archive. Remove the tag queues:archive or queues:archive-size."},
-		{queue: "archive", tags: pairs(engine.TagArchiveSize, "3MiB"),
-			want: "The archive archive cannot be larger than a queue, which is limited to 2097152 bytes. Choose a smaller size, or raise --max-queue-bytes."},
-		{queue: "dead", tags: pairs(engine.TagArchiveSize, "1MiB"),
-			want: "The queue dead cannot be both an archive and a dead-letter queue, because an archive drops its oldest messages. Use two queues."},
-		{queue: "busy", tags: pairs(engine.TagArchiveSize, "1MiB"),
-			want: `The queue busy holds messages, which an archive would drop when it fills up. Empty it first, or run "queues update busy --tag queues:archive-size=1MiB".`},
+		{
+			queue: "archive", tags: pairs(engine.TagArchive, "other"),
+			want: "The queue archive cannot both be an archive and have an archive. Remove the tag queues:archive or queues:archive-size.",
+		},
+		{
+			queue: "archive", tags: pairs(engine.TagArchiveSize, "3MiB"),
+			want: "The archive archive cannot be larger than a queue, which is limited to 2097152 bytes. Choose a smaller size, or raise --max-queue-bytes.",
+		},
+		{
+			queue: "dead", tags: pairs(engine.TagArchiveSize, "1MiB"),
+			want: "The queue dead cannot be both an archive and a dead-letter queue, because an archive drops its oldest messages. Use two queues.",
+		},
+		{
+			queue: "busy", tags: pairs(engine.TagArchiveSize, "1MiB"),
+			want: `The queue busy holds messages, which an archive would drop when it fills up. Empty it first, or run "queues update busy --tag queues:archive-size=1MiB".`,
+		},
 	} {
 		e.wantError(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: urls[c.queue], Tags: c.tags}, "InvalidParameterValue", c.want)
 	}
