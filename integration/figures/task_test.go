@@ -57,6 +57,7 @@ func (c *cluster) deleteByTask(q *queue) {
 	})
 
 	c.ledger.addTask("delete", q)
+	c.ledger.mark(q, "removed")
 	clear(q.messages)
 	c.observe()
 }
