@@ -133,3 +133,17 @@ func TestRedriveOffersNoTrialThatWouldOvertakeItsGroup(t *testing.T) {
 	p.click("button", "Redrive 2")
 	s.awaitCount("jobs.fifo", 2)
 }
+
+func TestSearchOfATopicFindsAField(t *testing.T) {
+	s := start(t, t.TempDir(), "--recent")
+	s.admin("POST", "/topics", `{"name":"orders"}`, nil)
+	for _, order := range []string{"4321", "43210"} {
+		s.admin("POST", "/topics/orders/messages", `{"body":"{\"order\":`+order+`}"}`, nil)
+	}
+	p := open(t, s.console, "/t/orders?show=recent")
+	p.see("43210")
+
+	p.typeInto("searchbox", "Search by text or message ID", "order=4321")
+	p.seeNo("43210")
+	p.see(`order.{1,3}4321`)
+}

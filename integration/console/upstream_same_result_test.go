@@ -72,7 +72,7 @@ func TestUpstreamActionsHaveTheSameResult(t *testing.T) {
 				p.click("radio", "proxy: .*")
 				p.see("The dead-letter queue dead will return to proxy too.")
 				p.click("button", "Switch to proxy")
-				p.see("jobs is switching to proxy")
+				p.see("Rolled back jobs to proxy")
 			},
 			command:  "migrate switch jobs --to proxy",
 			fate:     func(s *keyedServer) string { return s.stageOf("dead") },

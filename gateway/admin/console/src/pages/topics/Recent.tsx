@@ -13,7 +13,7 @@ import { ErrorMessage } from '../../parts/states'
 import { dialog, keepsRecent } from '../../state/frame'
 import { currentHref, param } from '../../state/route'
 import { useStore } from '../../state/store'
-import { pluralize } from '../../text/format'
+import { pluralize, noMatch } from '../../text/format'
 import { Attributes } from '../message/Attributes'
 import { isFailedDelivery, Outcomes, summarizeOutcomes, matchingOutcomes } from './Outcomes'
 import type { Topic } from './parts'
@@ -41,7 +41,7 @@ export function Recent({ topic }: { topic: Topic }) {
   const find = param('text') // the `find` parameter already filters the subscriptions
   const { data, error, phase } = useLoad(
     isKept && can.bodies && [name, find],
-    signal => api('get', '/api/topics/{topic}/messages', { topic: name, query: { find }, signal }),
+    signal => api('get', '/api/topics/{topic}/messages', { topic: name, query: { search: find }, signal }),
     { version: topic.rev, interval: () => INTERVAL_MS },
   )
   const isReading = !!useStore(dialog)
@@ -78,8 +78,7 @@ export function Recent({ topic }: { topic: Topic }) {
       </LiveTable>
       {data && (
         <p class="soft above-2">
-          {!data.messages.length &&
-            (find ? `No recent messages contain “${find}”. ` : 'No recent messages. ')}
+          {!data.messages.length && (find ? `No recent message ${noMatch(find)} ` : 'No recent messages. ')}
           This node keeps up to 20 messages in memory, with their results at the time of publishing.{' '}
           {data.otherNodes > 0 &&
             `Messages published through ${pluralize(data.otherNodes, 'other node')} are not shown.`}
