@@ -64,18 +64,20 @@ func (g Grant) RejectEmptyInProxy(ctx context.Context, operation string) error {
 }
 
 // checkMoveTask returns NotLocal if a stage forbids a move task from the queue to the targets. An attached account runs the
-// task of a queue in the stage proxy on both sides, so only FIFO order can forbid its local part.
+// task of a queue in the stage proxy on both sides, so only FIFO order or a lack of room can forbid its local part.
 func (g Grant) checkMoveTask(ctx context.Context, targets []*Queue) error {
 	e := g.engine
 	rejection := e.RejectInProxy(ctx, g.Queue, "a move task")
 	runsOnBothSides := HasCode(rejection, NotLocal) && e.IsAttached(g.Name.Namespace)
 
-	if !runsOnBothSides || g.Kind == FIFO {
+	for _, to := range targets {
+		if runsOnBothSides && g.Kind != FIFO && HasCode(e.RejectInProxy(ctx, to, "a move task"), NotLocal) {
+			continue
+		}
+
 		const movesAll = true
-		for _, to := range targets {
-			if err := e.checkMove(ctx, g.Queue, to, movesAll); err != nil {
-				return err
-			}
+		if err := e.checkMove(ctx, g.Queue, to, movesAll); err != nil {
+			return err
 		}
 	}
 
@@ -112,9 +114,17 @@ func (e *Engine) CheckMove(ctx context.Context, from, to *Queue) error {
 }
 
 func (e *Engine) checkMove(ctx context.Context, from, to *Queue, movesAll bool) error {
-	isMigrating := from.HasUpstream || to.HasUpstream
-	if !isMigrating || e.upstreams == nil || from.Name.Hidden() {
+	if e.upstreams == nil || from.Name.Hidden() {
 		return nil
 	}
 	return e.upstreams.CheckMove(ctx, from, to, movesAll)
+}
+
+// MoveBatchBytes returns the size at which a batch of messages that leave the queue must end, or zero if no migration
+// limits it. The room that [Engine.CheckMove] finds is only enough for such a batch.
+func (e *Engine) MoveBatchBytes(ctx context.Context, from *Queue) (int64, error) {
+	if e.upstreams == nil {
+		return 0, nil
+	}
+	return e.upstreams.MoveBatchBytes(ctx, from)
 }

@@ -86,7 +86,11 @@ func (s *Service) planRun(ctx context.Context, selector *selector, approval Appr
 		return Plan{}, batch{}, err
 	}
 
-	var first batch
+	first, err := s.newBatch(ctx, selector)
+	if err != nil {
+		return Plan{}, batch{}, err
+	}
+
 	err = s.scan(ctx, selector, &plan, func(it item) {
 		if !first.full() {
 			first.add(it)

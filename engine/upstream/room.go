@@ -81,6 +81,11 @@ func (s *Service) hasRoom(ctx context.Context, q *engine.Queue, incoming int64) 
 
 func (s *Service) hasLimits() bool { return s.engine.MaxBytes() != engine.ByteLimits{} }
 
+func (s *Service) smallestLimit() int64 {
+	limits := s.engine.MaxBytes()
+	return min(cmp.Or(limits.Queue, limits.Account), cmp.Or(limits.Account, limits.Queue))
+}
+
 // followSize keeps the exemption up to date until the lease ends, and once more for a rollback that has ended it.
 func (p *puller) followSize(ctx context.Context) {
 	for p.sleep(p.term, sizeInterval) {
@@ -151,8 +156,7 @@ func (c *committer) exemptionInLocal(ctx context.Context, q *engine.Queue, incom
 		return 0, nil
 	}
 
-	limits := c.engine.MaxBytes()
-	step := 1 + min(cmp.Or(limits.Queue, limits.Account), cmp.Or(limits.Account, limits.Queue))/8
+	step := 1 + c.smallestLimit()/8
 	exemption := min(z.exemption, ((z.own+z.dead)/step+1)*step)
 	if c.prepaid -= incoming; c.prepaid < 0 {
 		exemption += step - c.prepaid

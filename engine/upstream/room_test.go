@@ -237,6 +237,101 @@ func TestRedriveOfAPulledBacklogLeavesSendersTheirRoom(t *testing.T) {
 	})
 }
 
+// redrive starts a redrive, which continues in the background until the returned service is closed.
+func (n *node) redrive(from, to queue) *triage.Service {
+	n.w.Helper()
+	bulk := triage.New(n.engine, slog.New(slog.DiscardHandler))
+	_, _, err := bulk.Do(n.w.Context(), anybody, triage.Request{Kind: triage.Redrive, Queue: from.name, To: to.name}, triage.Approval{})
+	n.w.check(err)
+	bulk.Start()
+	return bulk
+}
+
+func TestRedriveOfLargePulledMessagesLeavesSendersTheirRoom(t *testing.T) {
+	for name, limits := range map[string]engine.ByteLimits{"Account": {Account: 200_000}, "Queue": {Queue: 200_000}} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.limits = limits
+				n := w.start()
+				dead, remote := n.pair("dead", nil)
+				n.completeSwitch("dead", upstream.Local)
+				remote.send(numberedBodies("d", 52, 4000))
+				time.Sleep(time.Minute)
+				local := n.create("q")
+
+				defer n.redrive(dead, local).Close()
+				time.Sleep(time.Minute)
+
+				local.send(numberedBodies("s", 5, 1000))
+				local.wantFirstReceives(57)
+			})
+		})
+	}
+}
+
+func TestRedriveOfAnInheritedExemptionLeavesSendersTheirRoom(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Account = 200_000
+		n := w.start()
+		dead := n.create("dead")
+		local, remote := n.pair("q", nil)
+		n.completeSwitch("q", upstream.Local)
+		local.configure(func(q *engine.Queue) { q.Redrive = &engine.Redrive{Target: dead.name, MaxReceives: 3} })
+		remote.send(numberedBodies("d", 300, 1000))
+		time.Sleep(time.Minute)
+		defer n.redrive(local, dead).Close()
+		time.Sleep(time.Minute)
+		dead.wantCount(300)
+		parked := n.create("parked")
+
+		defer n.redrive(dead, parked).Close()
+		time.Sleep(time.Minute)
+
+		n.create("other").send("s")
+		parked.wantFirstReceives(300)
+	})
+}
+
+func TestMoveTaskTakesOnlyFewPulledMessages(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Account = 200_000
+		n := w.start()
+		local := n.create("q")
+		startMove := func(name string, count int) error {
+			dead, remote := n.pair(name, nil)
+			remote.send(numberedBodies("d", count, 1000))
+			n.completeSwitch(name, upstream.Pull)
+			time.Sleep(time.Minute)
+			_, err := dead.open(engine.ActionStartMove).StartMove(w.Context(), anybody, new(local.open(engine.ActionSend)), 0)
+			return err
+		}
+
+		// Three such tasks together would exceed the limit.
+		w.wantError(startMove("large", 70), engine.NotLocal, `use "queues redrive"`)
+
+		w.check(startMove("small", 1))
+		local.wantFirstReceives(1)
+	})
+}
+
+func TestQueueWithABacklogEscapesAnUpstreamThatFailsOnlyReceives(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.limits.Queue = 40_000
+		n := w.start()
+		_, remote := n.pair("q", nil)
+		n.completeSwitch("q", upstream.Pull)
+		w.breakCalls(upstream.ActionReceive, upstreamtest.ErrLost)
+		time.Sleep(time.Minute)
+		remote.send("a b c")
+
+		n.startSwitch("q", upstream.Local)
+
+		if got := n.status("q").Stage; got != upstream.Local {
+			w.Errorf("the stage is %s, want local", got)
+		}
+	})
+}
+
 func TestDetachWaitsUntilThePulledBacklogFitsTheLimits(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.limits.Account = 60_000
