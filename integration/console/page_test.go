@@ -133,6 +133,7 @@ func (p *page) withTimeout() *rod.Page { return p.tab.Timeout(5 * time.Minute) }
 // visit loads a path with a full page load, and waits for its heading.
 func (p *page) visit(path string) {
 	p.t.Helper()
+	eval[any](p, `() => history.replaceState(null, '')`) // a visit to the same URL is a reload, which keeps the inputs
 	check(p.t, p.withTimeout().Navigate(p.origin+path))
 	p.waitUntil("a heading", `() => !!document.querySelector('h1')`)
 }
