@@ -254,6 +254,24 @@ func TestNoticeRestoresThePolicyThatASubscriptionNeeds(t *testing.T) {
 	}
 }
 
+func TestAllowingATopicDoesNotRestoreARemovedSubscription(t *testing.T) {
+	s := startKeyed(t, "topic create orders", "create billing", "topic subscribe orders billing --filter by=us")
+	p := s.open("/t/orders")
+	if got := p.fetch("PATCH", "/api/queues/billing", `{"attributes":{"Policy":""},"accept":["topic:orders"]}`); got != 200 {
+		t.Fatalf("removing the policy: got the status %d, want 200", got)
+	}
+	p.click("button", "Allow the topic")
+	p.see("The policy of the queue billing gets a statement")
+
+	s.queues("topic unsubscribe orders billing --yes")
+	p.click("button", "Allow")
+	p.see("(?i)subscription.*(not exist|not found|no such)|no subscription")
+
+	if got := s.queues("topic show orders"); strings.Contains(got, "billing") {
+		t.Errorf("the topic is\n%s\nwant no subscription of billing", got)
+	}
+}
+
 func TestLoadNamesTheMessagesOfALostResponse(t *testing.T) {
 	s := start(t, t.TempDir())
 	s.create("a")

@@ -88,7 +88,11 @@ func updateTopicSubscription(r *request) (*action, error) {
 		return nil, err
 	}
 
-	grants, err := r.planGrants(plan, namedDeadLetterQueue(plan, in.TopicSubscriptionSettings))
+	queues := []engine.QueueName{namedDeadLetterQueue(plan, in.TopicSubscriptionSettings)}
+	if in.AllowTopic {
+		queues = append(queues, plan.After.Queue)
+	}
+	grants, err := r.planGrants(plan, queues...)
 	if err != nil {
 		return nil, err
 	}

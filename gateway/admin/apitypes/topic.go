@@ -173,6 +173,8 @@ type NewTopicSubscription struct {
 // TopicSubscriptionUpdate is the request to change a subscription.
 type TopicSubscriptionUpdate struct {
 	Consent
+	// AllowTopic adds the statement that the subscribed queue's policy lacks.
+	AllowTopic bool `json:"allowTopic,omitempty"`
 	TopicSubscriptionSettings
 }
 

@@ -148,18 +148,19 @@ export function TopicSubscriptionDialog({
   )
 }
 
-/** Subscribes a queue again with the same settings, which adds the statement that its policy lacks. */
-export const AllowTopic = ({ topic, queue }: { topic: Schema['TopicDetail']; queue: string }) => (
+/** Adds the statement that a subscribed queue's policy lacks. It fails if the subscription has been removed. */
+export const AllowTopic = ({ topic, subscription }: { topic: string; subscription: string }) => (
   <ActionDialog
-    title={`Allow the topic ${topic.name} to send messages?`}
+    title={`Allow the topic ${topic} to send messages?`}
     class="slim"
     button="Allow"
-    action={action('post', '/api/topics/{topic}/subscriptions', {
-      topic: topic.name,
-      resourceId: topic.resourceId,
-      body: { queue, update: true },
+    action={action('patch', '/api/topics/{topic}/subscriptions/{subscription}', {
+      topic,
+      subscription,
+      resourceId: subscription,
+      body: { allowTopic: true },
     })}
-    done={() => `Allowed the topic ${topic.name} to send messages.`}
+    done={() => `Allowed the topic ${topic} to send messages.`}
   />
 )
 

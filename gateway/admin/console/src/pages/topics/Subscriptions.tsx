@@ -137,7 +137,7 @@ function Row({ topic: shown, subscription }: { topic: Topic; subscription: Subsc
       {notice && (
         <NoticeRow of={label} text={mayAllow ? problem : notice.text} columns={6}>
           {mayAllow && (
-            <button onClick={() => dialog.set(<AllowTopic topic={shown} queue={subscription.endpoint} />)}>
+            <button onClick={() => dialog.set(<AllowTopic topic={topic} subscription={subscription.id} />)}>
               Allow the topic
             </button>
           )}
