@@ -153,7 +153,7 @@ func TestSwitchReturnsIfTheQueueHasNoRoom(t *testing.T) {
 	m.aws.mustRun("send jobs " + strings.Repeat("x", 5000))
 	m.mustRun("migrate switch jobs --to pull --yes")
 	polltest.Until(t, "the message is pulled", func() bool {
-		return strings.Contains(m.run(piped(""), "migrate status").out.String(), `"localMessages":1`)
+		return strings.Contains(m.run(piped(""), "migrate status").wantExit(0).out.String(), `"localMessages":1`)
 	})
 
 	m.run(piped(""), "migrate switch jobs --to local --yes").wantExit(1, "stays in the stage pull", "--max-queue-bytes")
@@ -178,7 +178,7 @@ func TestPullStopsAtItsLimit(t *testing.T) {
 
 	polltest.Until(t, "the status reports that the pull has stopped", func() bool {
 		m.clock.Advance(time.Second)
-		return strings.Contains(m.run(piped(""), "migrate status").out.String(), "--max-pull-bytes")
+		return strings.Contains(m.run(piped(""), "migrate status").wantExit(0).out.String(), "--max-pull-bytes")
 	})
 	m.aws.wantVisible("jobs", 1)
 }
@@ -188,7 +188,7 @@ func TestMissingKeyDoesNotFailTheSendsOfAQueueInProxy(t *testing.T) {
 	m.aws.sqs("CreateQueue", `{"QueueName":"jobs","Attributes":{"KmsMasterKeyId":"arn:aws:kms:us-east-1:000000000000:key/1234abcd"}}`)
 	m.mustRun("migrate attach --profile work --endpoint http://"+m.aws.app.Load().Addr(), "send jobs a")
 
-	if said := m.run(typed(""), "status").out.String(); strings.Contains(said, "Sends fail") {
+	if said := m.run(typed(""), "status").wantExit(0).out.String(); strings.Contains(said, "Sends fail") {
 		t.Errorf("the status is %q, want no claim that sends fail", said)
 	}
 	m.run(piped(""), "migrate check").wantExit(1, "queues admin encryption create 1234abcd")
