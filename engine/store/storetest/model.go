@@ -31,6 +31,9 @@ type Model struct {
 	anyOrder bool
 	// moveProgress, if set, returns how many messages a move task should have moved, and whether it may finish.
 	moveProgress func(engine.MoveID) (moved int64, ends bool)
+	// trimmedUnordered is true once the trimming of an archive has ended among messages whose order is unspecified.
+	// A correct store may then hold other messages than the model.
+	trimmedUnordered bool
 }
 
 var _ engine.Store = (*Model)(nil)

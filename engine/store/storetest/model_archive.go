@@ -82,8 +82,10 @@ func (m *Model) trim(q *modelQueue, report *engine.Report, now time.Time) {
 
 	begin := q.turn(now)
 	size := q.ArchiveSize()
+	before := slices.Clone(q.messages)
+	var oldest *modelMessage
 	for _, bytes := q.measure(); bytes > size-min(size/100, 1<<20); {
-		oldest := q.messages[0]
+		oldest = q.messages[0]
 		bytes -= oldest.size
 		q.removeBecause(engine.GapDropped, oldest)
 		q.uncommitted.Expired++
@@ -91,6 +93,10 @@ func (m *Model) trim(q *modelQueue, report *engine.Report, now time.Time) {
 			report.Ready++
 		}
 	}
+
+	m.trimmedUnordered = m.trimmedUnordered || slices.ContainsFunc(before, func(msg *modelMessage) bool {
+		return msg != oldest && msg.batch != 0 && msg.batch == oldest.batch && (q.Kind != engine.FIFO || msg.Group != oldest.Group)
+	})
 	m.reorderAndReport(q, report, begin, now)
 }
 
