@@ -31,9 +31,6 @@ type Model struct {
 	anyOrder bool
 	// moveProgress, if set, returns how many messages a move task should have moved, and whether it may finish.
 	moveProgress func(engine.MoveID) (moved int64, ends bool)
-	// trimmedUnordered is true once the trimming of an archive has ended among messages whose order is unspecified.
-	// A correct store may then hold other messages than the model.
-	trimmedUnordered bool
 }
 
 var _ engine.Store = (*Model)(nil)
@@ -99,6 +96,8 @@ type modelQueue struct {
 	points []engine.Point
 	// missing lists the messages that the gaps in stats count.
 	missing []missingMessage
+	// trimmedUnordered is true once the trimming of an archive has ended among messages whose order is unspecified.
+	trimmedUnordered bool
 
 	// groups, turns and orderedAt track the order in which a FIFO queue serves its groups.
 	groups    map[string]*modelGroup

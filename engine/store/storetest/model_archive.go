@@ -94,7 +94,7 @@ func (m *Model) trim(q *modelQueue, report *engine.Report, now time.Time) {
 		}
 	}
 
-	m.trimmedUnordered = m.trimmedUnordered || slices.ContainsFunc(before, func(msg *modelMessage) bool {
+	q.trimmedUnordered = q.trimmedUnordered || slices.ContainsFunc(before, func(msg *modelMessage) bool {
 		return msg != oldest && msg.batch != 0 && msg.batch == oldest.batch && (q.Kind != engine.FIFO || msg.Group != oldest.Group)
 	})
 	m.reorderAndReport(q, report, begin, now)

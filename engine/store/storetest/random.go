@@ -138,11 +138,7 @@ func runRandomTest(t testing.TB, h Harness, seed uint64, steps int) {
 
 		w.sweepEarlierRetention()
 		w.sweepOverfullArchives()
-		if w.model.trimmedUnordered {
-			t.Logf("the test ends at step %d, because it is unspecified which dead letters an archive has dropped", step)
-			return
-		}
-
+		w.replaceUnspecifiedArchives()
 		w.checkWaiters()
 		w.spotCheck()
 	}

@@ -38,6 +38,17 @@ func (rt *randomTest) sweepOverfullArchives() {
 	}
 }
 
+// replaceUnspecifiedArchives deletes and recreates each archive in which a correct store may hold other messages than
+// the model, so that the test can go on comparing them.
+func (rt *randomTest) replaceUnspecifiedArchives() {
+	for _, q := range rt.queues {
+		if mq := rt.view.queue(q); mq != nil && mq.trimmedUnordered {
+			rt.deleteQueue(q)
+			rt.createNamed(q.name)
+		}
+	}
+}
+
 // sameGaps checks that the store counts the same missing messages as the model, and that each is within a gap. How a
 // store joins gaps is unspecified.
 func (c *comparer) sameGaps(model *modelQueue, got engine.QueueStats) {
