@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"net/http"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -32,6 +33,11 @@ func (l *Load) performHuge(ctx context.Context, action string, in wire.Args) wir
 	}
 	if body != "" && a.Outcome == history.Done {
 		l.encrypted.overSQS.Add(1)
+	}
+
+	// The server reads chunks after it has committed the receive. If its store stops in between, it cannot undo the receive.
+	if action == "ReceiveMessage" && a.Status == http.StatusServiceUnavailable {
+		a.Outcome = history.Unknown
 	}
 
 	for i, m := range a.Messages {
