@@ -39,7 +39,7 @@ func (rt *randomTest) sweepOverfullArchives() {
 }
 
 // replaceUnspecifiedArchives deletes and recreates each archive in which a correct store may hold other messages than
-// the model, so that the test can go on comparing them.
+// the model, so that the test can go on comparing the store with the model.
 func (rt *randomTest) replaceUnspecifiedArchives() {
 	for _, q := range rt.queues {
 		if mq := rt.view.queue(q); mq != nil && mq.trimmedUnordered {

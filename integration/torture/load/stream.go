@@ -36,6 +36,7 @@ func (l *Load) performHuge(ctx context.Context, action string, in wire.Args) wir
 	}
 
 	// The server reads chunks after it has committed the receive. If its store stops in between, it cannot undo the receive.
+	// The status does not tell that case from a rejected receive, so every such receive may have counted.
 	if action == "ReceiveMessage" && a.Status == http.StatusServiceUnavailable {
 		a.Outcome = history.Unknown
 	}
