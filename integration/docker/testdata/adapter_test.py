@@ -94,6 +94,14 @@ class Case(unittest.TestCase):
         sqs.create_queue(QueueName=self.name)
         s3.create_bucket(Bucket=self.name, CreateBucketConfiguration={"LocationConstraint": REGION})
 
+    def function(self, statement, **options):
+        code = io.BytesIO()
+        with zipfile.ZipFile(code, "w") as files:
+            files.writestr("index.py", "import boto3, json\ndef handler(event, context): " + statement)
+        self.addCleanup(functions.delete_function, FunctionName=self.name)
+        options |= {"Role": ROLE, "Runtime": "python3.13", "Handler": "index.handler", "Timeout": 60, "Code": {"ZipFile": code.getvalue()}}
+        return functions.create_function(FunctionName=self.name, **options)["FunctionArn"]
+
     def subscribed_topic(self):
         arn = sns.create_topic(Name=self.name)["TopicArn"]
         sns.subscribe(TopicArn=arn, Protocol="sqs", Endpoint=self.queue_arn, Attributes={"RawMessageDelivery": "true"})
@@ -230,14 +238,6 @@ class OtherRoutes(Case):
         message = next_message(queue)
         identifiers = [message["Attributes"][name] for name in ("MessageGroupId", "MessageDeduplicationId")]
         self.assertEqual((json.loads(message["Body"]), identifiers, message["MessageAttributes"]), ({"a": 1}, ["g", "d"], self.attributes))
-
-    def function(self, statement, **options):
-        code = io.BytesIO()
-        with zipfile.ZipFile(code, "w") as files:
-            files.writestr("index.py", "import boto3, json\ndef handler(event, context): " + statement)
-        self.addCleanup(functions.delete_function, FunctionName=self.name)
-        options |= {"Role": ROLE, "Runtime": "python3.13", "Handler": "index.handler", "Timeout": 60, "Code": {"ZipFile": code.getvalue()}}
-        return functions.create_function(FunctionName=self.name, **options)["FunctionArn"]
 
     def failing_function(self, **options):
         return self.function("raise KeyError", **options)
@@ -847,10 +847,21 @@ class LikeLocalStack(Case):
         s3.head_bucket(Bucket=self.name)
 
     def test_web_pages_cannot_bypass_the_server(self):
+        self.function("import os; return os.environ['AWS_LAMBDA_RUNTIME_API']")
+        runtime_api = json.load(functions.invoke(FunctionName=self.name)["Payload"])
+        next_event = "2018-06-01/runtime/invocation/next"
+
         with open("/proc/net/tcp") as sockets:
             ports = re.findall(r": 0100007F:(\w+) 0+:0+ 0A ", sockets.read())  # of MiniStack and of functions
-        urls = [f"http://127.0.0.1:{int(port, 16)}/{path}" for port in ports for path in ("", "2018-06-01/runtime/invocation/next")]
-        self.assertEqual({requests.get(url, headers={"Origin": "https://app.example"}, timeout=30).ok for url in urls}, {False})
+        responses = {}
+        for url in (f"http://127.0.0.1:{int(port, 16)}/{path}" for port in ports for path in ("", next_event)):
+            # The port of another test's function closes when that function is deleted or fails to start.
+            with contextlib.suppress(requests.ConnectionError):
+                responses[url] = requests.get(url, headers={"Origin": "https://app.example"}, timeout=30)
+
+        self.assertEqual({response.status_code for response in responses.values()}, {403})
+        self.assertIn(f"http://{runtime_api}/{next_event}", responses)
+        self.assertIn("This port is private", "".join(response.text for response in responses.values()))
 
     def test_assumed_role_sees_the_queues(self):
         keys = sts.assume_role(RoleArn="arn:aws:iam::000000000000:role/app", RoleSessionName="test")["Credentials"]
