@@ -28,7 +28,13 @@ func TestSpringApplicationMigrates(t *testing.T) {
 	acct := startMoto(t)
 	a := newApplication(newOperator(t, acct, false))
 	a.declare(firstRelease, acct.direct)
-	shop := &springShop{operator: a.operator, classPath: compileShop(t), sent: map[string]bool{}, received: map[string]int{}}
+	shop := &springShop{
+		operator:  a.operator,
+		classPath: compileShop(t),
+		sent:      map[string]bool{},
+		received:  map[string]int{},
+		mayReturn: map[string]bool{},
+	}
 	old := shop.start("old", acct.endpoint, acct.endpoint)
 	shop.awaitTraffic("old")
 
@@ -36,8 +42,7 @@ func TestSpringApplicationMigrates(t *testing.T) {
 	a.attach()
 	current := shop.start("new", *a.throughQueues().BaseEndpoint, a.anyNode().URL()+"/?EndpointToken="+a.endpointToken)
 	shop.awaitTraffic("new")
-	check(t, old.Signal(syscall.SIGTERM))
-	<-old.Done()
+	shop.stop("old", old)
 	for _, command := range []string{
 		"queues migrate check",
 		"queues migrate switch billing --to local --yes",
@@ -57,6 +62,9 @@ func TestSpringApplicationMigrates(t *testing.T) {
 	shop.mu.Lock()
 	defer shop.mu.Unlock()
 	for message, times := range shop.received {
+		if times == 2 && shop.mayReturn[message] {
+			continue
+		}
 		wantEqual(t, "deliveries of "+message, times, 1)
 	}
 	if strings.Contains(current.Log(), " ERROR ") {
@@ -103,6 +111,10 @@ type springShop struct {
 	mu       sync.Mutex
 	sent     map[string]bool
 	received map[string]int
+	stopping string // the name of an instance
+	// mayReturn has the messages that an instance received while it was stopping. Spring Cloud AWS 4.1.0
+	// sometimes exits without deleting such a message, and logs no warning.
+	mayReturn map[string]bool
 }
 
 func (s *springShop) start(instance, sqsEndpoint, snsEndpoint string) *harness.Process {
@@ -117,7 +129,7 @@ func (s *springShop) start(instance, sqsEndpoint, snsEndpoint string) *harness.P
 			"AWS_ENDPOINT_URL_SQS=" + sqsEndpoint, "AWS_ENDPOINT_URL_SNS=" + snsEndpoint, "AWS_REGION=" + s.account.direct.Region,
 			"AWS_ACCESS_KEY_ID=" + role.AccessKeyID, "AWS_SECRET_ACCESS_KEY=" + role.SecretAccessKey, "AWS_SESSION_TOKEN=" + role.SessionToken,
 		},
-		OnLine: s.record,
+		OnLine: func(line string) bool { return s.record(instance, line) },
 	}
 	check(s.t, p.Start())
 	s.t.Cleanup(func() {
@@ -129,7 +141,17 @@ func (s *springShop) start(instance, sqsEndpoint, snsEndpoint string) *harness.P
 	return p
 }
 
-func (s *springShop) record(line string) (keep bool) {
+// stop asks an instance to stop, and waits until it has exited.
+func (s *springShop) stop(instance string, p *harness.Process) {
+	s.mu.Lock()
+	s.stopping = instance
+	s.mu.Unlock()
+
+	check(s.t, p.Signal(syscall.SIGTERM))
+	<-p.Done()
+}
+
+func (s *springShop) record(instance, line string) (keep bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch verb, message, _ := strings.Cut(strings.TrimSpace(line), " "); verb {
@@ -137,6 +159,9 @@ func (s *springShop) record(line string) (keep bool) {
 		s.sent[message] = true
 	case "received":
 		s.received[message]++
+		if instance == s.stopping {
+			s.mayReturn[message] = true
+		}
 	default:
 		return true
 	}
