@@ -111,7 +111,8 @@ type springShop struct {
 	mu       sync.Mutex
 	sent     map[string]bool
 	received map[string]int
-	stopping string // the name of an instance
+	// stopping is the name of the instance that has been asked to stop, if any.
+	stopping string
 	// mayReturn has the messages that an instance received while it was stopping. Spring Cloud AWS 4.1.0
 	// sometimes exits without deleting such a message, and logs no warning.
 	mayReturn map[string]bool
