@@ -21,7 +21,7 @@ import (
 )
 
 // Version is the format number: the number of the last migration. Raise it when you add a migration.
-const Version = 4
+const Version = 5
 
 //go:embed migrations/*.sql
 var files embed.FS

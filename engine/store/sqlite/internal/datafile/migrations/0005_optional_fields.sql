@@ -1,0 +1,1 @@
+-- Format 5 adds optional fields to stored values, which format 4 would drop or misread.
