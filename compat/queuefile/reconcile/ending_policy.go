@@ -24,13 +24,13 @@ func (p *planner) queuePolicyEnding(ctx context.Context, s *queueStep, g grant, 
 	after, isComplete := p.narrowPolicy(ctx, s.after, g.statementsIn(s.Name, compat.PolicyOf(s.after), have), isPruned)
 	e.isPartial = !isComplete
 	if e.isPartial {
-		p.note(s.resource, "the file no longer declares Policy. The statements that topics need are kept, because the policy has no room for a statement per topic.")
+		e.obstacle = "The statements that topics need are kept, because the policy has no room for a statement per topic. Declare them in the file."
 	}
 
 	// A policy that cannot be changed must not keep the rest of the file from being applied.
 	if after != s.after {
 		if err := p.checkPolicyChange(ctx, s.after, after); err != nil {
-			p.note(s.resource, "the file no longer declares Policy. It is kept, because it cannot be changed: %v", err)
+			e.obstacle = "It is kept, because it cannot be changed: " + err.Error()
 			e.isPartial = true
 			after = s.after
 		}

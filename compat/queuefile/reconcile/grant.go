@@ -26,6 +26,8 @@ type grant struct {
 	Policy string `json:"policy,omitempty"`
 	// Unknown is true if a release of format 3 saw the setting leave the file, and so forgot its value.
 	Unknown bool `json:"unknown,omitempty"`
+	// Contents marks a grant of format 4. Decoding clears it.
+	Contents string `json:"contents,omitempty"`
 }
 
 // newGrant returns the grant of a setting whose value has the form of [settings].

@@ -121,11 +121,13 @@ func (p *planner) compareTopic(s *topicStep) {
 	p.projectTopic(s, pruned)
 
 	want := topicSettings(s.after.Attributes, s.after.Tags)
-	diffs := p.withoutManualChanges(s.resource, differences(slices.Concat(keys, pruned), have, want), want)
+	owned := want.only(keys)
+	diffs := p.guardTakeovers(s.resource, differences(slices.Concat(keys, pruned), have, want), owned)
+	diffs = p.withoutManualChanges(s.resource, diffs, want)
 	s.update = updateFor(diffs, s.after.Attributes, s.after.Tags)
 
 	p.addChange(s.resource, diffs)
-	p.claim(s.resource, want.only(keys), left)
+	p.claim(s.resource, owned, left)
 }
 
 // projectTopic updates s.after with the declared attributes and tags, removes the pruned settings, and

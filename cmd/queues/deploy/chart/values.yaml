@@ -54,6 +54,7 @@ backups:
   claimName: ""
 
 # The content of the configuration file; see "queues help config-file". Changes apply without a restart.
+# Give it an "owner" that no other file has.
 config: ""
 
 # Other settings, as the environment variables listed by "queues serve --help". QUEUES_DATA is set to
