@@ -89,9 +89,12 @@ type QueueStats struct {
 	NextToExpire time.Time
 	// Bytes is the size of the stored messages: their bodies and what is stored with
 	// them, such as attributes and IDs, as engine/internal/codec packs it.
-	Bytes    int64
-	Totals   Totals
-	Lifetime LifetimeTotals
+	Bytes int64
+	// PulledBytes is the part of Bytes that belongs to messages that were sent with an [UpstreamOrigin], or to their dead
+	// letters. A redriven message and an archive's copy are new messages, and do not count.
+	PulledBytes int64
+	Totals      Totals
+	Lifetime    LifetimeTotals
 	// Gaps lists the messages that the queue has deleted without archiving them or, if it is an archive, no longer has.
 	// Each partition has its own gaps, so they may overlap.
 	Gaps []Gap

@@ -11,6 +11,7 @@ func addStats(sum *engine.QueueStats, o engine.QueueStats) {
 	sum.Minutes = addPoints(sum.Minutes, inSeconds(sum.Counts), o.Minutes, inSeconds(o.Counts))
 	sum.Counts.Add(o.Counts)
 	sum.Bytes += o.Bytes
+	sum.PulledBytes += o.PulledBytes
 	sum.Totals.Add(o.Totals)
 	sum.Lifetime.Add(o.Lifetime)
 	sum.Gaps = append(sum.Gaps, o.Gaps...)

@@ -104,6 +104,7 @@ func (q *salvagedQueue) begin() {
 	q.state.Count = empty.Count
 	q.state.Lists = empty.Lists
 	q.state.Bytes = empty.Bytes
+	q.state.PulledBytes = empty.PulledBytes
 	q.state.Oldest = empty.Oldest
 	q.state.Parked = empty.Parked
 	q.state.SweepAt = q.state.Committed

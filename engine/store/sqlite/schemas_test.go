@@ -53,6 +53,7 @@ var schemaQueues = map[string]struct {
 	"reduced":     {2, "kept"},
 	"checked":     {3, "tagged"},
 	"timed":       {4, ""},
+	"pulled":      {5, "from-upstream sent"},
 }
 
 // fill uses every feature of the current schema.
@@ -144,6 +145,13 @@ func fill(f *fixture) {
 	processed := f.wantReceiveUpTo(timed, 1, time.Hour, "processed")
 	f.clock.advance(150 * time.Millisecond)
 	f.ack(timed, processed...)
+
+	pulled := create("pulled")
+	send(pulled, 0, "sent")
+	fromUpstream := engine.NewMessage{Message: engine.Message{Body: "from-upstream"}, UpstreamOrigin: &engine.UpstreamOrigin{Sent: f.clock.Now()}}
+	if _, err := f.Send(f.t.Context(), engine.SendParams{Queue: pulled.ID, Messages: []engine.NewMessage{fromUpstream}}); err != nil {
+		f.t.Fatal(err)
+	}
 
 	reduced := create("reduced")
 	send(reduced, 0, "kept")
@@ -364,6 +372,12 @@ func wantOldTotals(f *fixture, version int) {
 	s := f.stats(f.find("counted"))
 	if s.Totals.Sent != 2 || len(s.Minutes) != 2 || s.Minutes[0].Last.Visible != 1 {
 		f.t.Errorf("Stats returned %+v, want one send in each of two minutes", s)
+	}
+
+	if version >= schemaQueues["pulled"].since {
+		if got := f.stats(f.find("pulled")); got.PulledBytes <= 0 || got.PulledBytes >= got.Bytes {
+			f.t.Errorf("Stats returned %d pulled bytes of %d, want the size of one of the two messages", got.PulledBytes, got.Bytes)
+		}
 	}
 
 	if version >= schemaQueues["timed"].since {

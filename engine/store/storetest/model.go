@@ -157,6 +157,8 @@ type modelMessage struct {
 	arrival uint64
 	// source is the queue whose redrive brought it here.
 	source engine.QueueName
+	// isPulled is true if the message came from an upstream, directly or as a dead letter of another queue.
+	isPulled bool
 	// lastError is what the last edit has set, here or before a redrive.
 	lastError string
 	// batch identifies dead letters that arrived together in unspecified order. It is the first of their

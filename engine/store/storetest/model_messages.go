@@ -108,6 +108,7 @@ func (q *modelQueue) inherit(msg *modelMessage, h *engine.UpstreamOrigin) {
 	if h == nil {
 		return
 	}
+	msg.isPulled = true
 	msg.sentShown = h.Sent
 	msg.source = h.Source
 	if h.Receives > 0 {

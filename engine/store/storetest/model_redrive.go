@@ -44,6 +44,7 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 		letter.first = msg.first
 		letter.source = q.Name
 		letter.lastError = msg.lastError
+		letter.isPulled = msg.isPulled
 		letter.due = now
 		letter.size = msg.size
 

@@ -30,6 +30,15 @@ func (q *modelQueue) measure() (c engine.Counts, bytes int64) {
 	return c, bytes
 }
 
+func (q *modelQueue) pulledBytes() (bytes int64) {
+	for _, msg := range q.messages {
+		if msg.isPulled {
+			bytes += msg.size
+		}
+	}
+	return bytes
+}
+
 // record adds a finished call to a queue's totals and to its current minute.
 func (d *modelData) record(q *modelQueue) {
 	s := &q.stats
@@ -43,6 +52,7 @@ func (d *modelData) record(q *modelQueue) {
 	}
 
 	s.Counts, s.Bytes = q.measure()
+	s.PulledBytes = q.pulledBytes()
 	isQuiet := did == engine.Totals{} && s.Counts == before
 	if !isQuiet || q.marks != 0 {
 		q.addPoint(d.latest, before, did)

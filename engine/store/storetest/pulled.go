@@ -19,6 +19,8 @@ func pulledTests() []test {
 		{"DuplicateIsOnlyARetryOrARepeat", testPulledDuplicateIsOnlyARetryOrARepeat},
 		{"History", testPulledHistory},
 		{"HistoryOfADeadLetter", testPulledHistoryOfADeadLetter},
+		{"BytesFollowDeadLetters", testPulledBytesFollowDeadLetters},
+		{"BytesEndWithTheirMessages", testPulledBytesEndWithTheirMessages},
 	}
 }
 
@@ -229,4 +231,62 @@ func testPulledHistoryOfADeadLetter(t testing.TB, e *env) {
 	if err != nil || tasks[0].Failure != engine.SourceUnknown {
 		t.Fatalf("ListMoves returned %+v, %v; want a task that fails at the message without a source", tasks, err)
 	}
+}
+
+// pullOne stores a pulled message in a queue, and returns by how much that queue has grown.
+func (e *env) pullOne(q *engine.Queue, body string) int64 {
+	e.t.Helper()
+	before := e.statsOf(q).Bytes
+	e.sendAll(q, engine.NewMessage{Message: engine.Message{Body: body}, UpstreamOrigin: &engine.UpstreamOrigin{Sent: e.clock.Now()}})
+	return e.statsOf(q).Bytes - before
+}
+
+func (e *env) wantPulledBytes(q *engine.Queue, want int64) {
+	e.t.Helper()
+	if got := e.statsOf(q).PulledBytes; got != want {
+		e.t.Fatalf("%s has %d pulled bytes, want %d", q.Name.Name, got, want)
+	}
+}
+
+func testPulledBytesFollowDeadLetters(t testing.TB, e *env) {
+	q, dead := e.createWithDLQ("q", "dead")
+	size := e.pullOne(q, "pulled")
+	e.send(q, "sent")
+	e.wantPulledBytes(q, size)
+
+	e.wantReceiveFor(q, 0, "pulled sent")
+	e.wantReceive(q, "")
+	e.wantPulledBytes(q, 0)
+	e.wantPulledBytes(dead, size)
+
+	if _, err := e.store.StartMove(t.Context(), engine.StartMoveParams{Source: dead.ID}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := e.store.Move(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	e.wantCounts(q, counts{Visible: 2})
+	e.wantPulledBytes(q, 0)
+	e.wantPulledBytes(dead, 0)
+}
+
+func testPulledBytesEndWithTheirMessages(_ testing.TB, e *env) {
+	q, archive := e.createWithArchive()
+	e.pullOne(q, "deleted")
+	deleted := e.wantReceive(q, "deleted")
+	size := e.pullOne(q, "expires")
+	e.ackAll(q, deleted)
+	e.wantPulledBytes(q, size)
+	e.wantCounts(archive, counts{Visible: 1})
+	e.wantPulledBytes(archive, 0)
+
+	e.clock.Advance(q.Retention / 2)
+	e.send(q, "a-longer-message-that-stays")
+	e.clock.Advance(q.Retention/2 + time.Second)
+	e.wantReceive(q, "a-longer-message-that-stays")
+	e.wantPulledBytes(q, 0)
+
+	e.pullOne(q, "purged")
+	e.purge(q)
+	e.wantPulledBytes(q, 0)
 }

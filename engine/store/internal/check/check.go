@@ -277,6 +277,10 @@ func (c *Checker) compare(q *queue) {
 	if st.Bytes != rows.Bytes {
 		c.Report("bytes that differ from the rows", "queue %s counts %d, has %d", q.name, st.Bytes, rows.Bytes)
 	}
+	// A message with a corrupt origin stays counted, even after its removal.
+	if st.PulledBytes < rows.PulledBytes || st.PulledBytes > st.Bytes {
+		c.Report("pulled bytes that differ from the rows", "queue %s counts %d, has %d", q.name, st.PulledBytes, rows.PulledBytes)
+	}
 	if st.Oldest > rows.Oldest {
 		c.Report("message is older than the queue's recorded oldest message", "queue %s", q.name)
 	}

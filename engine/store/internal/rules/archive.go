@@ -45,6 +45,7 @@ func (q *Queue) copyTo(archive *Queue, deleted []*Message) {
 		origin := m.history()
 		origin.Source = q.Name
 		origin.Sent = m.sentTimestamp()
+		origin.IsPulled = false // an archive has its own size
 		kept := &Message{
 			Sent:       archive.now,
 			Group:      m.Group,

@@ -138,6 +138,7 @@ func (q *Queue) insert(m *Message, delay time.Duration) {
 	q.rows.contentBytes += len(m.Meta) + len(m.Body) + len(m.lastError())
 
 	q.State.Bytes += m.Bytes()
+	q.State.PulledBytes += m.pulledBytes()
 	q.State.Oldest = min(q.State.Oldest, m.Sent)
 }
 
@@ -148,6 +149,8 @@ func (q *Queue) remove(m *Message) {
 	q.rows.inAllLists((*list).remove, m)
 	m.gone = true
 	q.State.Bytes -= m.Bytes()
+	// A corrupt origin no longer says that its message was pulled, and must not leave its bytes counted forever.
+	q.State.PulledBytes = max(0, min(q.State.PulledBytes-m.pulledBytes(), q.State.Bytes))
 	q.setOrphaned(m.Large, true)
 
 	freesInFlightSlot := m.Place == InFlight

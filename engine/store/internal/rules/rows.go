@@ -87,7 +87,7 @@ type Message struct {
 	// SavedBytes is how many bytes shorter Body is because it is compressed, or zero; see [codec.CompressBody].
 	SavedBytes int
 	Group      Key
-	// Origin is nil unless the message is a dead letter, shows another send time than Sent, or has a last error.
+	// Origin is nil unless the message is a dead letter, was pulled, shows another send time than Sent, or has a last error.
 	Origin *Origin
 	// DataKey, Large.ID and Large.Bytes are decoded from the start of Meta; see [codec.DecodeHead].
 	DataKey engine.KeyID
@@ -116,6 +116,14 @@ func (m *Message) Bytes() int64 {
 		return m.Size + m.Large.Bytes
 	}
 	return m.Size
+}
+
+// pulledBytes returns what the message adds to [State].PulledBytes.
+func (m *Message) pulledBytes() int64 {
+	if m.Origin == nil || !m.Origin.IsPulled {
+		return 0
+	}
+	return m.Bytes()
 }
 
 // IsAged reports whether the message was sent before it arrived in this queue, which puts it in
@@ -284,6 +292,8 @@ type Origin struct {
 	Sent Time
 	// LastError is the error of the last failed delivery; see [engine.Peeked].
 	LastError string
+	// IsPulled is true for a message that was pulled from an upstream, and for its dead letter.
+	IsPulled bool
 }
 
 // originOf converts a message's upstream history to an Origin. It returns nil if h is nil.
@@ -291,7 +301,7 @@ func originOf(h *engine.UpstreamOrigin) *Origin {
 	if h == nil {
 		return nil
 	}
-	o := &Origin{Source: h.Source, Sent: TimeOf(h.Sent)}
+	o := &Origin{Source: h.Source, Sent: TimeOf(h.Sent), IsPulled: true}
 	if h.Receives > 0 {
 		o.Receives = int64(h.Receives)
 		o.FirstReceived = TimeOf(h.FirstReceived)
@@ -317,10 +327,18 @@ func (o *Origin) Encode() []byte {
 
 	b = appendNumbers(b, int64(o.Sent))
 	b = appendText(b, o.LastError)
-	return appendNumbers(b, originChecksum(b))
+	return appendNumbers(b, originChecksum(b, o.IsPulled))
 }
 
-func originChecksum(b []byte) int64 { return int64(crc32.ChecksumIEEE(b)) }
+// originChecksum is inverted for a pulled message. That is how format 5 stores IsPulled, because a field after the
+// checksum could change unnoticed.
+func originChecksum(b []byte, isPulled bool) int64 {
+	sum := crc32.ChecksumIEEE(b)
+	if isPulled {
+		sum = ^sum
+	}
+	return int64(sum)
+}
 
 // DecodeOrigin reads what [Origin.Encode] wrote. An origin from format 1 has no checksum, and ends before its last
 // fields if they are zero.
@@ -341,8 +359,12 @@ func DecodeOrigin(b []byte) (*Origin, error) {
 	if len(d.rest) > 0 {
 		o.LastError = d.text()
 	}
-	if covered := b[:len(b)-len(d.rest)]; len(d.rest) > 0 && d.number() != originChecksum(covered) {
-		return nil, ErrOrigin
+	if covered := b[:len(b)-len(d.rest)]; len(d.rest) > 0 {
+		sum := d.number()
+		o.IsPulled = sum != originChecksum(covered, false)
+		if sum != originChecksum(covered, o.IsPulled) {
+			return nil, ErrOrigin
+		}
 	}
 
 	if d.failed {

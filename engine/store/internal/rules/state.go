@@ -28,6 +28,8 @@ type State struct {
 	// RenewedID is the first message ID after the last database rollback, or zero; see [Queue.SkipLostIDs].
 	RenewedID ID
 	Bytes     int64
+	// PulledBytes is the part of Bytes whose messages have [Origin].IsPulled.
+	PulledBytes int64
 	// Count is the number of messages in each [Place].
 	Count [places]int64
 	// Lists has the extent of each of the queue's own lists.
@@ -142,6 +144,7 @@ func (s *State) Tally(m *Message, kind engine.Kind) {
 	id := int64(m.ID)
 	s.Count[m.Place]++
 	s.Bytes += m.Bytes()
+	s.PulledBytes += m.pulledBytes()
 	s.Oldest = min(s.Oldest, m.Sent)
 	s.Lists[AllList].Include(id)
 	if m.IsAged() {
@@ -190,6 +193,10 @@ func (s *State) eachNumber(pending *int64, visit func(*int64)) {
 // begins with it.
 const gapsMarker = "\x80\x00"
 
+// pulledMarker precedes PulledBytes, which format 5 added, unless that is zero. It follows any gaps, and is a longer
+// spelling of one.
+const pulledMarker = "\x81\x00"
+
 // Encode serializes the queue's state for storage. [DecodeState] is its inverse.
 func (s *State) Encode() []byte {
 	var pending int64
@@ -199,6 +206,9 @@ func (s *State) Encode() []byte {
 	b := make([]byte, 0, 256)
 	if s.Gaps != "" {
 		b = appendText(append(b, gapsMarker...), s.Gaps)
+	}
+	if s.PulledBytes != 0 {
+		b = appendNumbers(append(b, pulledMarker...), s.PulledBytes)
 	}
 	s.eachNumber(&pending, func(n *int64) { b = appendNumbers(b, *n) })
 	return s.Ledger.Append(appendText(b, s.Parked))
@@ -212,6 +222,10 @@ func DecodeState(b []byte) (State, error) {
 	d := decoder{rest: b}
 	if hasGaps {
 		s.Gaps = d.text()
+	}
+	if rest, hasPulled := bytes.CutPrefix(d.rest, []byte(pulledMarker)); hasPulled {
+		d.rest = rest
+		s.PulledBytes = d.number()
 	}
 	s.eachNumber(&pending, func(n *int64) { *n = d.number() })
 	s.DeadLettersPending = pending != 0

@@ -79,6 +79,36 @@ func TestStoredParkings(t *testing.T) {
 	}
 }
 
+func TestStoredStateWithPulledBytes(t *testing.T) {
+	want, err := DecodeState([]byte(storedState))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want.PulledBytes = 300
+
+	for gaps, stored := range map[string]string{"": "\x81\x00\xac\x02" + storedState, "g": "\x80\x00\x01g\x81\x00\xac\x02" + storedState} {
+		want.Gaps = gaps
+		if got, err := DecodeState([]byte(stored)); err != nil || got != want {
+			t.Errorf("DecodeState(%q) = %+v, %v; want %+v", stored, got, err, want)
+		}
+		if got := string(want.Encode()); got != stored {
+			t.Errorf("Encode = %q, want %q", got, stored)
+		}
+	}
+}
+
+func TestStoredOriginOfAPulledMessage(t *testing.T) {
+	const stored = originInFormat1 + "\x00\x00" + "\xe7\xf1\xc4\xb5\x06" // the checksum of storedOrigin, inverted
+
+	got, err := DecodeOrigin([]byte(stored))
+	if err != nil || !got.IsPulled {
+		t.Fatalf("DecodeOrigin(%q) = %+v, %v; want the origin of a pulled message", stored, got, err)
+	}
+	if again := string(got.Encode()); again != stored {
+		t.Errorf("Encode = %q, want %q", again, stored)
+	}
+}
+
 func TestStoredOrigin(t *testing.T) {
 	want := Origin{
 		Source:        engine.QueueName{Namespace: engine.Namespace{Account: "account", Region: "region"}, Name: "name"},

@@ -226,6 +226,7 @@ func (s *State) Stats(oldest []*Query, agesFrom Time) engine.QueueStats {
 	stats := engine.QueueStats{
 		Counts:      s.Counts(),
 		Bytes:       s.Bytes,
+		PulledBytes: s.PulledBytes,
 		Totals:      s.Ledger.Totals,
 		Lifetime:    s.Lifetime,
 		LastPurge:   s.Purged.UTC(),
