@@ -24,11 +24,12 @@ const (
 
 var liftKeys = []string{"type", "worker", "fifo", "delay", "maxRetries", "batchSize", "maxBatchingWindow", "maxConcurrency", "extensions"}
 
-// addConstruct adds the resources of one of Lift's constructs.
-func (s *service) addConstruct(stack string, key, construct *yaml.Node) {
+// addConstruct adds the resources of one of Lift's constructs. The names of functions begin with stack, and the
+// names of queues with stackName, which provider.stackName can change.
+func (s *service) addConstruct(stack, stackName string, key, construct *yaml.Node) {
 	switch kind := configfile.Text(construct, "type"); {
 	case kind == "queue":
-		s.addQueueConstruct(stack, key, construct)
+		s.addQueueConstruct(stack, stackName, key, construct)
 	case kind == liftStorage && s.ReadsTablesAndBuckets:
 		set(s.resources, constructID(key.Value, "bucket"), typed(bucketType, mapping(key)))
 	case kind == liftDatabase && s.ReadsTablesAndBuckets:
@@ -44,19 +45,25 @@ func (s *service) addConstruct(stack string, key, construct *yaml.Node) {
 }
 
 // addQueueConstruct adds what Lift deploys for a queue: the queue, its dead-letter queue and its worker.
-func (s *service) addQueueConstruct(stack string, key, construct *yaml.Node) {
+func (s *service) addQueueConstruct(stack, stackName string, key, construct *yaml.Node) {
 	for field := range configfile.Fields(construct) {
 		if !slices.Contains(liftKeys, field.Value) {
 			s.Note(s.at(field), "skipped %s of the construct %s", field.Value, key.Value)
 		}
 	}
 
-	s.addConstructQueues(stack, key, construct)
-	s.addConstructWorker(stack, key, construct)
+	worker, ok := s.constructWorker(stack, key, construct)
+	if !ok {
+		s.addConstructQueues(stackName, key, construct, unknown(key, "it is computed from the timeout of the skipped worker"))
+		return
+	}
+
+	s.addConstructQueues(stackName, key, construct, constructVisibility(key, construct, worker.definition))
+	set(worker.events, "the construct "+key.Value, typed("SQS", s.constructEvent(key, construct)))
 }
 
-func (s *service) addConstructQueues(stack string, key, construct *yaml.Node) {
-	name := stack + "-" + key.Value
+func (s *service) addConstructQueues(stackName string, key, construct, visibility *yaml.Node) {
+	name := stackName + "-" + key.Value
 	var suffix string
 	var fifo *yaml.Node
 	if configfile.Text(construct, "fifo") == "true" {
@@ -76,15 +83,16 @@ func (s *service) addConstructQueues(stack string, key, construct *yaml.Node) {
 	set(queue, "FifoQueue", fifo)
 	set(queue, "ContentBasedDeduplication", fifo)
 	set(queue, "DelaySeconds", configfile.Field(construct, "delay"))
-	set(queue, "VisibilityTimeout", constructVisibility(key, construct))
+	set(queue, "VisibilityTimeout", visibility)
 	set(queue, "RedrivePolicy", redrive)
 	set(s.resources, constructID(key.Value, "queue"), typed("AWS::SQS::Queue", queue))
 }
 
-func constructVisibility(key, construct *yaml.Node) *yaml.Node {
+// constructVisibility returns the visibility timeout of a construct's queue. Lift ignores provider.timeout.
+func constructVisibility(key, construct, worker *yaml.Node) *yaml.Node {
 	const reason = "it is computed from the worker's timeout and maxBatchingWindow, which must be numbers"
 
-	timeout, err := strconv.Atoi(cmp.Or(configfile.Text(construct, "worker", "timeout"), defaultTimeout))
+	timeout, err := strconv.Atoi(cmp.Or(configfile.Text(worker, "timeout"), defaultTimeout))
 	if err != nil {
 		return unknown(key, reason)
 	}
@@ -97,22 +105,30 @@ func constructVisibility(key, construct *yaml.Node) *yaml.Node {
 	return scalar(key, strconv.Itoa(liftTimeoutsInvisible*timeout+window))
 }
 
-func (s *service) addConstructWorker(stack string, key, construct *yaml.Node) {
-	worker := configfile.Field(construct, "worker")
-	if worker == nil || worker.Kind != yaml.MappingNode {
-		s.Note(s.at(key), "skipped the worker of the construct %s: only a worker that is defined inline is supported", key.Value)
-		return
+// constructWorker returns the function that a construct names, or adds the function that the construct defines. It
+// reports a worker that cannot be found.
+func (s *service) constructWorker(stack string, key, construct *yaml.Node) (_ addedFunction, ok bool) {
+	name := configfile.Text(construct, "worker")
+	if inline := configfile.Field(construct, "worker"); inline != nil && inline.Kind == yaml.MappingNode {
+		name = key.Value + "Worker"
+		s.addFunction(stack, scalar(key, name), inline)
 	}
 
+	worker, ok := s.functions[name]
+	if !ok {
+		s.Note(s.at(key), "skipped the worker of the construct %s: worker must define a function, or name one of the service's functions", key.Value)
+	}
+	return worker, ok
+}
+
+// constructEvent returns the properties of the SAM event that connects a construct's queue to its worker.
+func (s *service) constructEvent(key, construct *yaml.Node) *yaml.Node {
 	event := singleField("arn", s.constructVariable(key, key.Value+".queueArn"))
 	set(event, "batchSize", cmp.Or(configfile.Field(construct, "batchSize"), scalar(key, liftBatchSize)))
 	set(event, "maximumBatchingWindow", configfile.Field(construct, "maxBatchingWindow"))
 	set(event, "maximumConcurrency", configfile.Field(construct, "maxConcurrency"))
 	set(event, "functionResponseType", scalar(key, "ReportBatchItemFailures"))
-
-	function := singleField("events", list(key, singleField("sqs", event)))
-	function.Content = append(function.Content, worker.Content...)
-	s.addFunction(stack, scalar(key, key.Value+"Worker"), function)
+	return s.sqsEvent(event)
 }
 
 // constructID returns the logical ID of a construct's "queue", "dlq", "table" or "bucket".

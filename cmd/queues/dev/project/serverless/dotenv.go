@@ -3,6 +3,7 @@ package serverless
 import (
 	"maps"
 	"regexp"
+	"strings"
 
 	"go.yaml.in/yaml/v4"
 
@@ -25,6 +26,7 @@ func (s *service) readDotEnv() (stage string) {
 
 	top := draft.Place{File: s.path}
 	isVersion3 := version3.MatchString(configfile.Text(s.root, "frameworkVersion"))
+	s.expandsDotEnv = isVersion3
 	s.dotEnv = s.ReadVariables(top.Beside(".env"), isVersion3)
 	stage = s.stage()
 
@@ -35,4 +37,25 @@ func (s *service) readDotEnv() (stage string) {
 		maps.Copy(s.dotEnv, ofStage)
 	}
 	return stage
+}
+
+// bareReference matches $NAME, and captures the name.
+var bareReference = regexp.MustCompile(`\$(\w+)`)
+
+// fromDotEnv returns a variable of the .env files. It warns if the value is left literal but seems to be written for
+// expansion, because the file does not say whether Serverless 4 deploys it, or the fork osls 4, which expands it.
+func (s *service) fromDotEnv(at *yaml.Node, name string) (value string, isSet bool) {
+	value, isSet = s.dotEnv[name]
+
+	hasReference := strings.Contains(value, "${") || strings.Contains(value, `\$`)
+	for _, match := range bareReference.FindAllStringSubmatch(value, -1) {
+		_, isVariable := s.dotEnv[match[1]] // otherwise the value is probably a password
+		hasReference = hasReference || isVariable
+	}
+
+	if hasReference && !s.expandsDotEnv {
+		s.Note(s.at(at), "the $ in the .env variable %s stays literal, as in Serverless 4, but osls and Serverless 3 expand it: "+
+			"with those, write the value without references, or set it in your shell with --trust", name)
+	}
+	return value, isSet
 }

@@ -19,6 +19,14 @@ const (
 	defaultRuntime = "nodejs"
 )
 
+// addedFunction is a function that is in the template.
+type addedFunction struct {
+	// definition is the function as the file declares it.
+	definition *yaml.Node
+	// events is the property Events of its resource.
+	events *yaml.Node
+}
+
 // addFunction adds a function to the template as an AWS::Serverless::Function, under the logical ID that
 // the framework would use.
 func (s *service) addFunction(stack string, key, function *yaml.Node) {
@@ -44,7 +52,8 @@ func (s *service) addFunction(stack string, key, function *yaml.Node) {
 	functionVariables := optional(configfile.Field(function, "environment"))
 	variables := s.merged(list(key, providerVariables, functionVariables))
 	set(properties, "Environment", singleField("Variables", variables))
-	set(properties, "Events", s.events(key, configfile.Field(function, "events")))
+	events := s.events(key, configfile.Field(function, "events"))
+	set(properties, "Events", events)
 	set(properties, "EventInvokeConfig", invokeConfig(function))
 	set(properties, "DeadLetterQueue", singleField("TargetArn", configfile.Field(function, "onError")))
 
@@ -52,6 +61,7 @@ func (s *service) addFunction(stack string, key, function *yaml.Node) {
 	set(resource, "Condition", configfile.Field(function, "condition"))
 	set(resource, "Metadata", singleField("BuildMethod", scalar(key, method)))
 	set(s.resources, logicalID(key.Value, "LambdaFunction"), resource)
+	s.functions[key.Value] = addedFunction{definition: function, events: events}
 }
 
 func (s *service) addLayer(key, layer *yaml.Node) {

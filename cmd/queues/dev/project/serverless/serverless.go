@@ -31,6 +31,10 @@ type service struct {
 	used map[string]bool
 	// dotEnv has the variables of the .env files.
 	dotEnv map[string]string
+	// expandsDotEnv is whether the references in those variables have been replaced.
+	expandsDotEnv bool
+	// functions has the functions that have been added, by their keys in the file.
+	functions map[string]addedFunction
 	// resources is the mapping Resources of the template.
 	resources *yaml.Node
 	// hasBundler is whether the framework or a plugin bundles the service's JavaScript.
@@ -42,6 +46,7 @@ type service struct {
 func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 	s := &service{Draft: d, path: path, root: d.ParseYAML(path, data), options: options}
 	s.used = map[string]bool{"stage": true, "region": true}
+	s.functions = map[string]addedFunction{}
 	if s.root == nil {
 		return
 	}
@@ -59,6 +64,7 @@ func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 	d.Home.Region = cmp.Or(options["region"], s.text("provider", "region"))
 	d.Region = cmp.Or(d.Home.Region, d.Region)
 	stack := s.name() + "-" + stage
+	stackName := cmp.Or(s.text("provider", "stackName"), stack)
 
 	template := s.template()
 	s.resources = configfile.Field(template, "Resources")
@@ -66,14 +72,13 @@ func Read(d *draft.Draft, path string, data []byte, options map[string]string) {
 		s.addFunction(stack, name, function)
 	}
 	for name, construct := range configfile.Fields(s.merged(s.section("constructs"))) {
-		s.addConstruct(stack, name, construct)
+		s.addConstruct(stack, stackName, name, construct)
 	}
 	for name, layer := range configfile.Fields(s.merged(s.section("layers"))) {
 		s.addLayer(name, layer)
 	}
 	s.extendAll()
 
-	stackName := cmp.Or(s.text("provider", "stackName"), stack)
 	usedParameters := cloudformation.ReadService(d, path, template, stackName, options)
 	maps.Copy(s.used, usedParameters)
 	for name := range options {

@@ -243,7 +243,7 @@ func (s *service) parameter(name string) *yaml.Node {
 func (s *service) variable(at *yaml.Node, name string) *yaml.Node {
 	value, isSet := s.LookupEnv(name)
 	if !isSet {
-		value, isSet = s.dotEnv[name]
+		value, isSet = s.fromDotEnv(at, name)
 	}
 	if !isSet {
 		return nil

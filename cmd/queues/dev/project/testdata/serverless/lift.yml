@@ -34,6 +34,7 @@ functions:
       - sns: paid
       - sqs: ${construct:mails.dlqArn}
         batchSize: 2
+  report: {handler: report.run, timeout: 8}
 resources:
   extensions:
     SNSTopicPaid: {Properties: {DisplayName: Paid}}
