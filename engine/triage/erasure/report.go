@@ -206,7 +206,8 @@ func (f *finding) remains() (texts []string) {
 	add(f.InFlight, "%s in flight in %s.")
 
 	if f.Unsearched > 0 {
-		text := fmt.Sprintf("In %s, %s could not be searched, because the body is over 1 MiB or unreadable, or may have the value but is not valid JSON.", name, messages(f.Unsearched))
+		text := fmt.Sprintf("In %s, %s could not be searched, because the body has the value but is not valid JSON, "+
+			"or is binary, encoded binary data, over 1 MiB or unreadable.", name, messages(f.Unsearched))
 		if !f.IsTopic {
 			text += fmt.Sprintf(" The first has the ID %d.", f.FirstUnsearched)
 		}

@@ -8,35 +8,26 @@ import (
 	"encoding/hex"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode"
 
 	"queues/engine"
 )
 
-const (
-	// minOpaque is the length from which a text without padding is taken for base64. Most IDs are shorter.
-	minOpaque = 40
-	// maxDigest is the length of SHA-512 in hex.
-	maxDigest = 128
-)
-
-// suspect marks the body as incomplete if a text that is not valid JSON may have a field all the same, as a truncated
-// body, Python's NaN or XML does. That is the case if the text has one of the values and the last key of the path.
+// suspect marks the body as incomplete if a text that is not valid JSON has one of the values, as CSV, XML or a
+// truncated body can.
 func (d *decoder) suspect(text, path string, values []string, depth int) {
 	key := path[strings.LastIndex(path, ".")+1:]
-	if _, err := strconv.Atoi(key); err == nil {
-		key = "[" // an index is not written
-	}
-
-	mayHaveField := func(content string) bool {
-		if isSerialized(content) { // it may have no keys, and any byte can be next to a value
+	hasValue := func(content string) bool {
+		if isSerialized(content) { // any byte can be next to a value
 			return slices.ContainsFunc(values, func(value string) bool { return strings.Contains(content, value) })
 		}
-		return Mentions(content, values) && (strings.Contains(content, key) || Mentions(content, []string{key}))
+
+		// IDs and paths are valid base64 too, and their bytes have a short value by chance.
+		isText := len(content) >= minBase64 && engine.IsText(content)
+		return (content == text || isText || strings.Contains(content, key)) && Mentions(content, values)
 	}
-	if mayHaveField(text) || d.salvage(text, values, depth, mayHaveField) {
+
+	if hasValue(text) || d.salvage(text, values, depth, hasValue) {
 		d.incomplete = true
 	}
 }
@@ -44,11 +35,9 @@ func (d *decoder) suspect(text, path string, values []string, depth int) {
 // salvage decodes the base64 and hex in a text as far as they are intact, and reports whether match accepts any of the
 // contents. It marks the body as incomplete if most of the text is encoded, and the values could be hidden there.
 func (d *decoder) salvage(text string, values []string, depth int, match func(content string) bool) bool {
-	isSeparator := func(r rune) bool { return !isAlphanumeric(r) && !strings.ContainsRune("+/-_\\\r\n", r) }
-	hidden, isEncoded := 0, false // ciphertext can have several parts
-	for run := range strings.FieldsFuncSeq(text, isSeparator) {
-		isMost := len(run) > len(text)/2
-		if len(run) < minBase64Text && !isMost {
+	hidden := 0 // ciphertext can have several parts
+	for run := range strings.FieldsFuncSeq(text, endsRun) {
+		if len(run) < minBase64Text && len(run) <= len(text)/2 {
 			continue
 		}
 
@@ -59,16 +48,17 @@ func (d *decoder) salvage(text string, values []string, depth int, match func(co
 		if match(content) || len(content) >= minBase64Text && d.salvage(content, values, depth+1, match) {
 			return true
 		}
-
 		if !isIntact || mayHide(content, values) {
 			hidden += len(run)
-			isEncoded = isEncoded || looksEncoded(run, isMost && strings.Contains(text, run+"="))
 		}
 	}
 
-	d.incomplete = d.incomplete || isEncoded && hidden > len(text)/2
+	d.incomplete = d.incomplete || hidden > len(text)/2 && !isOrdinary(text)
 	return false
 }
+
+// endsRun reports whether r cannot be a part of base64, with its line breaks and escapes.
+func endsRun(r rune) bool { return !isAlphanumeric(r) && !strings.ContainsRune("+/-_\\\r\n", r) }
 
 // mayHide reports whether decoded bytes could have one of the values without its text. Nothing parses a pickle or
 // MessagePack, so they could.
@@ -77,19 +67,6 @@ func mayHide(content string, values []string) bool {
 		return slices.ContainsFunc(values, func(value string) bool { return mayHaveInBinary(content, value) })
 	}
 	return !engine.IsText(content)
-}
-
-// looksEncoded reports whether a run of the characters of base64 is unlikely to be a word, an ID, a digest or a path.
-func looksEncoded(run string, isPadded bool) bool {
-	capitals := 0
-	for _, r := range run {
-		if unicode.IsUpper(r) {
-			capitals++
-		}
-	}
-
-	hasBothCases := capitals >= len(run)/8 && capitals > 0 && strings.ContainsFunc(run, unicode.IsLower)
-	return len(run) > maxDigest || hasBothCases && (len(run) >= minOpaque || isPadded && len(run)%4 >= 2)
 }
 
 // toStandardBase64 also removes the escapes that base64 can have in a JSON string.
