@@ -53,11 +53,11 @@ func (r *attributeReader) checkPolicy(value string) (parsedPolicy, *protocol.Err
 		return parsed, err
 	}
 
-	// A policy must compile to be enforced.
+	// A policy must compile to be enforced. Terraform would retry the text of badAttribute for minutes.
 	if r.enforcePolicies {
 		compiled, err := policy.CompileQueue(parsed.document)
 		if err != nil {
-			return parsed, causedBy(err, badAttribute(attrPolicy))
+			return parsed, sqs.InvalidAttributeValue.New("This server cannot enforce the policy: " + clip(err.Error()))
 		}
 		if r.service != nil { // an import reports no warnings
 			warnings := compiled.Warnings(auth.StatedKeys(r.service.engine))

@@ -71,8 +71,11 @@ func (a *attributeChange) readUnsupportedPolicy(name, value string) (string, err
 	switch {
 	case value == "" || string(compact) == "{}":
 		return "", nil
+	case !a.Lenient && name == attrDataProtection:
+		return "", unsupported(name + ` Reason: this server does not inspect messages, so remove the attribute. "queues dev" accepts it without effect`)
 	case !a.Lenient:
-		return "", rejection(name + ` Reason: this server does not archive, replay or inspect messages. "queues dev" accepts the attribute without effect`)
+		return "", unsupported(name + ` Reason: this server archives and replays the messages of queues, but not of topics. ` +
+			`Remove the attribute, and give the subscribed queues an archive, as "queues help archives" shows. "queues dev" accepts the attribute without effect`)
 	case !isJSON || len(compact) > maxStoredPolicy:
 		return "", rejection(name)
 	}

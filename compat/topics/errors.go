@@ -34,7 +34,7 @@ var translations = map[engine.Code]translation{
 	engine.TopicNotFound:             {kind: sns.TopicNotFound},
 	engine.TopicSubscriptionNotFound: {kind: sns.SubscriptionNotFound},
 	engine.InvalidTopic:              {sns.InvalidParameter, "Invalid parameter: "},
-	engine.StrictViolation:           {sns.ValidationError, "Invalid parameter: "}, // Terraform would retry InvalidParameter for minutes
+	engine.StrictViolation:           {sns.ValidationError, "Invalid parameter: "}, // as for [unsupported]
 	engine.RegionNotAllowed:          {sns.InvalidParameter, "Invalid parameter: "},
 	engine.MessageTooLong:            {sns.InvalidParameter, "Invalid parameter: Message too long: "},
 	engine.TooManyQueues:             {sns.TopicLimitExceeded, "Topics and their HTTP and function subscriptions count as queues, and "},
@@ -124,6 +124,10 @@ func rejectionToWireError(prefix string, err error) error {
 	}
 	return err
 }
+
+// unsupported returns the error for an attribute that AWS may accept, but this server does not. It is not an
+// InvalidParameter, because Terraform retries that code of SetTopicAttributes for minutes.
+func unsupported(text string) error { return sns.ValidationError.New("Invalid parameter: " + text) }
 
 // attributesPrefix is the prefix of errors about a value in the Attributes parameter.
 const attributesPrefix = "Attributes Reason: "

@@ -54,11 +54,19 @@ func (a *attributeChange) readPolicy(value string) (string, error) {
 	if a.HasAuthorizer { // a policy must compile to be enforced
 		compiled, err := policy.CompileQueue(compact)
 		if err != nil {
-			return "", rejection("Policy Error: " + clip(err.Error()))
+			return "", compileError(compact, err)
 		}
 		a.warning = strings.Join(compiled.Warnings(a.IsStated), "; ")
 	}
 	return compact, nil
+}
+
+// compileError returns the error for a policy that does not compile. AWS rejects a malformed policy too.
+func compileError(document string, err error) error {
+	if _, malformed := policy.Parse(document); malformed != nil {
+		return rejection("Policy Error: " + clip(err.Error()))
+	}
+	return unsupported("Policy Error: this server cannot enforce the policy: " + clip(err.Error()))
 }
 
 // countPrincipals adds up the principals of a policy's statements.

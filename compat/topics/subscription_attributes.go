@@ -33,7 +33,7 @@ func (s *subscriptionChange) setAll(given map[string]string) error {
 	return setAll(given, s.set)
 }
 
-// set validates one attribute and stores its normalized value. Any error is a rejection.
+// set validates one attribute and stores its normalized value. Any error is a rejection, or is from [unsupported].
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_SetSubscriptionAttributes.html
 func (s *subscriptionChange) set(name, value string) error {

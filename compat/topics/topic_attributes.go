@@ -27,7 +27,7 @@ const maxDisplayName = 100
 var feedbackAttribute = regexp.MustCompile(`^(HTTP|SQS|Lambda|Firehose|Application)(SuccessFeedbackRoleArn|FailureFeedbackRoleArn|SuccessFeedbackSampleRate)$`)
 
 // setTopicAttribute validates one topic attribute and stores its normalized value. Any error is a rejection,
-// except for the wire error about another account's role.
+// except for the wire errors about another account's role and from [unsupported].
 //
 // https://docs.aws.amazon.com/sns/latest/api/API_SetTopicAttributes.html
 func (a *attributeChange) setTopicAttribute(name, value string) error {

@@ -95,13 +95,13 @@ func TestDifferenceNoArchiveOrDataProtection(t *testing.T) {
 
 	s.Run("ProductionServerRejectsPolicies", func(t *testing.T, e *Env) {
 		topic := e.CreateFIFOTopic(t, nil)
-		for _, name := range []string{"ArchivePolicy", "DataProtectionPolicy"} {
+		for name, advice := range map[string]string{"ArchivePolicy": "queues help archives", "DataProtectionPolicy": "remove the attribute"} {
 			_, err := e.SNS.SetTopicAttributes(t.Context(), &sns.SetTopicAttributesInput{TopicArn: &topic.ARN, AttributeName: &name, AttributeValue: new(policy)})
-			e.WantError(t, err, invalidParameter(name+" Reason: this server does not archive…"))
+			e.WantError(t, err, Error{Code: ValidationError, Text: "…" + advice + "…"}) // Terraform would retry InvalidParameter
 		}
 
 		_, err := e.SNS.CreateTopic(t.Context(), &sns.CreateTopicInput{Name: new("t"), DataProtectionPolicy: new(policy)})
-		e.WantError(t, err, Error{Code: InvalidParameter})
+		e.WantError(t, err, Error{Code: ValidationError})
 
 		_, subscription := e.SubscribeNewQueue(t, topic, nil)
 		_, err = e.SNS.SetSubscriptionAttributes(t.Context(), &sns.SetSubscriptionAttributesInput{
@@ -109,7 +109,7 @@ func TestDifferenceNoArchiveOrDataProtection(t *testing.T) {
 			AttributeName:   new("ReplayPolicy"),
 			AttributeValue:  new(policy),
 		})
-		e.WantError(t, err, invalidParameter("ReplayPolicy Reason: this server does not archive…"))
+		e.WantError(t, err, Error{Code: ValidationError, Text: "…queues help archives…"})
 	})
 }
 
