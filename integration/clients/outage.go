@@ -38,7 +38,10 @@ const (
 	pauseGo     = `for _, err := os.Stat("paused"); err == nil; _, err = os.Stat("paused") { time.Sleep(100 * time.Millisecond) }`
 )
 
-// Each producer prints "ready", pauses, and then makes ten concurrent sends with the recipe's client.
+// deniedTopic is a topic that the producers' token may not use. A publish that is denied has outlasted the outage.
+const deniedTopic = "arn:aws:sns:eu-west-1:000000000000:news"
+
+// Each producer prints "ready", pauses, and then makes ten concurrent sends and a publish with the recipe's clients.
 var (
 	pythonProducer = &example{
 		section: "Python",
@@ -48,7 +51,10 @@ var (
 from concurrent.futures import ThreadPoolExecutor
 print("ready")
 ` + pausePython + `
-list(ThreadPoolExecutor(10).map(lambda n: sqs.send_message(QueueUrl="jobs", MessageBody=str(n)), range(10)))`,
+pool = ThreadPoolExecutor(11)
+publish = pool.submit(sns.publish, TopicArn="` + deniedTopic + `", Message="a")
+list(pool.map(lambda n: sqs.send_message(QueueUrl="jobs", MessageBody=str(n)), range(10)))
+assert isinstance(publish.exception(), sns.exceptions.AuthorizationErrorException), publish.exception()`,
 	}
 	jsProducer = &example{
 		section: "JavaScript",
@@ -56,6 +62,7 @@ list(ThreadPoolExecutor(10).map(lambda n: sqs.send_message(QueueUrl="jobs", Mess
 		before:  linkNodeModules,
 		after:   "sender node producer.mjs",
 		wrapper: `%s
+		import { PublishCommand } from "@aws-sdk/client-sns";
 		import { SendMessageCommand } from "@aws-sdk/client-sqs";
 		// The SDK rejects the response to this send, because the body is not a string. A retry would store it again.
 		setTimeout(() => { if (!failed) throw new Error("the recipe repeats a send that cannot succeed"); }, 10_000).unref();
@@ -63,6 +70,7 @@ list(ThreadPoolExecutor(10).map(lambda n: sqs.send_message(QueueUrl="jobs", Mess
 		await sqs.send(new SendMessageCommand({ QueueUrl: "http://127.0.0.1:9324/000000000000/jobs_dlq", MessageBody: 7 })).catch(() => { failed = true; });
 		console.log("ready");
 		` + pauseJS + `
+		sns.send(new PublishCommand({ TopicArn: "` + deniedTopic + `", Message: "a" })).catch((error) => { if (error.name !== "AuthorizationErrorException") throw error; });
 		await Promise.all([..."0123456789"].map((n) => sqs.send(new SendMessageCommand({ QueueUrl: "http://127.0.0.1:9324/000000000000/jobs", MessageBody: n }))));`,
 	}
 	goProducer = &example{
@@ -71,11 +79,12 @@ list(ThreadPoolExecutor(10).map(lambda n: sqs.send_message(QueueUrl="jobs", Mess
 		after:   `go build -C "$scripts/go-v2" -o "$PWD/producer" "$PWD/main.go"; SSL_CERT_FILE=ca.crt sender ./producer`,
 		wrapper: `package main
 		import (
-			"context"; "log"; "os"; "sync"; "time"
+			"context"; "log"; "os"; "strings"; "sync"; "time"
 			"github.com/aws/aws-sdk-go-v2/aws"
 			"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
 			"github.com/aws/aws-sdk-go-v2/aws/retry"
 			"github.com/aws/aws-sdk-go-v2/credentials"
+			"github.com/aws/aws-sdk-go-v2/service/sns"
 			"github.com/aws/aws-sdk-go-v2/service/sqs"
 		)
 		func main() {
@@ -90,10 +99,12 @@ list(ThreadPoolExecutor(10).map(lambda n: sqs.send_message(QueueUrl="jobs", Mess
 			var sends sync.WaitGroup
 			for _, n := range "0123456789" {
 				sends.Go(func() {
-					_, err := client.SendMessage(context.Background(), &sqs.SendMessageInput{QueueUrl: new("jobs"), MessageBody: new(string(n))})
+					_, err := sqsClient.SendMessage(context.Background(), &sqs.SendMessageInput{QueueUrl: new("jobs"), MessageBody: new(string(n))})
 					if err != nil { log.Fatal(err) }
 				})
 			}
+			_, err := snsClient.Publish(context.Background(), &sns.PublishInput{TopicArn: new("` + deniedTopic + `"), Message: new("a")})
+			if err == nil || !strings.Contains(err.Error(), "AuthorizationError") { log.Fatal(err) }
 			sends.Wait()
 		}`,
 	}
@@ -105,6 +116,8 @@ list(ThreadPoolExecutor(10).map(lambda n: sqs.send_message(QueueUrl="jobs", Mess
 		import java.time.Duration;
 		import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 		import software.amazon.awssdk.retries.api.BackoffStrategy;
+		import software.amazon.awssdk.services.sns.SnsClient;
+		import software.amazon.awssdk.services.sns.model.AuthorizationErrorException;
 		import software.amazon.awssdk.services.sqs.SqsClient;
 		public class App {
 			public static void main(String[] args) {
@@ -113,6 +126,7 @@ list(ThreadPoolExecutor(10).map(lambda n: sqs.send_message(QueueUrl="jobs", Mess
 				System.out.println("ready");
 				` + pauseJava + `
 				for (var n : "0123456789".split("")) new Thread(() -> sqs.sendMessage(r -> r.queueUrl("jobs").messageBody(n))).start();
+				try { sns.publish(r -> r.topicArn("` + deniedTopic + `").message("a")); } catch (AuthorizationErrorException denied) {}
 			}
 		}`,
 	}
@@ -208,7 +222,7 @@ func (d *deployment) productionProducer() (code, commands string, err error) {
 	}
 
 	_, code, err = d.run.section("operate/retries.md", d.client.producer.section)
-	return code, setUp + "sender() ( " + useToken + `; "$@" )`, err
+	return code, setUp + "sender() ( " + useToken + `; export AWS_ENDPOINT_URL_SNS=$AWS_ENDPOINT_URL_SQS; "$@" )`, err
 }
 
 // productionWorker returns the worker's code, with a pause in its handler, and its shell commands in production. The
