@@ -79,7 +79,7 @@ export function SearchProgress({
     return (
       <p class="note above-2">
         {pluralize(skipped, 'body was', 'bodies were')} not searched. Search skips bodies that are binary,
-        exceed 1 MiB or cannot be read.
+        exceed 1 MiB or cannot be read. A search by field also skips bodies that are not JSON.
       </p>
     )
   }
