@@ -221,8 +221,14 @@ func (d *deployment) productionProducer() (code, commands string, err error) {
 		return "", "", err
 	}
 
+	tokenForSNS := "/t/"
+	if d.client.maven != "" {
+		tokenForSNS = "/?EndpointToken=" // Java's SNS client drops the endpoint's path
+	}
+	useSNS := `export AWS_ENDPOINT_URL_SNS="$AWS_ENDPOINT_URL_SQS` + tokenForSNS + `$(<endpoint.token)"; `
+
 	_, code, err = d.run.section("operate/retries.md", d.client.producer.section)
-	return code, setUp + "sender() ( " + useToken + `; export AWS_ENDPOINT_URL_SNS=$AWS_ENDPOINT_URL_SQS; "$@" )`, err
+	return code, setUp + "sender() ( " + useSNS + useToken + `; "$@" )`, err
 }
 
 // productionWorker returns the worker's code, with a pause in its handler, and its shell commands in production. The
