@@ -10,7 +10,8 @@ const (
 	mayIdentifySQL = `select coalesce(has_function_privilege(to_regprocedure('pg_catalog.pg_control_system()')::oid, 'execute'), false)`
 	clusterSQL     = `select system_identifier::text from pg_catalog.pg_control_system()`
 
-	// Nothing updates a row of migrations, so its xmin changes only if a dump is loaded.
+	// Nothing updates a row of migrations, and pg_repack skips the table because it has no primary key. The row's xmin
+	// therefore changes only if a dump is loaded.
 	tablesSQL = `select (select oid::bigint from pg_database where datname = current_database()),
 		coalesce((select oid::bigint from pg_namespace where nspname = $1), 0),
 		coalesce((select xmin::text from migrations order by number limit 1), '')`

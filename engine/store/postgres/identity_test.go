@@ -76,3 +76,24 @@ func TestMaintenanceKeepsTheIdentity(t *testing.T) {
 	p.awaitReady()
 	p.wantOK(retrying(t.Context(), p.driver.withConn, p.driver.verifyIdentity))
 }
+
+// repackSQL rewrites the rows of each logged table that has a unique index of non-null columns, as pg_repack does.
+const repackSQL = `do $$ declare t regclass; begin
+	for t in select distinct c.oid from pg_class c join pg_index i on i.indrelid = c.oid
+		where c.relnamespace = 'queues'::regnamespace and c.relpersistence = 'p' and i.indisunique and i.indpred is null
+		and not exists (select from pg_attribute where attrelid = c.oid and attnum = any(i.indkey) and not attnotnull)
+	loop
+		execute format('create temporary table old as table %1$s; delete from %1$s; insert into %1$s table old; drop table old', t);
+	end loop;
+end $$`
+
+func TestRepackingKeepsTheIdentity(t *testing.T) {
+	t.Parallel()
+	server := peerServer(t)
+	p := startPeer(t, Options{URL: server.URL()})
+	p.silence()
+
+	p.wantOK(server.Exec(t.Context(), repackSQL))
+
+	p.wantOK(retrying(t.Context(), p.driver.withConn, p.driver.verifyIdentity))
+}
