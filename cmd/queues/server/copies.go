@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"strings"
 
 	"queues/engine"
 	"queues/engine/auth/signout"
+	"queues/engine/base/system"
 	"queues/engine/store/transfer"
 	"queues/engine/upstream"
 )
@@ -38,7 +40,9 @@ var identities = engine.Records[storeIdentity]{
 
 // isCopyAt reports whether the data had an identity, and now has another identity or none.
 func (recorded storeIdentity) isCopyAt(current string) bool {
-	return recorded.ID != "" && recorded.ID != current
+	// Before format 5, and on old kernels, an identity on Btrfs lacks its subvolume.
+	inode, _, _ := strings.Cut(current, system.InSubvolume)
+	return recorded.ID != "" && recorded.ID != current && recorded.ID != inode
 }
 
 // mayBeOutdated reports whether an earlier release may have served the data at its current place without recording

@@ -52,6 +52,10 @@ func TestPauseFollowsTheRecordedIdentity(t *testing.T) {
 	const (
 		exact         = `{"id":"a","isExact":true}`
 		fileOfFormat3 = `{"isDatabase":false,"id":"a"}`
+
+		btrfsOfFormat4 = `{"id":"inode 258","isExact":true}`
+		inSubvolumeA   = "inode 258 in subvolume a"
+		inSubvolumeB   = "inode 258 in subvolume b"
 	)
 	for name, test := range map[string]struct {
 		record string
@@ -66,6 +70,9 @@ func TestPauseFollowsTheRecordedIdentity(t *testing.T) {
 		"Upgrade":                    {record: fileOfFormat3, starts: []string{"a", "a"}},
 		"UpgradeOfACopy":             {record: fileOfFormat3, starts: []string{"b"}, wantPaused: true},
 		"UpgradeWithoutAnIdentity":   {record: fileOfFormat3, starts: []string{"", ""}},
+		"UpgradeOnBtrfs":             {record: btrfsOfFormat4, starts: []string{inSubvolumeA, inSubvolumeA}},
+		"UpgradeOfACopyOnBtrfs":      {record: btrfsOfFormat4, starts: []string{"inode 2580 in subvolume a"}, wantPaused: true},
+		"OtherSubvolume":             {record: btrfsOfFormat4, starts: []string{inSubvolumeA, inSubvolumeB}, wantPaused: true},
 		"DisappearedAfterTheUpgrade": {record: fileOfFormat3, starts: []string{"a", ""}, wantPaused: true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -38,3 +38,6 @@ func Environ() []string {
 	}
 	return entries
 }
+
+// InSubvolume separates the inode number from the subvolume, in a [FileIdentity] on Btrfs.
+const InSubvolume = " in subvolume "

@@ -61,7 +61,7 @@ func FileIdentity(path string) string {
 			return fmt.Sprintf("created %d.%09d", stat.Btime.Sec, stat.Btime.Nsec)
 		}
 	case unix.BTRFS_SUPER_MAGIC: // its birth time may not survive the recovery from a power loss
-		return fmt.Sprint("inode ", stat.Ino)
+		return fmt.Sprint("inode ", stat.Ino) + btrfsSubvolume(path)
 	}
 	return ""
 }
