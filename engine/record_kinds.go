@@ -15,6 +15,8 @@ const (
 	DataKeyRecord          = "data-key"
 	DeclaredRecord         = "declared"
 	ErasuresRecord         = "erasures"
+	FileHistoryRecord      = "file-history"
+	FileNodeRecord         = "file-node"
 	HandleKeysRecord       = "handle-keys"
 	KeyUseRecord           = "key-use"
 	NodeReportRecord       = "node-report"
@@ -72,6 +74,8 @@ var recordKinds = map[string]RecordKind{
 	AlarmRecord:            {},
 	DeclaredRecord:         {},
 	ErasuresRecord:         {},
+	FileHistoryRecord:      {},
+	FileNodeRecord:         {},
 	KeyUseRecord:           {},
 	NodeReportRecord:       {},
 	SignedOutRecord:        {},

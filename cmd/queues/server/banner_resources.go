@@ -37,6 +37,11 @@ func (s *Server) describeLoaded(w *strings.Builder) {
 	}
 
 	file := s.fileWatcher.File()
+	if file == nil {
+		fmt.Fprintf(w, "  Not applying %s while other nodes have a newer version\n\n", name)
+		return
+	}
+
 	fmt.Fprintf(w, "  Loaded %s\n", name)
 	rows := slices.Concat(abridge(s.queueRows(file), "queues list"), abridge(s.topicRows(file), "queues topic list"))
 	if len(rows) == 0 {

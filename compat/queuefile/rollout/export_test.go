@@ -1,0 +1,4 @@
+package rollout
+
+// The tests compute hundreds of digests.
+func init() { digestIterations = 1 }
