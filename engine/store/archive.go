@@ -36,7 +36,7 @@ func (e *Entry) archivePartition(source rules.Number) rules.Number {
 func (s *Store) acknowledge(ctx context.Context, e *Entry, number rules.Number, p *engine.AcknowledgeParams) ([]error, error) {
 	a := acknowledgement{params: p, number: number}
 	archive := s.registry.archiveOf(e.Queue)
-	if archive == nil || p.ByOperator {
+	if archive == nil {
 		return a.submit(ctx, s)
 	}
 
@@ -56,7 +56,11 @@ func (s *Store) acknowledge(ctx context.Context, e *Entry, number rules.Number, 
 	if err == nil && a.isRetry {
 		retryAt.Store(0)
 	}
-	if !mayComeFromArchive(ctx, err, number) {
+	if !s.mayComeFromArchive(ctx, err, number, archive) {
+		if a.isRetry && engine.HasCode(err, engine.Unavailable) { // the archive has recovered, so it is worth waiting for
+			retryAt.Store(0)
+			return s.acknowledge(ctx, e, number, p)
+		}
 		return outcomes, err
 	}
 
@@ -67,14 +71,21 @@ func (s *Store) acknowledge(ctx context.Context, e *Entry, number rules.Number, 
 	return outcomes, err
 }
 
-// mayComeFromArchive reports whether a delete in the partition source had no effect, and might succeed without its archive.
-func mayComeFromArchive(ctx context.Context, err error, source rules.Number) bool {
+// mayComeFromArchive reports whether a delete in the partition source had no effect, and the archive may be the cause.
+func (s *Store) mayComeFromArchive(ctx context.Context, err error, source rules.Number, archive *Entry) bool {
 	_, isUnreachable := errors.AsType[UnreachableError](err)
-	if isUnreachable || errors.Is(err, ErrQueueNotFound) || slices.Contains(lockedQueues(err), source) {
+	switch {
+	case isUnreachable || errors.Is(err, ErrQueueNotFound) || slices.Contains(lockedQueues(err), source):
+		return false
+	case mayComeFromOneCall(ctx, err):
+		return true
+	case !engine.HasCode(err, engine.Unavailable) || ctx.Err() != nil:
 		return false
 	}
-	isUnavailable := engine.HasCode(err, engine.Unavailable) && ctx.Err() == nil
-	return isUnavailable || mayComeFromOneCall(ctx, err)
+
+	// While the whole database stalls, the nodes hold the archive's lock themselves. A delete without a copy would
+	// wait for the same stall, and then succeed.
+	return !s.options.inCluster() || s.options.Cluster.IsLockedByAnotherProgram(ctx, archive.Numbers())
 }
 
 // acknowledgement is one attempt to delete messages of a partition.
@@ -128,7 +139,7 @@ func (a acknowledgement) submit(ctx context.Context, s *Store) ([]error, error) 
 
 // run returns nil if the transaction has copied so many bytes that the delete must join the next transaction.
 func (a acknowledgement) run(t *Transaction, q *rules.Queue) []error {
-	if a.params.ByOperator || a.skipsArchive || !q.HasArchive() {
+	if a.skipsArchive || !q.HasArchive() {
 		return q.Acknowledge(a.params, nil)
 	}
 	if !q.MayArchive() {

@@ -41,6 +41,9 @@ type Cluster interface {
 	Watch()
 	// CatalogChanged tells the driver that the registry has a new revision. It must not call the store.
 	CatalogChanged()
+	// IsLockedByAnotherProgram reports whether a session that is not a node holds a lock that the partitions may need,
+	// other than a lock that stops all queues. It returns false if it cannot find out.
+	IsLockedByAnotherProgram(ctx context.Context, partitions []rules.Number) bool
 }
 
 // Drivers return or wrap these errors.

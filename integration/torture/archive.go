@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"queues/engine/store"
 	"queues/integration/torture/contents"
 	"queues/integration/torture/history"
 	"queues/integration/torture/load"
@@ -58,13 +59,14 @@ func archivesOverPostgres(ctx context.Context, t *torture) (err error) {
 	if a.disk, err = newDatabaseDisk(ctx); err != nil {
 		t.skip(a.name, "a full disk", err)
 	}
-	if err := a.open(ctx, [][]string{{withAdmin}, {withAdmin}}); err != nil {
+	if err := a.open(ctx, [][]string{archiveFlags, archiveFlags}); err != nil {
 		return err
 	}
 	return a.run(ctx)
 }
 
-const withAdmin = "--admin=127.0.0.1:0"
+// archiveFlags open the admin port, and set the storage limits of the production guide.
+var archiveFlags = []string{"--admin=127.0.0.1:0", "--max-queue-bytes=2GiB", "--max-account-bytes=20GiB"}
 
 // start starts a node that is new or dead, and waits until it serves.
 func (a *archiveTrial) start(n *node) error {
@@ -72,7 +74,7 @@ func (a *archiveTrial) start(n *node) error {
 		return a.startNode(n)
 	}
 
-	s, err := a.startServer(a.data, nil, withAdmin)
+	s, err := a.startServer(a.data, nil, archiveFlags...)
 	if err != nil {
 		return err
 	}
@@ -129,7 +131,7 @@ func (a *archiveTrial) run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// injectFaults kills nodes and the database. It fills the disk early, because that empties the archives on SQLite.
+// injectFaults kills nodes and the database, and stalls its standby. It fills the disk early, because that empties the archives on SQLite.
 func (a *archiveTrial) injectFaults(ctx context.Context) error {
 	kills := a.Kills
 	setDefault(&kills, 60, 8, a.Short)
@@ -159,7 +161,37 @@ func (a *archiveTrial) injectFaults(ctx context.Context) error {
 	}
 
 	a.reportf("%s: %d kills", a.name, kills)
+	if a.primary != nil {
+		if err := a.stallStandby(ctx); err != nil {
+			return err
+		}
+	}
 	return a.awaitDeletes(ctx)
+}
+
+// stallStandby adds a synchronous standby, and blocks it several times for longer than a delete waits for a lock.
+func (a *archiveTrial) stallStandby(ctx context.Context) error {
+	var stalls int
+	setDefault(&stalls, 6, 2, a.Short)
+	if err := a.addStandby(ctx); err != nil {
+		return err
+	}
+
+	for range stalls {
+		if err := a.awaitDeletes(ctx); err != nil {
+			return err
+		}
+
+		a.replication.Blackhole()
+		err := pause(ctx, store.LockTimeout+time.Duration(500+a.random.IntN(8000))*time.Millisecond)
+		a.replication.Heal()
+		if err != nil {
+			return err
+		}
+	}
+
+	a.reportf("%s: the standby stalled %d times", a.name, stalls)
+	return nil
 }
 
 // awaitDeletes waits until consumers have deleted more messages from every queue, and then for a random moment.

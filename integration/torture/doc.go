@@ -37,7 +37,7 @@
 //     from each fault. As a control, it finally promotes an asynchronous standby, and the checker must
 //     detect the loss. It needs the binaries in QUEUES_TEST_POSTGRES_BIN.
 //   - encrypted-postgres: the same faults with encryption and large bodies.
-//   - postgres-archive: encrypted-archive on two nodes. It also kills PostgreSQL.
+//   - postgres-archive: encrypted-archive on two nodes. It also kills PostgreSQL, and stalls a synchronous standby.
 //   - soak: runs a mixed load for hours and checks that resource use does not grow.
 //
 // The last four parts run only if -part names them.

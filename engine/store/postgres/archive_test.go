@@ -97,3 +97,60 @@ func TestOutageLeavesNoGapInArchive(t *testing.T) {
 		t.Errorf("%d messages were deleted, with the gaps %+v; want %d and no gap", got.Totals.Deleted, got.Gaps, messages)
 	}
 }
+
+func TestStallOfWholeDatabaseLeavesNoGapInArchive(t *testing.T) {
+	for name, stall := range map[string]func(*manualNode, *pgtest.Server) (end func()){
+		"Standby": func(b *manualNode, primary *pgtest.Server) func() {
+			_, network := standbyOf(b.t, primary, false)
+			network.Blackhole()
+			return network.Heal
+		},
+		"TableLock": func(b *manualNode, _ *pgtest.Server) func() {
+			b.sql.do("begin").do("lock table states")
+			return func() { b.sql.do("rollback") }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			const perNode = 4
+			primary := peerServer(t)
+
+			// Each node has its own source, so that one node waits for nothing but the archive.
+			var nodes []*manualNode
+			var archive *store.Entry
+			var deletes []func() error
+			for _, name := range []string{"a", "b"} {
+				b := openManualNode(t, Options{URL: primary.URL() + "&application_name=" + name, Schema: DefaultSchema, NoListen: true})
+				nodes = append(nodes, b)
+				archive = b.create("archive", func(p *engine.CreateQueueParams) { p.Tags = map[string]string{engine.TagArchiveSize: "1GiB"} })
+				q := b.create(name, func(p *engine.CreateQueueParams) { p.Tags = map[string]string{engine.TagArchive: "archive"} })
+				b.fill(q, perNode, nil)
+				got, err := b.Receive(t.Context(), engine.ReceiveParams{Queue: q.ID, Max: perNode, Visibility: new(time.Hour)})
+				b.wantOK(err)
+				for _, m := range got.Messages {
+					deletes = append(deletes, func() error {
+						_, err := b.Acknowledge(t.Context(), engine.AcknowledgeParams{Queue: q.ID, Refs: []engine.Ref{m.Ref}})
+						return err
+					})
+				}
+			}
+
+			time.AfterFunc(store.LockTimeout+2*time.Second, stall(nodes[0], primary))
+			var consumers sync.WaitGroup
+			for _, deleteOne := range deletes {
+				consumers.Go(func() {
+					for deleteOne() != nil && t.Context().Err() == nil {
+						time.Sleep(10 * time.Millisecond)
+					}
+				})
+			}
+			consumers.Wait()
+
+			stats, err := nodes[0].Stats(t.Context(), engine.StatsParams{Queue: archive.ID})
+			wantOK(t, err)
+			if got := stats.Queues[0].Messages(); got != int64(len(deletes)) {
+				t.Errorf("the archive has %d messages after %d deletes", got, len(deletes))
+			}
+		})
+	}
+}

@@ -38,6 +38,17 @@ const (
 		where l.locktype = 'advisory' and l.objsubid = 1 and l.granted and k.n is not null
 			and l.database = (select oid from pg_database where datname = current_database()) order by k.n`
 
+	// foreignLockSQL tells whether another program holds one of the locks $1, or rows in the schema $2. pg_locks does not
+	// say which rows. A node can have any application name, but it never spends seconds on anything except waiting for the
+	// database. PostgreSQL hides what the sessions of other roles do, so the name must decide for them.
+	foreignLockSQL = `select exists (select from pg_locks l left join pg_stat_get_activity(null) a using (pid)
+		where l.granted and l.database = (select oid from pg_database where datname = current_database())
+			and (l.locktype = 'advisory' and l.objsubid = 1 and (l.classid::bigint << 32 | l.objid::bigint) = any ($1::bigint[])
+				or l.mode in ('RowShareLock', 'RowExclusiveLock')
+					and (select relnamespace::bigint = $2 and relkind = 'r' from pg_class where oid = l.relation))
+			and case when a.state_change is null then a.application_name is distinct from current_setting('application_name')
+				else a.state_change < clock_timestamp() - interval '3s' and coalesce(a.wait_event_type, '') not in ('IPC', 'IO', 'Lock', 'LWLock') end)`
+
 	// lockWaiters limits the connections on which transactions wait for stuck queues.
 	lockWaiters = 4
 	// holderMemory is how long the status reports a lock holder after it last caused a call to fail.
@@ -115,6 +126,14 @@ func (t *transaction) lockedError() error {
 		Text: "the queue " + name + " is locked; nothing was done, try again",
 		Err:  &locked,
 	}
+}
+
+// IsLockedByAnotherProgram implements [store.Cluster].
+func (d *driver) IsLockedByAnotherProgram(ctx context.Context, partitions []rules.Number) (isLocked bool) {
+	err := d.withConn(ctx, func(ctx context.Context, c *conn) error {
+		return c.QueryRow(ctx, foreignLockSQL, d.lockKeys(partitions), d.identity.tables.schemaOID).Scan(&isLocked)
+	})
+	return err == nil && isLocked
 }
 
 func describeHolder(pid int, role string) string {

@@ -15,7 +15,7 @@ func archiveTests() []test {
 	return append(
 		forKinds([]kindTest{
 			{"KeepsDeletedMessages", testArchiveKeepsDeletedMessages},
-			{"IgnoresOperators", testArchiveIgnoresOperators},
+			{"KeepsDeletesOfOperatorsButNoPurge", testArchiveKeepsDeletesOfOperatorsButNoPurge},
 			{"RetentionCountsFromDelete", testArchiveRetentionCountsFromDelete},
 			{"CountsSkippedCopies", testArchiveCountsSkippedCopies},
 			{"CountsRemovals", testArchiveCountsRemovals},
@@ -114,14 +114,14 @@ func testArchiveKeepsDeletedMessages(t testing.TB, e kindEnv) {
 	e.wantGaps(archive)
 }
 
-func testArchiveIgnoresOperators(_ testing.TB, e kindEnv) {
+func testArchiveKeepsDeletesOfOperatorsButNoPurge(_ testing.TB, e kindEnv) {
 	q, archive := e.createWithArchive(e.kind)
 	e.put(q, "a")
 	e.wantAckWith(engine.AcknowledgeParams{Queue: q.ID, Refs: refsOf(e.wantReceive(q, "a")), ByOperator: true}, ok)
 	e.put(q, "b")
 	e.purge(q)
 
-	e.wantCounts(archive, counts{})
+	wantPeek(e.env, archive, engine.PeekParams{}, "a")
 	e.wantGaps(q)
 }
 
