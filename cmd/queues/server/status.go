@@ -50,6 +50,7 @@ func (s *Server) status() monitor.ServerStatus {
 	status.Leftovers, _ = s.leftovers.Load().(string) // it is unset until the first check
 	if s.fileWatcher != nil {
 		status.ConfigFile = s.fileWatcher.Err()
+		status.Superseded = monitor.SupersededFile(s.fileWatcher.Rollout())
 	}
 	return status
 }

@@ -27,7 +27,7 @@ const (
 type Status struct {
 	// Newer names the running nodes that have a newer version.
 	Newer []string
-	// IsWaiting is true if the node has started with its version or reloaded it, and could not apply it yet.
+	// IsWaiting is true if the node has started, reloaded its file or rejoined, and could not apply the file since.
 	IsWaiting bool
 }
 
@@ -46,7 +46,7 @@ type Node struct {
 	self member
 	// content is what the digest of self.Version was computed from.
 	content string
-	// isWaiting is true until the first apply of self.Version begins.
+	// isWaiting is true from when the node gets its version or rejoins, until it finds that version not superseded.
 	isWaiting bool
 	// wasSuperseded is true if the node has seen a newer version since its last apply began.
 	wasSuperseded bool
@@ -145,7 +145,6 @@ func (n *Node) begin(ctx context.Context) (newer []string, isBusy bool, err erro
 	}
 
 	n.wasSuperseded = newer != nil
-	n.isWaiting = n.isWaiting && newer != nil
 	n.report(newer)
 
 	others, err := n.others(ctx)
@@ -205,7 +204,8 @@ func (n *Node) heartbeat(ctx context.Context) error {
 }
 
 func (n *Node) report(newer []string) {
-	n.status.Store(&Status{Newer: newer, IsWaiting: n.isWaiting && newer != nil})
+	n.isWaiting = n.isWaiting && newer != nil
+	n.status.Store(&Status{Newer: newer, IsWaiting: n.isWaiting})
 }
 
 // Leave stops the heartbeat, and tells the other nodes. No apply may be running. Repeated calls do nothing.

@@ -256,6 +256,21 @@ func TestOutageOfTheStoreDoesNotBringTheOldFileBack(t *testing.T) {
 	})
 }
 
+func TestNodeThatWasTakenForDeadReportsThatItWaits(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		c.start("old", fileA)
+		newer := c.start("new", fileB)
+		newer.link.isCut.Store(true)
+		time.Sleep(settled)
+
+		newer.link.isCut.Store(false)
+		time.Sleep(settled)
+
+		c.wantApplied(fileA, fileB, fileA)
+		newer.wantStatus(rollout.Status{Newer: []string{"old"}, IsWaiting: true})
+	})
+}
+
 func TestNewFileIsAppliedAfterAnOlderApplyThatHasBegun(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
 		go c.join("old").loadSlowly(fileA, time.Minute)
