@@ -124,7 +124,7 @@ func (e *Erasure) Describe(warn, note func(code, text string)) {
 	}
 	space := e.request.Space
 	note("searched", fmt.Sprintf("This searched %s in %s, account %s. The path and the value must match exactly. "+
-		"Protobuf is searched for the value's text, and text that is not JSON for the value together with the path's last key.", e.searchedQueues(), space.Region, space.Account))
+		"Protobuf is searched for the value's text, and text that is not JSON for the value as a whole word.", e.searchedQueues(), space.Region, space.Account))
 	note("backups", "Backups and saved files keep their copies of the messages. Without encryption, so does the database's free space until it is reused.")
 }
 

@@ -212,7 +212,8 @@ func (d *decoder) hasField(container string, at position, values []string) bool 
 		content := m.raw
 		inside := position{rest: rest, depth: at.depth, level: at.level + 1}
 		hasMembers := isContainer(m.raw)
-		if m.raw[0] == '"' {
+		isString := m.raw[0] == '"'
+		if isString {
 			u := d.open(unquote(m.raw), isPayloadKey(m.key), at.depth)
 			content = u.content
 			inside.depth += len(u.layers)
@@ -226,7 +227,7 @@ func (d *decoder) hasField(container string, at position, values []string) bool 
 		if !isField && hasMembers && d.hasField(content, inside, values) {
 			return true
 		}
-		if !isField && !hasMembers {
+		if !isField && !hasMembers && isString {
 			d.suspect(content, rest, values, inside.depth)
 		}
 	}

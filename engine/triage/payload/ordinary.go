@@ -12,6 +12,8 @@ const (
 	minOpaque = 40
 	// maxDigest is the length of SHA-512 in hex.
 	maxDigest = 128
+	// maxFileName keeps long ciphertext with a suffix such as ".v1" from being taken for a file's name.
+	maxFileName = 255
 )
 
 // isOrdinary reports whether a text consists of words, IDs, paths and URLs, although it may be valid base64.
@@ -20,7 +22,7 @@ func isOrdinary(text string) bool {
 	for item := range strings.FieldsFuncSeq(text, endsItem) {
 		isURL := strings.Contains(item, "://") || strings.Contains(item, "?")
 		extension := path.Ext(item)
-		isFile := len(extension) > len(".") && len(extension) <= len(".parquet")
+		isFile := len(item) <= maxFileName && len(extension) > len(".") && len(extension) <= len(".parquet")
 		if isURL || isFile {
 			continue
 		}

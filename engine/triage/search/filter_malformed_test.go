@@ -120,6 +120,7 @@ func TestMalformedBodyWithTheValueCountsAsUnsearched(t *testing.T) {
 		{name: "UUID", body: "0db1ef73-cd2a-4d9a-a106-ce8806b857f3", where: "customer=c7"},
 		{name: "TextWithAToken", body: "Your password was reset. If that was not you, please follow /undo?token=" + ciphertext, where: "customer=c7"},
 		{name: "Digest", body: strings.Repeat("9f86d081", 8), where: "customer=c7"},
+		{name: "NullOnThePath", body: `{"order":null}`, where: "order.coupon=null"},
 		{name: "OtherCustomerInCSV", body: "c70,12.50,EUR", where: "customer=c7"},
 		{name: "NumberThatIsHexByChance", body: "2037", where: "customer=7"},
 		{name: "OtherConditionFails", body: inEnvelope(withNaN), where: "Subject=returned customer=c7"},

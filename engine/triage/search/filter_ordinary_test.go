@@ -116,6 +116,7 @@ func TestCiphertextCountsAsUnsearched(t *testing.T) {
 		"Hex":         {body: func(m bodyMaker) string { return m.hex(16) + ":" + m.hex(80) }, wantPercent: 100},
 		"InXML":       {body: func(m bodyMaker) string { return `<?xml?><a xmlns="http://example.com">` + m.base64(300) + "</a>" }, wantPercent: 100},
 		"InAForm":     {body: func(m bodyMaker) string { return "v=1&data=" + m.base64URL(300) }, wantPercent: 100},
+		"WithASuffix": {body: func(m bodyMaker) string { return m.base64URL(300) + ".v1" }, wantPercent: 100},
 		"OneBlock":    {body: func(m bodyMaker) string { return m.base64(16) }, wantPercent: 97},
 		"ThreeBlocks": {body: func(m bodyMaker) string { return "vault:v1:" + m.base64(48) }, wantPercent: 97},
 		"PartsAsInJWE": {body: func(m bodyMaker) string {
