@@ -68,6 +68,9 @@ func (s Setting) attribute() attribute {
 	if a.Parse == nil {
 		a.Parse = s.parseScalar
 	}
+	if s.JSONName != "" {
+		a.Parse = s.stoppingAwait(a.Parse)
+	}
 	if a.Get == nil {
 		a.Get = s.formatScalar
 	}
@@ -130,9 +133,9 @@ func (v *Values) Apply(to *engine.Settings) {
 	for _, s := range Settings {
 		switch {
 		case s.number != nil:
-			s.number.apply(v, to)
+			s.number.apply(s.Name, v, to)
 		case s.boolean != nil:
-			s.boolean.apply(v, to)
+			s.boolean.apply(s.Name, v, to)
 		}
 	}
 }
@@ -180,8 +183,9 @@ func (f *field[T]) inUse(v *Values) bool {
 func (f *field[T]) export(from *engine.Settings, to *Values) { *f.json(to) = new(f.get(from)) }
 
 // apply copies the field from Values to the engine's settings, unless it is nil.
-func (f *field[T]) apply(from *Values, to *engine.Settings) {
+func (f *field[T]) apply(name string, from *Values, to *engine.Settings) {
 	if given := *f.json(from); given != nil {
 		f.set(to, *given)
+		to.StopAwaiting(name)
 	}
 }

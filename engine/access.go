@@ -205,6 +205,9 @@ func (e *Engine) OpenWith(ctx context.Context, access Access) (Grant, error) {
 	if err := e.admit(ctx, access); err != nil {
 		return Grant{}, err
 	}
+	if err == nil && len(g.Awaited) > 0 {
+		return g.withUpstreamSettings(ctx)
+	}
 	return g, err
 }
 

@@ -225,6 +225,8 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 	var checked, required, target QueueName
 	var oldTexts map[string]string
 	var old, checkedArchive, newArchive *Queue
+	var newRedrive *Redrive
+	acceptedRedrive := g.Redrive
 	checkUpstream := g.engine.updateCheck(ctx, g.Queue)
 	for {
 		updated, err := g.engine.updateQueue(ctx, UpdateQueueParams{
@@ -256,7 +258,8 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 					target = q.Redrive.Target
 					return errTargetUnchecked
 				}
-				return checkUpstream(old, q)
+				newRedrive = q.Redrive
+				return checkUpstream(old, q, acceptedRedrive)
 			},
 		})
 		g.engine.wakeups.notifyAfter(err, QueueChanges)
@@ -273,6 +276,16 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 				g.engine.leaveArchive(ctx, g.ID, false)
 			}
 			checkedArchive = newArchive
+			continue
+		}
+		if errors.Is(err, errRedriveUnchecked) {
+			resume := g.awaitUpstream()
+			err = g.engine.upstreams.CheckRedrive(ctx, g.Queue, newRedrive)
+			resume()
+			if err != nil {
+				return err
+			}
+			acceptedRedrive = newRedrive
 			continue
 		}
 		if !errors.Is(err, errTargetUnchecked) {

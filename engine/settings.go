@@ -32,6 +32,8 @@ type Settings struct {
 	Paused bool
 	// HasUpstream makes the engine route the queue's calls through [Upstreams].
 	HasUpstream bool
+	// Awaited has the SQS names of the settings that the queue takes from its upstream at the first successful read.
+	Awaited []string
 	// ExemptBytes is how many bytes of the queue, and of its dead-letter queues, count toward no storage limit. A migration
 	// sets it; see [Exemptions].
 	ExemptBytes int64
@@ -129,9 +131,15 @@ func (r *RedriveAllow) Allows(source QueueName) bool {
 	return r.Who == AllowListed && slices.Contains(r.Sources, source)
 }
 
+// StopAwaiting removes a setting from Awaited, because somebody has chosen its value.
+func (s *Settings) StopAwaiting(attribute string) {
+	s.Awaited = slices.DeleteFunc(slices.Clone(s.Awaited), func(name string) bool { return name == attribute })
+}
+
 // Clone returns a deep copy of s.
 func (s Settings) Clone() Settings {
 	s.Extra = maps.Clone(s.Extra)
+	s.Awaited = slices.Clone(s.Awaited)
 	s.Removals = slices.Clone(s.Removals)
 	s.FormerSources = slices.Clone(s.FormerSources)
 	if s.Redrive != nil {

@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 )
 
@@ -71,23 +72,32 @@ func (e *Engine) CheckCreation(ctx context.Context, space Namespace) error {
 	return e.CheckChange(ctx, space)
 }
 
-// CheckUpdate returns NotLocal if an update changes settings that the upstream queue controls: any setting
-// or tag in an attached AWS account, or the retention period, redrive policy or FIFO delay of a proxied queue.
-// [Grant.Update] makes the same check, so only dry runs need to call CheckUpdate.
+// CheckUpdate returns NotLocal if an update changes settings that the upstream queue controls: any setting or tag in an
+// attached AWS account, or the retention period or FIFO delay of a proxied queue. The redrive policy of a proxied queue can
+// change only to match its upstream. [Grant.Update] makes the same check, so only dry runs need to call CheckUpdate.
 func (e *Engine) CheckUpdate(ctx context.Context, before, after *Queue) error {
-	return e.updateCheck(ctx, before)(before, after)
+	err := e.updateCheck(ctx, before)(before, after, before.Redrive)
+	if errors.Is(err, errRedriveUnchecked) {
+		return e.upstreams.CheckRedrive(ctx, before, after.Redrive)
+	}
+	return err
 }
 
+// errRedriveUnchecked aborts an update that changes the redrive policy of a proxied queue, because the upstream cannot be
+// read inside a transaction.
+var errRedriveUnchecked = errors.New("the redrive policy was not compared with the upstream")
+
 // updateCheck returns a function that rejects changes to the settings that q's upstream queue controls, as
-// described for [Engine.CheckUpdate]. The function is safe to call inside a store transaction.
-func (e *Engine) updateCheck(ctx context.Context, q *Queue) func(before, after *Queue) error {
+// described for [Engine.CheckUpdate]. The function is safe to call inside a store transaction. It returns
+// errRedriveUnchecked if a proxied queue gets another redrive policy than the accepted policy.
+func (e *Engine) updateCheck(ctx context.Context, q *Queue) func(before, after *Queue, accepted *Redrive) error {
 	attachedErr := e.CheckChange(ctx, q.Name.Namespace)
 	var proxyErr error
 	if !e.IsAttached(q.Name.Namespace) {
-		proxyErr = e.RejectInProxy(ctx, q, "a new retention period, redrive policy or FIFO delay")
+		proxyErr = e.RejectInProxy(ctx, q, "a new retention period or FIFO delay")
 	}
 
-	return func(before, after *Queue) error {
+	return func(before, after *Queue, accepted *Redrive) error {
 		if attachedErr == nil && proxyErr == nil {
 			return nil
 		}
@@ -95,17 +105,29 @@ func (e *Engine) updateCheck(ctx context.Context, q *Queue) func(before, after *
 			return err
 		}
 
-		old := configurationOf(before)
-		changed := configurationOf(after)
-		if attachedErr != nil && !maps.Equal(old, changed) {
+		if attachedErr != nil && !maps.Equal(configurationOf(before), configurationOf(after)) {
 			return attachedErr
 		}
 		changesFIFODelay := q.Kind == FIFO && before.Delay != after.Delay // a forwarded FIFO message cannot carry a delay
-		if changesFIFODelay || before.Retention != after.Retention || old["RedrivePolicy"] != changed["RedrivePolicy"] {
+		if changesFIFODelay || before.Retention != after.Retention {
 			return proxyErr
 		}
-		return nil
+
+		if sameRedrive(after.Redrive, before.Redrive) || sameRedrive(after.Redrive, accepted) {
+			return nil
+		}
+		if HasCode(proxyErr, NotLocal) {
+			return errRedriveUnchecked
+		}
+		return proxyErr
 	}
+}
+
+func sameRedrive(a, b *Redrive) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return *a == *b
 }
 
 // configurationOf returns a queue's settings and tags as text, for comparison. It ignores whether the

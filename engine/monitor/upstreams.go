@@ -21,13 +21,15 @@ type upstreamState struct {
 	// counts are the upstream's message counts if hasCounts is true.
 	counts    engine.Counts
 	hasCounts bool
-	notices   []diagnose.Notice
+	// deadLetterQueue is the name of the upstream's dead-letter queue, if one is known.
+	deadLetterQueue string
+	notices         []diagnose.Notice
 }
 
 func (u upstreamState) equal(o upstreamState) bool {
 	sameStage := u.stage == o.stage && u.since.Equal(o.since) && u.returning.Equal(o.returning)
 	sameMessages := u.lastPulled.Equal(o.lastPulled) && u.counts == o.counts && u.hasCounts == o.hasCounts
-	return sameStage && sameMessages && slices.Equal(u.notices, o.notices)
+	return sameStage && sameMessages && u.deadLetterQueue == o.deadLetterQueue && slices.Equal(u.notices, o.notices)
 }
 
 func (u upstreamState) forwardsSends() bool { return u.stage != "" && u.stage != upstream.Local }
@@ -71,6 +73,9 @@ func (mon *Monitor) upstreamsAt(now time.Time) (all map[engine.QueueID]upstreamS
 			state.counts = *s.Backlog
 			state.hasCounts = true
 		}
+		if remote := s.UpstreamSettings; remote != nil && remote.Redrive != nil && !s.IsMissing {
+			state.deadLetterQueue = remote.Redrive.Target.Name
+		}
 		all[s.QueueID] = state
 	}
 	return all
@@ -82,6 +87,9 @@ func (q *Queue) Stage() upstream.Stage { return q.upstream.stage }
 // IsProxy reports whether the queue's messages bypass this server's store. Their ages and the sums of the traffic are
 // then unknown.
 func (q *Queue) IsProxy() bool { return q.upstream.stage == upstream.Proxy }
+
+// UpstreamDeadLetterQueue returns the name of the upstream's dead-letter queue, or "" if none is known.
+func (q *Queue) UpstreamDeadLetterQueue() string { return q.upstream.deadLetterQueue }
 
 // CountedSince returns the time from which the sums of the queue's traffic are complete.
 func (q *Queue) CountedSince() time.Time { return engine.Latest(q.Queue.Created, q.upstream.leftProxy) }

@@ -20,13 +20,25 @@ func (c *client) Describe(ctx context.Context) (upstream.Description, error) {
 	}
 
 	given := out.Attributes
+	var d upstream.Description
 	number := func(name string) int64 {
-		n, _ := strconv.ParseInt(given[name], 10, 32) // a missing attribute counts as 0
+		n, err := strconv.ParseInt(given[name], 10, 32)
+		if err != nil || n < 0 {
+			d.Omitted = append(d.Omitted, name)
+			return 0
+		}
 		return n
+	}
+	boolean := func(name string) bool {
+		on, err := strconv.ParseBool(given[name])
+		if err != nil {
+			d.Omitted = append(d.Omitted, name)
+			return false
+		}
+		return on
 	}
 	duration := func(name string) time.Duration { return time.Duration(number(name)) * time.Second }
 
-	var d upstream.Description
 	if owner := path.Base(path.Dir(c.queueURL)); engine.IsAccount(owner) {
 		d.Account = owner
 	}
@@ -48,7 +60,7 @@ func (c *client) Describe(ctx context.Context) (upstream.Description, error) {
 		Retention:         duration("MessageRetentionPeriod"),
 		ReceiveWait:       duration("ReceiveMessageWaitTimeSeconds"),
 		VisibilityTimeout: duration("VisibilityTimeout"),
-		ContentDedup:      given["ContentBasedDeduplication"] == "true",
+		ContentDedup:      boolean("ContentBasedDeduplication"),
 		Redrive:           redriveOf(given["RedrivePolicy"]),
 		Extra:             map[string]string{engine.ExtraKey: given[engine.ExtraKey]},
 	}

@@ -209,9 +209,11 @@ func TestAdvisedCommandsCompleteAMigration(t *testing.T) {
 func TestAdviceUsesTheSettingsOfASingleUpstream(t *testing.T) {
 	m := newMove(t, "jobs")
 	m.aws.applyConfig("queues: {dead: , jobs: {redrive: {deadLetterQueue: dead, maxReceiveCount: 2}}}").wantExit(0)
+	m.mustRun("update jobs --dead-letter-queue dead --max-receive-count 5")
 	m.add("jobs")
+	m.add("dead")
 	m.poll("jobs")
-	m.run(typed(""), "migrate status").wantExit(0).wantLastLine("Next: queues migrate switch jobs --to local --force")
+	m.run(typed(""), "migrate status").wantExit(0, "Next: queues migrate switch jobs --to local --force")
 }
 
 func TestQueueWithoutAKnownConsumerStaysInProxy(t *testing.T) {

@@ -34,8 +34,8 @@ type queueStep struct {
 	// skipsUpstream is true if the file still has an upstream that was removed by hand.
 	setsUpstream  bool
 	skipsUpstream bool
-	// upstreamSettings are what the queue takes from a new upstream.
-	upstreamSettings []compat.UpstreamSetting
+	// takes names the settings that the queue takes from a new upstream.
+	takes []string
 	// seeds is true if the file's messages are to be sent.
 	seeds bool
 	// grants are the topics that the queue must allow although the file gives it no policy. newGrants
@@ -194,6 +194,7 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) (err error) {
 	}
 	p.allowTopics(ctx, s)
 	s.setUpdate(diffs, attributes)
+	s.keepDeclared(have, want)
 	if len(s.newGrants) > 0 {
 		if s.replacesPolicy() { // a pruned policy must not leave the topics without access in between
 			s.update.Attributes[keyPolicy] = compat.PolicyOf(s.after)

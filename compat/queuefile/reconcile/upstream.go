@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 
 	"queues/compat"
@@ -95,14 +96,38 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 	return want, p.rejectIfInvalid(s.resource, p.Upstreams.CheckAddress(s.Name, declared.Address))
 }
 
-// planUpstreamSettings takes the settings that the file does not declare from a new upstream. remote is nil if that cannot be read.
+// planUpstreamSettings chooses the settings that a queue takes from a new upstream. remote is nil if that cannot be read.
 func (p *planner) planUpstreamSettings(s *queueStep, remote *upstream.Description) {
-	for _, c := range compat.UpstreamSettings(s.after, remote) {
-		if _, isDeclared := s.Attributes[c.Attribute]; !isDeclared {
-			s.upstreamSettings = append(s.upstreamSettings, c)
-			p.note(s.resource, "it takes %s %s from its upstream.", c.Attribute, c.To)
+	s.takes = compat.UnsetAttributes(s.after, s.keys())
+	if remote == nil && len(s.takes) > 0 {
+		p.note(s.resource, "its upstream has not been read yet. It takes the upstream's settings later, and forwards no call until then.")
+	}
+
+	for _, d := range upstream.Differences(s.after, remote) {
+		if slices.Contains(s.takes, d.Attribute) {
+			p.note(s.resource, "it takes %s %s from its upstream.", d.Attribute, d.Remote)
 		}
 	}
+}
+
+// keepDeclared writes a declared attribute that the queue has yet to take from its upstream, although its value is
+// unchanged. Without the write, the upstream's value would replace it.
+func (s *queueStep) keepDeclared(have, want settings) {
+	for _, name := range s.before.Awaited {
+		if value, isDeclared := s.Attributes[name]; isDeclared && have[name] == want[name] {
+			s.update.Attributes[name] = value
+		}
+	}
+}
+
+// DeclaredKeys returns the keys of the settings that a file declares for the queue with the ID, such as the names of
+// attributes. It checks no permissions.
+func (s *Service) DeclaredKeys(ctx context.Context, id engine.QueueID) ([]string, error) {
+	r, err := declarations.Get(ctx, s.Engine, id.String())
+	if err != nil || r.Dropped {
+		return nil, err
+	}
+	return slices.Collect(maps.Keys(r.Settings)), nil
 }
 
 // warnOfStage describes an upstream that skips the stage proxy, and with it the checks of a switch.
@@ -181,10 +206,7 @@ func (p *planner) putUpstream(ctx context.Context, s *queueStep) error {
 		return p.removeUpstream(ctx, s.Name)
 	}
 
-	if err := compat.TakeUpstreamSettings(ctx, p.Engine, p.caller.Who, s.Name, s.upstreamSettings); err != nil {
-		return err
-	}
-	_, err := p.Upstreams.Add(ctx, p.caller.Who, s.Name, s.Upstream.Address, cmp.Or(s.Upstream.Stage, upstream.Proxy))
+	_, err := p.Upstreams.Add(ctx, p.caller.Who, s.Name, s.Upstream.Address, cmp.Or(s.Upstream.Stage, upstream.Proxy), s.takes...)
 	return err
 }
 

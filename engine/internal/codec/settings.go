@@ -20,6 +20,7 @@ type storedSettings struct {
 	ContentDedup      bool              `json:"content_dedup,omitempty"`
 	Paused            bool              `json:"paused,omitempty"`
 	HasUpstream       bool              `json:"has_upstream,omitempty"`
+	Awaited           []string          `json:"awaited,omitempty"`
 	ExemptBytes       int64             `json:"exempt_bytes,omitempty"`
 	Redrive           *storedRedrive    `json:"redrive,omitempty"`
 	RedriveAllow      *storedAllow      `json:"redrive_allow,omitempty"`
@@ -113,6 +114,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 		Extra:             q.Extra,
 		Dismissed:         storedDismissed(q.Dismissed),
 		HasUpstream:       q.HasUpstream,
+		Awaited:           q.Awaited,
 		ExemptBytes:       q.ExemptBytes,
 		AddedPartitions:   q.AddedPartitions,
 		EarlierRetention:  storedRetention(q.EarlierRetention),
@@ -173,6 +175,7 @@ func DecodeSettings(settings, tags string, q *engine.Queue) {
 		Extra:             stored.Extra,
 		Dismissed:         engine.Dismissed(stored.Dismissed),
 		HasUpstream:       stored.HasUpstream,
+		Awaited:           stored.Awaited,
 		ExemptBytes:       stored.ExemptBytes,
 	}
 	if r := stored.Redrive; r != nil {

@@ -58,6 +58,7 @@ func fullSettings() engine.Settings {
 		ContentDedup: true,
 		Paused:       true,
 		HasUpstream:  true,
+		Awaited:      []string{"DelaySeconds"},
 		ExemptBytes:  1000,
 		RedriveAllow: &engine.RedriveAllow{
 			Who: engine.AllowListed,

@@ -23,8 +23,19 @@ func deadLettersPage(r *request) (page, error) {
 		list := &apitypes.DeadLetterList{Queues: []apitypes.DeadLetterQueue{}}
 		hidden := map[*monitor.Queue]bool{}
 		for _, q := range s.queues() {
-			if target := s.view.Target(q); target != nil && !s.sees(target) {
+			target := s.view.Target(q)
+			if target != nil && !s.sees(target) {
 				hidden[target] = true
+			}
+
+			// The upstream's dead letters are counted only through a dead-letter queue that has an upstream too.
+			_, isComplete := q.TotalCounts()
+			if target == nil || !target.Queue.HasUpstream {
+				if q.UpstreamDeadLetterQueue() != "" {
+					list.Unattached++
+				} else if !isComplete && !s.holdsDeadLetters(q) {
+					list.Uncounted++
+				}
 			}
 
 			name := q.Queue.Name.Name
@@ -32,7 +43,7 @@ func deadLettersPage(r *request) (page, error) {
 				p.add(sortKey{first: -q.TotalMessages(), name: name}, q)
 				list.Count += q.TotalMessages()
 				list.Hour += s.arrivedLastHour(q)
-				if _, isComplete := q.TotalCounts(); !isComplete {
+				if !isComplete {
 					list.Uncounted++
 				}
 			}

@@ -38,6 +38,8 @@ func (v *callerView) row(q *monitor.Queue) apitypes.Queue {
 		DeduplicatedTotal: q.Lifetime.Deduplicated,
 		Problems:          v.problemsOf(q),
 		Stage:             q.Stage(),
+
+		UpstreamDeadLetterQueue: q.UpstreamDeadLetterQueue(),
 		Trend: apitypes.Trend{
 			State:   q.Trend.State,
 			Text:    q.Trend.String(),

@@ -1,6 +1,8 @@
 package api
 
 import (
+	"slices"
+
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/upstream"
@@ -27,12 +29,20 @@ func putUpstream(r *request) (*action, error) {
 		return nil, err
 	}
 
-	settings := compat.UpstreamSettings(g.Queue, plan.Remote)
+	takes, err := r.settingsToTake(g.Queue)
+	if err != nil {
+		return nil, err
+	}
+
 	a := &action{resourceID: g.ID.String()}
 	if plan.Old.URL == "" {
 		a.effects = append(a.effects, note("stage", "%s starts in the stage proxy, which forwards its sends and receives to the upstream.", g.Name.Name))
-		for _, c := range settings {
-			a.effects = append(a.effects, note("setting:"+c.Attribute, "%s changes from %s to %s, as on the upstream.", c.Attribute, c.From, c.To))
+		for _, d := range upstream.Differences(g.Queue, plan.Remote) {
+			text := "%s stays %s, because it was set on this server. The upstream has %s."
+			if slices.Contains(takes, d.Attribute) {
+				text = "%s changes from %s to %s, as on the upstream."
+			}
+			a.effects = append(a.effects, note("setting:"+d.Attribute, text, d.Attribute, d.Local, d.Remote))
 		}
 		if r.api.engine.HasAuthorizer() {
 			a.effects = append(a.effects, warning("policy", "%s", upstream.PolicyWarning))
@@ -40,10 +50,7 @@ func putUpstream(r *request) (*action, error) {
 	}
 
 	a.apply = func() (any, error) {
-		if err := compat.TakeUpstreamSettings(r.ctx, r.api.engine, r.who, r.queue(), settings); err != nil {
-			return nil, err
-		}
-		if _, err := r.api.options.Upstreams.Add(r.ctx, r.who, r.queue(), in.Address, upstream.Proxy); err != nil {
+		if _, err := r.api.options.Upstreams.Add(r.ctx, r.who, r.queue(), in.Address, upstream.Proxy, takes...); err != nil {
 			return nil, err
 		}
 		r.audit("%s", in.URL)
@@ -58,6 +65,20 @@ func putUpstream(r *request) (*action, error) {
 		return out, nil
 	}
 	return a, nil
+}
+
+// settingsToTake names the settings that a queue takes from a new upstream.
+func (r *request) settingsToTake(q *engine.Queue) ([]string, error) {
+	files := r.api.options.Files
+	if files == nil {
+		return compat.UnsetAttributes(q, nil), nil
+	}
+
+	declared, err := files.DeclaredKeys(r.ctx, q.ID)
+	if err != nil {
+		return nil, err
+	}
+	return compat.UnsetAttributes(q, declared), nil
 }
 
 // addressFields returns the fields that putUpstream replaces, including those that are empty. The URL shows whether

@@ -144,6 +144,26 @@ func TestEditOfCredentialsDoesNotAttachADetachedQueue(t *testing.T) {
 	e.do("GET", path, nil).wantError(404, "upstream_not_found")
 }
 
+func TestDeadLetterListAdmitsThatItOmitsTheUpstream(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t)
+	e.aws.Create("dead", nil)
+	address := e.aws.Create("q", func(s *engine.Settings) {
+		s.Redrive = &engine.Redrive{Target: engine.QueueName{Namespace: upstreamtest.Home, Name: "dead"}, MaxReceives: 3}
+	})
+	e.create("q")
+	e.do("PUT", "/api/queues/q/upstream", apitypes.NewUpstream{Consent: apitypes.Consent{Accept: []string{"policy"}}, Address: address}).wantStatus(200)
+	e.createWithUpstream("plain")
+
+	e.clock.Advance(time.Minute)
+	e.get("/api/dead-letters").wantFields("count", 0, "unattached", 1, "uncounted", nil)
+	e.get("/api/queues/q").wantFields("upstreamDeadLetterQueue", "dead")
+
+	e.aws.SetHook(func(upstream.Action, bool) error { return upstreamtest.ErrLost })
+	e.clock.Advance(time.Hour)
+	e.get("/api/dead-letters").wantFields("unattached", 1, "uncounted", 1)
+}
+
 func TestCountsIncludeTheUpstream(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t)

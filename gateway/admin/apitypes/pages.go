@@ -99,8 +99,10 @@ type DeadLetterList struct {
 
 	// Hidden counts the dead-letter queues that the caller's queues use, but that the caller may not see.
 	Hidden int `json:"hidden,omitempty"`
-	// Uncounted counts the dead-letter queues whose upstreams have not reported their counts lately.
+	// Uncounted counts the upstreams that have not responded lately, and may hold dead letters or have a dead-letter queue.
 	Uncounted int `json:"uncounted,omitempty"`
+	// Unattached counts the queues whose upstream has a dead-letter queue that the list omits.
+	Unattached int `json:"unattached,omitempty"`
 }
 
 // DeadLetterQueue is a row in the list of dead-letter queues.

@@ -39,6 +39,8 @@ type Queue struct {
 	UpstreamMessages int64 `json:"upstreamMessages,omitempty"`
 	// UpstreamUncounted is true if the counts omit the upstream, because it has not reported them lately.
 	UpstreamUncounted bool `json:"upstreamUncounted,omitempty"`
+	// UpstreamDeadLetterQueue is the name of the upstream's dead-letter queue, if one is known.
+	UpstreamDeadLetterQueue string `json:"upstreamDeadLetterQueue,omitempty"`
 }
 
 // Messages returns how many messages the queue holds on this server, without the messages in its upstream.

@@ -36,7 +36,7 @@ export function DeadLettersPage() {
         title={
           list.count
             ? pluralize(list.count, 'dead letter')
-            : list.hidden || list.uncounted
+            : list.hidden || list.uncounted || list.unattached
               ? 'Dead letters'
               : 'No dead letters'
         }
@@ -59,6 +59,12 @@ export function DeadLettersPage() {
         <p class="note calm">
           The counts omit {pluralize(list.uncounted, 'upstream that has', 'upstreams that have')} not
           responded. <a href={href('/migration')}>View the migration</a>
+        </p>
+      )}
+      {list.unattached && (
+        <p class="note calm">
+          The counts omit the dead letters of {pluralize(list.unattached, 'queue')} whose upstream has its own
+          dead-letter queue. <a href={href('/migration')}>View the migration</a>
         </p>
       )}
       <Tasks version={list} />
@@ -84,7 +90,8 @@ export function DeadLettersPage() {
             No dead-letter queue matches “{find}”. <a href={href('/dead')}>Show all</a>
           </p>
         ) : (
-          !list.hidden && (
+          !list.hidden &&
+          !list.unattached && (
             <p class="note calm">
               A dead-letter queue collects messages that repeatedly fail. To add one, edit the configuration
               of <a href={href('/')}>a queue</a>.

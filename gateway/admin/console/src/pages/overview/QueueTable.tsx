@@ -201,8 +201,8 @@ const Size = ({ queue, n }: { queue: Queue; n: number }) =>
   queue.upstreamUncounted ? <None label="The upstream has not reported its messages" /> : <Count n={n} />
 
 function DeadLettered({ queue: { deadLetters, deadLetteredHour, stage } }: { queue: Queue }) {
-  if (!deadLetters) return <None label="No dead-letter queue" />
   if (stage === 'proxy') return <None label="unknown" />
+  if (!deadLetters) return <None label="No dead-letter queue" />
   if (!deadLetteredHour) return <Count n={0} />
   return (
     <a

@@ -43,6 +43,8 @@ export function Flow({ queue }: { queue: Queue }) {
             <QueueLink name={target.queue} />
             {target.count === undefined && (target.missing ? ' is missing' : ' is not visible to you')}
           </>
+        ) : queue.upstreamDeadLetterQueue ? (
+          'only the upstream has a dead-letter queue'
         ) : (
           'no dead-letter queue'
         )}
