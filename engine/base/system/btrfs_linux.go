@@ -32,7 +32,7 @@ func btrfsSubvolume(path string) string {
 	if err != nil {
 		return ""
 	}
-	defer dir.Close()
+	defer func() { _ = dir.Close() }() // nothing was written
 
 	var info btrfsSubvolInfo
 	if _, _, errno := unix.Syscall(unix.SYS_IOCTL, dir.Fd(), btrfsGetSubvolInfo, uintptr(unsafe.Pointer(&info))); errno != 0 {
