@@ -37,18 +37,19 @@ func (p *puller) advanceToLocal(ctx context.Context) {
 // readiness is what a step toward Local depends on, apart from the polls.
 type readiness struct {
 	obstacle string
-	// isEmpty is true if the upstream of a standard queue reports no available messages. The polls alone cannot show that
-	// such a queue has caught up, because delayed messages are always old.
-	isEmpty bool
+	// fits is true if a standard queue need not catch up; see [Service.backlogFits]. The polls alone may never show that it
+	// has caught up, because delayed messages are always old.
+	fits bool
 }
 
 // takeStep stores the next stage and the obstacle, if either has changed. After a failure, the next round tries again.
 func (p *puller) takeStep(ctx context.Context, cached state) {
-	r := readiness{obstacle: p.findObstacle(ctx, cached)}
-	if !p.isFIFO && r.obstacle == "" {
+	var r readiness
+	if !p.isFIFO {
 		d, err := p.describe(ctx, p.options.Waits.Arrival)
-		r.isEmpty = err == nil && d.Counts.Visible == 0
+		r.fits = err == nil && p.backlogFits(ctx, p.currentQueue(), d.Counts.Visible)
 	}
+	r.obstacle = p.findObstacle(ctx, cached, r.fits)
 
 	next := cached
 	if p.advance(&next, r); next == cached {
@@ -61,7 +62,7 @@ func (p *puller) takeStep(ctx context.Context, cached state) {
 
 // findObstacle repeats the checks of [Service.Switch] whose result can change while the switch is pending, and returns the
 // value of [state].Obstacle.
-func (p *puller) findObstacle(ctx context.Context, cached state) string {
+func (p *puller) findObstacle(ctx context.Context, cached state, backlogFits bool) string {
 	q, err := p.engine.Lookup(ctx, engine.QueueKey{ID: p.id})
 	if err != nil {
 		return "the store to work again"
@@ -81,8 +82,8 @@ func (p *puller) findObstacle(ctx context.Context, cached state) string {
 		return "the queue's encryption key, which this server lacks"
 	case NeedsPause(q, &remote.Queue):
 		return "paused senders, because the FIFO queue has a delay now"
-	case !p.hasSpace(ctx, 0):
-		return "free space in the store, without which it cannot pull"
+	case !backlogFits && !p.hasSpace(ctx, 0):
+		return "free space in the store and within --max-pull-bytes, without which it cannot pull"
 	case !p.hasRoom(ctx, q, 0):
 		return "consumers to bring the queue under half of --max-queue-bytes and --max-account-bytes, and its account under 90%"
 	}
@@ -104,7 +105,7 @@ func (p *puller) advance(s *state, r readiness) {
 		s.enter(Pull, p.clock.Now())
 	case p.isFIFO:
 		s.advance(p.options.Waits, p.clock.Now(), p.lastBacklog, p.lastCaughtUp)
-	case r.isEmpty, p.lastCaughtUp.Sub(p.lastBacklog) >= 2*p.options.Waits.Arrival:
+	case r.fits, p.lastCaughtUp.Sub(p.lastBacklog) >= 2*p.options.Waits.Arrival:
 		s.enter(Local, p.clock.Now())
 	}
 }

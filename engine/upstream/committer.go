@@ -195,6 +195,7 @@ func (c *committer) commitOnto(ctx context.Context, record engine.Record, group 
 	}
 	c.countPulled(stored, seen-stored)
 	c.counts.notePulled(int64(stored))
+	c.pulled.unread.Add(sizeOf(originals))
 	return nil
 }
 

@@ -258,6 +258,25 @@ func TestRandomSwitchesWithLimitsAndChangingSettings(t *testing.T) {
 	}
 }
 
+func TestRandomSwitchesWithBacklogsBeyondThePullLimit(t *testing.T) {
+	switches := 100
+	if testing.Short() {
+		switches = 25
+	}
+	for _, name := range []string{"orders.fifo", "mails"} {
+		for _, withFaults := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ",faults=", withFaults), func(t *testing.T) {
+				inWorld(t, func(w *world) {
+					w.options.MaxPullBytes = 10_000
+					test := &switchTest{world: w, name: name, random: seedtest.New(t)}
+					test.beforeSwitch = test.disturbUpstream
+					test.runAndVerify(switches, withFaults)
+				})
+			})
+		}
+	}
+}
+
 func TestRandomSwitchesWithSlowGroupsAndFailingConsumers(t *testing.T) {
 	switches := 100
 	if testing.Short() {

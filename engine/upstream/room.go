@@ -3,6 +3,7 @@ package upstream
 import (
 	"cmp"
 	"context"
+	"iter"
 	"time"
 
 	"queues/engine"
@@ -23,12 +24,20 @@ func (s *Service) smallestLimit() int64 {
 	return min(cmp.Or(limits.Queue, limits.Account), cmp.Or(limits.Account, limits.Queue))
 }
 
-func (s *Service) bytesOf(ctx context.Context, q *engine.Queue) (int64, error) {
+func (s *Service) statsOf(ctx context.Context, q *engine.Queue) (engine.QueueStats, error) {
 	stats, err := s.engine.Hidden().Stats(ctx, engine.StatsParams{Queue: q.ID})
 	if err != nil {
-		return 0, err
+		return engine.QueueStats{}, err
 	}
-	return stats.Queues[0].Bytes, nil
+	return stats.Queues[0], nil
+}
+
+// deadLetterQueues yields the [engine.Queue.DeadLetterQueues] of q.
+func (s *Service) deadLetterQueues(ctx context.Context, q *engine.Queue) iter.Seq[*engine.Queue] {
+	return q.DeadLetterQueues(func(name engine.QueueName) *engine.Queue {
+		dead, _ := s.engine.LookupName(ctx, name) // a queue that cannot be found gets no dead letters
+		return dead
+	})
 }
 
 // hasRoom reports whether a queue is under half of each limit, and its account would be under 90% with added more bytes.
@@ -36,7 +45,7 @@ func (s *Service) hasRoom(ctx context.Context, q *engine.Queue, added int64) boo
 	if !s.hasLimits() {
 		return true
 	}
-	if bytes, err := s.bytesOf(ctx, q); err != nil || bytes > s.smallestLimit()/2 {
+	if stats, err := s.statsOf(ctx, q); err != nil || stats.Bytes > s.smallestLimit()/2 {
 		return false
 	}
 
@@ -52,25 +61,22 @@ func (s *Service) usedExemption(ctx context.Context, q *engine.Queue) (int64, er
 	}
 
 	// The source is read first, so that a message that is dead-lettered meanwhile is not missed.
-	held, err := s.bytesOf(ctx, q)
+	source, err := s.statsOf(ctx, q)
 	if err != nil {
 		return 0, err
 	}
 
-	byName := func(name engine.QueueName) *engine.Queue {
-		dead, _ := s.engine.LookupName(ctx, name) // a queue that cannot be found gets no dead letters
-		return dead
-	}
-	for dead := range q.DeadLetterQueues(byName) {
+	held := source.Bytes
+	for dead := range s.deadLetterQueues(ctx, q) {
 		if dead.Exempt() == engine.AllBytes { // its own exemption covers it
 			continue
 		}
 
-		bytes, err := s.bytesOf(ctx, dead)
+		stats, err := s.statsOf(ctx, dead)
 		if err != nil {
 			return 0, err
 		}
-		held += bytes
+		held += stats.Bytes
 	}
 	return min(held, q.ExemptBytes), nil
 }

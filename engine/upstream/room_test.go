@@ -55,13 +55,13 @@ func (q queue) wantFirstReceives(count int) {
 
 // limitSpace gives the store a size, which only the pull respects.
 func (w *world) limitSpace(bytes, margin int64) {
-	w.options.Space = func(ctx context.Context) (upstream.Space, error) {
-		stats, err := w.model.Stats(ctx, engine.StatsParams{})
+	w.options.Space = func() upstream.Space {
+		stats, _ := w.model.Stats(context.Background(), engine.StatsParams{}) // the model fails only for one queue
 		space := upstream.Space{Free: bytes, Margin: margin}
 		for _, q := range stats.Queues {
 			space.Free -= q.Bytes
 		}
-		return space, err
+		return space
 	}
 }
 

@@ -52,8 +52,10 @@ type Options struct {
 	MaxPolls int
 	// Memory bounds the messages that are being pulled, or are buffered in Proxy. Nil means no limit.
 	Memory Memory
-	// Space measures how much more the pull may store. It is called for each poll. Nil means no limit.
-	Space func(context.Context) (Space, error)
+	// Space measures how much more the pull may store on the disk. It is called for each poll. Nil means no limit.
+	Space func() Space
+	// MaxPullBytes limits the [engine.QueueStats].PulledBytes of all queues together. Zero means no limit.
+	MaxPullBytes int64
 }
 
 // Service routes calls and pulls messages for all queues with an upstream on one node. It is safe for
@@ -64,6 +66,7 @@ type Service struct {
 	clock      engine.Clock
 	leases     *lease.Set
 	proxyPolls chan struct{}
+	pulled     pulledSizes
 
 	reconciler *background.Reconciler
 	attachment *Attachment
@@ -96,6 +99,7 @@ func New(e *engine.Engine, o Options) *Service {
 		clock:      cmp.Or[engine.Clock](o.Clock, e.Clock()),
 		leases:     lease.NewSet(e.Nodes),
 		proxyPolls: make(chan struct{}, cmp.Or(o.MaxPolls, MaxPolls)),
+		pulled:     pulledSizes{lock: make(background.Semaphore, 1)},
 		links:      map[engine.QueueID]*link{},
 		group:      background.NewGroup(e.Clock()),
 	}
@@ -133,6 +137,12 @@ func (s *Service) allLinks() []*link {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return slices.Collect(maps.Values(s.links))
+}
+
+func (s *Service) linkCount() int {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return len(s.links)
 }
 
 func (s *Service) knownLink(id engine.QueueID) *link {

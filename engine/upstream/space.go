@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"queues/engine"
 )
 
 // maxSpaceDelay is the longest time between two checks for space.
 const maxSpaceDelay = time.Second
 
-// Space is how much more the pull may store, on all queues together. A full disk would reject every queue's sends.
+// Space is how much more of the disk the pull may use, for all queues together. A full disk would reject every queue's sends.
 type Space struct {
 	// Free is in bytes, and negative if the pull has stored too much.
 	Free int64
@@ -19,14 +21,19 @@ type Space struct {
 
 var errNoSpace = errors.New("the store has no space for pulled messages")
 
-// hasSpace reports whether the pull may store more than bytes. A failure of the store is left to the commit, which reports it.
+// hasSpace reports whether the pull may store more than bytes.
 func (l *link) hasSpace(ctx context.Context, bytes int64) bool {
+	return l.hasDiskSpace(ctx, bytes) && l.isWithinPullLimit(ctx, bytes)
+}
+
+// hasDiskSpace leaves a failure of the store to the commit, which reports it.
+func (l *link) hasDiskSpace(ctx context.Context, bytes int64) bool {
 	if l.options.Space == nil {
 		return true
 	}
 
-	space, err := l.options.Space(ctx)
-	if err != nil || space.Free > bytes {
+	space := l.options.Space()
+	if space.Free > bytes {
 		return true
 	}
 	if bytes > 0 || space.Free+space.Margin <= 0 {
@@ -35,6 +42,33 @@ func (l *link) hasSpace(ctx context.Context, bytes int64) bool {
 
 	counts, err := l.local().Counts(ctx)
 	return err != nil || total(counts) == 0
+}
+
+// maxUpstreamMessageBytes is the size of the largest message that SQS accepts.
+const maxUpstreamMessageBytes = 1 << 20
+
+// backlogFits reports whether a queue could pull the messages that wait upstream without reaching a limit. It assumes that
+// they are as large as the local messages, or as large as possible if there are none. The pulled messages of other queues
+// do not count, so that they cannot block a switch.
+func (s *Service) backlogFits(ctx context.Context, q *engine.Queue, waiting int64) bool {
+	if waiting == 0 {
+		return true
+	}
+
+	stats, err := s.statsOf(ctx, q)
+	if err != nil {
+		return false
+	}
+
+	rest := waiting * maxUpstreamMessageBytes
+	if stats.Messages() > 0 {
+		rest = waiting * (stats.Bytes / stats.Messages())
+	}
+
+	exceedsPullLimit := s.options.MaxPullBytes > 0 && stats.PulledBytes+rest > s.options.MaxPullBytes
+	exceedsDisk := s.options.Space != nil && rest > s.options.Space().Free
+	exceedsRoom := s.hasLimits() && stats.Bytes+rest > s.smallestLimit()/2
+	return !exceedsPullLimit && !exceedsDisk && !exceedsRoom
 }
 
 // awaitSpace waits until the steady poll may start or the lease ends. Meanwhile the messages stay visible upstream, which

@@ -139,7 +139,7 @@ type operator struct {
 }
 
 // newOperator creates the runbook's keys and starts the server, without attaching the account.
-func newOperator(t testing.TB, a *account, overPostgres bool) *operator {
+func newOperator(t testing.TB, a *account, overPostgres bool, serverArgs ...string) *operator {
 	o := &operator{cluster: newCluster(t, a.origin, overPostgres), account: a, prefix: temporaryName() + "-"}
 	check(t, os.Remove(o.keys))
 
@@ -152,6 +152,7 @@ func newOperator(t testing.TB, a *account, overPostgres bool) *operator {
 	o.endpointToken = createKey("queues key create shop --account 123456789012 --policy shop.json --endpoint-token --from 10.0.0.0/16")
 
 	o.args = append(o.args, "--account", a.id, "--region", a.direct.Region)
+	o.args = append(o.args, serverArgs...)
 	o.encrypt()
 	o.start()
 	return o

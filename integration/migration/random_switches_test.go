@@ -18,7 +18,7 @@ var rounds = flag.Int("rounds", 8, "how often the random tests migrate and roll 
 
 func TestRandomSwitchesFailNoCall(t *testing.T) {
 	onBothStores(t, func(t *testing.T, overPostgres bool) {
-		a := newApplication(newOperator(t, startFakeAccount(t, switchTestBehavior(), runbookPolicies(t)), overPostgres))
+		a := newApplication(newOperator(t, startFakeAccount(t, switchTestBehavior(), runbookPolicies(t)), overPostgres, pullLimit))
 		a.attach()
 		a.deploy(firstRelease, a.throughQueues())
 		a.switchAtRandom()
@@ -28,7 +28,7 @@ func TestRandomSwitchesFailNoCall(t *testing.T) {
 
 func TestRandomSwitchesWithFaultsAndKills(t *testing.T) {
 	onBothStores(t, func(t *testing.T, overPostgres bool) {
-		a := newApplication(newOperator(t, startFakeAccount(t, switchTestBehavior(), runbookPolicies(t)), overPostgres))
+		a := newApplication(newOperator(t, startFakeAccount(t, switchTestBehavior(), runbookPolicies(t)), overPostgres, pullLimit))
 		a.killsNodes = true
 		a.attach()
 		a.deploy(firstRelease, a.throughQueues())
@@ -55,9 +55,11 @@ type randomSwitcher struct {
 func (a *application) switchAtRandom() {
 	s := &randomSwitcher{application: a}
 	for range *rounds {
+		a.sendBacklogs()
 		for topic := range firstRelease {
 			s.makeLocal(topic)
 		}
+		a.sendBacklogs()
 		for range 3 {
 			a.awaitTraffic()
 			for topic := range firstRelease {
@@ -74,6 +76,12 @@ func (s *randomSwitcher) makeLocal(topic string) {
 		in := apitypes.Switch{To: upstream.Local, SendersPaused: hasFIFOName(topic)}
 		for _, queue := range firstRelease[topic] {
 			s.switchOne("queues", queue, in)
+		}
+		for _, queue := range firstRelease[topic] {
+			polltest.Until(s.t, queue+" is local, because its backlog fits", func() bool {
+				got, _ := s.status(s.prefix + queue) // zero if the node is dead
+				return got.Stage == upstream.Local
+			})
 		}
 		s.switchOne("topics", topic, in)
 	}

@@ -358,6 +358,7 @@ func TestStageSwitchesFailNoCall(t *testing.T) {
 		if !overPostgres { // two nodes cannot share the function's port
 			tests[0].addFunction()
 		}
+		c.limitPull(tests)
 		c.runSwitchTests(tests, everyChange, 3*time.Minute)
 	})
 }
@@ -367,15 +368,14 @@ func TestStageSwitchesWithKills(t *testing.T) {
 		c := newCluster(t, startFake(t, switchTestBehavior().WithFaults(0.004)), overPostgres)
 		c.killsNodes = true
 		c.encrypt()
-		if testing.Short() {
-			c.runSwitchTests([]*switchTest{c.newSwitchTest(true), c.newSwitchTest(false)}, func() []step { return fullRoute[:3] }, 5*time.Minute)
-			return
+		tests := []*switchTest{c.newSwitchTest(true), c.newSwitchTest(false)}
+		routeOf := func() []step { return fullRoute[:3] }
+		if !testing.Short() {
+			tests = append(tests, c.newSwitchTest(true), c.newSwitchTest(true))
+			routeOf = randomRoute
 		}
-		var tests []*switchTest
-		for _, isFIFO := range []bool{true, true, true, false} {
-			tests = append(tests, c.newSwitchTest(isFIFO))
-		}
-		c.runSwitchTests(tests, randomRoute, 5*time.Minute)
+		c.limitPull(tests)
+		c.runSwitchTests(tests, routeOf, 5*time.Minute)
 	})
 }
 

@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -168,11 +169,9 @@ func TestPullStopsAtItsLimit(t *testing.T) {
 	m.fixture = startFixture(t, server.Config{Sync: "off", EncryptionKeys: newKeyFile(t), MaxPullBytes: 4000}, "jobs")
 	m.pollsUpstreams = true
 
-	// The limit is reached before the pull begins, because open polls would still finish.
-	m.mustRun("update jobs --dead-letter-queue dead", "send dead "+strings.Repeat("x", 5000))
 	m.aws.mustRun("create jobs")
 	m.add("jobs")
-	m.aws.mustRun("send jobs a")
+	m.aws.mustRun(slices.Repeat([]string{"send jobs " + strings.Repeat("x", 5000)}, 11)...)
 	m.clock.Advance(time.Second)
 	m.mustRun("migrate switch jobs --to pull --yes --force")
 
@@ -180,7 +179,7 @@ func TestPullStopsAtItsLimit(t *testing.T) {
 		m.clock.Advance(time.Second)
 		return strings.Contains(m.run(piped(""), "migrate status").wantExit(0).out.String(), "--max-pull-bytes")
 	})
-	m.aws.wantVisible("jobs", 1)
+	m.aws.wantVisible("jobs", 1) // the first batch has reached the limit
 }
 
 func TestMissingKeyDoesNotFailTheSendsOfAQueueInProxy(t *testing.T) {

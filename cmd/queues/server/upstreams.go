@@ -28,7 +28,8 @@ func (s *Server) newUpstreams() *upstream.Service {
 		StartsPaused:          func(ctx context.Context) (bool, error) { return consumer.IsRestored(ctx, s.engine) },
 		Waits:                 upstreamWaits(),
 		Memory:                gatewayMemory{s},
-		Space:                 s.pullSpace,
+		Space:                 func() upstream.Space { return diskSpace(s.store.Status()) },
+		MaxPullBytes:          int64(s.config.MaxPullBytes),
 		Unprotected:           s.config.Insecure && s.credentials.keys == nil,
 		MaxPolls:              thisMachine().upstreamPolls(),
 	}
