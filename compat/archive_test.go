@@ -94,6 +94,7 @@ func TestArchiveTagsThatCannotWorkAreRejected(t *testing.T) {
 		},
 		{queue: "q", tags: pairs(engine.TagArchive, "busy"), want: "The queue busy is not an archive. Give it the tag queues:archive-size first, or name another queue."},
 		{queue: "q.fifo", tags: pairs(engine.TagArchive, "archive"), want: "The archive archive must have the same type (standard or FIFO) as q.fifo."},
+		{queue: "q", tags: pairs(engine.TagArchive, "missing.fifo"), want: "The archive missing.fifo must have the same type (standard or FIFO) as q."},
 		{queue: "q", tags: pairs(engine.TagArchiveSize, "1GB"), want: "The tag queues:archive-size must be a size of at least 1MiB, such as 10GiB."},
 		{
 			queue: "archive", tags: pairs(engine.TagArchive, "other"),
@@ -114,6 +115,11 @@ func TestArchiveTagsThatCannotWorkAreRejected(t *testing.T) {
 	} {
 		e.wantError(sqs.TagQueue, &sqs.TagQueueInput{QueueURL: urls[c.queue], Tags: c.tags}, "InvalidParameterValue", c.want)
 	}
+
+	const archiveARN = "arn:aws:sqs:us-east-1:000000000000:archive"
+	move := &sqs.StartMessageMoveTaskInput{SourceARN: new("arn:aws:sqs:us-east-1:000000000000:dead"), DestinationARN: new(archiveARN)}
+	e.wantError(sqs.StartMessageMoveTask, move, "InvalidParameterValue",
+		"Messages cannot be moved to archive, because it is an archive, which drops its oldest messages. Choose another destination.")
 
 	toArchive := pairs("RedrivePolicy", `{"deadLetterTargetArn":"arn:aws:sqs:us-east-1:000000000000:archive","maxReceiveCount":1}`)
 	e.wantError(sqs.SetQueueAttributes, &sqs.SetQueueAttributesInput{QueueURL: urls["q"], Attributes: toArchive}, "InvalidParameterValue",

@@ -1,10 +1,5 @@
 package engine
 
-import (
-	"cmp"
-	"fmt"
-)
-
 // The queue tags for archives. TagArchiveSize makes a queue an archive, and limits its size. TagArchive names the
 // archive, in the queue's own namespace, that keeps the messages that the queue's consumers delete.
 const (
@@ -29,17 +24,6 @@ func (q *Queue) ArchiveSize() int64 {
 		return 0
 	}
 	return size
-}
-
-// DefaultArchiveSize returns the value of [TagArchiveSize] for an archive whose size nobody has chosen. It leaves most of
-// an account's limit to other archives.
-func DefaultArchiveSize(limits ByteLimits) string {
-	const usual = 2 << 30
-	size := min(usual, cmp.Or(limits.Queue, usual), cmp.Or(limits.Account/4, usual))
-	if size == usual {
-		return "2GiB"
-	}
-	return fmt.Sprintf("%dMiB", max(size>>20, 1))
 }
 
 // IsArchive reports whether the queue keeps deleted messages, so that nobody is expected to receive them.

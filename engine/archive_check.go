@@ -1,9 +1,17 @@
 package engine
 
+// This file has the rules for archives, which every API and the configuration file use:
+//
+//   - A queue's archive is another queue of the same type that has a size, and whose redrive allow policy allows the queue.
+//   - Naming a queue as an archive never makes it one.
+//   - An archive has no archive and no upstream, and is no larger than a queue may be.
+//   - An archive drops its oldest messages, so it takes no dead letters and no redriven messages.
+
 import (
 	"context"
 	"maps"
 	"regexp"
+	"strings"
 )
 
 func sameArchiveTags(a, b *Queue) bool {
@@ -57,7 +65,7 @@ func (g Grant) CheckArchiveChange(ctx context.Context, before, after *Queue) err
 			return err
 		}
 	}
-	if err := g.engine.checkArchiveTags(ctx, g.updater, before, after); err != nil {
+	if err := g.engine.CheckArchiveTags(ctx, g.updater, before, after, nil); err != nil {
 		return err
 	}
 
@@ -87,9 +95,14 @@ func (g Grant) ArchivingStored() Grant {
 	return g
 }
 
-// checkArchiveTags returns an error if the principal may not give a queue the archive tags of after, or if they would not
-// work. before has no tags for a new queue. who is nil for the server itself.
-func (e *Engine) checkArchiveTags(ctx context.Context, who *Principal, before, after *Queue) error {
+// CheckArchiveTags returns an error if the principal may not change a queue's archive tags from before to after, or if they
+// would not work. before has no tags for a new queue, and who is nil for the server itself. planned is the queue's archive if
+// the caller is about to create or change that too, and otherwise nil. [Engine.CreateQueue] and [Grant.Update] make the same
+// check, so only plans need to call it.
+func (e *Engine) CheckArchiveTags(ctx context.Context, who *Principal, before, after, planned *Queue) error {
+	if sameArchiveTags(before, after) {
+		return nil
+	}
 	if after.IsArchive() {
 		return e.checkNewArchive(ctx, before, after)
 	}
@@ -103,29 +116,40 @@ func (e *Engine) checkArchiveTags(ctx context.Context, who *Principal, before, a
 			return err
 		}
 	}
+	if planned != nil {
+		return after.CheckArchive(planned)
+	}
 
 	archive, err := e.store.FindQueue(ctx, name)
-	switch {
-	case name == after.Name:
-		return after.CheckArchive(after)
-	case HasCode(err, QueueNotFound):
-		return nil // deployment tools create queues in any order, and a notice reports the missing archive
-	case err != nil:
+	if HasCode(err, QueueNotFound) {
+		return after.checkArchiveName(name) // deployment tools create queues in any order, and a notice reports the missing archive
+	}
+	if err != nil {
 		return err
 	}
 	return after.CheckArchive(archive)
 }
 
-// CheckArchive returns InvalidLimit, with the reason, if the queue cannot have this archive.
-func (q *Queue) CheckArchive(archive *Queue) error {
-	name := archive.Name.Name
+// checkArchiveName is the part of [Queue.CheckArchive] that holds for any queue of that name.
+func (q *Queue) checkArchiveName(archive QueueName) error {
 	switch {
-	case archive.Name == q.Name:
-		return invalidLimit("The queue %s cannot be its own archive.", name)
+	case archive == q.Name:
+		return invalidLimit("The queue %s cannot be its own archive.", archive.Name)
 	case q.IsArchive():
 		return errArchiveOfArchive(q)
-	case archive.Kind != q.Kind:
-		return invalidLimit("The archive %s must have the same type (standard or FIFO) as %s.", name, q.Name.Name)
+	case strings.HasSuffix(archive.Name, ".fifo") != (q.Kind == FIFO):
+		return invalidLimit("The archive %s must have the same type (standard or FIFO) as %s.", archive.Name, q.Name.Name)
+	}
+	return nil
+}
+
+// CheckArchive returns InvalidLimit, with the reason, if the queue cannot have this archive.
+func (q *Queue) CheckArchive(archive *Queue) error {
+	if err := q.checkArchiveName(archive.Name); err != nil {
+		return err
+	}
+
+	switch name := archive.Name.Name; {
 	case !archive.IsArchive():
 		return invalidLimit("The queue %s is not an archive. Give it the tag %s first, or name another queue.", name, TagArchiveSize)
 	case !archive.RedriveAllow.Allows(q.Name):
@@ -158,13 +182,25 @@ func (e *Engine) checkNewArchive(ctx context.Context, before, after *Queue) erro
 		return err
 	}
 	if len(sources.Queues) > 0 {
-		return errArchiveForDeadLetters(after)
+		return after.RejectDeadLettersInArchive()
 	}
 	return nil
 }
 
-func errArchiveForDeadLetters(q *Queue) error {
+// RejectDeadLettersInArchive returns InvalidLimit if the queue is an archive, which must not be a dead-letter queue.
+func (q *Queue) RejectDeadLettersInArchive() error {
+	if !q.IsArchive() {
+		return nil
+	}
 	return invalidLimit("The queue %s cannot be both an archive and a dead-letter queue, because an archive drops its oldest messages. Use two queues.", q.Name.Name)
+}
+
+// rejectMoveIntoArchive returns InvalidLimit if the queue is an archive, which must not be the destination of a redrive.
+func (q *Queue) rejectMoveIntoArchive() error {
+	if !q.IsArchive() {
+		return nil
+	}
+	return invalidLimit("Messages cannot be moved to %s, because it is an archive, which drops its oldest messages. Choose another destination.", q.Name.Name)
 }
 
 // RejectUpstreamOfArchive returns InvalidLimit if the queue is an archive, which must not have an upstream.
@@ -182,4 +218,10 @@ func (l ByteLimits) CheckArchives(total int64) error {
 		return nil
 	}
 	return invalidLimit("The account's archives would have %d bytes together, but are limited to %d. Choose a smaller size, or raise --max-account-bytes.", total, l.Account)
+}
+
+func errArchiveForDeadLetters(q *Queue) error { return q.RejectDeadLettersInArchive() }
+
+func (e *Engine) checkArchiveTags(ctx context.Context, who *Principal, before, after *Queue) error {
+	return e.CheckArchiveTags(ctx, who, before, after, nil)
 }

@@ -20,13 +20,19 @@ const (
 	GapDropped
 	// GapExpired means that the archive's retention period has ended.
 	GapExpired
-	// GapRemoved means that somebody has redriven, deleted or purged the messages in the archive.
+	// GapRemoved means that somebody has deleted or purged the messages in the archive. Before format 5, it also covered
+	// GapReplayed.
 	GapRemoved
+	// GapReplayed means that somebody has redriven the messages out of the archive.
+	GapReplayed
+	// GapRestored covers the time from the archive's last commit to a restore or failover, which may have undone later
+	// commits. Its messages are not counted.
+	GapRestored
 )
 
 // String returns the name of the cause in the admin API.
 func (c GapCause) String() string {
-	return [...]string{"not_set_up", "skipped", "dropped", "expired", "removed"}[min(c, GapRemoved)]
+	return [...]string{"not_set_up", "skipped", "dropped", "expired", "removed", "replayed", "restored"}[min(c, GapRestored)]
 }
 
 // IsOfSource reports whether the source queue records the gaps with this cause.
@@ -57,9 +63,17 @@ func (g *Gap) Join(other Gap) {
 	g.Messages += other.Messages
 }
 
-// GapsIn returns the gaps that the queue has caused in its archive.
+// Overlaps reports whether two gaps have a time in common.
+func (g *Gap) Overlaps(other Gap) bool {
+	return !g.First.After(other.Last) && !other.First.After(g.Last)
+}
+
+// GapsIn returns the gaps that the queue has caused in its archive. They may overlap.
 func (q *QueueStats) GapsIn(archive *Queue, now time.Time) []Gap {
 	gaps := slices.DeleteFunc(slices.Clone(q.Gaps), func(gap Gap) bool { return !gap.Cause.IsOfSource() })
+	if i := slices.IndexFunc(archive.FormerSources, func(s FormerSource) bool { return s.ID == q.Queue.ID }); i >= 0 {
+		gaps = archive.FormerSources[i].narrow(gaps)
+	}
 	if q.Queue.HasUpstream { // the store records this gap when the upstream is removed
 		gaps = append(gaps, Gap{Cause: GapNotSetUp, First: q.Queue.Created, Last: now})
 	}
@@ -67,6 +81,26 @@ func (q *QueueStats) GapsIn(archive *Queue, now time.Time) []Gap {
 	// An earlier archive of the same name may have taken deletes that this archive has not seen.
 	if archive.Created.After(q.Queue.Created) && q.Totals.Deleted > 0 {
 		gaps = append(gaps, Gap{Cause: GapNotSetUp, First: q.Queue.Created, Last: archive.Created})
+	}
+	return gaps
+}
+
+// narrow corrects the gaps of a source that has returned to the archive. The store begins each [GapNotSetUp] at the
+// queue's creation, because only the archive knows what it lacked when the source left.
+func (s FormerSource) narrow(stored []Gap) (gaps []Gap) {
+	for _, gap := range s.Gaps {
+		if gap.Cause == GapNotSetUp {
+			gaps = append(gaps, gap)
+		}
+	}
+
+	for _, gap := range stored {
+		if gap.Cause == GapNotSetUp {
+			gap.First = s.Left
+		}
+		if !gap.Last.Before(gap.First) {
+			gaps = append(gaps, gap)
+		}
 	}
 	return gaps
 }

@@ -85,7 +85,9 @@ type Peeked struct {
 	// BodyBytes and Bytes are [Message.BodySize] and [Message.Size] before truncation.
 	BodyBytes int
 	Bytes     int
-	State     State
+	// StoredBytes is what the message adds to [QueueStats].Bytes. Only a store sets it.
+	StoredBytes int64
+	State       State
 	// Until is when the message stops being in flight or delayed; zero if it is visible.
 	Until time.Time
 	// Sent is when its retention began, Arrived when it came into this queue. They

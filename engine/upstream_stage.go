@@ -103,11 +103,15 @@ func (g Grant) checkPurge(ctx context.Context) error {
 	return g.engine.upstreams.CheckPulled(ctx, g.Queue, "the purge", "purge the upstream first")
 }
 
-// CheckMove returns NotLocal if the stage of the queue to forbids redriving the local messages of from to it.
+// CheckMove returns NotLocal if the stage of the queue to forbids redriving the local messages of from to it, and
+// InvalidLimit if to is an archive.
 // [Grant.Edit] and [Grant.StartMove] make the same check, so only dry runs need to call CheckMove.
 func (e *Engine) CheckMove(ctx context.Context, from, to *Queue) error {
-	if !to.HasUpstream || e.upstreams == nil || from.Name.Hidden() {
+	if from.Name.Hidden() {
 		return nil
+	}
+	if !to.HasUpstream || e.upstreams == nil {
+		return to.rejectMoveIntoArchive()
 	}
 	return e.upstreams.CheckMove(ctx, from, to)
 }

@@ -28,6 +28,12 @@ func (s Scope) Archive(was, is *engine.Queue) []Effect {
 	return append([]Effect{kept}, archiveNameEffects(was, is)...)
 }
 
+// SmallArchive says that a new archive gets a small size; see [engine.ArchiveSizer.Next]. It needs no acceptance, because the
+// archive gets a notice.
+func SmallArchive(archive *engine.Queue) Effect {
+	return Note("archive-small", "%s", monitor.SmallArchiveText(archive))
+}
+
 // CodeArchiveDrops is the code of the loss that a queue drops stored messages as an archive.
 const CodeArchiveDrops = "archive-drops"
 
@@ -90,17 +96,23 @@ func (v *View) archivedQueues(archive *monitor.Queue) (effects []Effect) {
 	return effects
 }
 
+// CodeReplay is the code of an effect that every replay has, and CodeGap starts the code of each gap in its range.
+const (
+	CodeReplay = "replay"
+	CodeGap    = "gap:"
+)
+
 // replay describes a redrive from an archive of the messages that were deleted in a range, which is zero if the messages are named.
 func (v *View) replay(archive engine.QueueName, r monitor.ArchiveRange) []Effect {
-	effects := []Effect{Note("replay", "Each message gets a new MessageId. It leaves the archive, and returns with a new time when a consumer deletes it again.")}
+	effects := []Effect{Note(CodeReplay, "Each message gets a new MessageId. It leaves the archive, and returns with a new time when a consumer deletes it again.")}
 	if r.From.IsZero() || r.Before.IsZero() {
 		return effects
 	}
 
 	effects = append(effects, Note("range", "The range covers the messages that were deleted from %s until before %s.", v.timestamp(r.From), v.timestamp(r.Before)))
 	for _, gap := range v.All.ArchiveGaps(archive, r) {
-		effect := Warning(fmt.Sprintf("gap:%s:%s", gap.Cause, gap.Queue), "%s", v.DescribeGap(archive, gap))
-		effect.Warning = gap.Cause != engine.GapRemoved // a trial, or an earlier part of the replay, has this effect
+		effect := Warning(CodeGap+gap.Cause.String()+":"+gap.Queue, "%s", v.DescribeGap(archive, gap))
+		effect.Warning = gap.Cause != engine.GapReplayed // a trial, or an earlier part of the replay, has this effect
 		effects = append(effects, effect)
 	}
 	return effects
@@ -113,8 +125,11 @@ func (v *View) DescribeGap(archive engine.QueueName, gap monitor.ArchiveGap) str
 	case gap.Cause == engine.GapNotSetUp && gap.Queue == archive.Name:
 		return fmt.Sprintf("No queue uses %s as its archive now, so it is unknown which messages it lacks.", archive.Name)
 	case gap.Cause == engine.GapNotSetUp:
-		return fmt.Sprintf("The archive %s may lack messages that were deleted from %s between %s and %s, while that queue did not use this archive or had an upstream.",
-			archive.Name, gap.Queue, first, last)
+		return fmt.Sprintf("The archive %s may lack some messages that were deleted from %s between %s and %s, "+
+			"because for some or all of that time the queue did not use this archive, or had an upstream.", archive.Name, gap.Queue, first, last)
+	case gap.Cause == engine.GapRestored:
+		return fmt.Sprintf("The archive %s may lack some messages that were deleted between %s and %s, "+
+			"because the data was then restored or moved, or its database recovered or failed over.", archive.Name, first, last)
 	}
 
 	when := "between " + first + " and " + last
@@ -138,8 +153,10 @@ func (v *View) DescribeGap(archive engine.QueueName, gap monitor.ArchiveGap) str
 		fmt.Fprintf(&text, "%s, because it had to drop its oldest messages for space.", when)
 	case engine.GapExpired:
 		fmt.Fprintf(&text, "%s, because its retention period has ended for them.", when)
+	case engine.GapReplayed:
+		fmt.Fprintf(&text, "%s, because an earlier replay has moved them.", when)
 	default:
-		fmt.Fprintf(&text, "%s, because of an earlier redrive, purge or delete in the archive.", when)
+		fmt.Fprintf(&text, "%s, because somebody has taken them out of the archive, as by a purge or a delete.", when)
 	}
 	return text.String()
 }

@@ -46,7 +46,7 @@ func LeftOutOf(counts map[triage.Reason]int64) []LeftOut {
 func (v *View) Bulk(b Bulk) (effects []Effect) {
 	plan := b.Plan
 	if b.Kind == triage.Redrive {
-		effects = slices.Concat(v.targets(b), b.effectsOfMoves(), b.effectsOfChanges(v.Who))
+		effects = slices.Concat(v.targets(b), v.storageLimits(b), b.effectsOfMoves(), b.effectsOfChanges(v.Who))
 	} else if plan.Count > 0 {
 		effects = append(effects, Warning("messages", "%s will be deleted permanently. Messages that arrive later are kept.", messagesText(plan.Count)))
 		effects = append(effects, notArchived(b.Source)...)
@@ -55,19 +55,26 @@ func (v *View) Bulk(b Bulk) (effects []Effect) {
 	if plan.InFlight > 0 {
 		effects = append(effects, Warning("in_flight", "%s in flight, and a consumer may still be processing %s.", messagesAre(plan.InFlight), itOrThem(plan.InFlight)))
 	}
+
+	// A replay is expected to be whole, and what it leaves in the archive is dropped later.
+	isReplay := b.Kind == triage.Redrive && b.Source.IsArchive()
+	skip := Note
+	if isReplay {
+		skip = Warning
+	}
 	for _, left := range append(LeftOutOf(plan.LeftOut), b.Upstream...) {
 		text := left.Text
 		if left.Count > 0 {
 			text = messagesText(left.Count) + " will be skipped: " + left.Text + "."
 		}
-		effects = append(effects, Note("left_out:"+string(left.Reason), "%s", text))
+		effects = append(effects, skip("left_out:"+string(left.Reason), "%s", text))
 	}
 	if plan.Skipped > 0 {
 		const text = "%s could not be searched, because the body is binary, over 1 MiB, too large to decode, not valid JSON or unreadable."
-		effects = append(effects, Note("left_out:unsearched", text, messagesText(plan.Skipped)))
+		effects = append(effects, skip("left_out:unsearched", text, messagesText(plan.Skipped)))
 	}
 
-	if b.Kind == triage.Redrive && b.Source.IsArchive() {
+	if isReplay {
 		effects = append(effects, v.replay(b.Source.Name, ArchiveRangeOf(&b.Filter))...)
 	}
 	if b.Approval != nil && !plan.Complete() {

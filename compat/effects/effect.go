@@ -39,7 +39,7 @@ func Warning(code, format string, args ...any) Effect {
 }
 
 // Loss returns a warning that the change loses, expires or reorders messages beyond what the user asked for. It is only
-// for effects on stored messages, and for settings that would lose every new message.
+// for effects on stored messages, and for changes that would lose or refuse every new message.
 func Loss(code, format string, args ...any) Effect {
 	return Effect{Code: code, Text: fmt.Sprintf(format, args...), Warning: true, Loss: true}
 }

@@ -34,6 +34,7 @@ var translations = map[engine.Code]translation{
 	engine.TopicNotFound:             {kind: sns.TopicNotFound},
 	engine.TopicSubscriptionNotFound: {kind: sns.SubscriptionNotFound},
 	engine.InvalidTopic:              {sns.InvalidParameter, "Invalid parameter: "},
+	engine.InvalidLimit:              {sns.InvalidParameter, "Invalid parameter: "},
 	engine.StrictViolation:           {sns.ValidationError, "Invalid parameter: "}, // as for [unsupported]
 	engine.RegionNotAllowed:          {sns.InvalidParameter, "Invalid parameter: "},
 	engine.MessageTooLong:            {sns.InvalidParameter, "Invalid parameter: Message too long: "},

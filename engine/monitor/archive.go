@@ -29,6 +29,14 @@ func (v *View) linkArchives() {
 	}
 }
 
+// archiveNotice returns the text of the queue's notice as an archive, or else about its archive, or "".
+func (q *Queue) archiveNotice() string {
+	if q.Queue.IsSmallArchive() {
+		return SmallArchiveText(q.Queue)
+	}
+	return q.archiveFault
+}
+
 // archiveFault returns the text of a queue's notice about an archive that cannot work, or "".
 func (v *View) archiveFault(q *Queue) string {
 	if !q.Queue.HasArchive() {
@@ -43,13 +51,21 @@ func (v *View) archiveFault(q *Queue) string {
 		`Run "queues update %[1]s --archive %[2]s", or remove the tag %s.`, q.Queue.Name.Name, name.Name, engine.TagArchive)
 }
 
+// SmallArchiveText returns the text of the notice for [engine.Queue.IsSmallArchive].
+func SmallArchiveText(archive *engine.Queue) string {
+	return fmt.Sprintf(`The archive %s keeps only %s, because the disk has no room for both a larger archive and a backup. `+
+		`Enlarge the disk or shrink other archives, and then run "queues update %[1]s --tag %[3]s=SIZE".`,
+		archive.Name.Name, archive.Tags[engine.TagArchiveSize], engine.TagArchiveSize)
+}
+
 // ArchiveRange selects an archive's messages by the time of their delete and by their source. Zero values select all.
 type ArchiveRange struct {
 	engine.TimeRange
 	Sources []string
 }
 
-// ArchiveGap covers the gaps of one cause that one queue has recorded.
+// ArchiveGap covers the gaps of one cause that one queue has recorded. Gaps without a count of messages are joined only if
+// they overlap, because their times are all that they tell.
 type ArchiveGap struct {
 	engine.Gap
 	Queue string
@@ -69,7 +85,10 @@ func (v *View) ArchiveGaps(name engine.QueueName, r ArchiveRange) (found []Archi
 			return
 		}
 
-		i := slices.IndexFunc(found, func(g ArchiveGap) bool { return g.Cause == gap.Cause && g.Queue == queue })
+		i := slices.IndexFunc(found, func(g ArchiveGap) bool {
+			isCounted := g.Messages+gap.Messages > 0
+			return g.Cause == gap.Cause && g.Queue == queue && (isCounted || g.Overlaps(gap))
+		})
 		if i < 0 {
 			found = append(found, ArchiveGap{Gap: gap, Queue: queue})
 			return

@@ -301,7 +301,7 @@ func (v *View) setExemptions() {
 }
 
 // countedBytes returns how many of the queue's bytes count toward the storage limits.
-func (q *Queue) countedBytes() int64 { return max(0, q.Bytes-q.exemption) }
+func (q *Queue) countedBytes() int64 { return q.CountedBytes(0) }
 
 // setAccountUsage stores each account's usage in the largest queue of each of its namespaces.
 func (v *View) setAccountUsage(limit int64) {

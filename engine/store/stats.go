@@ -152,8 +152,11 @@ func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.Que
 	}
 
 	moment := r.store.driver.Now()
-	statsOf := func(stored QueueState) engine.QueueStats {
-		stats := stored.State.Stats(oldest[stored.Number], rules.AgesFrom(moment.Now, moment.Skew))
+	statsOf := func(q *engine.Queue, stored QueueState) engine.QueueStats {
+		state := *stored.State
+		state.RecordRollbackGap(q, moment.RolledBack) // only the queue's next commit stores it
+
+		stats := state.Stats(oldest[stored.Number], rules.AgesFrom(moment.Now, moment.Skew))
 		stats.Minutes = r.minutesOf(closed[stored.Number], stored.State.Ledger.Open, stats.Counts)
 		r.now = max(r.now, stored.State.Committed)
 		return stats
@@ -162,10 +165,10 @@ func (r *statsRead) read(from Reader, numbers []rules.Number) (page []engine.Que
 	for _, q := range queues {
 		stats := engine.QueueStats{Corrupt: true}
 		if !q.corrupt() {
-			stats = statsOf(q.partitions[0])
+			stats = statsOf(q.Queue, q.partitions[0])
 			next := stats.Counts.Oldest
 			for _, stored := range q.partitions[1:] {
-				partition := statsOf(stored)
+				partition := statsOf(q.Queue, stored)
 				addStats(&stats, partition)
 				next = firstToExpire(q.Queue, next, partition.Counts.Oldest)
 			}

@@ -233,14 +233,17 @@ func (r *statusReader) subscription(ctx context.Context, t *Topic, sub *Subscrip
 	return status, nil
 }
 
-// missingDeadLetterNotice returns a notice if a confirmed subscription's dead-letter queue does not exist, and ""
-// otherwise.
+// missingDeadLetterNotice returns a notice if a confirmed subscription's dead-letter queue does not exist or is an
+// archive, and "" otherwise.
 func (s *Service) missingDeadLetterNotice(ctx context.Context, sub *Subscription) (string, error) {
 	if sub.State != Confirmed || sub.DeadLetterQueue.Name == "" {
 		return "", nil
 	}
 
-	_, err := s.engine.LookupName(ctx, sub.DeadLetterQueue)
+	q, err := s.engine.LookupName(ctx, sub.DeadLetterQueue)
+	if err == nil && q.IsArchive() {
+		return q.RejectDeadLettersInArchive().Error(), nil
+	}
 	if !engine.HasCode(err, engine.QueueNotFound) {
 		return "", err
 	}

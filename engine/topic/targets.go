@@ -10,7 +10,7 @@ import (
 
 // AuthorizeTargets applies [engine.Engine.AuthorizeTarget] to the queues that a change adds to a
 // subscription: the subscribed queue and the dead-letter queue. before is nil for a new
-// subscription. after.Topic must be set.
+// subscription. after.Topic must be set. It returns InvalidLimit if a new dead-letter queue is an archive.
 func (s *Service) AuthorizeTargets(ctx context.Context, who engine.Principal, before, after *Subscription) error {
 	// Queue policies often deny every send that does not come from a certain topic. Such a
 	// statement must not prevent a subscription to that same topic.
@@ -21,6 +21,13 @@ func (s *Service) AuthorizeTargets(ctx context.Context, who engine.Principal, be
 		}
 		if err := s.engine.AuthorizeTarget(ctx, who, target); err != nil {
 			return err
+		}
+
+		// A queue that is missing now has a notice, also if it becomes an archive.
+		if deadLetters, _ := deadLetterQueueOf(after.Attributes[RedrivePolicy]); target == deadLetters {
+			if q, err := s.engine.LookupName(ctx, target); err == nil && q.IsArchive() {
+				return q.RejectDeadLettersInArchive()
+			}
 		}
 	}
 	return nil

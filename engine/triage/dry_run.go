@@ -56,6 +56,8 @@ type Plan struct {
 type Target struct {
 	Queue engine.QueueName
 	Count int64
+	// Bytes is their size, as the storage limits count it.
+	Bytes int64
 }
 
 // Example shows the edited fields of the first modified body, before and after the change.
@@ -140,6 +142,7 @@ func (p *Plan) add(it item, n int64) {
 	}
 
 	p.Targets[i].Count += n
+	p.Targets[i].Bytes += n * it.storedBytes
 
 	if it.Content == nil {
 		return

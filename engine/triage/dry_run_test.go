@@ -46,7 +46,7 @@ func TestDryRunMatchesRedrive(t *testing.T) {
 			Scanned: 10,
 			Count:   3,
 			Changed: 2,
-			Targets: []Target{{named("work"), 2}, {named("other"), 1}},
+			Targets: []Target{{Queue: named("work"), Count: 2}, {Queue: named("other"), Count: 1}},
 			Example: &Example{`"p": "old"`, `"p": "newer"`},
 		})
 		f.wantEqual("Matched() of the dry run", dry.Matched(), int64(10))
@@ -155,7 +155,7 @@ func TestMessagesThatChangeBeforeTheCommitAreNotCounted(t *testing.T) {
 		f.sendDeadLetters("work", "a", "b", "c")
 		plan, _, err := f.do(redrive(0))
 		f.check(err)
-		f.wantEqual("the plan's Targets", plan.Targets, []Target{{named("work"), 1}})
+		f.wantEqual("the plan's Targets", plan.Targets, []Target{{Queue: named("work"), Count: 1}})
 		f.wantEqual("left out", plan.LeftOut, map[Reason]int64{Gone: 1, InFlight: 1})
 
 		f.sendDeadLetters("work", numbered("%d", 109)...)
@@ -211,8 +211,20 @@ func TestBulkDeleteRequiresConfirmation(t *testing.T) {
 	})
 }
 
+func TestPlanCountsBytesAsTheStorageLimitsDo(t *testing.T) {
+	withFixture(t, func(f *fixture) {
+		f.sendDeadLetters("work", "a", "bb", "ccc")
+		plan, _, err := f.do(redrive(0))
+		f.check(err)
+
+		stats, err := f.open(engine.ActionInspect, "work").Stats(f.t.Context())
+		f.check(err)
+		f.wantEqual("the target's Bytes", plan.Targets[0].Bytes, stats.Bytes)
+	})
+}
+
 func FuzzParsePlan(f *testing.F) {
-	f.Add((&Plan{Progress: newProgress(9), Targets: []Target{{named("q"), 1}}}).Next())
+	f.Add((&Plan{Progress: newProgress(9), Targets: []Target{{Queue: named("q"), Count: 1}}}).Next())
 	f.Add("e30")
 	f.Fuzz(func(t *testing.T, cursor string) {
 		p, err := parsePlan(cursor)

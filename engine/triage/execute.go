@@ -8,7 +8,6 @@ import (
 	"github.com/google/uuid"
 
 	"queues/engine"
-	"queues/engine/triage/search"
 )
 
 // Do redrives or deletes the selected messages. If they fit in one commit, it returns the result and a nil
@@ -109,6 +108,8 @@ func (s *Service) approvedSelector(ctx context.Context, who engine.Principal, re
 		return nil, ErrRecreated
 	case !approval.Confirms(req):
 		return nil, ErrNotConfirmed
+	case selector.replaysAfter(s.clock.Now()):
+		return nil, ErrOpenRange
 	}
 	return selector, nil
 }
@@ -152,7 +153,7 @@ func (s *Service) selectorFor(ctx context.Context, who engine.Principal, req Req
 	if err := req.Filter.Check(st.read); err != nil {
 		return nil, err
 	}
-	if req.Kind == Redrive && st.read.IsArchive() && !s.hasClosedRange(&req.Filter) {
+	if st.replaysAfter(s.clock.Now().Add(previewSkew)) {
 		return nil, ErrOpenRange
 	}
 	if err := s.checkStage(ctx, req, st.read); err != nil {
@@ -177,11 +178,15 @@ func (s *Service) selectorFor(ctx context.Context, who engine.Principal, req Req
 	return st, nil
 }
 
-// hasClosedRange reports whether no later arrival can match the filter, so that repeating a replay repeats no message.
-func (s *Service) hasClosedRange(f *search.Filter) bool {
-	const skew = time.Second // another node may have told the caller the time
-	isPast := !f.ArrivedFrom.IsZero() && !f.ArrivedBefore.IsZero() && !f.ArrivedBefore.After(s.clock.Now().Add(skew))
-	return isPast || len(f.Sequences) > 0
+// previewSkew lets a dry run end at the current time of another node.
+const previewSkew = time.Second
+
+// replaysAfter reports whether the request is a replay that lacks a range, or whose range ends after a time. Running a
+// replay again repeats no message only if no later arrival can match it.
+func (s *selector) replaysAfter(now time.Time) bool {
+	f := &s.Filter
+	isPast := !f.ArrivedFrom.IsZero() && !f.ArrivedBefore.IsZero() && !f.ArrivedBefore.After(now)
+	return s.Kind == Redrive && s.read.IsArchive() && !isPast && len(f.Sequences) == 0
 }
 
 // checkStage returns NotLocal if a request would report success although the queue's messages are in its upstream. A

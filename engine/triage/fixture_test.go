@@ -148,7 +148,7 @@ func (f *fixture) check(err error) {
 
 func (f *fixture) wantEqual(what string, got, want any) {
 	f.t.Helper()
-	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.EquateErrors()); diff != "" {
+	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty(), cmpopts.EquateErrors(), cmpopts.IgnoreFields(Target{}, "Bytes")); diff != "" {
 		f.t.Fatalf("%s (-want +got):\n%s", what, diff)
 	}
 }

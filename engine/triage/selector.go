@@ -66,7 +66,9 @@ type item struct {
 	// bytes is the message size. inChunks is the part stored in chunks, which a commit does not rewrite.
 	bytes    int
 	inChunks int
-	change   payload.Change
+	// storedBytes is what the message counts toward the storage limits, after any edit.
+	storedBytes int64
+	change      payload.Change
 	// group is the hash of its group if its order must be kept, else zero.
 	group uint64
 	state engine.State
@@ -130,7 +132,13 @@ func (s *selector) step(ctx context.Context, p *Progress, want int, take func(it
 
 // classify returns the edit to apply to a message, or the reason why the message is left out.
 func (s *selector) classify(m *engine.Peeked, blocked map[uint64]bool) (it item, why Reason, err error) {
-	it = item{Edit: engine.Edit{Sequence: m.Sequence, Op: engine.EditRemove}, id: m.ID, bytes: m.Bytes, state: m.State}
+	it = item{
+		Edit:        engine.Edit{Sequence: m.Sequence, Op: engine.EditRemove},
+		id:          m.ID,
+		bytes:       m.Bytes,
+		storedBytes: m.StoredBytes,
+		state:       m.State,
+	}
 	if m.Large != nil {
 		it.inChunks = int(m.Large.Bytes)
 	}
@@ -224,6 +232,7 @@ func (s *selector) change(it *item, m *engine.Peeked) Reason {
 		it.Content.Body = change.Body
 		it.Content.Sender = s.sender
 		it.bytes = it.Content.Size()
+		it.storedBytes += int64(it.bytes - m.Bytes)
 	}
 	return ""
 }

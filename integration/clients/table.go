@@ -129,6 +129,15 @@ var clients = []client{
 		run:      []string{debianPython, "$scripts/python/repair.py"},
 	},
 	{
+		name:     "celery-dramatiq-replay",
+		protocol: "JSON",
+		operator: true,
+		slow:     true,
+		pip:      []string{"celery[sqs]==5.6.3", "kombu==5.6.2", "dramatiq-sqs==0.4.4", "dramatiq==2.2.1", "boto3==1.45.11"},
+		run:      []string{"python3", "$scripts/python/replay.py"},
+		env:      []string{"PYTHONPATH=$home/python"},
+	},
+	{
 		name:        "aiobotocore",
 		protocol:    "JSON",
 		deployment:  true,

@@ -4,8 +4,11 @@ package console
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/go-rod/rod/lib/proto"
 
 	"queues/cmd/queues/dev/demo"
 )
@@ -38,6 +41,20 @@ func TestArchiveSetUpGivesTheSameResultInBothClients(t *testing.T) {
 			},
 			command:  "update jobs --archive jobs-archive",
 			fate:     finds("show jobs-archive", `"archiveOf":["jobs"]`),
+			wantFate: "found",
+		},
+		{
+			name:  "CreateAgain",
+			given: []string{"create jobs --archive kept", "delete kept --yes"},
+			path:  "/q/jobs",
+			inConsole: func(p *page) {
+				p.click("button", "Edit configuration")
+				p.see("The queue kept is created")
+				p.click("button", "Save")
+				p.see("Updated the configuration")
+			},
+			command:  "update jobs --archive kept",
+			fate:     finds("show kept", `"archiveOf":["jobs"]`),
 			wantFate: "found",
 		},
 		{
@@ -102,4 +119,51 @@ func TestReplayOfATimeRange(t *testing.T) {
 	if got := s.receive("jobs", 10, 30); len(got) != 1 || got[0].Body != "wrongly" {
 		t.Errorf("ReceiveMessage returned %v, want only the message wrongly", got)
 	}
+}
+
+func TestTimeInARepeatedHourNeedsItsZone(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.admin("POST", "/queues", `{"name":"jobs","tags":{"queues:archive":"kept"},"createArchive":true}`, new(any))
+	p := open(t, s.console, "/")
+	check(t, proto.EmulationSetTimezoneOverride{TimezoneID: "America/New_York"}.Call(p.withTimeout()))
+	p.visit("/q/kept")
+
+	p.waitUntil("the time is entered", `() => {
+		const field = document.querySelector('[type=datetime-local]')
+		if (field) field.value = '2025-11-02T01:10:00'
+		return !!field?.dispatchEvent(new Event('input'))
+	}`)
+	p.see("occurs twice or never", "UTC-04:00")
+	p.waitUntil("the range has no start", `() => !location.search.includes('arrivedFrom')`)
+	p.auditAs("RepeatedHour")
+
+	p.click("button", "UTC-05:00")
+	p.waitUntil("the range starts in the second hour", `() => new URLSearchParams(location.search).get('arrivedFrom') === '2025-11-02T06:10:00.000Z'`)
+	p.seeNo("occurs twice or never")
+}
+
+func TestArchivedMessageExpiresCountedFromItsDelete(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.admin("POST", "/queues", `{"name":"jobs","tags":{"queues:archive":"kept"},"createArchive":true}`, new(any))
+	s.send("jobs", "done")
+	s.call("DeleteMessage", "jobs", demo.Args{"ReceiptHandle": s.receive("jobs", 1, 30)[0].ReceiptHandle})
+
+	open(t, s.console, "/q/kept/m/1").see("4.days after it was deleted")
+}
+
+func TestReplayOverAStorageLimitNeedsAConfirmation(t *testing.T) {
+	s := start(t, t.TempDir(), "--max-queue-bytes=1MiB")
+	s.admin("POST", "/queues", `{"name":"jobs","tags":{"queues:archive":"kept"},"createArchive":true}`, new(any))
+	large := strings.Repeat("x", 600_000)
+	s.send("jobs", large)
+	s.call("DeleteMessage", "jobs", demo.Args{"ReceiptHandle": s.receive("jobs", 1, 30)[0].ReceiptHandle})
+	s.send("jobs", large)
+
+	p := open(t, s.console, "/q/kept?arrivedFrom=2020-01-01T00:00:00Z&arrivedBefore="+time.Now().UTC().Format(time.RFC3339Nano))
+	p.click("button", "Redrive…")
+	p.see("over its limit")
+	p.click("button", "Redrive 1")
+	p.see("Redrive from kept")
+	p.click("button", "Redrive")
+	p.see("Redrove 1 message to jobs")
 }

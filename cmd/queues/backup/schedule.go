@@ -43,7 +43,9 @@ type Schedule struct {
 	Keep int
 	// Snapshot returns a copy of the data and its size in bytes. Close may be called repeatedly and concurrently.
 	Snapshot func(context.Context) (io.ReadCloser, int64, error)
-	Log      *slog.Logger
+	// SpaceAdvice, if not nil, returns the end of an error about a lack of space.
+	SpaceAdvice func() string
+	Log         *slog.Logger
 
 	// mu is never held during I/O. Only Run writes the fields below, so it reads them without mu.
 	mu     sync.Mutex
@@ -89,7 +91,7 @@ func (s *Schedule) Run(ctx context.Context) {
 			s.update(func() { s.status.Failures, s.status.Err = 0, nil })
 		case engine.ErrorCode(err) != engine.Overloaded: // waiting for "queues backup create" is not a failure
 			if system.IsDiskFull(err) {
-				err = fmt.Errorf("%w; free some space in %s, or lower --backup-keep", err, s.Dir)
+				err = fmt.Errorf("%w; free some space in %s, or lower --backup-keep%s", err, s.Dir, s.spaceAdvice())
 			}
 			s.update(func() { s.status.Failures, s.status.Err = s.status.Failures+1, err })
 			s.Log.Error("a scheduled backup failed", slog.Any("error", err), slog.Duration("again_in", wait))
@@ -263,9 +265,16 @@ func (s *Schedule) protectDataDisk(size int64) error {
 
 	if free, _ := system.FreeSpace(s.Dir); used > free-size {
 		return fmt.Errorf("%s is on the data's disk, and another backup would leave too little space for messages; "+
-			"use another disk, delete old backups, or lower --backup-keep", s.Dir)
+			"use another disk, delete old backups, or lower --backup-keep%s", s.Dir, s.spaceAdvice())
 	}
 	return nil
+}
+
+func (s *Schedule) spaceAdvice() string {
+	if s.SpaceAdvice == nil {
+		return ""
+	}
+	return s.SpaceAdvice()
 }
 
 // prune removes all but the first keep files, and returns those.

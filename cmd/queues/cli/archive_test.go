@@ -48,23 +48,23 @@ func TestReplayOfFIFOQueueKeepsOrderOfDeletes(t *testing.T) {
 	w.run(piped(""), "redrive kept.fifo --yes").wantExit(1, "--after and --before")
 	w.run(piped(""), "redrive jobs.fifo --after 1h --before now").wantExit(0, `Run "queues redrive kept.fifo --after`)
 	w.run(typed(""), "show kept.fifo --after 150s --before 90s").wantExit(0, "Archive of", "Deleted", "1-0")
-	w.run(piped(""), "redrive kept.fifo --after 150s --before 90s --yes").wantExit(0, "new MessageId", `"moved":300`)
+	w.run(piped(""), "redrive kept.fifo --after 2026-06-15T01:00:30Z --before 2026-06-15T01:01:30Z --yes").wantExit(0, "new MessageId", `"moved":300`)
 
 	if diff := cmp.Diff(deleted[1], process()); diff != "" {
 		t.Errorf("the replayed messages differ (-want +got):\n%s", diff)
 	}
 
 	w.run(piped(""), "purge kept.fifo --before 150s --yes").wantExit(0, `"messages":300`)
-	w.run(typed(""), "show kept.fifo --before 150s").wantExit(0, "No message matches.", "The archive kept.fifo lacks 600 messages")
-	w.run(typed(""), "show * --find 0-1").wantExit(0, "The archive kept.fifo lacks 600 messages")
-	w.run(typed(""), "show kept.fifo --save "+filepath.Join(t.TempDir(), "kept.jsonl")).wantExit(0, "The archive kept.fifo lacks 600 messages")
+	w.run(typed(""), "show kept.fifo --before 150s").wantExit(0, "No message matches.", "The archive kept.fifo lacks 300 messages")
+	w.run(typed(""), "show * --find 0-1").wantExit(0, "The archive kept.fifo lacks 300 messages")
+	w.run(typed(""), "show kept.fifo --save "+filepath.Join(t.TempDir(), "kept.jsonl")).wantExit(0, "The archive kept.fifo lacks 300 messages")
 }
 
 func TestUpdateSetsAndRemovesArchive(t *testing.T) {
 	t.Parallel()
 	w := newFixture(t, server.Config{}, "jobs")
 
-	w.run(typed(""), "update jobs --archive kept").wantExit(0, "drops the oldest when it exceeds 2GiB")
+	w.run(typed(""), "update jobs --archive kept").wantExit(0, "drops the oldest when it exceeds")
 	if got := w.detail("jobs").Archive; got != "kept" {
 		t.Errorf("the archive is %q, want kept", got)
 	}

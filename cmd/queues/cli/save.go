@@ -93,10 +93,16 @@ func createWhole(path, partial string, write func(io.Writer) error) (err error) 
 	return backup.Install(file.Name(), path)
 }
 
-// loadAdvice returns the sentence with the command that loads a saved file into the queues that it came from.
+// loadAdvice returns the sentence with the command that loads a saved file into the queues that it came from. The
+// messages of an archive came from its sources.
 func (s *session) loadAdvice(ctx context.Context, f Flags, queues, path string) string {
+	purpose := "load the file"
+	var q apitypes.QueueDetail
 	if apitypes.IsPattern(queues) {
-		queues = "*"
+		queues = apitypes.OwnQueues
+	} else if s.Get(ctx, queuePath(queues), nil, &q) == nil && q.IsArchive {
+		purpose = "send the messages to their source queues"
+		queues = apitypes.OwnQueues
 	}
 	if strings.HasPrefix(path, "-") {
 		path = "./" + path
@@ -108,7 +114,7 @@ func (s *session) loadAdvice(ctx context.Context, f Flags, queues, path string) 
 	if f.Server != "127.0.0.1:9325" {
 		flags += " --server " + shell.Quote(f.Server)
 	}
-	return fmt.Sprintf(`To load the file, run "queues send %s --from %s%s".`, shell.Quote(queues), shell.Quote(path), flags)
+	return fmt.Sprintf(`To %s, run "queues send %s --from %s%s".`, purpose, shell.Quote(queues), shell.Quote(path), flags)
 }
 
 // export writes the messages that a request selects, and calls progress with the lines so far.

@@ -30,7 +30,7 @@ const (
 // sendCommand is "queues send".
 type sendCommand struct {
 	Flags
-	Name      string            `arg:"" queue:"" name:"queue" help:"Name, URL or ARN of the queue. With --from, '*' returns each message to the queue that the file names."`
+	Name      string            `arg:"" queue:"" name:"queue" help:"Name, URL or ARN of the queue. With --from, '*' returns each message to the queue that the file names, or else to its source queue."`
 	Body      *string           `arg:"" optional:"" help:"Message body (default: standard input)."`
 	From      *string           `placeholder:"FILE" help:"Send the messages in a file written by --save, \"queues receive\", an export, \"aws sqs receive-message\" or Lambda. Use - for standard input."`
 	Skip      uint              `placeholder:"N" help:"With --from, leave out the first N messages, to continue after a failure."`

@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"strings"
 	"testing"
 	"time"
+	_ "time/tzdata"
 )
 
 func TestParseTime(t *testing.T) {
@@ -26,11 +28,38 @@ func TestParseTime(t *testing.T) {
 		"yesterday":                 "",
 	} {
 		got := ""
-		if at, ok := parseTime(text, now); ok {
+		if at, err := parseTime(text, now); err == nil {
 			got = at.UTC().Format(time.RFC3339)
 		}
 		if got != want {
 			t.Errorf("parseTime(%q) = %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestParseTimeWhenTheClocksChange(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ zone, text, want string }{
+		{zone: "America/New_York", text: "00:59:59", want: "2026-11-01T04:59:59Z"},
+		{zone: "America/New_York", text: "01:10", want: "occurs twice in your time zone, because the clocks change; write 2026-11-01T01:10:00-04:00 or 2026-11-01T01:10:00-05:00"},
+		{zone: "America/New_York", text: "02:00", want: "2026-11-01T07:00:00Z"},
+		{zone: "America/New_York", text: "2026-11-01T01:10:00-05:00", want: "2026-11-01T06:10:00Z"},
+		{zone: "America/New_York", text: "Mar 8 02:30", want: "does not occur in your time zone, because the clocks change; write 2026-03-08T02:30:00-05:00 or 2026-03-08T02:30:00-04:00"},
+		{zone: "America/New_York", text: "Mar 8 03:00", want: "2026-03-08T07:00:00Z"},
+		{zone: "Australia/Lord_Howe", text: "2026-04-05 01:45", want: "write 2026-04-05T01:45:00+11:00 or 2026-04-05T01:45:00+10:30"},
+	} {
+		zone, err := time.LoadLocation(c.zone)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		at, err := parseTime(c.text, time.Date(2026, 11, 1, 12, 0, 0, 0, zone))
+		got := at.UTC().Format(time.RFC3339)
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.HasSuffix(got, c.want) {
+			t.Errorf("parseTime(%q) in %s = %q, want %q", c.text, c.zone, got, c.want)
 		}
 	}
 }

@@ -56,6 +56,7 @@ func (s *Server) newBackups(store *sqlite.Store) *backup.Schedule {
 			}
 			return made, made.Size, nil
 		},
+		SpaceAdvice: store.ArchiveAdvice,
 	}
 }
 

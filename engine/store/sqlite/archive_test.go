@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"queues/engine"
 )
 
@@ -128,4 +130,43 @@ func TestArchivingDeleteReadsNoRecentlyReceivedMessage(t *testing.T) {
 		t.Errorf("the delete ran %s, want no message.read", statements)
 	}
 	f.wantCounts(archive, counts{Visible: 10})
+}
+
+func TestRestoreLeavesAGapInArchives(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	q, archive := f.createWithArchive()
+	f.send(q, 2)
+	f.ack(q, f.receive(q, 1)...)
+	path := f.backup()
+	backedUp := f.clock.Now()
+
+	f.clock.advance(time.Hour)
+	want := []engine.Gap{{Cause: engine.GapRestored, First: backedUp, Last: f.clock.Now()}}
+	r := restored(t, path, f.clock)
+	if diff := cmp.Diff(want, r.stats(archive).Gaps); diff != "" {
+		t.Errorf("the gaps before the archive's first commit differ (-want +got):\n%s", diff)
+	}
+
+	f.clock.advance(time.Hour)
+	r.ack(q, r.receive(q, 1)...)
+	if diff := cmp.Diff(want, r.stats(archive).Gaps); diff != "" {
+		t.Errorf("the gaps after a commit differ (-want +got):\n%s", diff)
+	}
+	if got := r.stats(q).Gaps; len(got) > 0 {
+		t.Errorf("the source has the gaps %+v, want none", got)
+	}
+}
+
+func TestBackupWithoutSpaceNamesTheArchives(t *testing.T) {
+	t.Parallel()
+	f := open(t)
+	f.createWithArchive()
+	f.diskFull.Store(true)
+	defer f.diskFull.Store(false)
+
+	const want = "contains the archives archive (up to 1GiB)"
+	if _, err := f.Backup(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("Backup on a full disk = %v, want an error with %q", err, want)
+	}
 }

@@ -1,16 +1,20 @@
 package sqlite
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
+	"slices"
+	"strings"
 	"sync"
 
 	"queues/engine"
 	"queues/engine/base/system"
+	"queues/engine/store"
 	"queues/engine/store/sqlite/internal/datafile"
 	"queues/engine/store/sqlite/internal/sqlitedb"
 )
@@ -39,7 +43,7 @@ type Copy struct {
 // the backup and frees its space.
 func (c *Copy) Read(p []byte) (int, error) {
 	if c.store.diskFull.Load() {
-		return 0, errNoSpaceForBackup(0)
+		return 0, c.store.errNoSpaceForBackup(0)
 	}
 	return c.file.Read(p)
 }
@@ -190,7 +194,7 @@ func (s *Store) checkCanContinue(ctx context.Context, size int64) error {
 	s.Leave()
 
 	if s.diskFull.Load() || !s.file.HasFreeSpace(backupMinFreeBytes) {
-		return errNoSpaceForBackup(0)
+		return s.errNoSpaceForBackup(0)
 	}
 	if s.file.WALSize() > size+backupMaxWALGrowth {
 		return &engine.Error{Code: engine.Unavailable, Text: "the backup was aborted because too much was written meanwhile: try again at a quieter time"}
@@ -207,7 +211,7 @@ func (s *Store) checkSpaceForBackup(c *sqlitedb.Conn) (int64, error) {
 	}
 	need := size + s.file.WALSize() + backupMinFreeBytes
 	if s.diskFull.Load() || !s.file.HasFreeSpace(need) {
-		return 0, errNoSpaceForBackup(need)
+		return 0, s.errNoSpaceForBackup(need)
 	}
 	return size, nil
 }
@@ -229,12 +233,34 @@ func (s *Store) catchUpWAL(c *sqlitedb.Conn) error {
 
 // errNoSpaceForBackup returns the error for a backup that does not fit on the disk. need is the required
 // space in bytes, or zero if unknown.
-func errNoSpaceForBackup(need int64) error {
+func (s *Store) errNoSpaceForBackup(need int64) error {
 	text := "there is not enough disk space for a backup: free some space in the data directory's file system and try again"
 	if need > 0 {
 		text = fmt.Sprintf("there is not enough disk space for a backup: it temporarily needs %d MiB free in the data directory's file system", need>>20+1)
 	}
-	return &engine.Error{Code: engine.Unavailable, Text: text}
+	return &engine.Error{Code: engine.Unavailable, Text: text + s.ArchiveAdvice()}
+}
+
+// ArchiveAdvice returns the end of an error about a backup that lacks space, which names the largest archives. It is empty
+// if there are none.
+func (s *Store) ArchiveAdvice() string {
+	const maxNamed = 5
+	archives := s.Registry().Archives()
+	if len(archives) == 0 {
+		return ""
+	}
+
+	slices.SortFunc(archives, func(a, b *store.Entry) int {
+		return cmp.Or(cmp.Compare(b.ArchiveSize(), a.ArchiveSize()), cmp.Compare(a.Name.Name, b.Name.Name))
+	})
+	var names []string
+	for _, archive := range archives[:min(len(archives), maxNamed)] {
+		names = append(names, fmt.Sprintf("%s (up to %s)", archive.Name.Name, archive.Tags[engine.TagArchiveSize]))
+	}
+	if len(archives) > maxNamed {
+		names = append(names, fmt.Sprintf("and %d more", len(archives)-maxNamed))
+	}
+	return fmt.Sprintf(`; every backup contains the archives %s, which "queues update ARCHIVE --tag %s=SIZE" can shrink`, strings.Join(names, ", "), engine.TagArchiveSize)
 }
 
 // backupError converts the failure of a backup to an [engine.Error], and marks the store unhealthy if
@@ -244,7 +270,7 @@ func (s *Store) backupError(err error) error {
 	case errors.As(err, new(*engine.Error)), errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return err
 	case sqlitedb.IsDiskFull(err):
-		return errNoSpaceForBackup(0)
+		return s.errNoSpaceForBackup(0)
 	}
 
 	s.markIfCorrupt(err)

@@ -291,7 +291,7 @@ func (m *Model) moveAs(q, target *modelQueue, msg *modelMessage, n engine.NewMes
 	}
 	begin := target.turn(now)
 
-	q.remove(msg)
+	q.removeBecause(engine.GapReplayed, msg)
 	q.uncommittedLifetime.Redriven++
 	q.marks |= engine.Redriven
 

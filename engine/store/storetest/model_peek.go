@@ -15,6 +15,7 @@ func (q *modelQueue) peeked(msg *modelMessage, bodyBytes int) engine.Peeked {
 		Sequence:      msg.sequence,
 		BodyBytes:     msg.BodySize(),
 		Bytes:         msg.Size(),
+		StoredBytes:   storedSize(msg.Message),
 		State:         engine.StateVisible,
 		Sent:          msg.sent,
 		Arrived:       msg.arrived,

@@ -158,6 +158,7 @@ func testPeekDeadLetter(t testing.TB, e *env) {
 		Sequence:      d.Sequence,
 		BodyBytes:     4,
 		Bytes:         12,
+		StoredBytes:   storedSize(n.Message),
 		State:         engine.StateInFlight,
 		Until:         d.Deadline,
 		Sent:          start,

@@ -21,7 +21,7 @@ func (rt *randomTest) peekBoth(q *queuePair, state engine.State) (got, want []en
 	for _, all := range [][]engine.Peeked{got, want} {
 		slices.SortFunc(all, func(a, b engine.Peeked) int { return strings.Compare(a.Body, b.Body) })
 	}
-	if d := cmp.Diff(want, got, cmpopts.IgnoreFields(engine.Peeked{}, "ID", "Dedup", "Attributes", "Sequence", "LastReceived")); d != "" {
+	if d := cmp.Diff(want, got, cmpopts.IgnoreFields(engine.Peeked{}, "ID", "Dedup", "Attributes", "StoredBytes", "Sequence", "LastReceived")); d != "" {
 		rt.log.failf("the peeks differ (-model +store):\n%s", d)
 	}
 	return got, want

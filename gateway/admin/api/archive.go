@@ -12,32 +12,30 @@ import (
 	"queues/gateway/internal/jsonapi"
 )
 
-// addArchive extends the change of a queue, so that it first creates the queue's archive unless that exists. tags are the
-// tags that the change sets.
-func (r *request) addArchive(change *queueChange, tags map[string]string) error {
-	source := compat.DefaultQueue(r.queue())
-	source.Tags = tags
+// addArchive extends the change of a queue, so that it first creates the queue's archive unless that exists. source is the
+// queue after the change.
+func (r *request) addArchive(change *queueChange, source *engine.Queue) error {
 	if !source.HasArchive() {
 		return jsonapi.Invalid("The field createArchive needs the tag %s, which names the archive.", engine.TagArchive)
 	}
 
-	// The engine has not checked the archive if the tag stays the same.
-	name := source.ArchiveName()
-	if err := r.api.engine.AuthorizeDeadLetterQueue(r.ctx, r.who, source.Name, name); err != nil {
+	// The change itself has not checked the archive if the tag stays the same.
+	if err := r.api.engine.CheckArchiveTags(r.ctx, &r.who, &engine.Queue{}, source, nil); err != nil {
 		return err
 	}
 
-	archive, err := r.api.engine.LookupName(r.ctx, name)
-	isMissing := engine.HasCode(err, engine.QueueNotFound)
-	if isMissing {
-		archive = compat.DefaultQueue(name)
-		archive.Tags = map[string]string{engine.TagArchiveSize: engine.DefaultArchiveSize(r.api.engine.MaxBytes())}
-	} else if err != nil {
+	name := source.ArchiveName()
+	if _, err := r.api.engine.LookupName(r.ctx, name); !engine.HasCode(err, engine.QueueNotFound) {
 		return err
 	}
-	if err := source.CheckArchive(archive); err != nil || !isMissing {
+
+	sizer, err := r.api.engine.NewArchiveSizer(r.ctx)
+	if err != nil {
 		return err
 	}
+	size, isSmall := sizer.Next()
+	archive := compat.DefaultQueue(name)
+	archive.Tags = map[string]string{engine.TagArchiveSize: size}
 
 	create := func(isDryRun bool) (bool, error) {
 		created, err := r.api.sqs.Create(r.ctx, r.caller(), name, compat.Update{Tags: archive.Tags, DryRun: isDryRun})
@@ -56,6 +54,9 @@ func (r *request) addArchive(change *queueChange, tags map[string]string) error 
 	}
 	created := note("archive-queue", `The queue %s is created. To change its size, set its tag %s.`, name.Name, engine.TagArchiveSize)
 	change.effects = slices.Concat(change.effects, []apitypes.Effect{created}, v.Archive(nil, archive))
+	if isSmall {
+		change.effects = append(change.effects, effects.SmallArchive(archive))
+	}
 
 	apply := change.apply
 	change.apply = func() error {
@@ -63,15 +64,24 @@ func (r *request) addArchive(change *queueChange, tags map[string]string) error 
 		if err != nil {
 			return err
 		}
+		if !created {
+			return apply()
+		}
 
-		err = apply()
-		if err == nil || !created {
+		q, err := r.api.engine.LookupName(r.ctx, name)
+		if err != nil {
 			return err
 		}
-		if q, lookupErr := r.api.engine.LookupName(r.ctx, name); lookupErr == nil {
+		if isSmall {
+			err = r.api.engine.MarkSmallArchive(r.ctx, q)
+		}
+		if err == nil {
+			err = apply()
+		}
+		if err != nil {
 			return errors.Join(err, r.api.engine.UndoCreation(r.ctx, q))
 		}
-		return err
+		return nil
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func TestArchiveIsNotCreatedForARejectedChange(t *testing.T) {
 	e.do("POST", "/api/queues", `{"name":"q","tags":{"queues:archive":"new"},"createArchive":true}`).wantStatus(409)
 	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":"new.fifo"},"createArchive":true}`).wantStatus(400).wantText("same type")
 	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":"plain"},"createArchive":true}`).wantStatus(400).wantText("is not an archive")
-	e.do("PATCH", "/api/queues/q", `{"createArchive":true,"paused":true}`).wantStatus(400).wantText("needs the tag")
+	e.do("PATCH", "/api/queues/plain", `{"createArchive":true,"paused":true}`).wantStatus(400).wantText("needs the tag")
 
 	e.get("/api/queues?order=name").wantFields("queues.*.name", "[kept plain q]")
 }
@@ -68,7 +68,7 @@ func TestReplayMovesExactlyItsRangeOnce(t *testing.T) {
 	e.get("/api/queues/q/messages").wantFields("messages.*.start", "[2-0 2-1 2-2 2-3 2-4 2-5 2-6 2-7 2-8 2-9]")
 
 	e.deleteAll("q")
-	e.do("POST", "/api/queues/kept/redrive", `{"dryRun":true,`+secondMinute+`}`).wantFields("count", 0).wantText("lacks 10 messages", "earlier redrive")
+	e.do("POST", "/api/queues/kept/redrive", `{"dryRun":true,`+secondMinute+`}`).wantFields("count", 0).wantText("lacks 10 messages", "earlier replay")
 }
 
 func TestReplayNeedsARangeInThePast(t *testing.T) {
@@ -82,6 +82,12 @@ func TestReplayNeedsARangeInThePast(t *testing.T) {
 	} {
 		e.do("POST", "/api/queues/kept/redrive", `{`+selection+`}`).wantStatus(400).wantText("the start and end")
 	}
+
+	// A dry run allows for the clock of another node.
+	const endsSoon = `"arrivedFrom":"2026-03-04T03:02:00Z","arrivedBefore":"2026-03-04T03:04:00.5Z"`
+	e.do("POST", "/api/queues/kept/redrive", `{"dryRun":true,`+endsSoon+`}`).wantStatus(200)
+	e.do("POST", "/api/queues/kept/redrive", `{`+endsSoon+`}`).wantStatus(400).wantText("the start and end")
+
 	e.get("/api/queues/kept").wantFields("visible", 30)
 	e.do("POST", "/api/queues/kept/redrive", `{"sequences":["1"]}`).wantStatus(200).wantFields("count", 1)
 }
@@ -169,6 +175,13 @@ func TestQueueThatReturnsToItsArchiveCountsItsGapsOnce(t *testing.T) {
 	e.get("/api/queues/kept/messages").wantFields("gaps.*.cause", "[not_set_up skipped]", "gaps.1.messages", 2)
 }
 
+func TestReplayThatSkipsMessagesNeedsAcceptance(t *testing.T) {
+	e := withArchive(t)
+	e.do("DELETE", "/api/queues/q?confirm=q", nil).wantStatus(204)
+
+	e.do("POST", "/api/queues/kept/redrive", `{`+secondMinute+`}`).wantError(409, "not_accepted").wantText("left_out:source_gone")
+}
+
 func TestQueueWithAnUpstreamIsAGap(t *testing.T) {
 	e := withArchive(t)
 	e.must(e.engine.Local(e.open("q", engine.ActionInspect).Queue).SetHasUpstream(t.Context(), true))
@@ -197,21 +210,39 @@ func TestWarningsAboutArchives(t *testing.T) {
 
 func TestFileDeclaresArchiveWithOneKey(t *testing.T) {
 	e := setup{api: withFiles}.stored(t).start(t)
-	e.create("empty")
 	e.create("busy")
 	e.send("busy", "a")
-	const file = "queues:\n  a: {archive: new}\n  b: {archive: empty}\n  c: {archive: small}\n  small: {tags: {'queues:archive-size': 1MiB}}\n"
+	const file = "queues:\n  a: {archive: new}\n  c: {archive: small}\n  small: {tags: {'queues:archive-size': 1MiB}}\n"
 
 	e.apply(file).wantStatus(200)
 	e.apply(file).wantStatus(200).wantFields("changes.#", 0)
 	e.get("/api/queues/new").wantFields("archiveOf", "[a]", "tags.queues:archive-size", "2GiB")
-	e.get("/api/queues/empty").wantFields("archiveOf", "[b]", "isArchive", true)
 	e.get("/api/queues/small").wantFields("archiveOf", "[c]", "tags.queues:archive-size", "1MiB")
 
-	e.apply(file+"  d: {archive: busy}\n").wantError(409, "not_accepted").wantText("busy holds messages")
+	e.apply(file+"  d: {archive: busy}\n  busy: {tags: {'queues:archive-size': 1MiB}}\n").wantError(409, "not_accepted").wantText("busy holds messages")
 	e.apply(file + "  d: {archive: d}\n").wantStatus(400).wantText("its own archive")
 	e.apply(file + "  d.fifo: {archive: new}\n").wantStatus(400).wantText("same type")
 	e.apply(file + "  d: {redrive: {deadLetterQueue: new, maxReceiveCount: 1}}\n").wantStatus(400).wantText("cannot be a dead-letter queue")
+}
+
+func TestArchiveTakesNoRedrivenMessages(t *testing.T) {
+	e := withArchive(t)
+	e.send("q", "live")
+
+	const refusal = "cannot be moved to kept"
+	e.do("POST", "/api/queues/q/redrive", `{"all":true,"destination":"kept","dryRun":true}`).wantStatus(400).wantText(refusal)
+	e.do("POST", "/api/queues/kept/redrive", `{"destination":"kept",`+secondMinute+`}`).wantStatus(400).wantText(refusal)
+	e.do("POST", "/api/queues/q/messages/31/redrive", `{"destination":"kept","message":{"body":"edited"}}`).wantStatus(400).wantText(refusal)
+	e.get("/api/queues/q").wantFields("visible", 1)
+}
+
+func TestMissingArchiveIsCreatedWithoutAnotherChange(t *testing.T) {
+	e := withArchive(t)
+	e.do("DELETE", "/api/queues/kept?confirm=kept&accept=messages&accept=archived:q", nil).wantStatus(204)
+	e.get("/api/queues/q").wantFields("archiveIsMissing", true)
+
+	e.do("PATCH", "/api/queues/q", `{"createArchive":true}`).wantStatus(200).wantLacking("archiveIsMissing")
+	e.get("/api/queues/kept").wantFields("archiveOf", "[q]")
 }
 
 // wantLacking checks that the response does not contain the text.

@@ -168,6 +168,8 @@ func (l *load) add(m *saved.Message) error {
 // destination returns the name of the queue that a message is for.
 func (l *load) destination(m *saved.Message) (string, error) {
 	switch {
+	case l.queue == apitypes.OwnQueues && m.Queue == "" && compat.IsQueueName(m.Source):
+		return m.Source, nil
 	case l.queue != apitypes.OwnQueues && (l.r.flag("merge") || m.Queue == "" || m.Queue == l.queue):
 		return l.queue, nil
 	case m.Queue == "":

@@ -41,15 +41,15 @@ func createQueue(r *request) (*action, error) {
 		return nil, err
 	}
 
+	q := compat.DefaultQueue(r.queue())
+	q.Tags = in.Tags
 	if in.CreateArchive {
-		if err := r.addArchive(change, u.Tags); err != nil {
+		if err := r.addArchive(change, q); err != nil {
 			return nil, err
 		}
 	}
 
 	effects := slices.Concat(admitted, change.effects)
-	q := compat.DefaultQueue(r.queue())
-	q.Tags = in.Tags
 	if in.Settings != (apitypes.Settings{}) || q.IsArchive() || q.HasArchive() {
 		u.Apply(&q.Settings)
 		v, err := r.scope().View(0)

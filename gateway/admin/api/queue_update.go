@@ -37,7 +37,7 @@ func updateQueue(r *request) (*action, error) {
 	}
 
 	if in.CreateArchive {
-		if err := r.addArchive(change, u.Tags); err != nil {
+		if err := r.addArchive(change, after); err != nil {
 			return nil, err
 		}
 	}

@@ -76,33 +76,34 @@ type Target struct {
 // QueueDetail is a queue with its settings, callers and consumers.
 type QueueDetail struct {
 	Queue
-	ResourceID     string              `json:"resourceId"`
-	Settings       Settings            `json:"settings"`
-	Tags           map[string]string   `json:"tags"`
-	Attributes     map[string]string   `json:"attributes"`
-	ExtendedLimits ExtendedLimits      `json:"extendedLimits,omitzero"`
-	Partitions     int                 `json:"partitions"`
-	EncryptedBy    string              `json:"encryptedBy,omitempty"`
-	KeyIgnored     bool                `json:"keyIgnored,omitempty"`
-	URL            string              `json:"url"`
-	ARN            string              `json:"arn"`
-	CreatedAt      Time                `json:"createdAt"`
-	Bytes          int64               `json:"bytes"`
-	FirstExpires   Time                `json:"firstExpires,omitzero"`
-	Sources        []string            `json:"sources"`
-	Archive        string              `json:"archive,omitempty"`
-	ArchiveOf      []string            `json:"archiveOf,omitempty"`
-	ArchiveSize    int64               `json:"archiveSize,omitempty"`
-	Topics         []Feed              `json:"topics,omitempty"`
-	ArrivedHour    int64               `json:"arrivedHour"`
-	ProcessingMS   *int64              `json:"processingMs,omitempty"`
-	Senders        Callers             `json:"senders"`
-	Receivers      Callers             `json:"receivers"`
-	FailingCalls   *FailingCalls       `json:"failingCalls,omitempty"`
-	Consumers      []ConsumerDetail    `json:"consumers,omitempty"`
-	Declared       *reconcile.Declared `json:"declared,omitempty"`
-	Rev            string              `json:"rev"`
-	Can            Permissions         `json:"can"`
+	ResourceID       string              `json:"resourceId"`
+	Settings         Settings            `json:"settings"`
+	Tags             map[string]string   `json:"tags"`
+	Attributes       map[string]string   `json:"attributes"`
+	ExtendedLimits   ExtendedLimits      `json:"extendedLimits,omitzero"`
+	Partitions       int                 `json:"partitions"`
+	EncryptedBy      string              `json:"encryptedBy,omitempty"`
+	KeyIgnored       bool                `json:"keyIgnored,omitempty"`
+	URL              string              `json:"url"`
+	ARN              string              `json:"arn"`
+	CreatedAt        Time                `json:"createdAt"`
+	Bytes            int64               `json:"bytes"`
+	FirstExpires     Time                `json:"firstExpires,omitzero"`
+	Sources          []string            `json:"sources"`
+	Archive          string              `json:"archive,omitempty"`
+	ArchiveIsMissing bool                `json:"archiveIsMissing,omitempty"`
+	ArchiveOf        []string            `json:"archiveOf,omitempty"`
+	ArchiveSize      int64               `json:"archiveSize,omitempty"`
+	Topics           []Feed              `json:"topics,omitempty"`
+	ArrivedHour      int64               `json:"arrivedHour"`
+	ProcessingMS     *int64              `json:"processingMs,omitempty"`
+	Senders          Callers             `json:"senders"`
+	Receivers        Callers             `json:"receivers"`
+	FailingCalls     *FailingCalls       `json:"failingCalls,omitempty"`
+	Consumers        []ConsumerDetail    `json:"consumers,omitempty"`
+	Declared         *reconcile.Declared `json:"declared,omitempty"`
+	Rev              string              `json:"rev"`
+	Can              Permissions         `json:"can"`
 }
 
 // Callers lists the senders or receivers of a queue, or the publishers of a topic, that this node has seen.

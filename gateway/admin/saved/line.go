@@ -14,7 +14,7 @@ import (
 )
 
 // assignedFields are the documented fields of a saved message whose values a load does not keep.
-var assignedFields = []string{"messageId", "sequence", "dedupId", "sentAt", "receiveCount", "sender", "deadLetterSourceName"}
+var assignedFields = []string{"messageId", "sequence", "dedupId", "sentAt", "receiveCount", "sender"}
 
 // printedFields are all fields with which the commands and the JSON APIs print a message.
 var printedFields = sync.OnceValue(func() []string {
@@ -65,6 +65,7 @@ func decodeMessage(f *fields) (*Message, error) {
 func decodeLine(f *fields) (*line, error) {
 	l := &line{isLarge: f.has("largeBody")}
 	l.Queue = f.text("queue")
+	l.Source = f.text("deadLetterSourceName")
 	l.Unreadable = f.text("unreadable") != ""
 	l.Body = f.text("body")
 	l.ContentType = engine.ContentType(f.text("contentType"))

@@ -30,6 +30,8 @@ type Message struct {
 	Place
 	// Queue is the name of the message's queue, if the file gives it.
 	Queue string
+	// Source is the name of the queue from which it was archived or dead-lettered, if the file gives it.
+	Source string
 	// Unreadable is true if the message could not be read when it was saved, and so has no body.
 	Unreadable bool
 	// Stream replaces Body for a very large body, or a binary body without a content type, and is otherwise nil.

@@ -87,3 +87,12 @@ func (q *Queue) recordDepartures() {
 		q.State.addGaps(gaps...)
 	}
 }
+
+// RecordRollbackGap records what an archive may have lost in a rollback of the database that was detected at the given
+// time, unless it has handled that rollback. s is the state of a partition of q.
+func (s *State) RecordRollbackGap(q *engine.Queue, at Time) {
+	wasRolledBack := s.Committed != 0 && s.Committed < at && !s.hasHandledRollback(at)
+	if wasRolledBack && q.IsArchive() {
+		s.addGaps(gap{cause: engine.GapRestored, first: s.Committed, last: at})
+	}
+}

@@ -1,5 +1,5 @@
 // Package rules implements queue semantics: ordering, visibility, message groups, deduplication, dead
-// letters, expiry and fairness. It contains no SQL, reads no clock and takes no locks.
+// letters, expiry, fairness, floods and archives. It contains no SQL, reads no clock and takes no locks.
 //
 // A [Queue] holds the [State] of one queue and a working set, which is the subset of its rows that is in
 // memory. Operations modify both, and [Queue.Changes] returns what to write. Each ordered list in the
@@ -17,7 +17,8 @@
 //   - tx.go, queue.go, ready_groups.go, partition.go: how rows change
 //   - settle.go: expiry, delays and visibility timeouts
 //   - send.go, receive.go, claim.go, receipt.go, deadletter.go, movetask.go, edit.go, manage.go: the calls
-//   - scan.go, merge.go, late.go, parked.go: the order in which receives get messages
+//   - scan.go, merge.go, late.go, parked.go, flood.go: the order in which receives get messages
+//   - archive.go, archive_gaps.go: the copies of deleted messages, and what an archive lacks
 //   - history.go, changes.go: statistics, and what a commit writes
 //   - view.go, peek.go: reading without changing anything
 package rules

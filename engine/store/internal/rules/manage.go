@@ -82,21 +82,27 @@ func (q *Queue) MarkPurged() {
 const rollbackShift = 14
 
 // SkipLostIDs advances the queue's message IDs past any ID that lost commits may have used. at is when a
-// rollback of the database was detected. It does nothing if at is zero or the queue has already handled
-// that rollback.
+// rollback of the database was detected. An archive also records the gap. It does nothing if at is zero or the queue has
+// already handled that rollback.
 func (q *Queue) SkipLostIDs(at Time) {
-	idAt := func(timed bool) ID {
-		if timed {
-			return timedID(at)
-		}
-		return ID(at << rollbackShift)
+	if q.State.hasHandledRollback(at) {
+		return
 	}
 
-	marked := q.State.RenewedID > idAt(q.State.RenewedID >= firstTimedID)
-	if at != 0 && !marked {
-		q.State.LastID = max(q.State.LastID, idAt(q.Partitions() > 1))
-		q.State.RenewedID = q.State.LastID + 1
+	q.State.RecordRollbackGap(q.Queue, at)
+	q.State.LastID = max(q.State.LastID, idAtRollback(at, q.Partitions() > 1))
+	q.State.RenewedID = q.State.LastID + 1
+}
+
+func (s *State) hasHandledRollback(at Time) bool {
+	return at == 0 || s.RenewedID > idAtRollback(at, s.RenewedID >= firstTimedID)
+}
+
+func idAtRollback(at Time, timed bool) ID {
+	if timed {
+		return timedID(at)
 	}
+	return ID(at << rollbackShift)
 }
 
 // Sweep moves one batch of the dead letters that receives have skipped, and schedules the next sweep.

@@ -177,6 +177,7 @@ func (v View) peeked(m *Message, bodyBytes int) engine.Peeked {
 		Until:         until.UTC(),
 		BodyBytes:     inlineBody + message.BodySize(),
 		Bytes:         inlineBody + message.Size(),
+		StoredBytes:   m.Bytes(),
 		SentTimestamp: m.sentTimestamp().UTC(),
 		Sent:          m.Sent.UTC(),
 		Arrived:       m.Arrived.UTC(),

@@ -107,6 +107,7 @@ func TestPeekDescribesAMessage(t *testing.T) {
 		Sequence:      1,
 		BodyBytes:     engine.ChunkBytes + 5,
 		Bytes:         engine.ChunkBytes + 5,
+		StoredBytes:   rules.StoredSize(&engine.Message{ID: messageID(1), Group: "a", Body: "body", Large: largeBody(1)}),
 		State:         engine.StateInFlight,
 		Until:         store.in(time.Second),
 		Sent:          store.in(-time.Hour),

@@ -27,8 +27,17 @@ export function Export({ queue, chosen }: { queue: Queue; chosen?: Chosen }) {
         and no receive is counted.
       </p>
       <p>
-        You can load a JSON Lines file again, with “Send” or <code>queues send QUEUE --from FILE</code>. A CSV
-        file is only for spreadsheets, and cannot be loaded.
+        {queue.isArchive ? (
+          <>
+            To send the messages of a JSON Lines file to their source queues, run{' '}
+            <code>queues send '*' --from FILE</code>.
+          </>
+        ) : (
+          <>
+            You can load a JSON Lines file again, with “Send” or <code>queues send QUEUE --from FILE</code>.
+          </>
+        )}{' '}
+        A CSV file is only for spreadsheets, and cannot be loaded.
       </p>
       {Boolean(chosen?.search || chosen?.where?.length) && (
         <p class="note">The file omits any messages whose bodies cannot be searched.</p>

@@ -66,18 +66,20 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
     attributes: changedAttributes(saved.attributes, attributes),
     tags: Object.fromEntries(limits),
   }
+  const keepsDeleted = !!(tags[ARCHIVE_TAG] ?? queue.archive)
+  const createArchive = keepsDeleted && (!!changes.tags[ARCHIVE_TAG] || !!queue.archiveIsMissing)
   const body = {
     ...changes,
     was,
     createDeadLetterQueue: !!settings.redrive?.deadLetterQueue,
-    createArchive: !!changes.tags[ARCHIVE_TAG],
+    createArchive,
   }
   const archive = queue.archive ?? archiveName(name)
 
   const lacksNumber = [...Object.values(settings), redrive?.maxReceiveCount].some(Number.isNaN)
   const lacksKey = encryption === 'named' && !attributes.KmsMasterKeyId?.trim()
-  const isComplete =
-    Object.values(changes).some(part => Object.keys(part).length) && !lacksNumber && !lacksKey
+  const hasChanges = createArchive || Object.values(changes).some(part => Object.keys(part).length)
+  const isComplete = hasChanges && !lacksNumber && !lacksKey
   const maxReceiveCount =
     redrive?.maxReceiveCount ?? queue.settings.redrive?.maxReceiveCount ?? DEFAULT_MAX_RECEIVES
 
@@ -135,7 +137,7 @@ function Form({ queue, proposed }: { queue: Queue; proposed?: Values }) {
       </div>
       {!queue.isArchive && (
         <Checkbox
-          checked={!!(tags[ARCHIVE_TAG] ?? queue.archive)}
+          checked={keepsDeleted}
           set={isOn => setTags({ ...tags, [ARCHIVE_TAG]: isOn ? archive : '' })}
         >
           Keep deleted messages in {archive}, so that they can be replayed

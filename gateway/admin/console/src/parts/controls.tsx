@@ -1,6 +1,7 @@
 import type { ComponentChildren, InputHTMLAttributes, TextareaHTMLAttributes } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { filterHref, navigate, param } from '../state/route'
+import { readingsOf } from '../text/localTime'
 import { asShown, spliceEdit } from './splice'
 
 export const Field = ({
@@ -188,21 +189,48 @@ interface TimeInputProps {
   set(at: string): void
   /** The precision in seconds. The default is a minute. */
   step?: number
+  label?: string
   'aria-label'?: string
 }
 
-/** A field for a date and time, which it shows in the local time zone. */
-export function TimeInput({ value, set, ...rest }: TimeInputProps) {
+/** A field for a date and time in the local time zone. It asks which time is meant if the clocks change then. */
+export function TimeInput({ value, set, label, ...rest }: TimeInputProps) {
   const local = (at: Date) =>
     new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().slice(0, rest.step ? 19 : 16)
-  const timeOf = (text: string) => (Date.parse(text) > 0 ? new Date(text).toISOString() : '')
-
-  // A year that is half typed is no time yet, but must stay in the field.
-  const [typed, setTyped] = useState('')
-  const text = timeOf(typed) === (value ?? '') ? typed : value && local(new Date(value))
-  const type = (text: string) => {
-    setTyped(text)
-    set(timeOf(text))
+  const timeOf = (text: string) => {
+    const [only, other] = readingsOf(text)
+    return only && !other ? only.at : ''
   }
-  return <Input type="datetime-local" {...rest} value={text ?? ''} set={type} />
+
+  // A year that is half typed is no time yet, but must stay in the field. So must an ambiguous time.
+  const [typed, setTyped] = useState('')
+  const readings = readingsOf(typed)
+  const isAmbiguous = readings.length > 1
+  const text = isAmbiguous || timeOf(typed) === (value ?? '') ? typed : value && local(new Date(value))
+  const enter = (text: string, at = timeOf(text)) => {
+    setTyped(text)
+    set(at)
+  }
+  useEffect(() => {
+    if (value && isAmbiguous) setTyped('')
+  }, [value])
+
+  const input = <Input type="datetime-local" {...rest} value={text ?? ''} set={text => enter(text)} />
+  return (
+    <>
+      {label ? <Field label={label}>{input}</Field> : input}
+      {isAmbiguous && (
+        <p class="note" role="alert">
+          The clocks change at that time, so it occurs twice or never. Choose its time zone:{' '}
+          {readings.map(({ at, zone }) => (
+            <>
+              <button type="button" onClick={() => enter('', at)}>
+                {zone}
+              </button>{' '}
+            </>
+          ))}
+        </p>
+      )}
+    </>
+  )
 }

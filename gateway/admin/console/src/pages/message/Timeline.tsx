@@ -62,11 +62,12 @@ function entryOf(event: Event, message: Message): Entry {
     case 'returns':
       return { icon: 'visible', title: 'Becomes available again', detail: 'unless it is deleted' }
     case 'expires': {
-      const kept = Math.round((Date.parse(message.expiresAt) - Date.parse(message.sentAt)) / 1000)
+      const deleted = message.events.find(e => e.what === 'archived')?.at
+      const kept = Math.round((Date.parse(message.expiresAt) - Date.parse(deleted ?? message.sentAt)) / 1000)
       return {
         icon: 'close',
         title: 'Expires',
-        detail: `${kept % DAY ? formatAge(kept) : formatPeriod(kept)} after it was sent`,
+        detail: `${kept % DAY ? formatAge(kept) : formatPeriod(kept)} after it was ${deleted ? 'deleted' : 'sent'}`,
       }
     }
   }

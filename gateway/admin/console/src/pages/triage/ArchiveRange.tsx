@@ -1,5 +1,5 @@
 import type { Schema } from '../../api/client'
-import { Field, TimeInput } from '../../parts/controls'
+import { TimeInput } from '../../parts/controls'
 import { Finding } from '../../parts/states'
 import { ServerText } from '../../parts/values'
 import { filterHref, href, navigate, param, queuePath } from '../../state/route'
@@ -32,13 +32,12 @@ export function ArchiveRange({ queue, gaps }: { queue: Queue; gaps?: Schema['Gap
       </p>
       <div class="bar loose above-2">
         {Object.entries(ENDS).map(([name, label]) => (
-          <Field label={label}>
-            <TimeInput
-              step={1}
-              value={timeParam(name)}
-              set={at => navigate(filterHref({ [name]: at, letter: '' }), 'replace')}
-            />
-          </Field>
+          <TimeInput
+            label={label}
+            step={1}
+            value={timeParam(name)}
+            set={at => navigate(filterHref({ [name]: at, letter: '' }), 'replace')}
+          />
         ))}
       </div>
       {gaps && (

@@ -4,7 +4,7 @@ import type { Schema } from '../../api/client'
 import { useAction } from '../../api/useAction'
 import { useIsFresh } from '../../api/useIsFresh'
 import { fieldsOf, previewOf } from '../../body/fields'
-import { actAtOnce } from '../../dialogs/ActionDialog'
+import { actAtOnce, ActionDialog } from '../../dialogs/ActionDialog'
 import { Checkbox, Field, Select } from '../../parts/controls'
 import { isFifo, QueuePicker } from '../../parts/QueuePicker'
 import { ErrorMessage, SearchProgress } from '../../parts/states'
@@ -66,7 +66,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   const plan =
     hasTarget && dryRun.phase !== 'partial' && dryRun.phase !== 'stopped' ? dryRun.current : undefined
   const n = plan?.count ?? 0
-  // A loss is left for the dialog of actAtOnce, because the button confirms only the redrive.
+  // A loss is left for a dialog, because the button confirms only the redrive.
   const accept = warningCodes(plan?.effects.filter(effect => !effect.loss) ?? [])
   const isFresh = useIsFresh(accept)
   const isReady = dryRun.phase === 'done' && n > 0 && !isFresh && !changes.some(lacksField)
@@ -93,7 +93,17 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
     if (!plan || !isReady) return
     const body = { ...request, ...how, until: plan.until, expect: n, accept }
     const redrive = action('post', '/api/queues/{name}/redrive', { name, resourceId, body })
-    run(() => actAtOnce(`Redrive from ${name}?`, 'Redrive', redrive, done))
+    const title = `Redrive from ${name}?`
+    if (how.first || !plan.effects.some(effect => effect.loss)) {
+      run(() => actAtOnce(title, 'Redrive', redrive, done))
+      return
+    }
+
+    // The server checks only the start of a long queue, so only the whole dry run is sure to have the loss.
+    const previewed = { ...redrive, preview: () => Promise.resolve(plan) }
+    dialog.set(
+      <ActionDialog once title={title} class="slim" button="Redrive" action={previewed} done={done} />,
+    )
   }
   function tryOne() {
     const at = Date.now()
