@@ -34,6 +34,8 @@ type Caller struct {
 	// AnyPolicyAction accepts a queue policy whose actions SQS would reject by name, such as "sqs:Send*". It is
 	// for policies that AWS has already accepted, or that may have been exported from a queue.
 	AnyPolicyAction bool
+	// IsFile is true if a configuration file makes the call, which is then no use of the SQS API for ListQueueTags.
+	IsFile bool
 }
 
 // Who returns the principal that the engine uses to authorize the caller.

@@ -77,6 +77,7 @@ func (s *Service) createQueue(ctx context.Context, c Caller, in *sqs.CreateQueue
 	if err := edit.apply(&settings); err != nil {
 		return Result{}, err
 	}
+	setListed(&settings, in.Tags, !c.IsFile)
 
 	res, failure := s.engine.CreateQueue(ctx, c.Who(), engine.CreateQueueParams{
 		Name:          name,

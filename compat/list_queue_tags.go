@@ -2,13 +2,16 @@ package compat
 
 import (
 	"context"
+	"maps"
+	"strings"
 
 	"queues/engine"
 	"queues/protocol"
 	"queues/protocol/sqs"
 )
 
-// listQueueTags returns all tags of a queue.
+// listQueueTags returns the tags of a queue. It omits a setting's tag unless the SQS API set it last, because tools such
+// as Terraform remove each tag that they see and do not declare.
 //
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_ListQueueTags.html
 func (s *Service) listQueueTags(ctx context.Context, c Caller, in *sqs.ListQueueTagsInput) (Result, *protocol.Error) {
@@ -16,5 +19,39 @@ func (s *Service) listQueueTags(ctx context.Context, c Caller, in *sqs.ListQueue
 	if err != nil {
 		return Result{}, err
 	}
-	return Result{Output: &sqs.ListQueueTagsOutput{Tags: q.Tags}}, nil
+
+	tags := maps.Clone(q.Tags)
+	maps.DeleteFunc(tags, func(key, _ string) bool { return !isListed(q.Queue, key) })
+	return Result{Output: &sqs.ListQueueTagsOutput{Tags: tags}}, nil
+}
+
+// isListed reports whether ListQueueTags shows a tag. Format 4 did not record who set a tag. Its archive tags count as
+// set by a command, because removing them silently ends an archive.
+func isListed(q *engine.Queue, key string) bool {
+	if listed, isRecorded := q.ListedTags[key]; isRecorded {
+		return listed
+	}
+	return key != engine.TagArchive && key != engine.TagArchiveSize
+}
+
+// setListed records whether ListQueueTags shows the settings among the tags that are being set.
+func setListed(s *engine.Settings, tags map[string]string, listed bool) {
+	for key := range tags {
+		if !strings.HasPrefix(key, "queues:") {
+			continue
+		}
+
+		if s.ListedTags == nil {
+			s.ListedTags = map[string]bool{}
+		}
+		s.ListedTags[key] = listed
+	}
+}
+
+// removeTags removes the tags with these keys, and what [setListed] has recorded about them.
+func removeTags(q *engine.Queue, keys []string) {
+	for _, key := range keys {
+		delete(q.Tags, key)
+		delete(q.ListedTags, key)
+	}
 }

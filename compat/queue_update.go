@@ -140,6 +140,7 @@ func (u *Update) creationOf(name engine.QueueName) (engine.CreateQueueParams, er
 	}
 
 	u.Apply(&q.Settings)
+	setListed(&q.Settings, u.Tags, false)
 	return engine.CreateQueueParams{Name: name, Kind: q.Kind, Settings: q.Settings, Tags: u.Tags}, nil
 }
 
@@ -222,9 +223,8 @@ func (s *Service) UpdateOpened(ctx context.Context, grant engine.Grant, update U
 
 		maps.Copy(q.Tags, original.Tags)
 		maps.Copy(q.Tags, update.Tags)
-		for _, key := range update.Untag {
-			delete(q.Tags, key)
-		}
+		setListed(&q.Settings, update.Tags, false)
+		removeTags(q, update.Untag)
 
 		updated = *q
 		if update.Verify != nil {

@@ -30,6 +30,7 @@ func (s *Service) tagQueue(ctx context.Context, c Caller, in *sqs.TagQueueInput)
 			q.Tags = make(map[string]string, len(in.Tags))
 		}
 		maps.Copy(q.Tags, in.Tags)
+		setListed(&q.Settings, in.Tags, true)
 		if len(q.Tags) > MaxTags {
 			return tooManyTags(q.Name.Name)
 		}

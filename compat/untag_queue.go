@@ -25,9 +25,7 @@ func (s *Service) untagQueue(ctx context.Context, c Caller, in *sqs.UntagQueueIn
 	}
 
 	failure := q.Update(ctx, engine.KeepModified, func(q *engine.Queue) error {
-		for _, key := range in.TagKeys {
-			delete(q.Tags, key)
-		}
+		removeTags(q, in.TagKeys)
 		return nil
 	})
 	if failure != nil {

@@ -4,14 +4,14 @@ package engine
 // the sake of its gaps, its Deny statements and erasures.
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 )
-
-// maxFormerSources bounds [Settings].FormerSources.
-const maxFormerSources = 1000
 
 // FormerSource is a queue that was deleted or has stopped using an archive. It may use the archive again.
 type FormerSource struct {
@@ -21,82 +21,214 @@ type FormerSource struct {
 	IsDeleted bool
 	// Gaps has the result of [QueueStats.GapsIn] at that time, with one gap for each cause. It is never modified.
 	Gaps []Gap
+	// Policy and Tags are from the last queue that had the name. They decide whom a Deny stops while no queue has the
+	// name. Tags is never modified.
+	Policy string
+	Tags   map[string]string
+}
+
+// mayBeIn reports whether an archive with these counts may still have messages of the queue.
+func (s *FormerSource) mayBeIn(archive Counts) bool {
+	const timeToLeave = time.Minute // Left is recorded before the change, and consumers keep deleting meanwhile
+	return !archive.Oldest.IsZero() && archive.Oldest.Before(s.Left.Add(timeToLeave))
+}
+
+// asQueue returns what an [Authorizer] needs to know about the queue.
+func (s *FormerSource) asQueue(space Namespace) *Queue {
+	return &Queue{
+		Name:     QueueName{Namespace: space, Name: s.Name},
+		Settings: Settings{Extra: map[string]string{ExtraPolicy: s.Policy}},
+		Tags:     s.Tags,
+	}
 }
 
 // FormerSourcesAt returns the former sources of an archive whose messages have not all expired.
 func (q *Queue) FormerSourcesAt(now time.Time) []FormerSource {
-	return slices.DeleteFunc(slices.Clone(q.FormerSources), func(s FormerSource) bool { return now.Sub(s.Left) > q.RetentionWith(s.Left) })
+	return slices.DeleteFunc(slices.Clone(q.FormerSources), func(s FormerSource) bool { return q.hasOutlived(s, now) })
 }
 
-// leaveArchive makes a queue a former source of its archive. It runs before the change, so that a crash cannot lose the
-// record. It only logs an error, because a broken archive must not prevent the change.
-func (e *Engine) leaveArchive(ctx context.Context, id QueueID, isDeleted bool) {
-	if err := e.addFormerSource(ctx, id, isDeleted); err != nil && !HasCode(err, QueueNotFound) {
-		e.options.Log.Warn("cannot record that a queue leaves its archive", slog.Any("error", err))
+func (q *Queue) hasOutlived(s FormerSource, now time.Time) bool {
+	return now.Sub(s.Left) > q.RetentionWith(s.Left)
+}
+
+// RemovedPolicy is a policy with a Deny that was removed from a queue. Terraform and CloudFormation remove a policy
+// that is a resource of its own just before they delete its queue, and the archive must keep that Deny too.
+type RemovedPolicy struct {
+	Document string
+	At       time.Time
+}
+
+// noteRemovedPolicy sets [Settings].RemovedPolicy for an update of the queue from old.
+func (q *Queue) noteRemovedPolicy(old *Queue, now time.Time) {
+	switch document := old.Extra[ExtraPolicy]; {
+	case q.Extra[ExtraPolicy] != "":
+		q.RemovedPolicy = RemovedPolicy{}
+	case strings.Contains(document, "Deny"):
+		q.RemovedPolicy = RemovedPolicy{Document: document, At: now}
 	}
 }
 
-func (e *Engine) addFormerSource(ctx context.Context, id QueueID, isDeleted bool) error {
-	stats, err := e.store.Stats(ctx, StatsParams{Queue: id})
+// keepAccessOf copies a queue's tags to the archive's former sources of that name, and also its policy, unless that was
+// removed over an hour ago.
+func (q *Queue) keepAccessOf(source *Queue, now time.Time) {
+	document := source.Extra[ExtraPolicy]
+	if document == "" && now.Sub(source.RemovedPolicy.At) <= time.Hour {
+		document = source.RemovedPolicy.Document
+	}
+
+	for i := range q.FormerSources {
+		if former := &q.FormerSources[i]; former.Name == source.Name.Name {
+			former.Policy = document
+			former.Tags = source.Tags
+		}
+	}
+}
+
+// leaveArchive makes a queue a former source of its archive. It runs before the change, so that a crash cannot lose the
+// record. A broken archive prevents the change only if the server checks permissions, because a Deny would be lost.
+func (e *Engine) leaveArchive(ctx context.Context, source *Queue, isDeleted bool) error {
+	err := e.addFormerSource(ctx, source, isDeleted)
+	switch {
+	case err == nil || HasCode(err, QueueNotFound):
+		return nil
+	case e.HasAuthorizer():
+		return errCannotLeave(source, source.ArchiveName(), err)
+	}
+
+	e.logUnrecordedLeave(err)
+	return nil
+}
+
+func (e *Engine) logUnrecordedLeave(err error) {
+	e.options.Log.Warn("cannot record that a queue leaves its archive", slog.Any("error", err))
+}
+
+func errCannotLeave(source *Queue, archive QueueName, cause error) error {
+	const format = "the queue %s is unchanged, because the archive %s cannot record who may read its messages; " +
+		"try again, or delete the archive if it is corrupt"
+	return &Error{Code: Unavailable, Text: fmt.Sprintf(format, source.Name.Name, archive.Name), Err: cause}
+}
+
+func (e *Engine) addFormerSource(ctx context.Context, source *Queue, isDeleted bool) error {
+	archive, err := e.store.FindQueue(ctx, source.ArchiveName())
 	if err != nil {
 		return err
 	}
 
-	source := &stats.Queues[0]
-	archive, err := e.store.FindQueue(ctx, source.Queue.ArchiveName())
+	held, err := e.store.Counts(ctx, archive.ID)
 	if err != nil {
 		return err
 	}
 
 	now := e.clock.Now()
-	former := FormerSource{ID: id, Name: source.Queue.Name.Name, Left: now, IsDeleted: isDeleted}
-	for _, gap := range source.GapsIn(archive, now) {
-		if i := slices.IndexFunc(former.Gaps, func(g Gap) bool { return g.Cause == gap.Cause }); i >= 0 {
-			former.Gaps[i].Join(gap)
-		} else {
-			former.Gaps = append(former.Gaps, gap)
-		}
+	former := FormerSource{ID: source.ID, Name: source.Name.Name, Left: now, IsDeleted: isDeleted}
+	former.Gaps, err = e.joinedGaps(ctx, source, archive, now)
+	if err != nil && !HasCode(err, QueueNotFound) { // a corrupt queue must remain deletable
+		e.logUnrecordedLeave(err)
 	}
 
 	_, err = e.store.UpdateQueue(ctx, UpdateQueueParams{
 		Queue: archive.ID,
 		Change: func(q *Queue) error {
-			others := slices.DeleteFunc(q.FormerSourcesAt(now), func(s FormerSource) bool { return s.ID == id })
-			q.FormerSources = append(others[max(0, len(others)+1-maxFormerSources):], former)
+			// Messages can outlast their retention period, as when the clock is not trusted.
+			others := slices.DeleteFunc(q.FormerSources, func(s FormerSource) bool {
+				isGone := q.hasOutlived(s, now) && !s.mayBeIn(held)
+				return isGone || s.ID == source.ID
+			})
+			q.FormerSources = append(others, former)
+			q.keepAccessOf(source, now)
 			return nil
 		},
 	})
 	return err
 }
 
-// sourceIndex has the names of the queues that name each archive of a namespace.
-type sourceIndex struct {
-	names map[QueueName][]string
-	// changed is closed when the index is outdated.
-	changed <-chan struct{}
-}
-
-// sourceNames returns the names of the queues that name an archive. It lists the namespace only after a queue has
-// changed, because every read of an archive needs the result.
-func (e *Engine) sourceNames(ctx context.Context, archive QueueName) ([]string, error) {
-	changed := e.Notified(QueueChanges)
-	if cached, ok := e.sourceIndexes.Load(archive.Namespace); ok && cached.(sourceIndex).changed == changed {
-		return cached.(sourceIndex).names[archive], nil
-	}
-
-	queues, err := e.queuesIn(ctx, archive.Namespace)
+// joinedGaps returns the value of [FormerSource].Gaps.
+func (e *Engine) joinedGaps(ctx context.Context, source, archive *Queue, now time.Time) (joined []Gap, _ error) {
+	stats, err := e.store.Stats(ctx, StatsParams{Queue: source.ID})
 	if err != nil {
 		return nil, err
 	}
 
-	index := sourceIndex{names: map[QueueName][]string{}, changed: changed}
+	for _, gap := range stats.Queues[0].GapsIn(archive, now) {
+		if i := slices.IndexFunc(joined, func(g Gap) bool { return g.Cause == gap.Cause }); i >= 0 {
+			joined[i].Join(gap)
+		} else {
+			joined = append(joined, gap)
+		}
+	}
+	return joined, nil
+}
+
+// leaveAllArchives prepares the deletion of a queue. The archives that it has left earlier get its current policy and tags.
+func (e *Engine) leaveAllArchives(ctx context.Context, source *Queue) error {
+	if source.HasArchive() {
+		if err := e.leaveArchive(ctx, source, true); err != nil {
+			return err
+		}
+	}
+	if !e.HasAuthorizer() {
+		return nil
+	}
+
+	archives, err := allQueues(func(after string) (ListQueuesResult, error) {
+		return e.store.ListQueues(ctx, ListQueuesParams{Namespace: source.Name.Namespace, OnlyArchives: true, After: after, Limit: queuePageSize})
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, archive := range archives {
+		wasUsed := slices.ContainsFunc(archive.FormerSources, func(s FormerSource) bool { return s.Name == source.Name.Name })
+		if !wasUsed || archive.Name == source.ArchiveName() || archive.ID == source.ID {
+			continue
+		}
+
+		_, err := e.store.UpdateQueue(ctx, UpdateQueueParams{
+			Queue: archive.ID,
+			Change: func(q *Queue) error {
+				q.keepAccessOf(source, e.clock.Now())
+				return nil
+			},
+		})
+		if err != nil && !HasCode(err, QueueNotFound) {
+			return errCannotLeave(source, archive.Name, err)
+		}
+	}
+	return nil
+}
+
+// sourceIndex has the names of the queues that name each archive of a namespace.
+type sourceIndex struct {
+	names map[QueueName][]string
+	// exists has the names of all queues, because looking up a missing queue costs a query in a cluster.
+	exists map[string]bool
+	// changed is closed when the index is outdated.
+	changed <-chan struct{}
+}
+
+// sourceIndexOf returns the index of a namespace. It lists the namespace only after a queue has changed, because every
+// read of an archive needs the result.
+func (e *Engine) sourceIndexOf(ctx context.Context, space Namespace) (sourceIndex, error) {
+	changed := e.Notified(QueueChanges)
+	if cached, ok := e.sourceIndexes.Load(space); ok && cached.(sourceIndex).changed == changed {
+		return cached.(sourceIndex), nil
+	}
+
+	queues, err := e.queuesIn(ctx, space)
+	if err != nil {
+		return sourceIndex{}, err
+	}
+
+	index := sourceIndex{names: map[QueueName][]string{}, exists: map[string]bool{}, changed: changed}
 	for _, q := range queues {
+		index.exists[q.Name.Name] = true
 		if q.HasArchive() {
 			index.names[q.ArchiveName()] = append(index.names[q.ArchiveName()], q.Name.Name)
 		}
 	}
-	e.sourceIndexes.Store(archive.Namespace, index)
-	return index.names[archive], nil
+	e.sourceIndexes.Store(space, index)
+	return index, nil
 }
 
 func (e *Engine) queuesIn(ctx context.Context, space Namespace) ([]*Queue, error) {
@@ -105,21 +237,24 @@ func (e *Engine) queuesIn(ctx context.Context, space Namespace) ([]*Queue, error
 	})
 }
 
-// sourcesOf returns the existing queues that have the name of a current or former source of an archive.
-func (e *Engine) sourcesOf(ctx context.Context, archive *Queue) (sources []*Queue, _ error) {
-	current, err := e.sourceNames(ctx, archive.Name)
+// sourcesOf returns the existing queues that have the name of a current source of an archive, or of one of the given former
+// sources.
+func (e *Engine) sourcesOf(ctx context.Context, archive QueueName, formers []FormerSource) (sources []*Queue, _ error) {
+	index, err := e.sourceIndexOf(ctx, archive.Namespace)
 	if err != nil {
 		return nil, err
 	}
 
-	names := slices.Clone(current)
-	for _, former := range archive.FormerSourcesAt(e.clock.Now()) {
-		names = append(names, former.Name)
+	names := slices.Clone(index.names[archive])
+	for _, former := range formers {
+		if index.exists[former.Name] {
+			names = append(names, former.Name)
+		}
 	}
 	slices.Sort(names)
 
 	for _, name := range slices.Compact(names) {
-		q, err := e.store.FindQueue(ctx, QueueName{Namespace: archive.Name.Namespace, Name: name})
+		q, err := e.store.FindQueue(ctx, QueueName{Namespace: archive.Namespace, Name: name})
 		if err == nil {
 			sources = append(sources, q)
 		} else if !HasCode(err, QueueNotFound) {
@@ -134,23 +269,61 @@ func (g Grant) ArchivedQueues(ctx context.Context) ([]*Queue, error) {
 	if err := g.requireAction(ActionListSources); err != nil {
 		return nil, err
 	}
-	return g.engine.sourcesOf(ctx, g.Queue)
+	return g.engine.sourcesOf(ctx, g.Name, g.FormerSourcesAt(g.engine.clock.Now()))
 }
 
-// rejectIfSourceDenies returns AccessDenied if a policy explicitly denies an access to an archive, a.Queue, for any of
-// its sources. Otherwise the archive would be a way around that Deny.
+// rejectIfSourceDenies returns AccessDenied if a policy explicitly denies an access to an archive, a.Queue, for a current
+// source, or for a former source whose messages it may still have. Otherwise the archive would be a way around that Deny.
 func (e *Engine) rejectIfSourceDenies(ctx context.Context, a Access) error {
-	sources, err := e.sourcesOf(ctx, a.Queue)
+	a.Name = a.Queue.Name
+	sources, err := e.sourcesOf(ctx, a.Name, a.Queue.FormerSources)
 	if err != nil {
 		return err
 	}
 
-	a.UnlessDenied = true
-	for _, source := range sources {
-		a.Name, a.Queue = source.Name, source
-		if err := e.options.Authorizer.Authorize(ctx, a); err != nil {
+	// A source that was deleted a moment ago is missing from both the sources and a.Queue.
+	archive, err := e.store.FindQueue(ctx, a.Name)
+	if err != nil {
+		return err
+	}
+	if archive.Damage != NoDamage { // the former sources may be wrong
+		if err := e.checkDamagedAccess(ctx, a); err != nil {
 			return err
 		}
+	}
+
+	a.UnlessDenied = true
+	authorize := func(source *Queue) error {
+		a.Name, a.Queue = source.Name, source
+		return e.options.Authorizer.Authorize(ctx, a)
+	}
+
+	existing := map[string]*Queue{}
+	for _, source := range sources {
+		existing[source.Name.Name] = source
+		if source.ArchiveName() != archive.Name {
+			continue
+		}
+		if err := authorize(source); err != nil {
+			return err
+		}
+	}
+
+	// The newest former source comes first, because its messages are the last to go.
+	for _, former := range slices.Backward(archive.FormerSources) {
+		denial := authorize(cmp.Or(existing[former.Name], former.asQueue(archive.Name.Namespace)))
+		if denial == nil {
+			continue
+		}
+
+		held, err := e.store.Counts(ctx, archive.ID)
+		if err != nil {
+			return err
+		}
+		if former.mayBeIn(held) {
+			return denial
+		}
+		break
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ func (q *Queue) ResidentBytes() int64 {
 		decodedFactor = 3
 	)
 
-	size := queueBytes
+	size := queueBytes + len(q.RemovedPolicy.Document)
 	for key, value := range q.Tags {
 		size += entryBytes + len(key) + len(value)
 	}
@@ -22,6 +22,12 @@ func (q *Queue) ResidentBytes() int64 {
 			size += entryBytes + decodedFactor*len(value)
 		} else {
 			size += entryBytes + len(value)
+		}
+	}
+	for _, former := range q.FormerSources {
+		size += 4*entryBytes + len(former.Name) + len(former.Policy)
+		for key, value := range former.Tags {
+			size += entryBytes + len(key) + len(value)
 		}
 	}
 	if q.RedriveAllow != nil {

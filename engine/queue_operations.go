@@ -248,6 +248,7 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 				if err := q.CheckLimits(old.Tags); err != nil {
 					return err
 				}
+				q.noteRemovedPolicy(old, g.engine.clock.Now())
 
 				isChecked := checkedArchive != nil && sameArchiveTags(checkedArchive, q)
 				if !sameArchiveTags(old, q) && !isChecked {
@@ -273,7 +274,10 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 				return err
 			}
 			if old.HasArchive() && old.ArchiveName() != newArchive.ArchiveName() {
-				g.engine.leaveArchive(ctx, g.ID, false)
+				old.ID = g.ID
+				if err := g.engine.leaveArchive(ctx, old, false); err != nil {
+					return err
+				}
 			}
 			checkedArchive = newArchive
 			continue
@@ -326,8 +330,8 @@ func (g Grant) delete(ctx context.Context, p DeleteQueueParams) error {
 		return err
 	}
 
-	if g.HasArchive() {
-		g.engine.leaveArchive(ctx, g.ID, true)
+	if err := g.engine.leaveAllArchives(ctx, g.Queue); err != nil {
+		return err
 	}
 
 	err := g.engine.store.DeleteQueue(ctx, p)

@@ -46,6 +46,10 @@ type Settings struct {
 	Removals []Removal
 	// FormerSources lists the queues that have left this archive, oldest first.
 	FormerSources []FormerSource
+	// RemovedPolicy is the policy that the queue had last, while it has none.
+	RemovedPolicy RemovedPolicy
+	// ListedTags says for the key of a setting's tag whether SQS's ListQueueTags shows it. The engine only stores it.
+	ListedTags map[string]bool
 	// Dismissed says which notices somebody has dismissed. The engine only stores it.
 	Dismissed Dismissed
 	// Extra holds the settings of the APIs and of features. The engine acts only on the keys
@@ -140,6 +144,7 @@ func (s *Settings) StopAwaiting(attribute string) {
 func (s Settings) Clone() Settings {
 	s.Extra = maps.Clone(s.Extra)
 	s.Awaited = slices.Clone(s.Awaited)
+	s.ListedTags = maps.Clone(s.ListedTags)
 	s.Removals = slices.Clone(s.Removals)
 	s.FormerSources = slices.Clone(s.FormerSources)
 	if s.Redrive != nil {

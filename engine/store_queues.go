@@ -58,6 +58,8 @@ type ListQueuesParams struct {
 	Namespace
 	// Prefix is literal and case-sensitive; empty for all.
 	Prefix string
+	// OnlyArchives omits the queues that are not archives.
+	OnlyArchives bool
 	// After is the last name of the previous page; empty for the first page.
 	After string
 	// Limit is the size of the page, at least 1.

@@ -26,11 +26,6 @@ func (r *Registry) archiveOf(q *engine.Queue) *Entry {
 	return nil
 }
 
-// archivePartition returns the partition of the archive e that gets the messages of a source's partition.
-func (e *Entry) archivePartition(source rules.Number) rules.Number {
-	return e.Number.Partition(source.Index() % e.Partitions())
-}
-
 // acknowledge deletes messages of one partition of e. If the queue's archive may have made that fail, it deletes them
 // without a copy, because a failed delete would deliver them again.
 func (s *Store) acknowledge(ctx context.Context, e *Entry, number rules.Number, p *engine.AcknowledgeParams) ([]error, error) {
@@ -51,7 +46,7 @@ func (s *Store) acknowledge(ctx context.Context, e *Entry, number rules.Number, 
 		a.isRetry = true
 	}
 
-	a.archive = archive.archivePartition(number)
+	a.archive = archive.Numbers()
 	outcomes, err := a.submit(ctx, s)
 	if err == nil && a.isRetry {
 		retryAt.Store(0)
@@ -92,19 +87,15 @@ func (s *Store) mayComeFromArchive(ctx context.Context, err error, source rules.
 type acknowledgement struct {
 	params *engine.AcknowledgeParams
 	number rules.Number
-	// archive is the partition that is expected to get the copies, or zero. Locking it at the start saves round trips.
-	archive      rules.Number
+	// archive has the partitions of the expected archive, whose first gets the copies. Locking them at the start saves
+	// round trips.
+	archive      []rules.Number
 	skipsArchive bool
 	// isRetry is true if the archive has made an earlier delete fail.
 	isRetry bool
 }
 
 func (a acknowledgement) submit(ctx context.Context, s *Store) ([]error, error) {
-	var others []rules.Number
-	if a.archive != 0 {
-		others = []rules.Number{a.archive}
-	}
-
 	for {
 		var outcomes []error
 		var source *rules.Queue
@@ -113,13 +104,13 @@ func (a acknowledgement) submit(ctx context.Context, s *Store) ([]error, error) 
 			name:     nameOfAcknowledge,
 			purpose:  ForMessages,
 			queue:    a.number,
-			others:   others,
+			others:   a.archive,
 			optional: a.isRetry,
 			expect: func(q *rules.Queue) {
 				if q.Number == a.number {
 					source = q
 					q.ExpectRefs(a.params.Refs...)
-				} else if source != nil {
+				} else if source != nil && q.Number.Index() == 0 {
 					source.ExpectArchive(q)
 				}
 			},
@@ -154,7 +145,7 @@ func (a acknowledgement) run(t *Transaction, q *rules.Queue) []error {
 
 	var to *rules.Queue
 	if archive := registry.archiveOf(q.Queue); archive != nil {
-		to, _ = t.Queue(archive.archivePartition(q.Number)) // nil if it is deleted or corrupt, which skips the copies
+		to, _ = t.Queue(archive.Number) // nil if it is deleted or corrupt, which skips the copies
 	}
 	return q.Acknowledge(a.params, to)
 }

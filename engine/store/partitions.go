@@ -36,9 +36,12 @@ func (e *Entry) numberOfRef(ref engine.Ref) rules.Number {
 	return e.Number
 }
 
-// mayPartition reports whether a queue can have several partitions. Hidden queues cannot, because they
-// include topics, whose sequence numbers must come from a single counter.
-func mayPartition(q *engine.Queue) bool { return q.Kind == engine.Standard && !q.Name.Hidden() }
+// mayPartition reports whether a queue can get more partitions, and spread its sends over them. Hidden queues cannot,
+// because they include topics, whose sequence numbers must come from a single counter. An archive would gain nothing,
+// because it locks all its partitions to keep its size.
+func mayPartition(q *engine.Queue) bool {
+	return q.Kind == engine.Standard && !q.Name.Hidden() && !q.IsArchive()
+}
 
 // partitionsFor returns how many partitions a queue should have: the largest of wanted, the configured
 // minimum and the current count. If the queue cannot be partitioned, it returns the current count.

@@ -73,7 +73,7 @@ func (s *Store) Namespaces(ctx context.Context, name string, limit int) ([]engin
 
 // ListQueues returns one page of a namespace's queues.
 func (s *Store) ListQueues(ctx context.Context, p engine.ListQueuesParams) (engine.ListQueuesResult, error) {
-	return s.listQueues(ctx, p, func(*Entry) bool { return true })
+	return s.listQueues(ctx, p, func(e *Entry) bool { return !p.OnlyArchives || e.IsArchive() })
 }
 
 // ListSources returns one page of the queues that use p.Target as their dead-letter queue.

@@ -46,21 +46,26 @@ func newProject(t *testing.T) *project {
 	check(t, encryption.AddKey(filepath.Join(p.dir, "encryption.yaml"), encryption.NewKey{}))
 	p.startServer()
 
-	// Requests to loopback pass a proxy by, so this one gets all the others.
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		t.Errorf("OpenTofu tried to reach %s", r.Host)
-		w.WriteHeader(http.StatusForbidden)
-	}))
-	t.Cleanup(proxy.Close)
-	p.env = []string{
-		"HOME=" + p.dir, "HTTP_PROXY=" + proxy.URL, "HTTPS_PROXY=" + proxy.URL,
-		"AWS_EC2_METADATA_DISABLED=true", "TF_IN_AUTOMATION=1", "TF_INPUT=0", "TF_CLI_ARGS=-no-color",
-		"TF_VAR_endpoint=" + p.server.URL(), "TF_VAR_webhook=" + startWebhook(t),
-	}
+	p.env = append(p.isolatedEnv(), "TF_VAR_endpoint="+p.server.URL(), "TF_VAR_webhook="+startWebhook(t))
 
 	// The directory is a filesystem mirror, and the only source of providers.
 	p.tofu("init", "-plugin-dir="+filepath.Join(installed, "plugins"))
 	return p
+}
+
+// isolatedEnv returns an environment in which OpenTofu can reach only this machine.
+func (p *project) isolatedEnv() []string {
+	// Requests to loopback pass a proxy by, so this one gets all the others.
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		p.t.Errorf("OpenTofu tried to reach %s", r.Host)
+		w.WriteHeader(http.StatusForbidden)
+	}))
+	p.t.Cleanup(proxy.Close)
+
+	return []string{
+		"HOME=" + p.dir, "HTTP_PROXY=" + proxy.URL, "HTTPS_PROXY=" + proxy.URL,
+		"AWS_EC2_METADATA_DISABLED=true", "TF_IN_AUTOMATION=1", "TF_INPUT=0", "TF_CLI_ARGS=-no-color",
+	}
 }
 
 func (p *project) startServer() {

@@ -68,6 +68,7 @@ func (p *planner) callerOf(s *queueStep) compat.Caller {
 		Identity:        who.Identity,
 		Request:         who.Request,
 		AnyPolicyAction: true,
+		IsFile:          true,
 	}
 }
 

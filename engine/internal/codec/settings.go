@@ -26,6 +26,8 @@ type storedSettings struct {
 	RedriveAllow      *storedAllow      `json:"redrive_allow,omitempty"`
 	Removals          []storedRemoval   `json:"removals,omitempty"`
 	FormerSources     []storedSource    `json:"former_sources,omitempty"`
+	RemovedPolicy     storedPolicy      `json:"removed_policy,omitzero"`
+	ListedTags        map[string]bool   `json:"listed_tags,omitempty"`
 	Dismissed         storedDismissed   `json:"dismissed,omitzero"`
 	Extra             map[string]string `json:"extra"`
 	AddedPartitions   int               `json:"added_partitions,omitempty"`
@@ -72,11 +74,18 @@ type storedRemoval struct {
 }
 
 type storedSource struct {
-	ID        uuid.UUID   `json:"id"`
-	Name      string      `json:"name"`
-	Left      time.Time   `json:"left"`
-	IsDeleted bool        `json:"is_deleted,omitempty"`
-	Gaps      []storedGap `json:"gaps,omitempty"`
+	ID        uuid.UUID         `json:"id"`
+	Name      string            `json:"name"`
+	Left      time.Time         `json:"left"`
+	IsDeleted bool              `json:"is_deleted,omitempty"`
+	Gaps      []storedGap       `json:"gaps,omitempty"`
+	Policy    string            `json:"policy,omitempty"`
+	Tags      map[string]string `json:"tags,omitempty"`
+}
+
+type storedPolicy struct {
+	Document string    `json:"document"`
+	At       time.Time `json:"at"`
 }
 
 type storedGap struct {
@@ -112,6 +121,8 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 		VisibilityTimeout: q.VisibilityTimeout,
 		ContentDedup:      q.ContentDedup,
 		Extra:             q.Extra,
+		ListedTags:        q.ListedTags,
+		RemovedPolicy:     storedPolicy(q.RemovedPolicy),
 		Dismissed:         storedDismissed(q.Dismissed),
 		HasUpstream:       q.HasUpstream,
 		Awaited:           q.Awaited,
@@ -135,7 +146,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 		stored.Removals = append(stored.Removals, storedRemoval(r))
 	}
 	for _, s := range q.FormerSources {
-		source := storedSource{ID: uuid.UUID(s.ID), Name: s.Name, Left: s.Left, IsDeleted: s.IsDeleted}
+		source := storedSource{ID: uuid.UUID(s.ID), Name: s.Name, Left: s.Left, IsDeleted: s.IsDeleted, Policy: s.Policy, Tags: s.Tags}
 		for _, gap := range s.Gaps {
 			source.Gaps = append(source.Gaps, storedGap(gap))
 		}
@@ -173,6 +184,8 @@ func DecodeSettings(settings, tags string, q *engine.Queue) {
 		VisibilityTimeout: stored.VisibilityTimeout,
 		ContentDedup:      stored.ContentDedup,
 		Extra:             stored.Extra,
+		ListedTags:        stored.ListedTags,
+		RemovedPolicy:     engine.RemovedPolicy(stored.RemovedPolicy),
 		Dismissed:         engine.Dismissed(stored.Dismissed),
 		HasUpstream:       stored.HasUpstream,
 		Awaited:           stored.Awaited,
@@ -191,7 +204,7 @@ func DecodeSettings(settings, tags string, q *engine.Queue) {
 		q.Removals = append(q.Removals, engine.Removal(r))
 	}
 	for _, s := range stored.FormerSources {
-		source := engine.FormerSource{ID: engine.QueueID(s.ID), Name: s.Name, Left: s.Left, IsDeleted: s.IsDeleted}
+		source := engine.FormerSource{ID: engine.QueueID(s.ID), Name: s.Name, Left: s.Left, IsDeleted: s.IsDeleted, Policy: s.Policy, Tags: s.Tags}
 		for _, gap := range s.Gaps {
 			source.Gaps = append(source.Gaps, engine.Gap(gap))
 		}

@@ -3,10 +3,15 @@
 package postgres
 
 import (
+	"fmt"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
 
 	"queues/engine"
 	"queues/engine/base/polltest"
@@ -150,6 +155,69 @@ func TestStallOfWholeDatabaseLeavesNoGapInArchive(t *testing.T) {
 			wantOK(t, err)
 			if got := stats.Queues[0].Messages(); got != int64(len(deletes)) {
 				t.Errorf("the archive has %d messages after %d deletes", got, len(deletes))
+			}
+		})
+	}
+}
+
+func TestArchiveKeepsItsWholeSizeWithPartitions(t *testing.T) {
+	const (
+		bodyBytes = 50_000
+		fitting   = 20 // in 1 MiB
+	)
+	tag := func(b *manualNode, e *store.Entry, key, value string) {
+		_, err := b.UpdateQueue(b.t.Context(), engine.UpdateQueueParams{Queue: e.ID, Change: func(q *engine.Queue) error {
+			q.Tags[key] = value
+			return nil
+		}})
+		b.wantOK(err)
+	}
+
+	for name, tags := range map[string][2][2]string{
+		"ArchiveFirst":    {{engine.TagArchiveSize, "1MiB"}, {engine.TagPartitions, "8"}},
+		"PartitionsFirst": {{engine.TagPartitions, "8"}, {engine.TagArchiveSize, "1MiB"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newManualNode(t)
+			archive := b.create("archive", func(p *engine.CreateQueueParams) { p.Tags = map[string]string{tags[0][0]: tags[0][1]} })
+			q := b.create("q", func(p *engine.CreateQueueParams) {
+				p.Tags = map[string]string{engine.TagArchive: "archive", engine.TagPartitions: "4"}
+			})
+
+			var sent []string
+			send := func(to *store.Entry) {
+				t.Helper()
+				b.time.Advance(time.Second)
+				sent = append(sent, strconv.Itoa(len(sent)))
+				m := engine.Message{Body: fmt.Sprintf("%-*s", bodyBytes, sent[len(sent)-1])}
+				_, err := b.Send(t.Context(), engine.SendParams{Queue: to.ID, Messages: []engine.NewMessage{{Message: m}}})
+				b.wantOK(err)
+			}
+			wantNewest := func(n int) {
+				t.Helper()
+				b.sweepAll()
+				page, err := b.Peek(t.Context(), engine.PeekParams{Queue: archive.ID, Limit: 100, BodyBytes: 10})
+				b.wantOK(err)
+				var got []string
+				for _, m := range page.Messages {
+					got = append(got, strings.TrimSpace(m.Body))
+				}
+				if diff := cmp.Diff(sent[len(sent)-n:], got); diff != "" {
+					t.Fatalf("the archive differs after %d messages (-want +got):\n%s", len(sent), diff)
+				}
+			}
+
+			for range fitting - 1 {
+				send(archive)
+			}
+			tag(b, archive, tags[1][0], tags[1][1])
+			wantNewest(fitting - 1)
+
+			for range 2 * fitting {
+				send(q)
+				b.consume(q)
+				wantNewest(fitting)
 			}
 		})
 	}

@@ -53,7 +53,20 @@ var schemaQueues = map[string]struct {
 	"reduced":     {2, "kept"},
 	"checked":     {3, "tagged"},
 	"timed":       {4, ""},
+	"remembering": {5, ""},
 	"pulled":      {5, "from-upstream sent"},
+}
+
+// rememberedSettings are the settings that the queue named remembering has saved.
+var rememberedSettings = engine.Settings{
+	RemovedPolicy: engine.RemovedPolicy{Document: `{"Id":"removed"}`, At: time.Unix(1_700_000_000, 0).UTC()},
+	ListedTags:    map[string]bool{engine.TagArchiveSize: true, engine.TagMaxSize: false},
+	FormerSources: []engine.FormerSource{{
+		Name:      "payments",
+		IsDeleted: true,
+		Policy:    `{"Id":"<é>"}`,
+		Tags:      map[string]string{"class": "secret"},
+	}},
 }
 
 // fill uses every feature of the current schema.
@@ -152,6 +165,12 @@ func fill(f *fixture) {
 	if _, err := f.Send(f.t.Context(), engine.SendParams{Queue: pulled.ID, Messages: []engine.NewMessage{fromUpstream}}); err != nil {
 		f.t.Fatal(err)
 	}
+
+	create("remembering", func(s *engine.Settings) {
+		s.RemovedPolicy = rememberedSettings.RemovedPolicy
+		s.ListedTags = rememberedSettings.ListedTags
+		s.FormerSources = rememberedSettings.FormerSources
+	})
 
 	reduced := create("reduced")
 	send(reduced, 0, "kept")
@@ -298,6 +317,13 @@ func wantOldSchema(t *testing.T, version int) {
 	}
 	f.reopen() // which checks it
 	wantOldTotals(f, version)
+	if version >= schemaQueues["remembering"].since {
+		q := f.find("remembering")
+		got := engine.Settings{RemovedPolicy: q.RemovedPolicy, ListedTags: q.ListedTags, FormerSources: q.FormerSources}
+		if diff := cmp.Diff(rememberedSettings, got); diff != "" {
+			t.Errorf("the settings of remembering differ (-want +got):\n%s", diff)
+		}
+	}
 
 	f.clock.advance(24 * time.Hour)
 	for name, want := range schemaQueues {

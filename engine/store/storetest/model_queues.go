@@ -151,6 +151,9 @@ func (m *Model) ListQueues(ctx context.Context, p engine.ListQueuesParams) (engi
 	}
 	var all []*engine.Queue
 	for _, q := range m.data.queues {
+		if p.OnlyArchives && !q.IsArchive() {
+			continue
+		}
 		if q.Name.Namespace == p.Namespace && strings.HasPrefix(q.Name.Name, p.Prefix) && q.Name.Name > p.After {
 			all = append(all, copyQueue(q.Queue))
 		}

@@ -72,11 +72,15 @@ func fullSettings() engine.Settings {
 			NoConsumer:  time.UnixMilli(1_700_000_000_002).UTC(),
 			Expired:     3,
 		},
+		RemovedPolicy: engine.RemovedPolicy{Document: `{"Id":"removed"}`, At: time.UnixMilli(1_700_000_000_006).UTC()},
+		ListedTags:    map[string]bool{engine.TagMaxDelay: true, engine.TagMaxSize: false},
 		FormerSources: []engine.FormerSource{{
 			ID:        engine.QueueID{1, 2, 3},
 			Name:      "former",
 			Left:      time.UnixMilli(1_700_000_000_005).UTC(),
 			IsDeleted: true,
+			Policy:    `{"Id":"former"}`,
+			Tags:      map[string]string{"class": "secret"},
 			Gaps: []engine.Gap{{
 				Cause:    engine.GapSkipped,
 				First:    time.UnixMilli(1_700_000_000_003).UTC(),

@@ -19,7 +19,7 @@ func (rt *randomTest) addArchiveTags(tags map[string]string, name string, kind e
 		return
 	}
 
-	// A few large bodies fill a small archive. Each partition has its own share, and the model has no partitions.
+	// A few large bodies fill a small archive. A queue may have partitions when it becomes an archive, and the model has none.
 	tags[engine.TagArchiveSize] = "1GiB"
 	if !rt.model.anyOrder {
 		tags[engine.TagArchiveSize] = pick(rt.gen, "1MiB", "4MiB", "1GiB")

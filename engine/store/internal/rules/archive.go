@@ -24,7 +24,7 @@ func (q *Queue) keepsForArchive(m *Message) bool {
 func (q *Queue) archive(deleted []*Message, to *Queue) {
 	count := len(deleted)
 	if to != nil && q.ArchivesTo(to.Queue) && q.tx.FreeSpace == SpaceForAll {
-		size := to.archiveShare()
+		size := to.ArchiveSize()
 		deleted = slices.DeleteFunc(deleted, func(m *Message) bool { return m.Bytes() > size })
 		q.copyTo(to, deleted)
 		count -= len(deleted)
@@ -62,40 +62,83 @@ func (q *Queue) copyTo(archive *Queue, deleted []*Message) {
 	}
 
 	readyGroups{archive}.update()
-	archive.trimArchive()
+	trimArchive(archive.intactPartitions()...)
 }
 
-// archiveShare returns how many bytes this partition of an archive keeps, or zero if the queue is not an archive.
-func (q *Queue) archiveShare() int64 { return q.ArchiveSize() / int64(q.Partitions()) }
+// intactPartitions locks and returns the partitions of an archive, except for those that are corrupt or lost.
+func (q *Queue) intactPartitions() (all []*Queue) {
+	for index := range q.Partitions() {
+		if partition, err := q.tx.QueueByNumber(q.Number.Partition(index)); err == nil {
+			all = append(all, partition)
+		}
+	}
+	return all
+}
 
-// isOverfullArchive reports whether the queue is an archive that holds more than its size.
-func (q *Queue) isOverfullArchive() bool {
-	size := q.archiveShare()
-	return size > 0 && q.State.Bytes > size && q.Damage != engine.DamagedAccess
+// isOverfullArchive reports whether the partitions belong to an archive, and together hold more than its size.
+func isOverfullArchive(partitions ...*Queue) bool { return excessBytes(partitions) > 0 }
+
+func excessBytes(partitions []*Queue) int64 {
+	size := partitions[0].ArchiveSize()
+	if size == 0 || partitions[0].Damage == engine.DamagedAccess {
+		return 0
+	}
+
+	excess := -size
+	for _, q := range partitions {
+		excess += q.State.Bytes
+	}
+	return excess
 }
 
 // trimArchive takes one step toward an archive's size. It frees a little more than it must, so that most deletes need
 // not read the archive.
-func (q *Queue) trimArchive() {
-	if q.isOverfullArchive() {
-		size := q.archiveShare()
-		q.DropOldest(q.State.Bytes - size + min(size/100, 1<<20))
+func trimArchive(partitions ...*Queue) {
+	if excess := excessBytes(partitions); excess > 0 {
+		dropOldest(partitions, excess+min(partitions[0].ArchiveSize()/100, 1<<20))
 	}
 }
 
-// DropOldest removes the oldest messages of an archive until it has freed the given bytes, or has done one step's work.
-// They count as expired. It reports whether it removed any.
+// DropOldest removes the oldest messages of an archive's partition until it has freed the given bytes, or has done one
+// step's work. They count as expired. It reports whether it removed any.
 func (q *Queue) DropOldest(bytes int64) bool {
-	if !q.IsArchive() || q.Damage == engine.DamagedAccess {
-		return false
+	return q.IsArchive() && q.Damage != engine.DamagedAccess && dropOldest([]*Queue{q}, bytes)
+}
+
+func dropOldest(partitions []*Queue, bytes int64) bool {
+	budget := partitions[0].tx.stepBudget()
+	untilFreed := func() func(*Message) bool {
+		left := min(bytes, maxExpiredBytes)
+		return func(m *Message) bool {
+			isNeeded := left > 0
+			left -= m.Bytes()
+			return isNeeded
+		}
 	}
 
-	bytes = min(bytes, maxExpiredBytes)
-	oldest := q.rows.leading(&q.rows.lists[AllList], q.tx.stepBudget(), func(m *Message) bool {
-		isNeeded := bytes > 0
-		bytes -= m.Bytes()
-		return isNeeded
-	})
+	// Each partition offers enough messages for the whole step. IDs follow the order of arrival in all of them.
+	offers := make([][]*Message, len(partitions))
+	for i, q := range partitions {
+		offers[i] = q.rows.leading(&q.rows.lists[AllList], budget, untilFreed())
+	}
+	merged := slices.Concat(offers...)
+	slices.SortFunc(merged, func(a, b *Message) int { return cmp.Compare(a.ID, b.ID) })
+
+	var last ID
+	isNeeded := untilFreed()
+	for _, m := range merged[:min(budget, len(merged))] {
+		if isNeeded(m) {
+			last = m.ID
+		}
+	}
+
+	for i, q := range partitions {
+		q.drop(slices.DeleteFunc(offers[i], func(m *Message) bool { return m.ID > last }))
+	}
+	return len(merged) > 0
+}
+
+func (q *Queue) drop(oldest []*Message) {
 	q.rows.loadGroups(oldest)
 	for _, m := range oldest {
 		q.remove(m)
@@ -105,5 +148,4 @@ func (q *Queue) DropOldest(bytes int64) bool {
 
 	q.totals.Expired += int64(len(oldest))
 	q.tx.settled += len(oldest)
-	return len(oldest) > 0
 }

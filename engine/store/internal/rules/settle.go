@@ -16,7 +16,7 @@ func (q *Queue) Settle() {
 		q.retention().removeExpired()
 	}
 
-	q.trimArchive()
+	trimArchive(q)
 	delays{q}.redelay()
 	delays{q}.promote()
 }
@@ -173,7 +173,7 @@ func (r retention) nextSweep() Time {
 	)
 
 	q := r.q
-	if q.State.HasWork() || q.isOverfullArchive() {
+	if q.State.HasWork() || isOverfullArchive(q) {
 		return q.now
 	}
 
