@@ -219,9 +219,3 @@ func (l ByteLimits) CheckArchives(total int64) error {
 	}
 	return invalidLimit("The account's archives would have %d bytes together, but are limited to %d. Choose a smaller size, or raise --max-account-bytes.", total, l.Account)
 }
-
-func errArchiveForDeadLetters(q *Queue) error { return q.RejectDeadLettersInArchive() }
-
-func (e *Engine) checkArchiveTags(ctx context.Context, who *Principal, before, after *Queue) error {
-	return e.CheckArchiveTags(ctx, who, before, after, nil)
-}

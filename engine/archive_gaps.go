@@ -79,7 +79,7 @@ func (q *QueueStats) GapsIn(archive *Queue, now time.Time) []Gap {
 	}
 
 	// An earlier archive of the same name may have taken deletes that this archive has not seen.
-	if archive.Created.After(q.Queue.Created) && q.Totals.Deleted > 0 {
+	if archive.Created.After(Latest(q.Queue.Created, q.Queue.ArchiveNamed)) && q.Totals.Deleted > 0 {
 		gaps = append(gaps, Gap{Cause: GapNotSetUp, First: q.Queue.Created, Last: archive.Created})
 	}
 	return gaps

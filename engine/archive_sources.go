@@ -13,13 +13,16 @@ import (
 	"time"
 )
 
+// maxFormerGaps is how many gaps a former source keeps apart. Later gaps join the first gap of their cause.
+const maxFormerGaps = 4
+
 // FormerSource is a queue that was deleted or has stopped using an archive. It may use the archive again.
 type FormerSource struct {
 	ID        QueueID
 	Name      string
 	Left      time.Time
 	IsDeleted bool
-	// Gaps has the result of [QueueStats.GapsIn] at that time, with one gap for each cause. It is never modified.
+	// Gaps has the result of [QueueStats.GapsIn] at that time, with some gaps joined. It is never modified.
 	Gaps []Gap
 	// Policy and Tags are from the last queue that had the name. They decide whom a Deny stops while no queue has the
 	// name. Tags is never modified.
@@ -151,7 +154,8 @@ func (e *Engine) joinedGaps(ctx context.Context, source, archive *Queue, now tim
 	}
 
 	for _, gap := range stats.Queues[0].GapsIn(archive, now) {
-		if i := slices.IndexFunc(joined, func(g Gap) bool { return g.Cause == gap.Cause }); i >= 0 {
+		isFull := len(joined) >= maxFormerGaps
+		if i := slices.IndexFunc(joined, func(g Gap) bool { return g.Cause == gap.Cause && (isFull || g.Overlaps(gap)) }); i >= 0 {
 			joined[i].Join(gap)
 		} else {
 			joined = append(joined, gap)

@@ -61,7 +61,7 @@ func (e *Engine) prepareCreation(ctx context.Context, who Principal, params *Cre
 	if err := wanted.CheckLimits(nil); err != nil {
 		return nil, err
 	}
-	if err := e.checkArchiveTags(ctx, &who, &Queue{}, wanted); err != nil {
+	if err := e.CheckArchiveTags(ctx, &who, &Queue{}, wanted, nil); err != nil {
 		return nil, err
 	}
 	if r := params.Settings.Redrive; r != nil && r.Target != params.Name {
@@ -134,10 +134,8 @@ func (e *Engine) CheckRedrive(ctx context.Context, source QueueName, kind Kind, 
 		return &Error{Code: TargetKindMismatch, Text: "the dead-letter queue must have the same type (standard or FIFO) as its source"}
 	case !q.RedriveAllow.Allows(source):
 		return &Error{Code: TargetDeniesSource, Text: "the dead-letter queue's redrive allow policy does not allow this queue"}
-	case q.IsArchive():
-		return errArchiveForDeadLetters(q)
 	}
-	return nil
+	return q.RejectDeadLettersInArchive()
 }
 
 // CheckNewRedrive validates a new redrive policy with [Engine.CheckRedrive], and returns the name of the
@@ -249,6 +247,9 @@ func (g Grant) Update(ctx context.Context, touch bool, change func(*Queue) error
 					return err
 				}
 				q.noteRemovedPolicy(old, g.engine.clock.Now())
+				if q.ArchiveName() != old.ArchiveName() {
+					q.ArchiveNamed = g.engine.clock.Now().UTC()
+				}
 
 				isChecked := checkedArchive != nil && sameArchiveTags(checkedArchive, q)
 				if !sameArchiveTags(old, q) && !isChecked {

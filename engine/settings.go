@@ -46,6 +46,8 @@ type Settings struct {
 	Removals []Removal
 	// FormerSources lists the queues that have left this archive, oldest first.
 	FormerSources []FormerSource
+	// ArchiveNamed is when an update last changed the name of the queue's archive, or zero.
+	ArchiveNamed time.Time
 	// RemovedPolicy is the policy that the queue had last, while it has none.
 	RemovedPolicy RemovedPolicy
 	// ListedTags says for the key of a setting's tag whether SQS's ListQueueTags shows it. The engine only stores it.

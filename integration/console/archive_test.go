@@ -44,8 +44,8 @@ func TestArchiveSetUpGivesTheSameResultInBothClients(t *testing.T) {
 			wantFate: "found",
 		},
 		{
-			name:  "CreateAgain",
-			given: []string{"create jobs --archive kept", "delete kept --yes"},
+			name:  "CreateMissing",
+			given: []string{"create jobs --tag queues:archive=kept"},
 			path:  "/q/jobs",
 			inConsole: func(p *page) {
 				p.click("button", "Edit configuration")

@@ -28,6 +28,7 @@ type storedSettings struct {
 	FormerSources     []storedSource    `json:"former_sources,omitempty"`
 	RemovedPolicy     storedPolicy      `json:"removed_policy,omitzero"`
 	ListedTags        map[string]bool   `json:"listed_tags,omitempty"`
+	ArchiveNamed      time.Time         `json:"archive_named,omitzero"`
 	Dismissed         storedDismissed   `json:"dismissed,omitzero"`
 	Extra             map[string]string `json:"extra"`
 	AddedPartitions   int               `json:"added_partitions,omitempty"`
@@ -123,6 +124,7 @@ func EncodeSettings(q *engine.Queue) (settings, tags string, err error) {
 		Extra:             q.Extra,
 		ListedTags:        q.ListedTags,
 		RemovedPolicy:     storedPolicy(q.RemovedPolicy),
+		ArchiveNamed:      q.ArchiveNamed,
 		Dismissed:         storedDismissed(q.Dismissed),
 		HasUpstream:       q.HasUpstream,
 		Awaited:           q.Awaited,
@@ -186,6 +188,7 @@ func DecodeSettings(settings, tags string, q *engine.Queue) {
 		Extra:             stored.Extra,
 		ListedTags:        stored.ListedTags,
 		RemovedPolicy:     engine.RemovedPolicy(stored.RemovedPolicy),
+		ArchiveNamed:      stored.ArchiveNamed,
 		Dismissed:         engine.Dismissed(stored.Dismissed),
 		HasUpstream:       stored.HasUpstream,
 		Awaited:           stored.Awaited,

@@ -73,6 +73,7 @@ func fullSettings() engine.Settings {
 			Expired:     3,
 		},
 		RemovedPolicy: engine.RemovedPolicy{Document: `{"Id":"removed"}`, At: time.UnixMilli(1_700_000_000_006).UTC()},
+		ArchiveNamed:  time.UnixMilli(1_700_000_000_007).UTC(),
 		ListedTags:    map[string]bool{engine.TagMaxDelay: true, engine.TagMaxSize: false},
 		FormerSources: []engine.FormerSource{{
 			ID:        engine.QueueID{1, 2, 3},
