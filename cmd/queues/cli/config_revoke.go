@@ -51,7 +51,7 @@ func (s *session) applyFile(ctx context.Context, file reconcile.Request) (*apity
 	if err := s.applyPlan(ctx, file, plan); err != nil {
 		return nil, err
 	}
-	if !awaitsConfirmation(plan) {
+	if countWaiting(plan) == 0 {
 		return plan, nil
 	}
 
@@ -108,8 +108,14 @@ func (s *session) askToEnd(kept []reconcile.Kept) (ids []string, _ error) {
 	return ids, nil
 }
 
-func awaitsConfirmation(plan *apitypes.FilePlan) bool {
-	return slices.ContainsFunc(plan.Kept, func(k reconcile.Kept) bool { return k.Waiting })
+// countWaiting counts the removals that wait for a subscriber to confirm.
+func countWaiting(plan *apitypes.FilePlan) (n int) {
+	for _, k := range plan.Kept {
+		if k.Waiting {
+			n++
+		}
+	}
+	return n
 }
 
 // applyOnceConfirmed waits for a file's new subscribers to confirm, and applies the file again, which ends the removed
@@ -118,7 +124,7 @@ func (s *session) applyOnceConfirmed(ctx context.Context, file reconcile.Request
 	s.errOut.Say(terminal.Plain, "Waiting up to %s for the new subscribers to confirm.", confirmationWait)
 	deadline := time.Now().Add(confirmationWait)
 	var rest *apitypes.FilePlan
-	for rest == nil || (awaitsConfirmation(rest) && time.Now().Before(deadline)) {
+	for rest == nil || (countWaiting(rest) > 0 && time.Now().Before(deadline)) {
 		if !realtime.Sleep(ctx, confirmationPoll) {
 			return ctx.Err()
 		}
@@ -129,6 +135,9 @@ func (s *session) applyOnceConfirmed(ctx context.Context, file reconcile.Request
 		}
 	}
 
+	if countWaiting(rest) >= countWaiting(done) { // another apply would only ask the subscribers again
+		return nil
+	}
 	if err := s.applyPlan(ctx, file, rest); err != nil {
 		return err
 	}

@@ -84,7 +84,7 @@ func TestRenamedQueueIsUnsubscribedWithoutForce(t *testing.T) {
 
 // subscriberEndpoint is an HTTP subscriber that the test confirms.
 type subscriberEndpoint struct {
-	url   string
+	url    string
 	tokens chan string
 	// messages has the received messages as its keys.
 	messages sync.Map

@@ -186,7 +186,11 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) (err error) {
 		want[keySubscription] = "another secret"
 	}
 
-	diffs := p.withoutManualChanges(s.resource, differences(keys, have, want), owned)
+	diffs := p.guardTakeovers(s.resource, differences(keys, have, want), owned)
+	if _, ownsConsumer := owned[keySubscription]; !ownsConsumer {
+		s.setsSubscription = false
+	}
+	diffs = p.withoutManualChanges(s.resource, diffs, owned)
 	if s.before.Damage != engine.NoDamage {
 		// Setting the retention would accept the other settings unchecked, and a refusal would keep the server from starting.
 		diffs = slices.DeleteFunc(diffs, func(d Difference) bool { return d.Setting == keyRetention })

@@ -14,12 +14,10 @@ func (p *planner) guardTakeovers(r *resource, diffs []Difference, declared setti
 	}
 
 	return slices.DeleteFunc(diffs, func(d Difference) bool {
-		g, isGrant := p.records[r.id].Grants[d.Setting]
-		if !isGrant || p.hasOwner(g.Owner, g.origin) || !g.isEndedBy(r, d) {
+		loss, isTakeover := p.takeoverLoss(r, d)
+		if !isTakeover {
 			return false
 		}
-
-		loss := effects.Loss("takeover:"+d.Setting, "the file would replace the %s that the owner %s declared.", d.Setting, g.Owner)
 		if !p.isWatcher() {
 			p.warn(r, loss)
 			return false
@@ -29,6 +27,23 @@ func (p *planner) guardTakeovers(r *resource, diffs []Difference, declared setti
 		delete(declared, d.Setting)
 		return true
 	})
+}
+
+// takeoverLoss reports whether resolving a difference may end a grant of another file, and describes that.
+func (p *planner) takeoverLoss(r *resource, d Difference) (_ effects.Effect, isTakeover bool) {
+	g, isGrant := p.records[r.id].Grants[d.Setting]
+	if !isGrant {
+		return effects.Effect{}, false
+	}
+
+	code := "takeover:" + d.Setting
+	if !p.hasOwner(g.Owner, g.origin) {
+		return effects.Loss(code, "the file would replace the %s that the owner %s declared.", d.Setting, g.Owner), g.isEndedBy(r, d)
+	}
+
+	movesConsumer := d.Setting == keySubscription && g.includesConsumer(r.name, d.Server) && endpointIn(d.Server) != endpointIn(d.File)
+	loss := effects.Loss(code, `the file would replace a consumer that was declared without an owner, and so may be another file's. Give each file an "owner".`)
+	return loss, movesConsumer && g.Unnamed && !p.isWatcher()
 }
 
 // isEndedBy reports whether resolving a difference replaces the grant's push subscription, or removes one of its

@@ -1,0 +1,70 @@
+package reconcile
+
+import (
+	"strings"
+	"testing"
+)
+
+// replacements each replace one grant of withAccess.
+var replacements = map[string]string{
+	"Consumer":    `queues: {a: {consumer: {url: "https://example.com/other"}}}`,
+	"Query":       `queues: {a: {consumer: {url: "https://example.com/PATH?tenant=other"}}}`,
+	"QueuePolicy": "queues: {a: {policy: {Statement: [" + nobodyMayPurge + "]}}}",
+	"TopicPolicy": "topics: {t: {policy: {Statement: [" + strings.Replace(partnerMayJoin, "partner", "other", 1) + "]}}}",
+}
+
+func TestReplacingAnotherOwnersGrantNeedsForce(t *testing.T) {
+	t.Parallel()
+	for name, text := range replacements {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newServerWithPush(t)
+			s.apply(shopOwner + withAccess)
+			other := "owner: billing\n" + text
+
+			s.want(file(other), "refused", "that the owner shop declared")
+			s.want(Request{Text: other, Revoke: true, Prune: true}, "refused")
+			s.wantAccess(allAccess...)
+
+			s.wantKept(Request{Text: other, DeleteMessages: true}, 0)
+			s.want(file(other), "none")
+		})
+	}
+}
+
+func TestWatcherKeepsAnotherOwnersGrant(t *testing.T) {
+	t.Parallel()
+	for name, text := range replacements {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newServerWithPush(t)
+			s.apply(shopOwner + withAccess)
+			f := s.watch("{owner: billing, queues: {c: }}")
+
+			f.text = "owner: billing\n" + text
+			f.wantRefusal("that the owner shop declared")
+			s.previewing().want(file(shopOwner+withAccess), "none")
+
+			s.wantKept(Request{Text: f.text, DeleteMessages: true}, 0)
+			f.advance(settleTime)
+		})
+	}
+}
+
+func TestSharingAGrantNeedsNoForce(t *testing.T) {
+	t.Parallel()
+	s := newServerWithPush(t)
+	s.apply(shopOwner + withAccess)
+
+	extended := strings.Replace(withAccess, partnerMayReceive, partnerMayReceive+", "+nobodyMayPurge, 1)
+	s.want(file("owner: billing\n"+extended), "update a Policy")
+}
+
+func TestMovingAConsumerWithoutAnOwnerNeedsForce(t *testing.T) {
+	t.Parallel()
+	s := newServerWithPush(t)
+	s.apply(withAccess)
+
+	s.want(file(replacements["Consumer"]), "refused", "without an owner")
+	s.want(file(`queues: {a: {consumer: {url: "https://example.com/PATH", batchSize: 2}}}`), "update a consumer")
+}
