@@ -9,12 +9,12 @@ import (
 	"queues/engine/monitor/diagnose"
 )
 
-// LongDelay returns a loss if a queue's new settings make every message expire before it becomes visible. Was is nil
-// for a new queue.
+// LongDelay returns a loss if a queue's new settings make every message expire before it becomes visible, at first or
+// after a receive. Was is nil for a new queue.
 func (s Scope) LongDelay(was, is *engine.Queue) []Effect {
 	didAlready := was != nil && outlastsRetention(was)
 	if !outlastsRetention(is) || didAlready {
-		return nil
+		return s.longVisibility(was, is)
 	}
 
 	name := s.QueueLabel(is.Name)
@@ -26,9 +26,7 @@ func (s Scope) LongDelay(was, is *engine.Queue) []Effect {
 // an action creates or updates, as they will be afterwards. A risk that the action does not increase has no warning.
 func (v *View) Expiry(changed ...*engine.Queue) []Effect {
 	var effects []Effect
-	next := nextSettings{View: v, changed: map[engine.QueueName]*engine.Queue{}}
 	for _, q := range changed {
-		next.changed[q.Name] = q
 		if was := v.All.Find(q.Name); was != nil && delaysStored(was, q) {
 			effects = append(effects, Warning("stored_delay:"+v.QueueLabel(q.Name),
 				"%s is a FIFO queue, so the longer delay also hides the messages that are waiting in it, until %s after each was sent.",
@@ -36,13 +34,8 @@ func (v *View) Expiry(changed ...*engine.Queue) []Effect {
 		}
 	}
 
-	sources := slices.Clone(changed)
-	for _, q := range v.All.Queues {
-		if to := q.Queue.Redrive; to != nil && next.changed[to.Target] != nil && next.changed[q.Queue.Name] == nil {
-			sources = append(sources, q.Queue)
-		}
-	}
-	for _, source := range sources {
+	next := v.after(changed)
+	for _, source := range next.sources(changed) {
 		effects = append(effects, next.shortRetention(source)...)
 	}
 	return condense(effects)
@@ -59,6 +52,25 @@ func delaysStored(was *monitor.Queue, is *engine.Queue) bool {
 type nextSettings struct {
 	*View
 	changed map[engine.QueueName]*engine.Queue
+}
+
+func (v *View) after(changed []*engine.Queue) nextSettings {
+	next := nextSettings{View: v, changed: map[engine.QueueName]*engine.Queue{}}
+	for _, q := range changed {
+		next.changed[q.Name] = q
+	}
+	return next
+}
+
+// sources returns the changed queues, followed by the other queues that send their dead letters to them.
+func (n nextSettings) sources(changed []*engine.Queue) []*engine.Queue {
+	sources := slices.Clone(changed)
+	for _, q := range n.All.Queues {
+		if to := q.Queue.Redrive; to != nil && n.changed[to.Target] != nil && n.changed[q.Queue.Name] == nil {
+			sources = append(sources, q.Queue)
+		}
+	}
+	return sources
 }
 
 // find returns a queue as it will be after the action, or nil, and whether the caller may see its settings.

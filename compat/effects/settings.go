@@ -29,7 +29,8 @@ func (v *View) Queue(was, is *engine.Queue) ([]Effect, error) {
 			lockOuts = append(lockOuts, v.LockOut(from, was, is)...)
 		}
 	}
-	return slices.Concat(settings, v.ArchiveUsers(was, is), v.pauseEffects(was, is), condense(lockOuts), v.LongDelay(was, is), v.Expiry(is)), nil
+	return slices.Concat(settings, v.ArchiveUsers(was, is), v.pauseEffects(was, is), condense(lockOuts),
+		v.LongDelay(was, is), v.consumerRetries(was, is), v.Expiry(is), v.OldDeadLetters(is)[is.Name]), nil
 }
 
 // Settings describes each setting and attribute that differs after a queue's update.

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"context"
 
+	"queues/compat/effects"
 	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
@@ -82,6 +83,10 @@ func (p *planner) planStoredAlarms(ctx context.Context, alarms []alarm.Alarm, ch
 		if a.Owner == p.thisFile() && p.declared[r.resourceKey] == nil {
 			dropped = append(dropped, &droppedResource{
 				resource: r,
+				planRemoval: func(context.Context) error {
+					p.warn(r, p.rules.AlarmDeletion(a)...)
+					return nil
+				},
 				remove: func(ctx context.Context) error {
 					return ignoreCode(p.Alarms.Remove(ctx, a.Name), engine.AlarmNotFound)
 				},
@@ -156,6 +161,9 @@ func (p *planner) planChannel(ctx context.Context, r *resource, have alarm.Chann
 	}
 	if want.SigningSecret != "" && have.SigningSecret != want.SigningSecret {
 		diffs = append(diffs, secretDifference("signingSecret", have.SigningSecret, want.SigningSecret))
+		if have.SigningSecret != "" {
+			p.warn(r, effects.ChannelSecret)
+		}
 	}
 
 	p.planPut(r, diffs, have.Owner, func(ctx context.Context) error {
@@ -210,6 +218,7 @@ func (p *planner) planAlarm(r *resource, have alarm.Alarm, want alarm.Rule, stor
 			d.Server = jsonOf(queuefile.FromRule(have.Rule))
 		}
 		diffs = append(diffs, d)
+		p.warn(r, effects.AlarmRule(have, want)...)
 	}
 
 	p.planPut(r, diffs, have.Owner, func(ctx context.Context) error {

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"context"
 	"fmt"
 	"maps"
 
@@ -40,13 +41,16 @@ func (p *planner) noteLoss(loss effects.Effect) {
 }
 
 // stateEffects adds the warnings that the file's changes would get as separate actions.
-func (p *planner) stateEffects() error {
+func (p *planner) stateEffects(ctx context.Context) error {
 	if len(p.result.Changes) == 0 {
 		return nil
 	}
 
 	for _, s := range p.steps {
 		if err := p.stateQueueEffects(s); err != nil {
+			return err
+		}
+		if err := p.stateConsumerEffects(ctx, s); err != nil {
 			return err
 		}
 	}
@@ -64,7 +68,7 @@ func (p *planner) stateEffects() error {
 		}
 	}
 
-	// These warnings need the statistics of all queues and include no loss, so a reload goes on without them.
+	// These warnings need the statistics of all queues. A server must start even if those cannot be read.
 	if err := p.stateRisks(); err != nil && !p.isWatcher() {
 		return err
 	}
@@ -93,9 +97,6 @@ func (p *planner) stateQueueEffects(s *queueStep) error {
 		p.warn(s.resource, effect)
 	}
 
-	if s.setsSubscription && s.pushBefore != nil && s.pushAfter != nil {
-		p.warn(s.resource, effects.PushUpdate(s.pushBefore, s.pushAfter)...)
-	}
 	p.state(s.resource, p.rules.LongDelay(s.before, written)...)
 	return nil
 }
@@ -145,6 +146,11 @@ func (p *planner) stateRisks() error {
 		}
 	}
 	p.list(v.Expiry(queues...)...)
+
+	oldDeadLetters := v.OldDeadLetters(queues...)
+	for _, s := range p.steps {
+		p.state(s.resource, oldDeadLetters[s.Name]...)
+	}
 
 	var pruned []engine.QueueName
 	for _, d := range p.pruned {

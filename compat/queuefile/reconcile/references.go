@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/auth"
 	"queues/engine/monitor/alarm"
@@ -149,17 +150,24 @@ func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 			}
 		}
 	}
-	if p.request.Prune && p.request.DeleteMessages {
-		return nil
-	}
 
 	queues, err := p.Topics.DeadLetterQueuesOfRemoved(ctx)
 	if err != nil {
 		return err
 	}
 
-	for queue, name := range queues {
-		p.addReferences(removedSubscriberReference(name, p.topicPhrase(ctx, &topic.Topic{Name: name}), queue))
+	if !p.request.Prune || !p.request.DeleteMessages {
+		for queue, name := range queues {
+			p.addReferences(removedSubscriberReference(name, p.topicPhrase(ctx, &topic.Topic{Name: name}), queue))
+		}
+		return nil
+	}
+
+	for _, d := range p.pruned {
+		if name, isUsed := queues[d.name]; isUsed && d.kind == ofQueue {
+			p.warn(d.resource, effects.Warning("topic-dead-letters", "a removed subscriber of %s still has messages to deliver. Those that fail will be dropped.",
+				p.topicPhrase(ctx, &topic.Topic{Name: name})))
+		}
 	}
 	return nil
 }

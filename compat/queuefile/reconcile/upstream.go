@@ -90,7 +90,9 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 	}
 
 	// An existing upstream gets the warning too, because the server may have had no access keys when it was added.
-	if p.Engine.HasAuthorizer() {
+	if p.Engine.HasAuthorizer() && have == nil {
+		p.warn(s.resource, effects.Warning("policy", "%s", upstream.PolicyWarning))
+	} else if p.Engine.HasAuthorizer() {
 		p.note(s.resource, "%s", upstream.PolicyWarning)
 	}
 	return want, p.rejectIfInvalid(s.resource, p.Upstreams.CheckAddress(s.Name, declared.Address))

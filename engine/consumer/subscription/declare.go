@@ -3,6 +3,7 @@ package subscription
 import (
 	"bytes"
 	"context"
+	"slices"
 	"strings"
 
 	"queues/engine"
@@ -32,6 +33,18 @@ func (s *Service) Preview(ctx context.Context, q *engine.Queue, c Change) (after
 	sub, err := s.declared(old.forQueue(q), c)
 	old.Trusted = true // Trusted is not a setting, so ignore it
 	return sub.redacted(), !bytes.Equal(sub.encode(), old.encode()), err
+}
+
+// ReplacesSecret reports whether declaring c would stop a signing secret that the queue's subscription uses. It confirms a
+// guessed secret, so only operators may learn the result.
+func (s *Service) ReplacesSecret(ctx context.Context, q *engine.Queue, c Change) (bool, error) {
+	e, err := subscriptions.Get(ctx, s.engine, q.ID.String())
+	if err != nil {
+		return false, err
+	}
+
+	isOther := func(secret string) bool { return secret != *c.SigningSecret }
+	return c.SigningSecret != nil && slices.ContainsFunc(e.SecretsAt(s.engine.Clock().Now()), isOther), nil
 }
 
 // Stored returns a queue's subscription without secrets, or nil if the queue has no subscription. It

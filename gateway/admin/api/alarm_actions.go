@@ -150,23 +150,12 @@ func (v *callerView) obstaclesTo(a alarm.Alarm) (effects []apitypes.Effect, _ er
 }
 
 // effectsOfRule describes what another rule does to an alarm.
-func effectsOfRule(a alarm.Alarm, rule alarm.Rule) (effects []apitypes.Effect) {
+func effectsOfRule(a alarm.Alarm, rule alarm.Rule) []apitypes.Effect {
 	if a.Rule.Equal(rule) {
 		return nil
 	}
 
-	if a.Notified {
-		for _, name := range a.Rule.Notify {
-			if !slices.Contains(rule.Notify, name) {
-				effects = append(effects, warning("channel:"+name,
-					"The alarm is firing. The channel %s is told that it will get no more notifications, not even when the problem ends.", name))
-			}
-		}
-		if a.Rule.Queues != rule.Queues || a.Rule.Condition() != rule.Condition() {
-			effects = append(effects, note("firing", "The alarm is firing, and is resolved if the new rule is not met."))
-		}
-	}
-	return append(effects, undoneBy(a.Owner)...)
+	return append(effects.AlarmRule(a, rule), undoneBy(a.Owner)...)
 }
 
 // undoneBy says that the configuration file that declares an alarm or a channel, if there is one, undoes an edit.
@@ -245,21 +234,7 @@ func deleteAlarm(r *request) (*action, error) {
 		return nil, err
 	}
 
-	v, err := viewFor(r, 0)
-	if err != nil {
-		return nil, err
-	}
-
-	var stated []apitypes.Effect
-	switch shown := alarms.WithServerCauses(a); {
-	case shown.State() == alarm.OK:
-	case len(a.Rule.Notify) > 0 && (a.Notified || !a.SilencedAt(v.view.Now)):
-		stated = append(stated, warning("firing",
-			"The alarm is firing. Its channels (%s) are told that it was deleted, and will not be told when the problem ends.", strings.Join(a.Rule.Notify, ", ")))
-	default:
-		stated = append(stated, warning("firing", "The alarm is firing. Deleting it does not end the problem."))
-	}
-
+	stated := r.scope().AlarmDeletion(a)
 	if n := len(alarm.IncidentsOf([]alarm.Alarm{a})); n > 0 {
 		stated = append(stated, note("incidents", "Its incidents (%s) are removed from the list of incidents and from the charts.", diagnose.Number(int64(n))))
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 
+	"queues/compat/effects"
 	"queues/engine"
 	"queues/engine/consumer/subscription"
 	"queues/engine/monitor/alarm"
@@ -90,8 +91,7 @@ func updateChannel(r *request) (*action, error) {
 		a.effects = append(a.effects, undoneBy(stored.Owner)...)
 	}
 	if in.SigningSecret != "" && stored.SigningSecret != "" {
-		a.effects = append(a.effects, warning("secret",
-			"Notifications are signed with the new secret at once. A webhook that verifies signatures rejects them until it has that secret."))
+		a.effects = append(a.effects, effects.ChannelSecret)
 	}
 	return a, nil
 }

@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -164,4 +165,106 @@ func TestLongerDelayOfStoredFIFOMessagesIsAWarning(t *testing.T) {
 			e.apply("queues: {"+c.queue+": {attributes: {DelaySeconds: "+c.delay+"}}}", "dryRun").wantWarnings(t, c.want)
 		})
 	}
+}
+
+// wantLoss checks whether a dry run has a loss whose code starts with prefix.
+func (r response) wantLoss(t *testing.T, prefix string, want bool) {
+	t.Helper()
+	var preview apitypes.Preview
+	r.into(&preview)
+	if len(preview.Effects) == 0 {
+		t.Fatalf("%s has no effects; its error is %s", r.call, r.at("error"))
+	}
+
+	got := slices.ContainsFunc(preview.Effects, func(e apitypes.Effect) bool { return e.Loss && strings.HasPrefix(e.Code, prefix) })
+	if got != want {
+		t.Errorf("%s has the effects %+v; want the loss %s: %t", r.call, preview.Effects, prefix, want)
+	}
+}
+
+func TestDeadLetterQueueThatIsTooShortForAStoredMessageIsALoss(t *testing.T) {
+	t.Parallel()
+	const (
+		day    = 24 * time.Hour
+		long   = "attributes: {MessageRetentionPeriod: 14d}"
+		queues = "queues: {dead: {}, dead.fifo: {}, long: {" + long + "}, plain: {" + long + "}, " +
+			"source: {redrive: {deadLetterQueue: long, maxReceiveCount: 2}, " + long + "}}"
+	)
+	for _, c := range []struct{ name, queue, settings, file string }{
+		{
+			name:     "Attach",
+			queue:    "plain",
+			settings: `"redrive":{"deadLetterQueue":"dead","maxReceiveCount":2}`,
+			file:     "queues: {dead: {}, plain: {redrive: {deadLetterQueue: dead, maxReceiveCount: 2}}}",
+		},
+		{
+			name:     "Replace",
+			queue:    "source",
+			settings: `"redrive":{"deadLetterQueue":"dead","maxReceiveCount":2}`,
+			file:     "queues: {dead: {}, source: {redrive: {deadLetterQueue: dead, maxReceiveCount: 2}}}",
+		},
+		{
+			name:     "Shorten",
+			queue:    "long",
+			settings: `"retentionSeconds":345600`,
+			file:     "queues: {long: {attributes: {MessageRetentionPeriod: 4d}}}",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			e := setup{api: withFiles}.start(t)
+			e.apply(queues).wantStatus(200)
+			e.send("plain", "m")
+			e.send("source", "m")
+
+			for _, step := range []struct {
+				elapsed time.Duration
+				isLoss  bool
+			}{{elapsed: 3 * day, isLoss: false}, {elapsed: 2 * day, isLoss: true}} {
+				e.advance(step.elapsed)
+				e.do("PATCH", "/api/queues/"+c.queue, `{"dryRun":true,"settings":{`+c.settings+"}}").wantLoss(t, "old_dead_letters", step.isLoss)
+				e.apply(c.file, "dryRun").wantLoss(t, "old_dead_letters", step.isLoss)
+			}
+		})
+	}
+}
+
+func TestCreatingAMissingDeadLetterQueueThatIsTooShortIsALoss(t *testing.T) {
+	t.Parallel()
+	e := setup{api: withFiles}.start(t)
+	e.create("dead")
+	e.create("source", redrive("dead", 2), func(s *engine.Settings) { s.Retention = 14 * 24 * time.Hour })
+	e.must(e.open("dead", engine.ActionDelete).Delete(t.Context()))
+	e.send("source", "m")
+	e.advance(5 * 24 * time.Hour)
+
+	e.do("POST", "/api/queues", `{"dryRun":true,"name":"dead"}`).wantLoss(t, "old_dead_letters", true)
+	e.apply("queues: {dead: {}}", "dryRun").wantLoss(t, "old_dead_letters", true)
+}
+
+func TestRetryAfterTheRetentionPeriodIsALoss(t *testing.T) {
+	t.Parallel()
+	const file = `queues: {dead: {}, q: {attributes: {MessageRetentionPeriod: %d}, consumer: {url: "https://example.com", retryDelay: %d}, %s}}`
+	e := setup{api: withFiles}.start(t)
+	e.create("plain", func(s *engine.Settings) { s.Retention = time.Hour })
+	e.apply(fmt.Sprintf(file, 3600, 600, "")).wantStatus(200)
+
+	for seconds, isLoss := range map[int]bool{3599: false, 3600: true} {
+		delay := fmt.Sprintf(`{"dryRun":true,"endpoint":"https://example.com","retryDelaySeconds":%d}`, seconds)
+		e.do("POST", "/api/queues/plain/subscription", delay).wantLoss(t, "retry_delay", isLoss)
+		e.do("PATCH", "/api/queues/q/subscription", delay).wantLoss(t, "retry_delay", isLoss)
+		e.apply(fmt.Sprintf(file, 3600, seconds, ""), "dryRun").wantLoss(t, "retry_delay", isLoss)
+
+		visibility := fmt.Sprintf(`{"dryRun":true,"settings":{"visibilityTimeoutSeconds":%d}}`, seconds)
+		e.do("PATCH", "/api/queues/plain", visibility).wantLoss(t, "long_visibility", isLoss)
+		e.apply(fmt.Sprintf("queues: {plain: {attributes: {VisibilityTimeout: %d}}}", seconds), "dryRun").wantLoss(t, "long_visibility", isLoss)
+	}
+
+	for seconds, isLoss := range map[int]bool{601: false, 600: true} {
+		e.do("PATCH", "/api/queues/q", fmt.Sprintf(`{"dryRun":true,"settings":{"retentionSeconds":%d}}`, seconds)).wantLoss(t, "retry_delay", isLoss)
+		e.apply(fmt.Sprintf(file, seconds, 600, ""), "dryRun").wantLoss(t, "retry_delay", isLoss)
+	}
+
+	// The first failure is the last, so the delay never applies.
+	e.apply(fmt.Sprintf(file, 3600, 3600, "redrive: {deadLetterQueue: dead, maxReceiveCount: 1}"), "dryRun").wantLoss(t, "retry_delay", false)
 }

@@ -44,6 +44,7 @@ func createSubscription(r *request) (*action, error) {
 	if plan.Queue.Redrive == nil {
 		effects = append(effects, note("retries", "The queue has no dead-letter queue, so a message that fails is retried until it expires."))
 	}
+	effects = append(effects, v.PushRetries(plan.Queue, plan.Queue, nil, plan.After)...)
 
 	r.status = http.StatusCreated
 	return &action{effects: effects, resourceID: plan.Queue.ID.String(), apply: func() (any, error) { return savePush(r, plan) }}, nil
@@ -69,7 +70,7 @@ func updateSubscription(r *request) (*action, error) {
 		return nil, err
 	}
 
-	return &action{effects: pushEffects(plan, in), resourceID: plan.Before.ConsumerID(), apply: func() (any, error) { return savePush(r, plan) }}, nil
+	return &action{effects: r.pushEffects(plan, in), resourceID: plan.Before.ConsumerID(), apply: func() (any, error) { return savePush(r, plan) }}, nil
 }
 
 func rotateSecret(r *request) (*action, error) {
@@ -133,17 +134,18 @@ func shownPushSettings(sub *subscription.Subscription) any {
 }
 
 // pushEffects describes the edit of a push subscription.
-func pushEffects(plan *subscription.Plan, in *apitypes.PushSubscriptionChange) []apitypes.Effect {
-	inProgress := note("push", "Requests that are in progress finish with the old settings.")
-	effects := append([]apitypes.Effect{inProgress}, effects.PushUpdate(plan.Before, plan.After)...)
+func (r *request) pushEffects(plan *subscription.Plan, in *apitypes.PushSubscriptionChange) []apitypes.Effect {
+	stated := []apitypes.Effect{note("push", "Requests that are in progress finish with the old settings.")}
+	stated = append(stated, effects.PushUpdate(plan.Before, plan.After)...)
+	stated = append(stated, r.scope().PushRetries(plan.Queue, plan.Queue, plan.Before, plan.After)...)
 
 	if in.SigningSecret != nil {
-		effects = append(effects, warning("secret", "The old signing secret stops at once, so the endpoint rejects requests until it has the new secret."))
+		stated = append(stated, effects.PushSecret)
 	}
 	if in.RotateSecret {
-		effects = append(effects, rotationEffect)
+		stated = append(stated, rotationEffect)
 	}
-	return effects
+	return stated
 }
 
 // savePush applies a plan, and returns the subscription with its signing secret if that is new.

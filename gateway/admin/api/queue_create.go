@@ -3,6 +3,7 @@ package api
 import (
 	"net/http"
 	"slices"
+	"time"
 
 	"queues/compat"
 	"queues/gateway/admin/apitypes"
@@ -57,6 +58,11 @@ func createQueue(r *request) (*action, error) {
 			return nil, err
 		}
 		effects = slices.Concat(effects, v.Archive(nil, q), v.LongDelay(nil, q), v.Expiry(q))
+	}
+
+	// Other queues may already name this dead-letter queue. A creation must be fast, and work without statistics.
+	if v, err := r.scope().View(time.Minute); err == nil {
+		effects = append(effects, v.OldDeadLetters(q)[q.Name]...)
 	}
 	if to := u.Redrive; to != nil {
 		effects = append(effects, note("redrive", "A message moves to %s when its receive count exceeds %d.", to.Target.Name, to.MaxReceives))
