@@ -10,7 +10,7 @@ import (
 type SupersededFile struct {
 	// Newer names those nodes.
 	Newer []string
-	// IsWaiting is true if this node has started, reloaded its file or rejoined, and could not apply the file since.
+	// IsWaiting is true if this node has started or reloaded its file, and could not apply the file since.
 	// Otherwise the node is only behind, as in every rollout.
 	IsWaiting bool
 }

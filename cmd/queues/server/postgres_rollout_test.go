@@ -117,3 +117,16 @@ func TestPostgresSingleNodeAppliesAnOlderFileBeforeItServes(t *testing.T) {
 		noErrors(t, r.End(t))
 	}
 }
+
+func TestPostgresNodeWithASupersededFileRunsItsFunctions(t *testing.T) {
+	t.Parallel()
+	d := Database{pgtest.URL(t), pgtest.Schema(t)}
+	const function = "functions: {mail: {listen: '127.0.0.1:0'}}\n"
+	noErrors(t, runWithFile(t, d, oldFile).End(t))
+	runWithFile(t, d, newFile)
+
+	old := runWithFile(t, d, oldFile+"    "+function)
+
+	old.AwaitOutput(t, "Not applying")
+	old.WantAdmin(t, "GET /api/consumers", "", 200, "mail")
+}

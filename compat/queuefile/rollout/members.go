@@ -41,11 +41,7 @@ var members = engine.Records[member]{
 // publish writes this node's record.
 func (n *Node) publish(ctx context.Context) error {
 	n.self.Beat++
-	_, err := members.Update(ctx, n.store, n.key, func(stored member) (*member, error) {
-		// If the other nodes took this node for dead, they may have undone its file, as during a restart.
-		n.isWaiting = n.isWaiting || stored.record.Version == 0
-		return &n.self, nil
-	})
+	_, err := members.Update(ctx, n.store, n.key, func(member) (*member, error) { return &n.self, nil })
 	return err
 }
 

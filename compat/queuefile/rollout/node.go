@@ -27,7 +27,7 @@ const (
 type Status struct {
 	// Newer names the running nodes that have a newer version.
 	Newer []string
-	// IsWaiting is true if the node has started, reloaded its file or rejoined, and could not apply the file since.
+	// IsWaiting is true if the node has started or reloaded its file, and could not apply the file since.
 	IsWaiting bool
 }
 
@@ -46,7 +46,7 @@ type Node struct {
 	self member
 	// content is what the digest of self.Version was computed from.
 	content string
-	// isWaiting is true from when the node gets its version or rejoins, until it finds that version not superseded.
+	// isWaiting is true from when the node gets its version, until it finds that version not superseded.
 	isWaiting bool
 	// wasSuperseded is true if the node has seen a newer version since its last apply began.
 	wasSuperseded bool
@@ -115,7 +115,7 @@ func (n *Node) setFile(f *queuefile.File, name string) error {
 	return nil
 }
 
-// begin makes this node's version the latest, or else returns the nodes that supersede it. isBusy is true if another
+// begin records that this node's version takes effect, or else returns the nodes that supersede it. isBusy is true if another
 // node is still applying an older version.
 func (n *Node) begin(ctx context.Context) (newer []string, isBusy bool, err error) {
 	n.mu.Lock()
@@ -135,7 +135,7 @@ func (n *Node) begin(ctx context.Context) (newer []string, isBusy bool, err erro
 			return nil, err
 		}
 
-		if newer = h.superseding(own, others); newer == nil && !h.isLatest(own) {
+		if newer = h.superseding(own, others); newer == nil && !h.isInEffect(own) {
 			h = h.with(own, others)
 		}
 		return &h, nil
@@ -195,7 +195,7 @@ func (n *Node) heartbeat(ctx context.Context) error {
 	n.expire(ctx, others)
 
 	newer := h.superseding(own, others)
-	n.wasSuperseded = n.wasSuperseded || !h.isLatest(own)
+	n.wasSuperseded = n.wasSuperseded || !h.isInEffect(own)
 	n.report(newer)
 	if n.wasSuperseded && newer == nil {
 		n.onTurn()

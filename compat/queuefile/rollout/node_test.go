@@ -152,9 +152,37 @@ func TestRollingRollbackAppliesTheOldFileWhenTheLastNewerNodeRestarts(t *testing
 		time.Sleep(settled)
 		c.wantApplied(fileA)
 		first.wantStatus(rollout.Status{})
+	})
+}
 
-		c.start("late", fileB).wantStatus(rollout.Status{Newer: []string{"first", "second"}, IsWaiting: true})
+func TestNewerFileIsAppliedAtOnceWhenItsRolloutIsRepeated(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		old := c.start("old", fileA)
+		c.start("canary", fileB).Leave()
+		time.Sleep(settled)
+		c.wantApplied(fileA, fileB, fileA)
+
+		c.start("new", fileB)
+		c.wantApplied(fileB)
+
+		old.load(fileA)
+		time.Sleep(time.Hour)
 		c.wantApplied()
+		old.wantStatus(rollout.Status{Newer: []string{"new"}})
+	})
+}
+
+func TestNewerFileIsAppliedAlthoughAnOldNodeStartedFirst(t *testing.T) {
+	inCluster(t, func(t *testing.T, c *cluster) {
+		first, second := c.rolledOut()
+		first.Leave()
+		second.Leave()
+
+		c.start("old", fileA)
+		c.start("first", fileB)
+		time.Sleep(time.Hour)
+
+		c.wantApplied(fileA, fileB)
 	})
 }
 
@@ -256,9 +284,9 @@ func TestOutageOfTheStoreDoesNotBringTheOldFileBack(t *testing.T) {
 	})
 }
 
-func TestNodeThatWasTakenForDeadReportsThatItWaits(t *testing.T) {
+func TestNodeThatWasTakenForDeadAppliesItsNewerFileAgain(t *testing.T) {
 	inCluster(t, func(t *testing.T, c *cluster) {
-		c.start("old", fileA)
+		old := c.start("old", fileA)
 		newer := c.start("new", fileB)
 		newer.link.isCut.Store(true)
 		time.Sleep(settled)
@@ -266,8 +294,9 @@ func TestNodeThatWasTakenForDeadReportsThatItWaits(t *testing.T) {
 		newer.link.isCut.Store(false)
 		time.Sleep(settled)
 
-		c.wantApplied(fileA, fileB, fileA)
-		newer.wantStatus(rollout.Status{Newer: []string{"old"}, IsWaiting: true})
+		c.wantApplied(fileA, fileB, fileA, fileB)
+		newer.wantStatus(rollout.Status{})
+		old.wantStatus(rollout.Status{Newer: []string{"new"}})
 	})
 }
 

@@ -6,17 +6,11 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"slices"
 
 	"queues/compat/queuefile"
-	"queues/engine"
 )
 
-const (
-	// maxHistory is how many versions are remembered, besides those of running nodes.
-	maxHistory  = 100
-	digestBytes = 12
-)
+const digestBytes = 12
 
 // digestIterations makes each guess of a secret as expensive as a guess of a password. Only tests change it.
 var digestIterations = 600_000
@@ -70,56 +64,4 @@ func versionOf(owner, name, content string) (version, error) {
 
 	v.Digest = hex.EncodeToString(digest)
 	return v, nil
-}
-
-// history has the versions that nodes have applied, of all files, with the latest last.
-type history struct {
-	Versions []version `json:"versions"`
-}
-
-const historyKey = "applied"
-
-var histories = engine.Records[history]{
-	Kind: engine.FileHistoryRecord,
-	Decode: func(r engine.Record) (h history) {
-		_ = json.Unmarshal(r.Value, &h) // every version is new to a missing or corrupt history
-		return h
-	},
-}
-
-// index returns the position of v, or -1 if v is new.
-func (h history) index(v version) int {
-	return slices.IndexFunc(h.Versions, func(applied version) bool { return applied.Digest == v.Digest })
-}
-
-// isLatest reports whether v is the version of its file that was applied last.
-func (h history) isLatest(v version) bool {
-	i := h.index(v)
-	return i >= 0 && !slices.ContainsFunc(h.Versions[i+1:], v.conflictsWith)
-}
-
-// superseding returns the sorted names of the nodes whose version supersedes v.
-func (h history) superseding(v version, nodes []member) (names []string) {
-	own := h.index(v)
-	for _, m := range nodes {
-		if own >= 0 && v.conflictsWith(m.Version) && h.index(m.Version) > own {
-			names = append(names, m.Node)
-		}
-	}
-
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-// with returns the history after an apply of v.
-func (h history) with(v version, nodes []member) history {
-	var kept []version
-	for i, applied := range h.Versions {
-		isRecent := len(h.Versions)-i < maxHistory
-		isInUse := slices.ContainsFunc(nodes, func(m member) bool { return m.Version.Digest == applied.Digest })
-		if applied.Digest != v.Digest && (isRecent || isInUse) {
-			kept = append(kept, applied)
-		}
-	}
-	return history{Versions: append(kept, v)}
 }
