@@ -94,11 +94,6 @@ func (e *Engine) MarkSmallArchive(ctx context.Context, archive *Queue) error {
 }
 
 // IsSmallArchive reports whether the queue still has the size that it got for lack of disk space.
-func (q *Queue) IsSmallArchive() bool { return q.IsArchive() && q.Tags[TagArchiveSize] == q.Extra[extraSmallArchive] }
-
-// DefaultArchiveSize returns the size that the storage limits allow, for the configuration file.
-func DefaultArchiveSize(limits ByteLimits) string {
-	most := min(usualArchiveBytes, cmp.Or(limits.Queue, usualArchiveBytes), cmp.Or(limits.Account/4, usualArchiveBytes))
-	size, _ := (&ArchiveSizer{most: most, room: AllBytes}).Next()
-	return size
+func (q *Queue) IsSmallArchive() bool {
+	return q.IsArchive() && q.Tags[TagArchiveSize] == q.Extra[extraSmallArchive]
 }

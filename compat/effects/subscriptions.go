@@ -153,8 +153,9 @@ func PushUpdate(before, after *subscription.Subscription) (effects []Effect) {
 }
 
 // NewConsumer warns if a push subscription or a function that starts on the queue would get no messages.
-func (v *View) NewConsumer(name engine.QueueName) []Effect {
-	if q := v.All.Find(name); q != nil && q.Queue.IsArchive() {
+func (v *View) NewConsumer(queue *engine.Queue) []Effect {
+	name := queue.Name
+	if queue.IsArchive() {
 		return []Effect{Warning("archive", "The queue %s is an archive. The consumer deletes its messages, so they cannot be replayed.", v.QueueLabel(name))}
 	}
 	if q := v.All.Find(name); q != nil && q.IsProxy() {

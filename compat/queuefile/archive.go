@@ -31,33 +31,33 @@ func (r *reader) expandArchives(f *File) {
 			}
 			archive := cmp.Or(queues[q.Archive], &Queue{})
 			archive.isSizeImplied = archive.isSizeImplied || archive.Tags[engine.TagArchiveSize] == ""
-			archive.setTag(engine.TagArchiveSize, engine.DefaultArchiveSize(engine.ByteLimits{}))
+			archive.setTag(engine.TagArchiveSize, engine.UsualArchiveSize)
 			queues[q.Archive] = archive
 		}
 	}
 }
 
-// WithArchiveSize returns the declaration with this size, if it is of an archive whose size the file does not state.
-func (q *Queue) WithArchiveSize(size string) *Queue {
-	if !q.isSizeImplied {
-		return q
-	}
+// HasImpliedSize reports whether the declaration is of an archive whose size the file does not state.
+func (q *Queue) HasImpliedSize() bool { return q.isSizeImplied }
 
+// WithArchiveSize returns a copy of the declaration that has this size, or no size if it is empty.
+func (q *Queue) WithArchiveSize(size string) *Queue {
 	sized := *q
 	sized.Tags = maps.Clone(q.Tags)
 	sized.Tags[engine.TagArchiveSize] = size
+	if size == "" {
+		delete(sized.Tags, engine.TagArchiveSize)
+	}
 	return &sized
 }
 
 // MarshalJSON omits an implied size, because the server would take it for the user's choice.
 func (q *Queue) MarshalJSON() ([]byte, error) {
 	type plain Queue
-	written := plain(*q)
 	if q.isSizeImplied {
-		written.Tags = maps.Clone(q.Tags)
-		delete(written.Tags, engine.TagArchiveSize)
+		q = q.WithArchiveSize("")
 	}
-	return json.Marshal(written)
+	return json.Marshal((*plain)(q))
 }
 
 // setTag sets a tag unless the queue has it, and returns the tag's value.
@@ -69,7 +69,7 @@ func (q *Queue) setTag(key, value string) string {
 	return q.Tags[key]
 }
 
-// checkArchives reports the archives that the server would refuse.
+// checkArchives applies the engine's rules for archives to the file's own queues, so that an error has its line.
 func (r *reader) checkArchives(entries []Entry) {
 	queues := map[engine.QueueName]*engine.Queue{}
 	for _, e := range entries {
@@ -77,20 +77,23 @@ func (r *reader) checkArchives(entries []Entry) {
 		queues[e.Name].Tags = e.Tags
 	}
 
+	report := func(err error, e Entry, keys ...string) {
+		if err != nil {
+			r.failAt(e.at.to(keys...), "%v", err)
+		}
+	}
 	for _, e := range entries {
 		q := queues[e.Name]
 		if archive := queues[q.ArchiveName()]; archive != nil {
-			if err := q.CheckArchive(archive); err != nil {
-				r.failAt(e.at.to("archive"), "%v", err)
-			}
+			report(q.CheckArchive(archive), e, "archive")
 		}
 		if e.Redrive != nil {
-			if dead := queues[engine.QueueName{Namespace: e.Name.Namespace, Name: e.Redrive.DeadLetterQueue}]; dead != nil && dead.IsArchive() {
-				r.failAt(e.at.to("redrive", "deadLetterQueue"), "an archive cannot be a dead-letter queue, because it drops its oldest messages")
+			if dead := queues[engine.QueueName{Namespace: e.Name.Namespace, Name: e.Redrive.DeadLetterQueue}]; dead != nil {
+				report(dead.RejectDeadLettersInArchive(), e, "redrive", "deadLetterQueue")
 			}
 		}
-		if e.Upstream != nil && q.IsArchive() {
-			r.failAt(e.at.to("upstream"), "an archive cannot have an upstream")
+		if e.Upstream != nil {
+			report(q.RejectUpstreamOfArchive(), e, "upstream")
 		}
 	}
 }

@@ -142,7 +142,7 @@ func (p *planner) stateRisks() error {
 		queues = append(queues, written)
 		p.warn(s.resource, v.ArchiveUsers(s.before, written)...)
 		if s.pushBefore == nil && s.pushAfter != nil {
-			p.warn(s.resource, v.NewConsumer(s.Name)...)
+			p.warn(s.resource, v.NewConsumer(written)...)
 		}
 	}
 	p.list(v.Expiry(queues...)...)

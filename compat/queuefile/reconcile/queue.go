@@ -38,6 +38,8 @@ type queueStep struct {
 	takes []string
 	// seeds is true if the file's messages are to be sent.
 	seeds bool
+	// isSmallArchive is true if the queue is a new archive that gets a small size for lack of disk space.
+	isSmallArchive bool
 	// grants are the topics that the queue must allow although the file gives it no policy. newGrants
 	// are the topics for which that takes a new statement.
 	grants    []topic.Name
@@ -59,13 +61,17 @@ func (p *planner) queueResource(ctx context.Context, name engine.QueueName, q *e
 
 func (p *planner) planQueues(ctx context.Context, f *queuefile.File) error {
 	grants := f.ImpliedGrants(p.caller.Home)
-	for _, e := range f.Entries(p.caller.Home) {
+	entries := f.Entries(p.caller.Home)
+	sizes := archiveSizes{engine: p.Engine, entries: entries}
+	for _, e := range entries {
 		e.Queue = cmp.Or(p.request.holdsBack.substitutes[e.Name], e.Queue)
 		s := &queueStep{Entry: e, grants: grants[e.Name]}
 		if err := p.loadQueue(ctx, s); err != nil {
 			return err
 		}
-		s.Queue = s.WithArchiveSize(cmp.Or(s.before.Tags[engine.TagArchiveSize], engine.DefaultArchiveSize(p.Engine.MaxBytes())))
+		if err := sizes.resolve(ctx, s); err != nil {
+			return err
+		}
 		p.declare(s.resource)
 		p.steps = append(p.steps, s)
 		p.named[e.Name] = s
@@ -76,12 +82,16 @@ func (p *planner) planQueues(ctx context.Context, f *queuefile.File) error {
 
 	for _, s := range p.steps {
 		p.checkRedrive(s)
+		if err := p.checkArchive(ctx, s); err != nil {
+			return err
+		}
 		p.addReferences(redriveReferences(s.after)...)
 		p.addReferences(archiveReferences(s.after)...)
 		p.addPermissionCheck(func(ctx context.Context) error { return p.authorizeQueue(ctx, s) })
 	}
 
 	p.addQueueWrites()
+	p.markSmallArchives()
 	return nil
 }
 

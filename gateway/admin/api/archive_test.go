@@ -175,6 +175,31 @@ func TestQueueThatReturnsToItsArchiveCountsItsGapsOnce(t *testing.T) {
 	e.get("/api/queues/kept/messages").wantFields("gaps.*.cause", "[not_set_up skipped]", "gaps.1.messages", 2)
 }
 
+func TestGapOfAQueueThatReturnsCoversOnlyItsAbsence(t *testing.T) {
+	e := withArchive(t)
+	for range 3 {
+		e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":null}}`).wantStatus(200)
+		e.advance(18 * time.Second)
+		e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":"kept"}}`).wantStatus(200)
+		e.advance(time.Hour)
+	}
+
+	e.get("/api/queues/kept/messages").wantFields("gaps.#", 3).wantText("between 2026-03-04T03:04:00Z and 2026-03-04T03:04:18Z",
+		"between 2026-03-04T04:04:18Z and 2026-03-04T04:04:36Z", "between 2026-03-04T05:04:36Z and 2026-03-04T05:04:54Z")
+	e.do("POST", "/api/queues/kept/redrive", `{"dryRun":true,`+secondMinute+`}`).wantFields("effects.*.code", "[target:q replay range]")
+}
+
+func TestArchiveThatPrecedesTheFirstDeleteHasNoGap(t *testing.T) {
+	e := setup{}.stored(t).start(t)
+	e.create("q")
+	e.advance(time.Hour)
+	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":"kept"},"createArchive":true}`).wantStatus(200)
+	e.send("q", "a")
+	e.deleteAll("q")
+
+	e.get("/api/queues/kept/messages").wantLacking("gaps")
+}
+
 func TestReplayThatSkipsMessagesNeedsAcceptance(t *testing.T) {
 	e := withArchive(t)
 	e.do("DELETE", "/api/queues/q?confirm=q", nil).wantStatus(204)
@@ -205,6 +230,7 @@ func TestWarningsAboutArchives(t *testing.T) {
 	e.do("DELETE", "/api/queues/kept?confirm=kept&dryRun=true", nil).wantText("The queue q keeps its deleted messages in kept")
 	e.do("POST", "/api/queues/q/purge", `{"confirm":"q","dryRun":true}`).wantText("are not archived")
 	e.do("POST", "/api/queues/q/delete", `{"all":true,"dryRun":true}`).wantText("are not archived")
+	e.apply("queues: {a: {archive: new}, new: {consumer: {url: 'https://example.com'}}}").wantStatus(409).wantText("The consumer deletes its messages")
 	e.do("PATCH", "/api/queues/busy", `{"tags":{"queues:archive-size":"1MiB"}}`).wantStatus(409).wantText("busy holds messages")
 }
 
@@ -222,7 +248,18 @@ func TestFileDeclaresArchiveWithOneKey(t *testing.T) {
 	e.apply(file+"  d: {archive: busy}\n  busy: {tags: {'queues:archive-size': 1MiB}}\n").wantError(409, "not_accepted").wantText("busy holds messages")
 	e.apply(file + "  d: {archive: d}\n").wantStatus(400).wantText("its own archive")
 	e.apply(file + "  d.fifo: {archive: new}\n").wantStatus(400).wantText("same type")
-	e.apply(file + "  d: {redrive: {deadLetterQueue: new, maxReceiveCount: 1}}\n").wantStatus(400).wantText("cannot be a dead-letter queue")
+	e.apply(file + "  d: {redrive: {deadLetterQueue: new, maxReceiveCount: 1}}\n").wantStatus(400).wantText("both an archive and a dead-letter queue")
+}
+
+func TestNamingAQueueNeverMakesItAnArchive(t *testing.T) {
+	e := setup{api: withFiles}.stored(t).start(t)
+	e.do("POST", "/api/queues", `{"name":"early","tags":{"queues:archive":"live"}}`).wantStatus(201)
+	e.create("live")
+
+	for _, queues := range []string{"{q: {archive: live}}", "{q: {archive: live}, live: {}}", "{q: {tags: {'queues:archive': live}}}", "{early: {archive: live}}"} {
+		e.apply("queues: " + queues).wantStatus(400).wantText("The queue live is not an archive")
+	}
+	e.get("/api/queues?order=name").wantFields("queues.*.name", "[early live]").wantLacking("isArchive")
 }
 
 func TestArchiveTakesNoRedrivenMessages(t *testing.T) {
@@ -243,6 +280,48 @@ func TestMissingArchiveIsCreatedWithoutAnotherChange(t *testing.T) {
 
 	e.do("PATCH", "/api/queues/q", `{"createArchive":true}`).wantStatus(200).wantLacking("archiveIsMissing")
 	e.get("/api/queues/kept").wantFields("archiveOf", "[q]")
+}
+
+// withDisk returns an environment whose store claims to use and to have free so many bytes.
+func withDisk(t *testing.T, used, free int64) *env {
+	t.Helper()
+	disk := func() engine.StoreStatus { return engine.StoreStatus{DataBytes: used, FreeBytes: free} }
+	return setup{api: withFiles, engine: engine.Options{Disk: disk}}.stored(t).start(t)
+}
+
+func TestDefaultArchivesLeaveRoomForABackup(t *testing.T) {
+	const gib = 1 << 30
+	for _, c := range []struct{ used, free int64 }{{0, gib / 4}, {0, 4 * gib}, {2 * gib, 3 * gib}, {gib, 40 * gib}} {
+		t.Run(fmt.Sprintf("%dMiBUsed%dMiBFree", c.used>>20, c.free>>20), func(t *testing.T) {
+			e := withDisk(t, c.used, c.free)
+			e.do("POST", "/api/queues", `{"name":"a","tags":{"queues:archive":"a-kept"},"createArchive":true}`).wantStatus(201)
+			e.apply("queues: {b: {archive: b-kept}, c: {archive: c-kept}}").wantStatus(200)
+
+			var growth int64
+			for _, name := range []string{"a-kept", "b-kept", "c-kept"} {
+				growth += 4 * e.open(name, engine.ActionInspect).ArchiveSize()
+			}
+			if need, left := c.used+growth+64<<20, c.free-growth; need > left {
+				t.Errorf("a backup of the full archives needs %d bytes, but only %d are free", need, left)
+			}
+		})
+	}
+
+	e := withDisk(t, 0, 21*gib)
+	e.apply("queues: {a: {archive: kept}}").wantStatus(200)
+	e.get("/api/queues/kept").wantFields("tags.queues:archive-size", "2GiB").wantLacking("problems")
+}
+
+func TestArchiveOnAFullDiskIsSmallAndHasANotice(t *testing.T) {
+	e := withDisk(t, 0, 8<<30)
+	e.apply("queues: {a: {archive: a-kept}, large: {tags: {'queues:archive-size': 100GiB}}}").wantStatus(200)
+	e.do("POST", "/api/queues", `{"name":"b","tags":{"queues:archive":"b-kept"},"createArchive":true}`).wantStatus(201)
+
+	e.get("/api/queues/large").wantFields("tags.queues:archive-size", "100GiB").wantLacking("problems")
+	for _, name := range []string{"a-kept", "b-kept"} {
+		e.get("/api/queues/"+name).wantFields("problems.*.code", "[misconfigured]").wantText(name + " keeps only 8MiB")
+		e.do("PATCH", "/api/queues/"+name, `{"tags":{"queues:archive-size":"1GiB"}}`).wantStatus(200).wantLacking("problems")
+	}
 }
 
 // wantLacking checks that the response does not contain the text.

@@ -36,7 +36,7 @@ func createSubscription(r *request) (*action, error) {
 		return nil, err
 	}
 
-	effects := v.NewConsumer(plan.Queue.Name)
+	effects := v.NewConsumer(plan.Queue)
 	if effects == nil {
 		effects = append(effects, note("push",
 			"The endpoint gets the queue's messages, including those that are already there. A message is deleted when the endpoint returns a 2xx status."))
