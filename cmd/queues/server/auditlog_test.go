@@ -154,7 +154,7 @@ func TestChangesAreAuditedWithOldAndNewValues(t *testing.T) {
 	r.WantAdmin(t, "DELETE /api/queues/jobs/subscription", "", 204, "")
 
 	aws := onFreePorts(t)
-	aws.Declare = "queues: {jobs: {attributes: {VisibilityTimeout: 50s}}}" // the local queue takes this setting
+	aws.Declare = "queues: {jobs: {attributes: {VisibilityTimeout: 50s, MaximumMessageSize: 2048}}}" // the local queue keeps its edited timeout
 	r.WantAdmin(t, "PUT /api/queues/jobs/upstream", `{"url":"http://`+run(t, aws).Addr()+`/000000000000/jobs","region":"us-east-1","profile":"upstream"}`, 200, "")
 	r.WantAdmin(t, "DELETE /api/queues/jobs/upstream?force=true&accept=upstream_messages", "", 204, "")
 
@@ -195,7 +195,7 @@ func TestChangesAreAuditedWithOldAndNewValues(t *testing.T) {
 		{`"topic":"news"`, `"setting":"DisplayName"`, `"new":"News"`},
 		{`"event":"deleted","topic":"news"`},
 		{`"setting":"Policy"`, long},
-		{`"event":"deleted","queue":"jobs"`, `"VisibilityTimeout":"50"`},
+		{`"event":"deleted","queue":"jobs"`, `"VisibilityTimeout":"45"`, `"MaximumMessageSize":"2048"`},
 	} {
 		log.want(t, texts...)
 	}
