@@ -46,10 +46,13 @@ type readiness struct {
 func (p *puller) takeStep(ctx context.Context, cached state) {
 	var r readiness
 	if !p.isFIFO {
-		d, err := p.describe(ctx, p.options.Waits.Arrival)
-		r.fits = err == nil && p.backlogFits(ctx, p.currentQueue(), d.Counts.Visible)
+		waiting, err := p.countWaiting(ctx)
+		r.fits = err == nil && p.backlogFits(ctx, p.currentQueue(), waiting)
 	}
 	r.obstacle = p.findObstacle(ctx, cached, r.fits)
+	if cached.Obstacle != "" {
+		r.fits = false // the count may be old, so the next round decides
+	}
 
 	next := cached
 	if p.advance(&next, r); next == cached {
@@ -58,6 +61,18 @@ func (p *puller) takeStep(ctx context.Context, cached state) {
 
 	_, _ = p.update(ctx, func(s *state) { p.advance(s, r) })
 	_, _ = p.refresh(ctx, p.id)
+}
+
+// countWaiting returns the upstream's available messages for a pending switch. A blocked switch can last for days, so it
+// accepts an older count.
+func (l *link) countWaiting(ctx context.Context) (int64, error) {
+	maxAge := l.options.Waits.Arrival
+	if cached, _ := l.cached(); cached.Obstacle != "" {
+		maxAge = l.options.Waits.Poll
+	}
+
+	d, err := l.describe(ctx, maxAge)
+	return d.Counts.Visible, err
 }
 
 // findObstacle repeats the checks of [Service.Switch] whose result can change while the switch is pending, and returns the

@@ -9,54 +9,83 @@ import (
 	"queues/engine/internal/background"
 )
 
+// pulledSizesAge is how late the limit may see what consumers and other nodes have done.
+const pulledSizesAge = 100 * time.Millisecond
+
+// These are the divisors of [Options].MaxPullBytes that give the room beyond it. The shares and the dead letters together
+// leave part of the room for FIFO switches free.
 const (
-	// pulledSizesAge is how late the limit may see what consumers and other nodes have done.
-	pulledSizesAge = 100 * time.Millisecond
-	// Beyond MaxPullBytes, the queues get equal shares of another 1/marginDivisor of it.
-	marginDivisor = 8
+	sharesDivisor      = 8
+	deadLettersDivisor = 4
+	fifoSwitchDivisor  = 2
 )
 
-// isWithinPullLimit reports whether [Options].MaxPullBytes lets the pull store more than bytes. At the limit a queue may still
-// use its share of the margin, which no other queue's backlog can take.
-func (l *link) isWithinPullLimit(ctx context.Context, bytes int64) bool {
-	limit := l.options.MaxPullBytes
-	if limit == 0 || l.pulled.lock.Acquire(ctx) != nil {
-		return true
-	}
-	defer l.pulled.lock.Release()
-
-	unread := l.pulled.unread.Load()
-	mayHaveReachedLimit := unread > 0 && l.pulled.total+unread+bytes >= limit
-	if mayHaveReachedLimit || l.clock.Now().Sub(l.pulled.asked) >= pulledSizesAge {
-		l.pulled.refresh(ctx, l.engine)
-		l.pulled.asked = l.clock.Now()
-	}
-	if l.pulled.total+bytes < limit {
-		return true
-	}
-
-	share := limit / marginDivisor / int64(max(1, l.linkCount()))
-	return l.ownPulledBytes(ctx)+bytes <= share
+// pullShare returns how many pulled bytes each queue may hold, whatever the other queues hold.
+func (s *Service) pullShare() int64 {
+	return s.options.MaxPullBytes / sharesDivisor / int64(max(1, s.linkCount()))
 }
 
-// ownPulledBytes returns the size of the queue's pulled messages, including those that it has dead-lettered. The caller must
-// hold l.pulled.lock.
-func (l *link) ownPulledBytes(ctx context.Context) int64 {
-	own := l.pulled.queues[l.id]
-	bytes := own.bytes
-	source, err := l.engine.Lookup(ctx, engine.QueueKey{ID: l.id})
-	if err != nil {
-		source = l.currentQueue()
+// isWithinPullLimit reports whether [Options].MaxPullBytes lets a queue pull more than bytes. At the limit a queue may still
+// fill its share. Dead letters leave that share, so a quarter beyond the limit its dead-letter queues count toward it too.
+func (s *Service) isWithinPullLimit(ctx context.Context, id engine.QueueID, bytes int64) bool {
+	limit := s.options.MaxPullBytes
+	if limit == 0 {
+		return true
 	}
 
-	for q := range l.deadLetterQueues(ctx, source) {
-		// A dead-letter queue can also hold its own backlog and other queues' dead letters, and the store does not
-		// count by source.
-		if dead := l.pulled.queues[q.ID]; dead.messages > 0 {
-			bytes += int64(float64(dead.bytes) * min(1, float64(own.deadLettered)/float64(dead.messages)))
+	all, held := s.pulledBytes(ctx, id, bytes)
+	if all+bytes < limit {
+		return true
+	}
+
+	if all+bytes >= limit+limit/deadLettersDivisor {
+		q, err := s.engine.Lookup(ctx, engine.QueueKey{ID: id})
+		if err != nil {
+			return false
+		}
+		for dead := range s.deadLetterQueues(ctx, q) {
+			_, deadBytes := s.pulledBytes(ctx, dead.ID, bytes)
+			held += deadBytes
 		}
 	}
-	return bytes
+	return held+bytes <= s.pullShare()
+}
+
+// mayPullToSwitch reports whether a FIFO queue may pull more than bytes beyond its share, because it is switching to Local and
+// its backlog is no larger than a share. Only polls can complete that switch, even if the upstream is empty.
+func (l *link) mayPullToSwitch(ctx context.Context, bytes int64) bool {
+	if cached, _ := l.cached(); !l.isFIFO || !cached.isSwitchingToLocal() {
+		return false
+	}
+
+	limit := l.options.MaxPullBytes
+	if all, _ := l.pulledBytes(ctx, l.id, bytes); all+bytes >= limit+limit/fifoSwitchDivisor {
+		return false
+	}
+
+	waiting, err := l.countWaiting(ctx)
+	if err != nil {
+		return false
+	}
+	stats, err := l.statsOf(ctx, l.currentQueue())
+	return err == nil && backlogBytes(&stats, waiting) <= l.pullShare()
+}
+
+// pulledBytes returns the size of the stored pulled messages in all queues, and in one queue. The caller is about to pull
+// wanted bytes. Both sizes are zero if ctx has ended.
+func (s *Service) pulledBytes(ctx context.Context, id engine.QueueID, wanted int64) (all, held int64) {
+	if s.pulled.lock.Acquire(ctx) != nil {
+		return 0, 0
+	}
+	defer s.pulled.lock.Release()
+
+	unread := s.pulled.unread.Load()
+	mayHaveReachedLimit := unread > 0 && s.pulled.total+unread+wanted >= s.options.MaxPullBytes
+	if mayHaveReachedLimit || s.clock.Now().Sub(s.pulled.asked) >= pulledSizesAge {
+		s.pulled.refresh(ctx, s.engine)
+		s.pulled.asked = s.clock.Now()
+	}
+	return s.pulled.total, s.pulled.queues[id]
 }
 
 // pulledSizes follows how many pulled bytes each queue stores, whichever node has pulled them.
@@ -68,15 +97,8 @@ type pulledSizes struct {
 	lock     background.Semaphore
 	asked    time.Time
 	revision engine.Revision
-	queues   map[engine.QueueID]pulledSize
+	queues   map[engine.QueueID]int64
 	total    int64
-}
-
-// pulledSize has the parts of [engine.QueueStats] that the limit needs. Only bytes is restricted to pulled messages.
-type pulledSize struct {
-	bytes        int64
-	messages     int64
-	deadLettered int64
 }
 
 // refresh reads the queues that have changed. If the store fails, the last sizes still apply.
@@ -89,15 +111,15 @@ func (p *pulledSizes) refresh(ctx context.Context, e *engine.Engine) {
 
 	p.revision = changes.Revision
 	if !changes.Partial {
-		p.queues = map[engine.QueueID]pulledSize{}
+		p.queues = map[engine.QueueID]int64{}
 		p.total = 0
 	}
 	for _, q := range changes.Queues {
-		p.total += q.PulledBytes - p.queues[q.Queue.ID].bytes
-		p.queues[q.Queue.ID] = pulledSize{bytes: q.PulledBytes, messages: q.Messages(), deadLettered: q.Totals.DeadLettered}
+		p.total += q.PulledBytes - p.queues[q.Queue.ID]
+		p.queues[q.Queue.ID] = q.PulledBytes
 	}
 	for _, id := range changes.Deleted {
-		p.total -= p.queues[id].bytes
+		p.total -= p.queues[id]
 		delete(p.queues, id)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,6 +16,8 @@ const (
 	pullLimit = 80_000
 	// pullLimitWithMargin adds the margin of an eighth, and a batch from each of three polls.
 	pullLimitWithMargin = pullLimit + pullLimit/8 + 3*11_000
+	// pullLimitWithDeadLetters adds a quarter instead.
+	pullLimitWithDeadLetters = pullLimitWithMargin + pullLimit/8
 )
 
 func (w *world) startWithPullLimit() *node {
@@ -118,31 +121,231 @@ func TestPullLimitHoldsInLocalAndConsumersMakeRoomForTheBacklog(t *testing.T) {
 	})
 }
 
-func TestDeadLettersOfPulledMessagesCountTowardThePullLimit(t *testing.T) {
+// deadLetterTo makes the queue dead-letter a message after its first receive.
+func (q queue) deadLetterTo(dead queue) {
+	q.configure(func(q *engine.Queue) { q.Redrive = &engine.Redrive{Target: dead.name, MaxReceives: 1} })
+}
+
+// failAll receives without deleting, until a queue that dead-letters gets no more messages.
+func (q queue) failAll() {
+	for empty := 0; empty < 4; empty++ {
+		if len(q.receive(20*time.Second)) > 0 {
+			empty = 0
+		}
+	}
+	q.wantCount(0)
+}
+
+// localPair returns a queue in Local that dead-letters to dead, and its upstream.
+func (n *node) localPair(name string, dead queue) (local, remote queue) {
+	n.w.Helper()
+	local, remote = n.pair(name, nil)
+	n.completeSwitch(name, upstream.Local)
+	local.deadLetterTo(dead)
+	return local, remote
+}
+
+func TestFailingQueueStopsNearThePullLimitWithoutStoppingOthers(t *testing.T) {
+	for _, localDeadLetters := range []int{0, 1000} {
+		t.Run(fmt.Sprint("localDeadLetters=", localDeadLetters), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				n := w.startWithPullLimit()
+				dead := n.create("dead")
+				dead.send(numberedBodies("s", localDeadLetters, 0))
+				before := dead.storedBytes()
+				local, remote := n.localPair("q", dead)
+				other, otherRemote := n.localPair("other", n.create("other-dead"))
+
+				remote.send(numberedBodies("b", 300, 1000))
+				local.failAll()
+				dead.wantStoredBytesUnder(before + pullLimitWithDeadLetters)
+
+				otherRemote.send(numberedBodies("m", 100, 1000))
+				other.wantFirstReceives(100)
+
+				w.check(dead.open(engine.ActionPurge).Purge(w.Context()))
+				local.wantFirstReceives(100)
+			})
+		})
+	}
+}
+
+func TestPastLocalDeadLettersDoNotStopAPull(t *testing.T) {
 	inWorld(t, func(w *world) {
 		n := w.startWithPullLimit()
-		dead := n.create("dead")
-		local, remote := n.pair("q", nil)
-		n.completeSwitch("q", upstream.Local)
-		local.configure(func(q *engine.Queue) { q.Redrive = &engine.Redrive{Target: dead.name, MaxReceives: 1} })
+		dead, deadRemote := n.pair("dead", nil)
+		n.completeSwitch("dead", upstream.Local)
+		local, remote := n.localPair("q", dead)
+		local.send(numberedBodies("s", 30, 10))
+		local.failAll()
+		dead.wantDrain(numberedBodies("s", 30, 10))
 
-		remote.send(numberedBodies("b", 300, 1000))
-		for range 100 {
-			local.receive(20 * time.Second)
-		}
-		local.wantCount(0)
-		dead.wantStoredBytesUnder(pullLimitWithMargin)
+		deadRemote.send(numberedBodies("b", 300, 1000))
+		time.Sleep(time.Minute)
+		n.wantHeldBack("dead", true)
 
-		// A queue that shares the dead-letter queue still has its part of the margin.
-		other, otherRemote := n.pair("other", nil)
-		n.completeSwitch("other", upstream.Local)
-		other.configure(func(q *engine.Queue) { q.Redrive = &engine.Redrive{Target: dead.name, MaxReceives: 1} })
-		otherRemote.send(numberedBodies("m", 100, 1000))
-		other.wantFirstReceives(100)
-
-		w.check(dead.open(engine.ActionPurge).Purge(w.Context()))
-		local.wantFirstReceives(100)
+		remote.send(numberedBodies("m", 50, 10))
+		local.wantFirstReceives(50)
 	})
+}
+
+func TestFewDeadLettersDoNotStopAQueueAtThePullLimit(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.startWithPullLimit()
+		n.reachPullLimit("large")
+		dead := n.create("dead")
+		local, remote := n.localPair("q", dead)
+		remote.send(numberedBodies("p", 6, 1000)) // more than its share
+		local.failAll()
+		dead.wantCount(6)
+
+		remote.send(numberedBodies("m", 60, 10))
+		local.wantFirstReceives(60)
+	})
+}
+
+func TestNewSendsDoNotPassABacklogBesideAnotherBacklog(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.startWithPullLimit()
+		n.reachPullLimit("large")
+		local, remote := n.pair("q", nil)
+		remote.send(numberedBodies("b", 60, 1000)) // within the limit, but more than its share
+		n.startSwitch("q", upstream.Local)
+		time.Sleep(time.Minute)
+		n.wantPending("q", "--max-pull-bytes")
+
+		local.send(numberedBodies("s", 100, 10))
+		received, fromBacklog := 0, 0
+		for ; received < 60; time.Sleep(time.Second) {
+			got := local.receive(20 * time.Second)
+			local.delete(got)
+			received += len(got)
+			fromBacklog += strings.Count(bodiesOf(got), "b")
+		}
+		if fromBacklog < 50 {
+			w.Errorf("%d of the first 60 deliveries are from the backlog, want all but one batch", fromBacklog)
+		}
+
+		local.wantFirstReceives(160 - received)
+		time.Sleep(time.Minute)
+		if got := n.status("q").Stage; got != upstream.Local {
+			w.Errorf("the stage is %s, want local once the backlog is gone", got)
+		}
+	})
+}
+
+func TestSwitchDoesNotRelyOnRoomThatOtherQueuesCanTake(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.startWithPullLimit()
+		_, remote := n.pair("q", nil)
+		remote.send(numberedBodies("a", 1, 1000))
+		n.completeSwitch("q", upstream.Pull)
+		time.Sleep(time.Minute)
+		n.completeSwitch("q", upstream.Proxy)
+		time.Sleep(time.Minute)
+		remote.send(numberedBodies("b", 60, 1000))
+
+		n.startSwitch("q", upstream.Local)
+		if got := n.status("q").Stage; got != upstream.Pull {
+			w.Errorf("the stage is %s, want pull while the backlog exceeds the queue's share", got)
+		}
+
+		time.Sleep(time.Minute)
+		if got := n.status("q").Stage; got != upstream.Local {
+			w.Errorf("the stage is %s, want local once the backlog is pulled", got)
+		}
+	})
+}
+
+func TestFIFOQueueThatHasPulledEverythingSwitchesAtThePullLimit(t *testing.T) {
+	for name, reachLimit := range map[string]func(*node){
+		"Backlog":     func(n *node) { n.reachPullLimit("large") },
+		"FIFOBacklog": func(n *node) { n.reachPullLimit("large.fifo") },
+		"DeadLetters": func(n *node) {
+			failing, remote := n.localPair("failing", n.create("dead"))
+			remote.send(numberedBodies("b", 300, 1000))
+			failing.failAll()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				n := w.startWithPullLimit()
+				local, remote := n.pair("q.fifo", nil)
+				pulled := numberedBodies("a", 15, 1000) // more than its share
+				remote.send(pulled)
+				n.completeSwitch("q.fifo", upstream.Pull)
+				time.Sleep(time.Minute)
+				reachLimit(n)
+				time.Sleep(time.Minute) // for the open poll to end
+				local.send("a-late")
+
+				n.completeSwitch("q.fifo", upstream.Local)
+
+				local.send("a-last")
+				local.wantDrain(pulled + " a-late a-last")
+			})
+		})
+	}
+}
+
+func TestPullLimitHoldsWhileAFIFOSwitchIsPending(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.startWithPullLimit()
+		local, remote := n.pair("q.fifo", nil)
+		n.startSwitch("q.fifo", upstream.Local)
+
+		// A direct producer keeps the switch pending, and the upstream nearly empty.
+		for body := range strings.FieldsSeq(numberedBodies("a", 200, 1000)) {
+			remote.send(body)
+			time.Sleep(5 * time.Second)
+		}
+
+		local.wantStoredBytesUnder(pullLimit + pullLimit/2 + 11_000)
+		n.wantPending("q.fifo", "--max-pull-bytes")
+	})
+}
+
+func TestBlockedSwitchReadsTheCountsOncePerPoll(t *testing.T) {
+	forBothQueueTypes(t, func(w *world, name string) {
+		w.startWithPullLimit().reachPullLimit(name)
+		var reads atomic.Int64
+		w.aws.SetHook(func(action upstream.Action, isResponse bool) error {
+			if action == upstream.ActionDescribe && !isResponse {
+				reads.Add(1)
+			}
+			return nil
+		})
+
+		time.Sleep(10 * upstream.DefaultWaits.Poll)
+
+		if got := reads.Load(); got > 11 {
+			w.Errorf("the counts were read %d times during ten polls' waits, want at most 11", got)
+		}
+	})
+}
+
+func TestBacklogAtThePullLimitDoesNotBlockASwitchUnderSteadyTraffic(t *testing.T) {
+	for _, delay := range []time.Duration{0, 10 * time.Second} {
+		t.Run(fmt.Sprint("delay=", delay), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				n := w.startWithPullLimit()
+				n.reachPullLimit("large")
+				local, remote := n.pair("q", func(s *engine.Settings) { s.Delay = delay })
+				remote.send(numberedBodies("a", 3, 1000)) // the local queue is empty, so their size is unknown
+				time.Sleep(delay)
+
+				n.startSwitch("q", upstream.Local)
+				for i := 0; n.status("q").Stage != upstream.Local; i++ {
+					if i == 300 {
+						w.Fatalf("the status is %+v, want the stage local", n.status("q"))
+					}
+					local.send(numberedBodies("m", 2, 1000))
+					time.Sleep(200 * time.Millisecond)
+					local.delete(local.receive(0))
+				}
+			})
+		})
+	}
 }
 
 func TestBacklogAtThePullLimitDoesNotBlockABusyQueuesSwitch(t *testing.T) {
@@ -168,7 +371,7 @@ func TestBacklogAtThePullLimitDoesNotBlockABusyQueuesSwitch(t *testing.T) {
 	})
 }
 
-func TestBacklogAtThePullLimitDoesNotBlockAnUnconsumedQueuesSwitch(t *testing.T) {
+func TestBacklogAtThePullLimitDoesNotBlockTheSwitchOfAShortBacklog(t *testing.T) {
 	for name, limits := range map[string]engine.ByteLimits{"WithoutStorageLimits": {}, "WithStorageLimits": {Queue: 200_000}} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -176,13 +379,13 @@ func TestBacklogAtThePullLimitDoesNotBlockAnUnconsumedQueuesSwitch(t *testing.T)
 				n := w.startWithPullLimit()
 				large := n.reachPullLimit("large")
 				local, remote := n.pair("q", nil)
-				remote.send(numberedBodies("a", 60, 1000))
+				remote.send(numberedBodies("a", 4, 1000))
 
 				n.completeSwitch("q", upstream.Local)
 
 				time.Sleep(time.Hour)
 				local.wantStoredBytesUnder(pullLimitWithMargin - large.storedBytes())
-				local.wantFirstReceives(60)
+				local.wantFirstReceives(4)
 			})
 		})
 	}

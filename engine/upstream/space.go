@@ -23,7 +23,10 @@ var errNoSpace = errors.New("the store has no space for pulled messages")
 
 // hasSpace reports whether the pull may store more than bytes.
 func (l *link) hasSpace(ctx context.Context, bytes int64) bool {
-	return l.hasDiskSpace(ctx, bytes) && l.isWithinPullLimit(ctx, bytes)
+	if !l.hasDiskSpace(ctx, bytes) {
+		return false
+	}
+	return l.isWithinPullLimit(ctx, l.id, bytes) || l.mayPullToSwitch(ctx, bytes)
 }
 
 // hasDiskSpace leaves a failure of the store to the commit, which reports it.
@@ -47,9 +50,17 @@ func (l *link) hasDiskSpace(ctx context.Context, bytes int64) bool {
 // maxUpstreamMessageBytes is the size of the largest message that SQS accepts.
 const maxUpstreamMessageBytes = 1 << 20
 
-// backlogFits reports whether a queue could pull the messages that wait upstream without reaching a limit. It assumes that
-// they are as large as the local messages, or as large as possible if there are none. The pulled messages of other queues
-// do not count, so that they cannot block a switch.
+// backlogBytes estimates the size of the messages that wait upstream. It assumes that they are as large as the local
+// messages, or as large as possible if there are none.
+func backlogBytes(local *engine.QueueStats, waiting int64) int64 {
+	if local.Messages() == 0 {
+		return waiting * maxUpstreamMessageBytes
+	}
+	return waiting * (local.Bytes / local.Messages())
+}
+
+// backlogFits reports whether a queue could pull the messages that wait upstream without reaching a limit. They must not exceed
+// a share of the pull's limit either, because other queues can take the rest of that limit first.
 func (s *Service) backlogFits(ctx context.Context, q *engine.Queue, waiting int64) bool {
 	if waiting == 0 {
 		return true
@@ -60,15 +71,11 @@ func (s *Service) backlogFits(ctx context.Context, q *engine.Queue, waiting int6
 		return false
 	}
 
-	rest := waiting * maxUpstreamMessageBytes
-	if stats.Messages() > 0 {
-		rest = waiting * (stats.Bytes / stats.Messages())
-	}
-
-	exceedsPullLimit := s.options.MaxPullBytes > 0 && stats.PulledBytes+rest > s.options.MaxPullBytes
+	rest := backlogBytes(&stats, waiting)
+	exceedsShare := s.options.MaxPullBytes > 0 && rest > s.pullShare()
 	exceedsDisk := s.options.Space != nil && rest > s.options.Space().Free
 	exceedsRoom := s.hasLimits() && stats.Bytes+rest > s.smallestLimit()/2
-	return !exceedsPullLimit && !exceedsDisk && !exceedsRoom
+	return !exceedsShare && !exceedsDisk && !exceedsRoom && s.isWithinPullLimit(ctx, q.ID, rest)
 }
 
 // awaitSpace waits until the steady poll may start or the lease ends. Meanwhile the messages stay visible upstream, which

@@ -54,7 +54,7 @@ func (*migrateAttachCommand) Help() string {
 	return "Without arguments, the command attaches the server's account and region, which must be empty on the server, and imports their queues and topics. " +
 		"It changes nothing on AWS. From then on, authorized SQS and SNS calls are forwarded with the server's AWS credentials, including purges and deletions. " +
 		"Run it again to sync immediately or to change the profile. It fails if a local queue or topic cannot be imported again, or keeps its previous policy.\n\n" +
-		"A single attached queue takes the timeouts, delay, retention period and size limit of the queue on AWS, except those that you have set, and forwards only message calls. Its policy on AWS does not apply to this server's callers, so with access keys the command asks for confirmation." +
+		"A single attached queue takes the timeouts, delay, retention period and size limit of the queue on AWS, except those that a file declares or that differ from the default, and forwards only message calls. Its policy on AWS does not apply to this server's callers, so with access keys the command asks for confirmation." +
 		examples("queues migrate attach --profile prod", "queues migrate attach orders https://sqs.eu-west-1.amazonaws.com/123456789012/orders")
 }
 
