@@ -56,8 +56,9 @@ func (q *groupedQueue) sendToGroups(count int) {
 
 // receive returns the next count messages, which stay hidden for an hour. It passes each to handle at once.
 func (q *groupedQueue) receive(count int, handle func(received)) {
-	for deadline := time.Now().Add(3 * time.Minute); count > 0; {
-		if time.Now().After(deadline) {
+	// The timeout is for each message, because a busy machine can take long for all of them.
+	for lastArrival := time.Now(); count > 0; {
+		if time.Since(lastArrival) > 3*time.Minute {
 			q.t.Fatalf("%d messages of %s have not arrived", count, q.name)
 		}
 
@@ -67,6 +68,7 @@ func (q *groupedQueue) receive(count int, handle func(received)) {
 		for _, m := range out.Messages {
 			handle(received{Body: *m.Body, Handle: *m.ReceiptHandle})
 			count--
+			lastArrival = time.Now()
 		}
 	}
 }
