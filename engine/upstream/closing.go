@@ -64,15 +64,18 @@ func (p *puller) takeStep(ctx context.Context, cached state) {
 }
 
 // countWaiting returns the upstream's available messages for a pending switch. A blocked switch can last for days, so it
-// accepts an older count.
+// accepts an older count, but never a count from before the switch.
 func (l *link) countWaiting(ctx context.Context) (int64, error) {
+	cached, _ := l.cached()
 	maxAge := l.options.Waits.Arrival
-	if cached, _ := l.cached(); cached.Obstacle != "" {
+	if cached.Obstacle != "" {
 		maxAge = l.options.Waits.Poll
 	}
 
-	d, err := l.describe(ctx, maxAge)
-	return d.Counts.Visible, err
+	if _, err := l.describe(ctx, min(maxAge, l.clock.Now().Sub(cached.Asked))); err != nil {
+		return 0, err
+	}
+	return l.counts.visibleSince(cached.Asked)
 }
 
 // findObstacle repeats the checks of [Service.Switch] whose result can change while the switch is pending, and returns the

@@ -257,6 +257,22 @@ func TestSwitchDoesNotRelyOnRoomThatOtherQueuesCanTake(t *testing.T) {
 	})
 }
 
+func TestSwitchIgnoresACountFromBeforeTheBacklog(t *testing.T) {
+	forBothQueueTypes(t, func(w *world, name string) {
+		n := w.startWithPullLimit()
+		local, remote := n.pair(name, nil)
+		n.RefreshCounts(w.Context(), 0, func(engine.QueueID) bool { return true })
+		remote.send(numberedBodies("b", 300, 1000))
+		time.Sleep(time.Millisecond)
+
+		n.startSwitch(name, upstream.Local)
+		time.Sleep(time.Minute)
+
+		n.wantPending(name, "--max-pull-bytes")
+		local.wantStoredBytesUnder(pullLimitWithMargin)
+	})
+}
+
 func TestFIFOQueueThatHasPulledEverythingSwitchesAtThePullLimit(t *testing.T) {
 	for name, reachLimit := range map[string]func(*node){
 		"Backlog":     func(n *node) { n.reachPullLimit("large") },
