@@ -19,6 +19,7 @@ func queueWrites(steps []*queueStep, phase func(context.Context, *queueStep) err
 
 // addQueueWrites schedules the writes of the file's queues. All queues complete a phase before the next phase begins.
 func (p *planner) addQueueWrites() {
+	p.addConcurrent(queueWrites(p.steps, p.putAccess))
 	archives, others := p.archivesFirst()
 	p.addConcurrent(queueWrites(archives, p.putQueue))
 	p.addConcurrent(queueWrites(others, p.putQueue))
@@ -81,25 +82,45 @@ func (p *planner) updateQueue(ctx context.Context, s *queueStep, u compat.Update
 	return err
 }
 
+// putAccess records the access that the apply is about to give to an existing queue.
+func (p *planner) putAccess(ctx context.Context, s *queueStep) error {
+	if writesAccess := s.replacesPolicy() || s.setsSubscription; !s.exists || !writesAccess {
+		return nil
+	}
+	return p.recordAccess(ctx, s.resource)
+}
+
+// createQueue creates a queue and records its access, which needs the queue's ID. It finishes even if ctx ends in between.
+func (p *planner) createQueue(ctx context.Context, s *queueStep) (isNew bool, _ error) {
+	ctx, cancel := engine.Detach(ctx)
+	defer cancel()
+
+	if s.after.Kind == engine.FIFO {
+		s.update.Attributes["FifoQueue"] = "true"
+	}
+	in := &sqs.CreateQueueInput{QueueName: &s.Name.Name, Attributes: s.update.Attributes, Tags: s.update.Tags}
+	created, rejected := compat.New(p.Engine).Do(ctx, p.callerOf(s), protocol.Call{Operation: sqs.CreateQueue, Input: in})
+	if rejected != nil && rejected.Kind != sqs.QueueNameExists {
+		return false, rejected
+	}
+
+	q, err := p.Engine.LookupName(ctx, s.Name)
+	if err != nil {
+		return false, err
+	}
+	s.after.ID = q.ID
+	s.id = q.ID.String()
+	return created.Created, p.recordAccess(ctx, s.resource)
+}
+
 // putQueue creates a queue, or updates its attributes and tags.
 func (p *planner) putQueue(ctx context.Context, s *queueStep) error {
 	if !s.exists {
-		if s.after.Kind == engine.FIFO {
-			s.update.Attributes["FifoQueue"] = "true"
-		}
-		in := &sqs.CreateQueueInput{QueueName: &s.Name.Name, Attributes: s.update.Attributes, Tags: s.update.Tags}
-		created, rejected := compat.New(p.Engine).Do(ctx, p.callerOf(s), protocol.Call{Operation: sqs.CreateQueue, Input: in})
-		if rejected != nil && rejected.Kind != sqs.QueueNameExists {
-			return rejected
-		}
-
-		q, err := p.Engine.LookupName(ctx, s.Name)
+		isNew, err := p.createQueue(ctx, s)
 		if err != nil {
 			return err
 		}
-		s.after.ID = q.ID
-		s.id = q.ID.String()
-		if created.Created {
+		if isNew {
 			return nil
 		}
 

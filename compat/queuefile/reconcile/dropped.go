@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/topic"
 )
@@ -20,9 +21,16 @@ func (p *planner) findQueue(ctx context.Context, r record) (*droppedResource, er
 		return nil, nil
 	}
 
+	push, err := p.readableSubscription(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+
 	res := p.queueResource(ctx, q.Name, q)
 	return &droppedResource{
 		resource:    res,
+		queue:       &queueStep{Entry: queuefile.Entry{Name: q.Name, Queue: &queuefile.Queue{}}, resource: res, before: q, after: q},
+		grants:      settingsOf(q, push).only(grantKeys),
 		unreadable:  !p.Engine.May(ctx, p.caller.Who, engine.ActionInspect, q),
 		planRemoval: func(ctx context.Context) error { return p.planQueueRemoval(ctx, res, q) },
 		messages: func(ctx context.Context) (int64, error) {
@@ -80,8 +88,15 @@ func (p *planner) findTopicOrSubscriber(ctx context.Context, r record) (*dropped
 }
 
 func (p *planner) droppedTopic(ctx context.Context, t topic.Grant) *droppedResource {
+	res := p.topicResource(ctx, t.Name, t.Topic)
 	return &droppedResource{
-		resource:    p.topicResource(ctx, t.Name, t.Topic),
+		resource: res,
+		topic: &topicStep{
+			TopicEntry: queuefile.TopicEntry{Name: t.Name, Topic: &queuefile.Topic{}},
+			resource:   res,
+			after:      topic.Definition{Attributes: t.Attributes},
+		},
+		grants:      topicSettings(t.Attributes, nil).only(grantKeys),
 		unreadable:  !p.Topics.May(ctx, p.caller.Who, engine.ActionInspect, t.Topic),
 		planRemoval: func(ctx context.Context) error { return p.planTopicRemoval(ctx, t) },
 		remove: func(ctx context.Context) error {
@@ -113,9 +128,17 @@ func (p *planner) planTopicRemoval(ctx context.Context, t topic.Grant) error {
 // unsubscribeAdvice returns the part of an error message that tells the user how to remove a subscription
 // that blocks a deletion. It names any other configuration files that declare the subscription.
 func (p *planner) unsubscribeAdvice(sub *topic.Subscription) string {
-	r, declared := p.records[sub.ID]
-	others := without(r.owners(), p.owner)
-	if !declared || r.Dropped || len(others) == 0 {
+	if k, ok := p.lacksConsent(sub.ID); ok {
+		return "if it was this file's, first run " + revokeCommand(k.Unowned)
+	}
+
+	var others []string
+	for _, d := range p.records[sub.ID].Access {
+		if !p.hasOwner(d.origin) {
+			others = append(others, d.Owner)
+		}
+	}
+	if len(others) == 0 {
 		return "unsubscribe it first"
 	}
 	return "unsubscribe it first, or prune it from " + strings.Join(others, ", ")

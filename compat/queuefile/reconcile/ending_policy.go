@@ -13,15 +13,15 @@ import (
 )
 
 // queuePolicyEnding removes the file's Allow statements from a queue's policy.
-func (p *planner) queuePolicyEnding(ctx context.Context, s *queueStep, g grant, isPruned map[resourceKey]bool) grantEnd {
+func (p *planner) queuePolicyEnding(ctx context.Context, s *queueStep, isPruned map[resourceKey]bool) grantEnd {
 	have := settingsOf(s.after, nil)[keyPolicy]
 	e := grantEnd{
 		resource:  s.resource,
-		grant:     g,
+		pieces:    p.revoke(s.resource, keyPolicy, have),
 		authorize: p.mayConfigureQueue(s.Name),
 	}
 
-	after, isComplete := p.narrowPolicy(ctx, s.after, g.statementsIn(s.Name, compat.PolicyOf(s.after), have), isPruned)
+	after, isComplete := p.narrowPolicy(ctx, s.after, statementsIn(s.Name, compat.PolicyOf(s.after), have, e.pieces), isPruned)
 	e.isPartial = !isComplete
 	if e.isPartial {
 		e.obstacle = "The statements that topics need are kept, because the policy has no room for a statement per topic. Declare them in the file."
@@ -115,21 +115,17 @@ func (p *planner) checkPolicyChange(ctx context.Context, before, after *engine.Q
 }
 
 // topicPolicyEnding removes the file's Allow statements from a topic's policy.
-func (p *planner) topicPolicyEnding(t *topicStep, g grant) grantEnd {
+func (p *planner) topicPolicyEnding(t *topicStep) grantEnd {
+	policy := t.after.Attributes[topic.Policy]
 	e := grantEnd{
 		resource:   t.resource,
-		grant:      g,
+		pieces:     p.revoke(t.resource, keyPolicy, queuefile.Canonical(policy)),
 		difference: Difference{Setting: keyPolicy},
-		isPartial:  p.Engine.IsAttached(t.Name.Namespace),
-	}
-	if e.isPartial {
-		return e
 	}
 
 	ended := func(policy string) string {
-		return withoutStatements(policy, g.statementsIn(t.name, policy, queuefile.Canonical(policy))...)
+		return withoutStatements(policy, statementsIn(t.name, policy, queuefile.Canonical(policy), e.pieces)...)
 	}
-	policy := t.after.Attributes[topic.Policy]
 	if len(statementsOf(ended(policy))) < len(statementsOf(policy)) {
 		e.difference.Server = queuefile.Canonical(policy)
 		e.difference.File = queuefile.Canonical(ended(policy))

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Kept is a subscriber, a push subscription or a policy that the file lacks, and that stays in effect.
@@ -24,91 +25,181 @@ type Kept struct {
 // [Watcher] reports an error.
 func (p *planner) keep(r *resource, k Kept, format string, args ...any) {
 	k.Reason = r.label() + ": " + fmt.Sprintf(format, args...)
+	// The statements of a policy are decided one by one.
+	if r.kind != ofSubscriber && slices.Contains(p.result.Kept, k) {
+		return
+	}
+
 	p.result.Kept = append(p.result.Kept, k)
 	p.result.refusal = errors.Join(p.result.refusal, errors.New(k.Reason))
 }
 
-// subjectOf names a resource's grant, or the resource itself if key is empty.
+// subjectOf names a resource's setting, or the resource itself if key is empty or keySubscriber.
 func subjectOf(r *resource, key string) string {
-	if key == "" {
+	if key == "" || key == keySubscriber {
 		return r.subject.Subject()
 	}
 	return key + " of " + r.subject.Subject()
 }
 
-// mayEnd reports whether this apply may end a removed grant, or a removed subscriber if key is empty. Otherwise it
-// says why that is kept. The declaration must satisfy [planner.mayBeOwn].
-func (p *planner) mayEnd(r *resource, key, owner string, o origin) bool {
-	what := key
-	if key == "" {
-		what = "this subscriber"
+// phraseOf names a setting or a subscriber in a message that begins with its resource.
+func phraseOf(key string) string {
+	if key == keySubscriber {
+		return "this subscriber"
 	}
-	if p.isWatcher() {
-		return p.watcherMayEnd(r, key, what, owner, o)
+	return key
+}
+
+// hasRemoved reports whether the file answers for a declaration of a setting that it lacks.
+func (p *planner) hasRemoved(r *resource, key string) bool {
+	record := p.records[r.id]
+	return slices.ContainsFunc(record.Access, func(d declaration) bool { return d.Key == key && p.answersFor(record, d.origin) })
+}
+
+// revoke decides about the access of a setting that the file lacks, and returns the pieces that may end. value is the
+// setting on the server. A piece that another file declares stays, and only this file's declaration is withdrawn.
+// Any other piece ends with the caller's consent, or is reported as kept.
+func (p *planner) revoke(r *resource, key, value string) (ending []string) {
+	record := p.records[r.id]
+	removed := record.Access.where(func(d declaration) bool { return d.Key == key && p.answersFor(record, d.origin) })
+	if gone := removed.without(record.inEffect(key, value)); len(gone) > 0 && r.mayConfigure() {
+		p.withdraw(r, gone)
 	}
 
-	k := Kept{Subject: subjectOf(r, key), ID: keptID(r.id, key), Unowned: o.Unnamed}
+	for _, piece := range piecesOf(r.name, key, value) {
+		if len(removed.of(key, piece)) == 0 {
+			continue
+		}
+
+		all := record.Access.of(key, piece)
+		others := all.where(func(d declaration) bool { return !p.mayBeOwn(d.origin) || p.isOfOtherRun(record, d.origin) })
+		if len(others) > 0 {
+			p.leaveToOthers(r, key, removed.of(key, piece), others)
+		} else if p.mayEnd(r, key, all) {
+			ending = append(ending, piece)
+		}
+	}
+	return ending
+}
+
+// leaveToOthers withdraws the file's declarations of a piece of access that other files still declare.
+func (p *planner) leaveToOthers(r *resource, key string, removed, others access) {
+	if slices.ContainsFunc(removed, func(d declaration) bool { return p.hasOwner(d.origin) }) {
+		var owners []string
+		for _, d := range others {
+			owners = append(owners, d.Owner)
+		}
+		p.noteOnce("%s: the file no longer declares %s. It is still declared by %s.", r.label(), phraseOf(key), strings.Join(owners, ", "))
+	}
+
+	withdrawn := removed.where(func(d declaration) bool {
+		return !d.Unknown && (p.isCertainlyOwn(d.origin) || p.request.revokesUnowned())
+	})
+	switch {
+	case len(withdrawn) == 0:
+		return
+	case p.request.postpones:
+		p.result.hasPostponed = true
+	case r.mayConfigure():
+		p.withdraw(r, withdrawn)
+	default:
+		p.keep(r, Kept{Subject: subjectOf(r, key)}, "%s still counts as this file's, because you may not change the %s.", phraseOf(key), r.kind)
+	}
+}
+
+// mayEnd reports whether this apply may end a piece of access, all of whose declarations satisfy [planner.mayBeOwn].
+// Otherwise it says why the piece is kept.
+func (p *planner) mayEnd(r *resource, key string, all access) bool {
+	doubtful := all.where(func(d declaration) bool { return !p.isCertainlyOwn(d.origin) })
+	if p.isWatcher() {
+		if len(doubtful) > 0 {
+			p.keepFromWatcher(r, key, doubtful[0].origin, len(doubtful) < len(all))
+		}
+		return len(doubtful) == 0
+	}
+
+	k := Kept{Subject: subjectOf(r, key), Unowned: len(doubtful) > 0}
+	k.ID = keptID(r.id, key, k.Unowned)
 	isRevoked := p.request.Revoke || p.request.Prune
 	if k.Unowned {
-		isRevoked = p.request.Revoke && p.request.DeleteMessages
+		isRevoked = p.request.revokesUnowned()
 	}
 	if isRevoked || slices.Contains(p.request.End, k.ID) {
 		return true
 	}
 
 	if k.Unowned {
-		p.keep(r, k, `%s is kept, because a file without an owner (%s) declared it. If that is another file, give that file an "owner" and apply it. `+
-			`Otherwise run %s.`, what, owner, revokeCommand(o))
+		p.keep(r, k, `%s is kept, because %s declared it. If that is another file, give that file an "owner" `+
+			`(after "queues config convert" for a template) and apply it. Otherwise run %s.`, phraseOf(key), doubtful[0].origin, revokeCommand(true))
 	} else {
-		p.keep(r, k, "the file no longer declares %s. It is kept until %s.", what, revokeCommand(o))
+		p.keep(r, k, "the file no longer declares %s. It is kept until %s.", phraseOf(key), revokeCommand(false))
 	}
 	return false
 }
 
-// watcherMayEnd is [planner.mayEnd] for a server's own file, which ends only what a server has read from it.
-func (p *planner) watcherMayEnd(r *resource, key, what, owner string, o origin) bool {
+// keepFromWatcher says why the server does not end access that another origin declared. wasRead is true if the server has
+// also read the access from its own file.
+func (p *planner) keepFromWatcher(r *resource, key string, o origin, wasRead bool) {
+	k := Kept{Subject: subjectOf(r, key)}
 	switch {
-	case !o.Watched:
-		p.note(r, "the server's file does not declare %s. It is kept until %s.", what, revokeCommand(o))
-	case !p.hasOwner(owner, o):
-		p.keep(r, Kept{Subject: subjectOf(r, key)}, "%s is kept, because a server read it under the owner %s. "+
-			"To end it, restore that owner until it has ended, or remove it by hand.", what, owner)
+	case o.Watched:
+		p.keep(r, k, "%s is kept, because a server read it under the owner %s. "+
+			"To end it, restore that owner until it has ended, or remove it by hand.", phraseOf(key), o.Owner)
+	case wasRead:
+		p.keep(r, k, `%s is kept, because %s declared it too. If that is another file, give that file an "owner" and apply it. `+
+			"Otherwise run %s.", phraseOf(key), o, revokeCommand(true))
 	default:
-		return true
+		p.noteOnce("%s: the server's file does not declare %s. It is kept until %s.", r.label(), phraseOf(key), revokeCommand(o.Unnamed))
 	}
-	return false
 }
 
-func revokeCommand(o origin) string {
-	if o.Unnamed {
+func revokeCommand(isUnowned bool) string {
+	if isUnowned {
 		return `"queues config apply --revoke --force"`
 	}
 	return `"queues config apply --revoke"`
 }
 
-// keepUntilPruned reports a resource that has left the file and stays on the server. It counts as kept access if it is
-// a subscriber or has a grant, unless the file cannot prune.
-func (p *planner) keepUntilPruned(r *resource) {
-	hasGrant := slices.ContainsFunc(grantKeys, func(key string) bool {
-		g := p.records[r.id].Grants[key]
-		return g.Owner == p.owner && len(g.Digests) > 0
-	})
-
-	k := Kept{Subject: subjectOf(r, "")}
-	const text = `the file no longer declares %s. It is kept%s until "queues config apply --prune".`
-	switch mayPrune := !p.unnamed && !p.isWatcher(); {
-	case mayPrune && r.kind == ofSubscriber:
-		p.keep(r, k, text, "this subscriber", "")
-	case mayPrune && hasGrant:
-		p.keep(r, k, text, r.kind.phrase("this"), ", with the access that the file gave,")
-	default:
-		p.noteLeft(r, r.kind.phrase("this"))
+// keepUnreadable reports the file's access to a removed resource that the caller may not see, without naming it.
+func (p *planner) keepUnreadable(r record) {
+	if slices.ContainsFunc(r.Access, func(d declaration) bool { return p.answersFor(r, d.origin) && p.isCertainlyOwn(d.origin) }) {
+		hidden := &resource{subject: Change{Queue: "a removed queue or topic"}}
+		p.keep(hidden, Kept{Subject: hidden.label()}, "the access that the file gave is kept, because you may not read its attributes.")
 	}
 }
 
-// lacksConsent reports whether a removed subscriber stays only because the caller has not revoked it.
-func (p *planner) lacksConsent(subscriber resourceKey) bool {
-	return slices.ContainsFunc(p.result.Kept, func(k Kept) bool { return k.ID == keptID(subscriber.subscriptionID, "") })
+// noteOutOfReach tells a caller who revokes about a record's access that counts as another file's, but may be meant.
+func (p *planner) noteOutOfReach(r record) {
+	if !p.request.Revoke && !p.request.Prune {
+		return
+	}
+
+	for _, d := range r.Access {
+		switch {
+		case p.answersFor(r, d.origin):
+			continue
+		case p.hasOwner(d.origin) && p.declaresResourceOf(r):
+			p.noteOnce("The topic %s keeps the subscribers that this owner declared with the default account %s and region %s. "+
+				"To end them, apply the file with those defaults.", r.Queue.Name, d.Home.Account, d.Home.Region)
+		case p.hadNoOwner(d.origin) && d.Home == p.home:
+			p.noteOnce(`Queues or topics that the file lacks keep the access that %s gave. If that was this file, `+
+				`run %s once without the "owner" line.`, d.origin, revokeCommand(true))
+		}
+	}
 }
 
-func keptID(record, key string) string { return record + "/" + key }
+// lacksConsent returns the entry of a removed subscriber that stays only because the caller has not revoked it.
+func (p *planner) lacksConsent(subscriptionID string) (_ Kept, ok bool) {
+	i := slices.IndexFunc(p.result.Kept, func(k Kept) bool { return k.ID == keptID(subscriptionID, keySubscriber, k.Unowned) })
+	if i < 0 {
+		return Kept{}, false
+	}
+	return p.result.Kept[i], true
+}
+
+func keptID(record, key string, isUnowned bool) string {
+	if isUnowned {
+		return record + "/" + key + "/unowned"
+	}
+	return record + "/" + key
+}

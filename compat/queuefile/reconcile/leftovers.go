@@ -2,10 +2,8 @@ package reconcile
 
 import (
 	"context"
-	"maps"
 	"slices"
 
-	"queues/compat"
 	"queues/compat/queuefile"
 	"queues/engine"
 	"queues/engine/topic"
@@ -21,11 +19,14 @@ func (s *Service) Leftovers(ctx context.Context) ([]string, error) {
 
 	var all []string
 	for _, r := range records {
-		maps.DeleteFunc(r.Grants, func(key string, g grant) bool {
-			return g.File != "" || g.Owner != r.Owner || r.Dropped || r.Settings[key] != ""
+		r.Access = r.Access.where(func(d declaration) bool {
+			hasLeft := !r.Dropped && r.Settings[d.Key] == ""
+			if d.Key == keySubscriber {
+				hasLeft = r.Dropped
+			}
+			return hasLeft && d.File == "" && d.Owner == r.Owner
 		})
-		isLeftSubscriber := r.Kind == ofSubscriber && r.Dropped && r.File == ""
-		if len(r.Grants) == 0 && !isLeftSubscriber {
+		if len(r.Access) == 0 {
 			continue
 		}
 
@@ -64,10 +65,10 @@ func (s *Service) leftoversOfQueue(ctx context.Context, r record) (found []strin
 	}
 
 	now := settingsOf(q, sub)
-	if r.Grants[keyPolicy].statementsIn(q.Name, compat.PolicyOf(q), now[keyPolicy]) != nil {
+	if len(r.inEffect(keyPolicy, now[keyPolicy])) > 0 {
 		found = append(found, "the policy of the queue "+q.Name.Name)
 	}
-	if r.Grants[keySubscription].includesConsumer(q.Name, now[keySubscription]) {
+	if len(r.inEffect(keySubscription, now[keySubscription])) > 0 {
 		found = append(found, "the consumer of the queue "+q.Name.Name)
 	}
 	return found, nil
@@ -100,7 +101,7 @@ func (s *Service) leftoversOfTopic(ctx context.Context, r record, records map[st
 		return []string{"the subscription of " + sub.Subscriber() + " to the topic " + t.Name.Name}, nil
 	}
 	policy := t.Attributes[topic.Policy]
-	if t.ID.String() == r.key && r.Grants[keyPolicy].statementsIn(r.Queue, policy, queuefile.Canonical(policy)) != nil {
+	if t.ID.String() == r.key && len(r.inEffect(keyPolicy, queuefile.Canonical(policy))) > 0 {
 		return []string{"the policy of the topic " + t.Name.Name}, nil
 	}
 	return nil, nil

@@ -28,8 +28,7 @@ func (p *planner) changedByHand(r *resource, key string, declared settings) bool
 		return false
 	}
 	last := p.records[r.id]
-	// The grant outlasts a half-written version of the file that lacked the policy or its queue.
-	if g := last.Grants[key]; g.Owner == p.owner && g.Policy == digest(r.name, declared[key]) {
+	if key == keyPolicy && last.LastPolicy == p.lastPolicyOf(r, declared[key]) {
 		return true
 	}
 

@@ -129,8 +129,8 @@ func (p *planner) checkPolicies(ctx context.Context) error {
 			}
 			loss := effects.About(s.label(), lockOut...)[0]
 			loss.Text += " To keep its messages, allow sqs:SendMessage to the service sns.amazonaws.com for " + source + "."
-			if p.lacksConsent(ref.from) {
-				loss.Text += " To end the removed subscriber instead, run " + revokeCommand(p.records[ref.from.subscriptionID].origin) + "."
+			if k, ok := p.lacksConsent(ref.from.subscriptionID); ok {
+				loss.Text += " To end the removed subscriber instead, run " + revokeCommand(k.Unowned) + "."
 			}
 			p.list(loss)
 			p.noteLoss(loss)

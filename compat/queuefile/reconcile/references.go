@@ -121,8 +121,8 @@ func subscriberReferences(subscriber resourceKey, topicPhrase, endpoint string, 
 // removed subscriptions whose messages are still waiting.
 func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 	prunesQueue := slices.ContainsFunc(p.pruned, func(d *droppedResource) bool { return d.kind == ofQueue })
-	changesPolicy := slices.ContainsFunc(p.steps, func(s *queueStep) bool {
-		_, isRemoved := p.removedGrant(s.resource, keyPolicy, s.Policy != nil)
+	changesPolicy := slices.ContainsFunc(slices.Concat(p.steps, p.leftQueues), func(s *queueStep) bool {
+		isRemoved := s.Policy == nil && p.hasRemoved(s.resource, keyPolicy)
 		return isRemoved || s.replacesPolicy()
 	})
 	if !prunesQueue && !changesPolicy {

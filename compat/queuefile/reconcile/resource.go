@@ -71,6 +71,9 @@ type resource struct {
 	mayConfigure func() bool
 	// newRecord is the record to write, or nil if the stored record is up to date.
 	newRecord *record
+	// declares and withdraws are the declarations to add to the record and to remove from it, along with newRecord.
+	declares  access
+	withdraws access
 	// heldBack has the settings that are not written, because the change would lose messages.
 	heldBack []string
 }

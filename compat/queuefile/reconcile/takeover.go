@@ -4,10 +4,11 @@ import (
 	"slices"
 
 	"queues/compat/effects"
+	"queues/engine/topic"
 )
 
-// guardTakeovers states a loss for each difference that would end a grant of another owner, and returns the
-// differences to resolve. A [Watcher] has nobody to ask, so it leaves such a grant alone and deletes it from declared.
+// guardTakeovers states a loss for each difference that would end or change access of another owner, and returns the
+// differences to resolve. A [Watcher] has nobody to ask, so it leaves such a setting alone and deletes it from declared.
 func (p *planner) guardTakeovers(r *resource, diffs []Difference, declared settings) []Difference {
 	if p.request.manualChanges == revertAll {
 		return diffs
@@ -29,30 +30,27 @@ func (p *planner) guardTakeovers(r *resource, diffs []Difference, declared setti
 	})
 }
 
-// takeoverLoss reports whether resolving a difference may end a grant of another file, and describes that.
+// takeoverLoss reports whether resolving a difference may end or change access that another file declares, and describes that.
 func (p *planner) takeoverLoss(r *resource, d Difference) (_ effects.Effect, isTakeover bool) {
-	g, isGrant := p.records[r.id].Grants[d.Setting]
-	if !isGrant {
-		return effects.Effect{}, false
+	// Any change of a push subscription counts, because the hidden query or a header can select the receiver.
+	record := p.records[r.id]
+	affected := record.inEffect(d.Setting, d.Server)
+	switch {
+	case r.kind == ofSubscriber && slices.Contains([]string{topic.FilterPolicy, topic.FilterPolicyScope, topic.RedrivePolicy}, d.Setting):
+		affected = record.Access
+	case d.Setting == keyPolicy:
+		stay := piecesOf(r.name, keyPolicy, d.File)
+		ended := slices.DeleteFunc(piecesOf(r.name, keyPolicy, d.Server), func(piece string) bool { return slices.Contains(stay, piece) })
+		affected = record.Access.of(keyPolicy, ended...)
 	}
 
 	code := "takeover:" + d.Setting
-	if !p.hasOwner(g.Owner, g.origin) {
-		return effects.Loss(code, "the file would replace the %s that the owner %s declared.", d.Setting, g.Owner), g.isEndedBy(r, d)
+	if others := affected.where(func(a declaration) bool { return !p.hasOwner(a.origin) }); len(others) > 0 {
+		return effects.Loss(code, "the file would replace the %s that %s declared.", d.Setting, others[0].origin), true
 	}
 
-	movesConsumer := d.Setting == keySubscription && g.includesConsumer(r.name, d.Server) && endpointIn(d.Server) != endpointIn(d.File)
+	movesConsumer := d.Setting == keySubscription && endpointIn(d.Server) != endpointIn(d.File)
+	isUnowned := slices.ContainsFunc(affected, func(a declaration) bool { return a.Unnamed })
 	loss := effects.Loss(code, `the file would replace a consumer that was declared without an owner, and so may be another file's. Give each file an "owner".`)
-	return loss, movesConsumer && g.Unnamed && !p.isWatcher()
-}
-
-// isEndedBy reports whether resolving a difference replaces the grant's push subscription, or removes one of its
-// Allow statements.
-func (g grant) isEndedBy(r *resource, d Difference) bool {
-	if d.Setting == keySubscription {
-		return d.Server != "" // the hidden query or a header can select the receiver
-	}
-
-	stays := statementsOf(d.File)
-	return slices.ContainsFunc(g.statementsIn(r.name, d.Server, d.Server), func(statement string) bool { return !slices.Contains(stays, statement) })
+	return loss, movesConsumer && isUnowned && !p.isWatcher()
 }

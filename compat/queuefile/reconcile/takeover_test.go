@@ -5,10 +5,11 @@ import (
 	"testing"
 )
 
-// replacements each replace one grant of withAccess.
+// replacements each replace one grant or receiver of withAccess.
 var replacements = map[string]string{
 	"Consumer":    `queues: {a: {consumer: {url: "https://example.com/other"}}}`,
 	"Query":       `queues: {a: {consumer: {url: "https://example.com/PATH?tenant=other"}}}`,
+	"Filter":      "queues: {b: }\ntopics: {t: {subscriptions: [{queue: b, filter: {k: [v]}}]}}",
 	"QueuePolicy": "queues: {a: {policy: {Statement: [" + nobodyMayPurge + "]}}}",
 	"TopicPolicy": "topics: {t: {policy: {Statement: [" + strings.Replace(partnerMayJoin, "partner", "other", 1) + "]}}}",
 }

@@ -1,0 +1,130 @@
+package reconcile
+
+import (
+	"context"
+	"slices"
+)
+
+// declaration says that one file declares one piece of access: an Allow statement, a consumer's endpoint or a
+// subscriber.
+type declaration struct {
+	// Key is one of [grantKeys], or keySubscriber.
+	Key string `json:"key"`
+	// Piece is a result of [piecesOf].
+	Piece string `json:"piece,omitempty"`
+	// Unknown is true if a release of format 3 saw the setting leave the file, and so forgot its value.
+	Unknown bool `json:"unknown,omitempty"`
+	origin
+}
+
+// access lists the declarations of a queue, a topic or a subscriber.
+type access []declaration
+
+// where returns the declarations that satisfy a condition.
+func (a access) where(is func(declaration) bool) access {
+	return slices.DeleteFunc(slices.Clone(a), func(d declaration) bool { return !is(d) })
+}
+
+// of returns the declarations that cover any of the pieces of a setting.
+func (a access) of(key string, pieces ...string) access {
+	return a.where(func(d declaration) bool {
+		return d.Key == key && len(pieces) > 0 && (d.Unknown || slices.Contains(pieces, d.Piece))
+	})
+}
+
+func (a access) without(others access) access {
+	return a.where(func(d declaration) bool { return !slices.Contains(others, d) })
+}
+
+// inEffect returns the declarations of a setting that its value, in the form of [settings], still has.
+func (r record) inEffect(key, value string) access {
+	return r.Access.of(key, piecesOf(r.Queue, key, value)...)
+}
+
+// declareAccess plans the declarations of the access that the file gives with a setting. They replace the file's
+// earlier declarations of that setting, and leave those of other files.
+func (p *planner) declareAccess(r *resource, key, value string) {
+	stored := p.records[r.id].Access.where(func(d declaration) bool { return d.Key == key })
+	var wanted access
+	for _, piece := range piecesOf(r.name, key, value) {
+		wanted = append(wanted, p.declarationOf(r, key, piece, stored))
+	}
+
+	replaced := stored.where(func(d declaration) bool { return d.Unknown || p.hasOwner(d.origin) || p.adopts(d.origin) })
+	r.declares = append(r.declares, wanted.without(stored)...)
+	r.withdraws = append(r.withdraws, replaced.without(wanted)...)
+
+	for _, d := range stored.without(replaced).of(key, piecesOf(r.name, key, value)...) {
+		if !p.unnamed && !p.isWatcher() && p.mayBeOwn(d.origin) {
+			p.noteOnce("Some of the file's access was also declared by %s. If that was this file, run %s once, which makes the access this owner's alone.",
+				d.origin, revokeCommand(true))
+		}
+	}
+}
+
+// declarationOf returns this file's declaration of a piece of access, given the stored declarations of its setting.
+func (p *planner) declarationOf(r *resource, key, piece string, stored access) declaration {
+	d := declaration{Key: key, Piece: piece, origin: p.origin}
+	i := slices.IndexFunc(stored, func(last declaration) bool { return last.Owner == p.owner && last.Piece == piece })
+	if i < 0 {
+		return d
+	}
+
+	d.Watched = d.Watched || stored[i].Watched
+	if d != stored[i] && !r.mayConfigure() { // adding a queue must not need a permission for all other resources
+		return stored[i]
+	}
+	return d
+}
+
+// otherDeclarer returns a file other than this file that declares access which a setting's value gives.
+func (p *planner) otherDeclarer(r *resource, key, value string) (_ origin, ok bool) {
+	for _, d := range p.records[r.id].inEffect(key, value) {
+		if !p.hasOwner(d.origin) && !p.adopts(d.origin) {
+			return d.origin, true
+		}
+	}
+	return origin{}, false
+}
+
+// recordAccess stores a resource's new declarations ahead of its other settings, so that the access can be revoked even
+// if the apply fails.
+func (p *planner) recordAccess(ctx context.Context, r *resource) error {
+	if len(r.declares) == 0 {
+		return nil
+	}
+
+	_, err := declarations.Update(ctx, p.Engine, r.id, func(stored record) (*record, error) {
+		if stored.Owner == "" {
+			stored = p.emptyRecord(r)
+		}
+		added := r.declares.without(stored.Access)
+		stored.Access = slices.Concat(stored.Access, added)
+
+		// If the apply fails, the new statements must not pass for a manual change of the recorded policy.
+		if slices.ContainsFunc(added, func(d declaration) bool { return d.Key == keyPolicy }) {
+			stored.LastPolicy = lastPolicy{}
+			if _, isRecorded := stored.Settings[keyPolicy]; isRecorded {
+				stored.Settings[keyPolicy] = ""
+			}
+		}
+		return &stored, nil
+	})
+	return err
+}
+
+// withdraw schedules the removal of declarations of one setting, whose access does not change.
+func (p *planner) withdraw(r *resource, withdrawn access) {
+	if len(withdrawn) == 0 {
+		return
+	}
+
+	p.endings = append(p.endings, writeOf(r, func(ctx context.Context) error {
+		return p.edit(ctx, r.id, func(stored *record) {
+			stored.Access = stored.Access.without(withdrawn)
+			if withdrawn[0].Key == keyPolicy && !p.request.postpones && stored.LastPolicy.Owner == p.owner {
+				stored.LastPolicy = lastPolicy{}
+			}
+		})
+	}))
+}
