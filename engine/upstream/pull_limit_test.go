@@ -146,7 +146,7 @@ func (n *node) localPair(name string, dead queue) (local, remote queue) {
 }
 
 func TestFailingQueueStopsNearThePullLimitWithoutStoppingOthers(t *testing.T) {
-	for _, localDeadLetters := range []int{0, 1000} {
+	for _, localDeadLetters := range []int{0, 6000} {
 		t.Run(fmt.Sprint("localDeadLetters=", localDeadLetters), func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				n := w.startWithPullLimit()
