@@ -181,10 +181,23 @@ func (e *Engine) checkNewArchive(ctx context.Context, before, after *Queue) erro
 	if err != nil {
 		return err
 	}
-	if len(sources.Queues) > 0 {
+
+	isDeadLetterQueue := len(sources.Queues) > 0
+	if !isDeadLetterQueue && e.takesDeadLetters != nil {
+		if isDeadLetterQueue, err = e.takesDeadLetters(ctx, after.Name); err != nil {
+			return err
+		}
+	}
+	if isDeadLetterQueue {
 		return after.RejectDeadLettersInArchive()
 	}
 	return nil
+}
+
+// SetDeadLetterCheck installs a function that reports whether a queue is the dead-letter queue of something other than a
+// queue, and so cannot become an archive. It must be called before the first request.
+func (e *Engine) SetDeadLetterCheck(check func(context.Context, QueueName) (bool, error)) {
+	e.takesDeadLetters = check
 }
 
 // RejectDeadLettersInArchive returns InvalidLimit if the queue is an archive, which must not be a dead-letter queue.

@@ -78,24 +78,33 @@ func (v *View) Bulk(b Bulk) (effects []Effect) {
 		effects = append(effects, v.replay(b.Source.Name, ArchiveRangeOf(&b.Filter))...)
 	}
 	if b.Approval != nil && !plan.Complete() {
-		return b.withUnexamined(effects)
+		return b.withUnexamined(effects, isReplay && v.Engine.MaxBytes() != engine.ByteLimits{})
 	}
 	return effects
 }
 
+// CodeIncomplete is the code of the warning that a real request has checked only the first part of its queue.
+const CodeIncomplete = "incomplete"
+
 // withUnexamined completes the effects of a real request whose plan covers only the first part of the queue. The
-// added warnings stand for the warnings of the other messages, which the task will not check.
-func (b Bulk) withUnexamined(effects []Effect) []Effect {
+// added warnings stand for the warnings of the other messages, which the task will not check. mayStopSenders is true for
+// a replay on a server with storage limits.
+func (b Bulk) withUnexamined(effects []Effect, mayStopSenders bool) []Effect {
 	if b.Kind == triage.Delete {
 		// The plan's count would understate the deletion.
 		effects = slices.DeleteFunc(effects, func(e Effect) bool { return e.Code == "messages" })
 		effects = append(effects, Warning("messages", "All selected messages will be deleted permanently."))
 	}
 
+	if mayStopSenders {
+		return append(effects, Warning(CodeIncomplete, "The range is too long to check in one request, so the replay may exceed a storage limit, which stops senders. "+
+			"Finish a dry run to see its warnings, and then accept this one."))
+	}
+
 	// A caller with a count has finished a dry run, and so has seen its warnings.
 	canHaveOthers := b.Kind == triage.Redrive || b.InFlight
 	if canHaveOthers && b.Approval.Count == 0 {
-		effects = append(effects, Warning("incomplete", "The queue is too long to check in one request, so there may be more warnings. "+
+		effects = append(effects, Warning(CodeIncomplete, "The queue is too long to check in one request, so there may be more warnings. "+
 			"To see them, finish a dry run, and pass its count as expect."))
 	}
 	return effects

@@ -2,7 +2,9 @@ package effects
 
 import (
 	"fmt"
+	"hash/crc32"
 	"slices"
+	"strings"
 
 	"queues/engine"
 	"queues/engine/monitor/diagnose"
@@ -52,10 +54,31 @@ func (b Bulk) overQueueLimit(to *engine.Queue, target triage.Target, limit int64
 		return effect
 	}
 
+	// A parked message no longer names its source, so a parking queue must hold only what goes to one queue.
+	parking := parkingName(name)
+	flags := "--to " + parking
+	if b.To.Name == "" {
+		flags += " and only --source " + name
+	}
+
 	effect.Loss = true
-	effect.Text += fmt.Sprintf(` Instead, create a parking queue with the same policy, move the whole range there with --source %s --to PARKING, `+
-		`and run "queues redrive PARKING --to %[1]s --rate N". Do not replay it slowly, because a full archive drops the messages that wait in it.`, name)
+	effect.Text += fmt.Sprintf(` Instead, create the queue %s with the same policy, move the whole range there with %s, `+
+		`and run "queues redrive %[1]s --to %[3]s --rate N". Do not replay it slowly, because a full archive drops the messages that wait in it.`, parking, flags, name)
 	return effect
+}
+
+// parkingName returns a name of the same type that differs for each queue, and has at most 80 characters.
+func parkingName(queue string) string {
+	const maxBase = 80 - len("-parking.fifo")
+	base, isFIFO := strings.CutSuffix(queue, ".fifo")
+	if len(base) > maxBase {
+		base = fmt.Sprintf("%s%08x", base[:maxBase-8], crc32.ChecksumIEEE([]byte(base)))
+	}
+
+	if isFIFO {
+		return base + "-parking.fifo"
+	}
+	return base + "-parking"
 }
 
 func (b Bulk) overAccountLimit(limit int64) Effect {

@@ -82,6 +82,15 @@ func (s *Service) DeadLetterQueues(ctx context.Context) (map[engine.QueueName][]
 	return queues, nil
 }
 
+// isDeadLetterQueue reports whether any subscription sends its dead letters to the queue.
+func (s *Service) isDeadLetterQueue(ctx context.Context, queue engine.QueueName) (bool, error) {
+	queues, err := s.DeadLetterQueues(ctx)
+	if err != nil {
+		return false, err
+	}
+	return len(queues[queue]) > 0, nil
+}
+
 // DeliveringTo returns the names of the topics with a subscription that uses the queue as its endpoint or
 // dead-letter queue. It checks no permissions.
 func (s *Service) DeliveringTo(ctx context.Context, queue engine.QueueName) (names []string, _ error) {

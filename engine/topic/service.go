@@ -113,6 +113,7 @@ func New(e *engine.Engine, o Options) *Service {
 	s.signing = newSigning(e, o.Region)
 	s.supervisor = newSupervisor(s)
 	s.drops = newDropTracker(e, o.Log, &s.countsVersion)
+	e.SetDeadLetterCheck(s.isDeadLetterQueue)
 	return s
 }
 

@@ -23,7 +23,7 @@ func (s *Service) AuthorizeTargets(ctx context.Context, who engine.Principal, be
 			return err
 		}
 
-		// A queue that is missing now has a notice, also if it becomes an archive.
+		// A queue that is missing now has a notice, and cannot be created as an archive.
 		if deadLetters, _ := deadLetterQueueOf(after.Attributes[RedrivePolicy]); target == deadLetters {
 			if q, err := s.engine.LookupName(ctx, target); err == nil && q.IsArchive() {
 				return q.RejectDeadLettersInArchive()

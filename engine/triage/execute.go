@@ -231,6 +231,10 @@ func (s *Service) startTask(ctx context.Context, who engine.Principal, selector 
 		Due:            s.clock.Now(),
 	}
 
+	if r.Kind == Redrive && selector.read.IsArchive() && !r.TryFirst {
+		r.Required = r.Expected // before it becomes an estimate
+	}
+
 	if !plan.Complete() {
 		stats, err := s.stats(ctx, selector.edit.ID)
 		if err != nil {

@@ -32,6 +32,8 @@ type record struct {
 	// read bodies.
 	Starter        string `json:"starter"`
 	CanReadContent bool   `json:"can_read_content"`
+	// Required is the number of messages that a replay must move, or else it fails. It is zero for other tasks.
+	Required int64 `json:"required,omitempty"`
 	// Due is when the rate allows the next step.
 	Due   time.Time `json:"due"`
 	Trial trial     `json:"trial,omitzero"`

@@ -153,6 +153,9 @@ func (r record) withResults(b batch, edits []engine.Edited) record {
 	case r.To.Name != "" && r.LeftOut[SourceGone] > 0:
 		r.State = Failed
 		r.Failure = queueDeletedText(r.To)
+	case r.Complete() && r.State == Running && r.Moved < r.Required:
+		r.State = Failed
+		r.Failure = "The replay is incomplete, because the other messages were skipped or left the archive first. A full archive drops its oldest messages."
 	case r.Complete() && r.State == Running:
 		r.State = Done
 	}

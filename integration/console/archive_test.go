@@ -112,6 +112,7 @@ func TestReplayOfATimeRange(t *testing.T) {
 	}
 	p.see("1 message will be sent back to jobs", "new MessageId")
 	p.seeNo("lacks 1 message")
+	p.waitUntil("a replay has no rate limit by default", `() => [...document.querySelectorAll('option:checked')].some(o => o.text === 'as fast as possible')`)
 	p.auditAs("Replay")
 	p.click("button", "Redrive 1")
 	p.see("Redrove 1 message to jobs")

@@ -146,8 +146,8 @@ func (s *session) acceptLosses(effects []apitypes.Effect) error {
 	if len(open) == 0 {
 		return nil
 	}
-	if s.hasYes() || s.confirm("This can lose or reorder messages. Accept that?") != nil {
-		return usage("nothing was changed, because this can lose or reorder messages; to accept that, %s", advice)
+	if s.hasYes() || s.confirm("This can do harm, as shown above. Accept that?") != nil {
+		return usage("nothing was changed, because this can do harm, as shown above; to accept that, %s", advice)
 	}
 
 	s.acceptedLosses = append(s.acceptedLosses, open...)

@@ -10,6 +10,7 @@ import (
 
 	"queues/cmd/queues/cli/internal/adminclient"
 	"queues/cmd/queues/cli/internal/terminal"
+	"queues/compat/effects"
 	"queues/engine/triage"
 	"queues/gateway/admin/apitypes"
 )
@@ -97,8 +98,12 @@ func hasLeftOut(all []apitypes.LeftOut, is func(triage.Reason) bool) bool {
 
 // start sends the action.
 func (b *bulk) start(ctx context.Context) (apitypes.Plan, error) {
+	// The dry run has covered the whole queue, even if the real request cannot.
+	preview := b.Plan.Preview
+	preview.Effects = append(slices.Clip(preview.Effects), effects.Warning(effects.CodeIncomplete, ""))
+
 	var done apitypes.Plan
-	err := b.actOn(ctx, b.action, b.Plan.Preview, &done)
+	err := b.actOn(ctx, b.action, preview, &done)
 	b.outcomeUnknown = adminclient.IsOutcomeUnknown(err)
 	return done, err
 }

@@ -41,6 +41,10 @@ func (c *redriveCommand) concludeEmptyReplay(r *redrive) error {
 		wasReplayed = wasReplayed || isGap
 	}
 
+	// A gap does not tell whether the messages of an earlier replay matched the filter, which may be mistyped.
+	if c.Find != "" || len(c.Where) > 0 {
+		return errors.New("nothing was redriven, because no message in that range matches the filter; check the filter, unless an earlier replay has moved its matches")
+	}
 	if !wasReplayed && r.Plan.Of > 0 {
 		return errors.New("nothing was redriven")
 	}

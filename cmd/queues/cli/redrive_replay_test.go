@@ -3,6 +3,7 @@ package cli_test
 import (
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -49,6 +50,56 @@ func TestReplayTakesOnlyFixedTimes(t *testing.T) {
 	w.run(piped(""), fixed+" --yes").wantExit(0, `"moved":0`, "an earlier replay")
 }
 
+func TestReplayWithAFilterThatMatchesNothingFails(t *testing.T) {
+	t.Parallel()
+	w := withArchived(t, server.Config{}, 3, 1)
+	w.mustRun("redrive kept --id 1 --yes")
+
+	for _, filter := range []string{" --find y", " --where kind=a"} {
+		w.run(piped(""), "redrive kept --yes"+firstMinute+filter).wantExit(1, "matches the filter")
+	}
+	w.wantVisible("kept", 2)
+}
+
+func TestEachSourceOverItsLimitHasItsOwnParkingQueue(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{MaxQueueBytes: 1 << 20})
+	long := strings.Repeat("n", 79)
+	sources := []string{"jobs", long + "a", long + "b"}
+	w.mustRun("create kept --tag queues:archive-size=1MiB")
+	for _, source := range sources {
+		w.mustRun("create " + source + " --archive kept")
+		w.send(source, strings.Repeat("x", 200_000))
+		w.consume(source)
+		w.send(source, strings.Repeat("x", 900_000))
+	}
+	w.clock.Advance(2 * time.Minute)
+
+	preview := w.run(piped(""), "redrive kept --dry-run"+firstMinute).wantExit(0).out.String()
+	advice := regexp.MustCompile(`--to (\S+) and only --source ([\w-]+)`).FindAllStringSubmatch(preview, -1)
+	if len(advice) != len(sources) {
+		t.Fatalf("the preview is %s, want advice for each of %d sources", preview, len(sources))
+	}
+	for _, match := range advice {
+		parking, source := match[1], match[2]
+		w.mustRun("create "+parking, "redrive kept --yes --to "+parking+" --source "+source+firstMinute)
+		w.wantVisible(parking, 1)
+	}
+}
+
+func TestParkingQueueOfAFIFOQueueIsFIFO(t *testing.T) {
+	t.Parallel()
+	w := newFixture(t, server.Config{MaxQueueBytes: 1 << 20})
+	w.mustRun("create kept.fifo --tag queues:archive-size=1MiB", "create jobs.fifo --archive kept.fifo")
+	const send = `{"QueueUrl":"jobs.fifo","MessageGroupId":"g","MessageDeduplicationId":%q,"MessageBody":%q}`
+	w.sqs("SendMessage", send, "a", strings.Repeat("x", 600_000))
+	w.consume("jobs.fifo")
+	w.sqs("SendMessage", send, "b", strings.Repeat("x", 600_000))
+	w.clock.Advance(2 * time.Minute)
+
+	w.run(piped(""), "redrive kept.fifo --dry-run"+firstMinute).wantExit(0, "jobs-parking.fifo")
+}
+
 func TestReplayOfAGapFails(t *testing.T) {
 	t.Parallel()
 	for name, cause := range map[string]func(*fixture){
@@ -93,7 +144,7 @@ func TestReplayOverAQueuesLimitNeedsForce(t *testing.T) {
 
 	w.send("jobs", strings.Repeat("x", 100_000))
 	for _, flags := range []string{"", " --to jobs", " --rate 1"} {
-		w.run(piped(""), "redrive kept --yes"+firstMinute+flags).wantExit(2, "over its limit", "--to PARKING", "add --force")
+		w.run(piped(""), "redrive kept --yes"+firstMinute+flags).wantExit(2, "over its limit", "--to jobs-parking", "can do harm", "add --force")
 	}
 	w.wantVisible("jobs", 2)
 
@@ -141,6 +192,6 @@ func TestArchiveIsNoDeadLetterQueueOfASubscription(t *testing.T) {
 
 	const refusal = "cannot be both an archive and a dead-letter queue"
 	w.run(piped(""), "topic subscribe events jobs --dead-letter-queue kept").wantExit(1, refusal)
-	w.mustRun("topic subscribe events jobs --dead-letter-queue dead", "update dead --tag queues:archive-size=1MiB")
-	w.run(piped(""), "topic show events").wantExit(0, refusal)
+	w.mustRun("topic subscribe events jobs --dead-letter-queue dead")
+	w.run(piped(""), "update dead --tag queues:archive-size=1MiB").wantExit(1, refusal)
 }

@@ -36,9 +36,10 @@ func (c Config) checkBackups() error {
 }
 
 // newBackups returns the backup schedule, or nil without --backups.
-func (s *Server) newBackups(store *sqlite.Store) *backup.Schedule {
+func (s *Server) newBackups() *backup.Schedule {
 	c := &s.config
-	if c.Backups == "" {
+	store, isFile := s.store.(*sqlite.Store)
+	if c.Backups == "" || !isFile {
 		return nil
 	}
 

@@ -95,6 +95,11 @@ func (s *Server) pauseIfCopied(ctx context.Context) error {
 		return nil
 	}
 
+	// The original may have gone on, so the copy must not reuse its IDs, and the copy's archives may lack its deletes.
+	if err := s.store.Renew(ctx); err != nil {
+		return fmt.Errorf("the data in %s is a copy, and cannot be marked as restored: %w", s.dataLocation(), err)
+	}
+
 	cannotPause := func(err error) error {
 		return fmt.Errorf("the data in %s is a copy, and its deliveries cannot be paused: %w", s.dataLocation(), err)
 	}

@@ -3,6 +3,7 @@ package server
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -46,6 +47,47 @@ type storeAt struct {
 }
 
 func (s storeAt) Identity() string { return s.identity }
+
+// addArchive gives the server an archive that holds a message.
+func (r *running) addArchive(t *testing.T) {
+	t.Helper()
+	wantExit(t, exitOK, "", "create", "orders", "--archive", "kept", "--server", r.AdminAddr())
+	r.WantSQS(t, "SendMessage", `{"QueueUrl":"/000000000000/orders","MessageBody":"done"}`, 200, "MessageId")
+	wantExit(t, exitOK, "done", "receive", "orders", "--delete", "--server", r.AdminAddr())
+}
+
+func (r *running) wantRestoredGap(t *testing.T, want bool) {
+	t.Helper()
+	stats, err := r.store.Stats(t.Context(), engine.StatsParams{})
+	noErrors(t, err)
+
+	got := slices.ContainsFunc(stats.Queues, func(q engine.QueueStats) bool {
+		return slices.ContainsFunc(q.Gaps, func(gap engine.Gap) bool { return gap.Cause == engine.GapRestored })
+	})
+	if got != want {
+		t.Errorf("an archive has the gap restored: %t, want %t", got, want)
+	}
+}
+
+func TestCopyLeavesAGapInArchives(t *testing.T) {
+	t.Parallel()
+	c := onFreePorts(t)
+	original := run(t, c)
+	original.addArchive(t)
+	noErrors(t, original.End(t))
+
+	restarted := run(t, c)
+	restarted.wantRestoredGap(t, false)
+	noErrors(t, restarted.End(t))
+
+	var isRecognizable bool
+	c.Data, isRecognizable = copyOf(t, c.Data)
+	for range 2 {
+		copied := run(t, c)
+		copied.wantRestoredGap(t, isRecognizable)
+		noErrors(t, copied.End(t))
+	}
+}
 
 func TestPauseFollowsTheRecordedIdentity(t *testing.T) {
 	t.Parallel()

@@ -32,10 +32,13 @@ func TestPostgresCopyIsPaused(t *testing.T) {
 			d := Database{pgtest.URL(t), pgtest.Schema(t)}
 			first := run(t, nodeOf(d))
 			first.addWebhook(t, unusedURL)
+			first.addArchive(t)
 			noErrors(t, first.End(t))
 			pgtest.Exec(t, d.Store, "update "+d.StoreSchema+".records set value = '"+test.record+"' where kind = 'store-identity'")
 
-			run(t, nodeOf(d)).wantPaused(t, test.wantPaused)
+			second := run(t, nodeOf(d))
+			second.wantPaused(t, test.wantPaused)
+			second.wantRestoredGap(t, test.wantPaused)
 		})
 	}
 }

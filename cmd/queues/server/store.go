@@ -35,6 +35,8 @@ type store interface {
 	Busy(bytes int64) bool
 	// Identity returns a text that differs between the data and a copy of it, or "" if that cannot be told reliably.
 	Identity() string
+	// Renew records that the data may have been restored to an earlier state.
+	Renew(ctx context.Context) error
 }
 
 // validateStore checks the storage flags.
@@ -121,7 +123,6 @@ func (s *Server) openSQLite(ctx context.Context, wakeups *engine.Wakeups) error 
 
 	s.store = opened
 	s.onClose(opened.Close)
-	s.backups = s.newBackups(opened)
 	return nil
 }
 

@@ -207,3 +207,14 @@ func Renew(ctx context.Context, o Options) error {
 		return d.renew(ctx, c, d.timeline.renewed.Load())
 	})
 }
+
+// Renew is [Renew] for an open store.
+func (s *Store) Renew(ctx context.Context) error {
+	d := s.driver
+	return retrying(ctx, d.withConn, func(ctx context.Context, c *conn) error {
+		if err := d.renew(ctx, c, d.timeline.renewed.Load()); err != nil {
+			return err
+		}
+		return d.verifyDatabase(ctx, c)
+	})
+}

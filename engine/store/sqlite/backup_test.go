@@ -283,14 +283,14 @@ func TestRestoredStoreIsRenewedOnlyOnce(t *testing.T) {
 	f := open(t)
 	f.send(f.create("q"), 1)
 	r := restored(t, f.backup(), f.clock)
-	first := r.file.Renewed
+	first := r.file.Renewed.Load()
 	if want := f.clock.Now().UnixMilli(); first != want {
 		t.Errorf("Renewed = %d, want %d", first, want)
 	}
 	f.clock.advance(time.Hour)
 	r.reopen()
-	if r.file.Renewed != first {
-		t.Errorf("Renewed = %d after a second Open, want it unchanged at %d", r.file.Renewed, first)
+	if r.file.Renewed.Load() != first {
+		t.Errorf("Renewed = %d after a second Open, want it unchanged at %d", r.file.Renewed.Load(), first)
 	}
 	if mode, err := r.writer.conn.Text("PRAGMA journal_mode"); err != nil || mode != "wal" {
 		t.Errorf("the journal mode is %s, %v; want wal", mode, err)

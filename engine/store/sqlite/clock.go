@@ -112,7 +112,7 @@ func (w *writer) moment() (store.Moment, engine.ClockState) {
 		Now:        now,
 		MayExpire:  state == engine.ClockTrusted,
 		Skew:       skew,
-		RolledBack: rules.Time(w.store.file.Renewed),
+		RolledBack: rules.Time(w.store.file.Renewed.Load()),
 	}, state
 }
 

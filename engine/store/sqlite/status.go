@@ -18,7 +18,7 @@ func (s *Store) Identity() string { return system.FileIdentity(s.file.Path()) }
 // moved. It does not change for a volume snapshot that is mounted at the same path.
 func (s *Store) Location() string {
 	path, _ := filepath.Abs(s.file.Path()) // empty if the working directory was deleted
-	return fmt.Sprintln(path, s.file.Renewed, s.Identity())
+	return fmt.Sprintln(path, s.file.Renewed.Load(), s.Identity())
 }
 
 // Status returns the store's sizes and any known error. Unlike Health it writes nothing

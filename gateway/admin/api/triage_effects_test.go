@@ -195,6 +195,26 @@ func TestRequestOnALongQueueMustAcceptWhatItCannotCheck(t *testing.T) {
 	}
 }
 
+func TestLongReplayUnderAStorageLimitMustAcceptWhatItCannotCheck(t *testing.T) {
+	t.Parallel()
+	e := setup{
+		engine: engine.Options{MaxBytes: engine.ByteLimits{Queue: 1 << 20}},
+		store: func(model engine.Store, clock engine.Clock, _ *engine.Wakeups) engine.Store {
+			return slowPeeks{Store: model, clock: clock.(*storetest.ManualClock)}
+		},
+	}.start(t)
+	e.do("POST", "/api/queues", `{"name":"q","tags":{"queues:archive":"kept"},"createArchive":true}`).wantStatus(201)
+	for range 2 {
+		e.sendMany("q", 600)
+		e.deleteAll("q")
+	}
+	e.advance(time.Minute)
+
+	const request = `{"arrivedFrom":"2026-03-04T03:00:00Z","arrivedBefore":"2026-03-04T03:01:00Z","expect":1200`
+	e.do("POST", "/api/queues/kept/redrive", request+"}").wantError(409, "not_accepted").wantText("may exceed a storage limit")
+	e.do("POST", "/api/queues/kept/redrive", request+`,"accept":["incomplete"]}`).wantStatus(200).wantFields("task.status", "running")
+}
+
 func TestDeleteInALongQueueDoesNotUnderstateItsCount(t *testing.T) {
 	t.Parallel()
 	e := setup{store: func(model engine.Store, clock engine.Clock, _ *engine.Wakeups) engine.Store {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync/atomic"
 
 	"queues/engine/base/system"
 	"queues/engine/store/sqlite/internal/sqlitedb"
@@ -20,7 +21,7 @@ type File struct {
 	// Secret holds random bytes created with the store.
 	Secret [32]byte
 	// Renewed is when the data was last restored from a copy, in Unix milliseconds; zero for never.
-	Renewed int64
+	Renewed atomic.Int64
 	// Reserve is unusable until the caller calls [Reserve.Take].
 	Reserve Reserve
 
@@ -149,8 +150,13 @@ func (f *File) readMeta() (err error) {
 	if f.Secret, err = readSecret(f.Conn); err != nil {
 		return err
 	}
-	f.Renewed, err = readNumber(f.Conn, metaRenewed)
-	return err
+
+	renewed, err := readNumber(f.Conn, metaRenewed)
+	if err != nil {
+		return err
+	}
+	f.Renewed.Store(renewed)
+	return nil
 }
 
 func (f *File) openData() (err error) {

@@ -1,6 +1,7 @@
 package datafile
 
 import (
+	"encoding/binary"
 	"fmt"
 	"time"
 
@@ -64,4 +65,9 @@ func renew(c *sqlitedb.Conn, now time.Time) error {
 		return err
 	}
 	return enterWAL(c)
+}
+
+// RenewalRow returns the row of the table meta that stores a new value of [File].Renewed.
+func RenewalRow(at int64) (key string, value []byte) {
+	return metaRenewed, binary.BigEndian.AppendUint64(nil, uint64(at))
 }

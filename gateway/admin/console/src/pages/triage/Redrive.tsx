@@ -42,7 +42,9 @@ interface Props {
 export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   const { name, resourceId } = queue
   const [form, setForm] = useInput<Form>('redrive')
-  const { to = '', rate = DEFAULT_RATE, changes: edited, reorder = false } = form ?? {}
+  // A full archive drops the messages that wait for a slow replay.
+  const defaultRate = queue.isArchive ? 0 : DEFAULT_RATE
+  const { to = '', rate = defaultRate, changes: edited, reorder = false } = form ?? {}
   const edit = (change: Form) => setForm({ ...form, ...change })
   const { run, error } = useAction()
 
@@ -92,7 +94,11 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   function post(how: Schema['Redrive'], done: (result: Plan) => string) {
     if (!plan || !isReady) return
     const body = { ...request, ...how, until: plan.until, expect: n, accept }
-    const redrive = action('post', '/api/queues/{name}/redrive', { name, resourceId, body })
+    const plain = action('post', '/api/queues/{name}/redrive', { name, resourceId, body })
+    // The dry run has covered the whole queue, even if the real request cannot.
+    const send: typeof plain.send = (consent, signal) =>
+      plain.send({ ...consent, accept: [...(consent.accept ?? accept), 'incomplete'] }, signal)
+    const redrive = { ...plain, send }
     const title = `Redrive from ${name}?`
     if (how.first || !plan.effects.some(effect => effect.loss)) {
       run(() => actAtOnce(title, 'Redrive', redrive, done))
