@@ -66,6 +66,42 @@ func TestLockedArchiveDoesNotFailDeletes(t *testing.T) {
 	}
 }
 
+func TestOnlyLocksOfOtherProgramsOnTheArchiveAreForeign(t *testing.T) {
+	t.Parallel()
+	wantForeignLocksFound(t, newManualNode(t))
+}
+
+// wantForeignLocksFound asks at once after each lock, so the session that holds it has not been idle.
+func wantForeignLocksFound(t *testing.T, b *manualNode) {
+	t.Helper()
+	archive := b.create("archive", func(p *engine.CreateQueueParams) { p.Tags = map[string]string{engine.TagArchiveSize: "1GiB"} })
+	other := b.create("other")
+	b.fill(archive, 1, nil)
+	b.fill(other, 1, nil)
+
+	for _, lock := range []string{
+		"select from states where queue = %d for update",
+		"select from sweeps where queue = %d for share",
+		"delete from messages where epoch = (select epoch from states where queue = %d)",
+	} {
+		for e, want := range map[*store.Entry]bool{archive: true, other: false} {
+			b.sql.do("begin").do(fmt.Sprintf(lock, e.Number)) // a pooler may keep no prepared statement
+			if got := b.driver.IsLockedByAnotherProgram(t.Context(), archive.Numbers()); got != want {
+				t.Errorf("after %q on %s, IsLockedByAnotherProgram(archive) = %t, want %t", lock, e.Name.Name, got, want)
+			}
+			b.sql.do("rollback")
+		}
+	}
+
+	b.wantOK(b.driver.Update(t.Context(), store.TxOptions{LockWait: time.Second}, func(tx store.Tx) error {
+		err := tx.Lock([]store.Lock{{QueueState: store.QueueState{Number: archive.Number}}})
+		if b.driver.IsLockedByAnotherProgram(t.Context(), archive.Numbers()) {
+			t.Error("IsLockedByAnotherProgram(archive) = true while a node holds the lock")
+		}
+		return err
+	}))
+}
+
 func TestOutageLeavesNoGapInArchive(t *testing.T) {
 	t.Parallel()
 	const messages = 8
@@ -109,6 +145,16 @@ func TestStallOfWholeDatabaseLeavesNoGapInArchive(t *testing.T) {
 			_, network := standbyOf(b.t, primary, false)
 			network.Blackhole()
 			return network.Heal
+		},
+		"StandbyAndUnrelatedRowLock": func(b *manualNode, primary *pgtest.Server) func() {
+			_, network := standbyOf(b.t, primary, false)
+			b.sql.do("begin").do("select from migrations for update")
+			network.Blackhole()
+			return network.Heal
+		},
+		"RowLockOnSource": func(b *manualNode, _ *pgtest.Server) func() {
+			b.sql.do("begin").do("select from states where queue = (select number from queues where name = 'a') for update")
+			return func() { b.sql.do("rollback") }
 		},
 		"TableLock": func(b *manualNode, _ *pgtest.Server) func() {
 			b.sql.do("begin").do("lock table states")

@@ -38,16 +38,26 @@ const (
 		where l.locktype = 'advisory' and l.objsubid = 1 and l.granted and k.n is not null
 			and l.database = (select oid from pg_database where datname = current_database()) order by k.n`
 
-	// foreignLockSQL tells whether another program holds one of the locks $1, or rows in the schema $2. pg_locks does not
-	// say which rows. A node can have any application name, but it never spends seconds on anything except waiting for the
-	// database. PostgreSQL hides what the sessions of other roles do, so the name must decide for them.
-	foreignLockSQL = `select exists (select from pg_locks l left join pg_stat_get_activity(null) a using (pid)
-		where l.granted and l.database = (select oid from pg_database where datname = current_database())
-			and (l.locktype = 'advisory' and l.objsubid = 1 and (l.classid::bigint << 32 | l.objid::bigint) = any ($1::bigint[])
-				or l.mode in ('RowShareLock', 'RowExclusiveLock')
-					and (select relnamespace::bigint = $2 and relkind = 'r' from pg_class where oid = l.relation))
-			and case when a.state_change is null then a.application_name is distinct from current_setting('application_name')
-				else a.state_change < clock_timestamp() - interval '3s' and coalesce(a.wait_event_type, '') not in ('IPC', 'IO', 'Lock', 'LWLock') end)`
+	// markNodeSQL marks a transaction that locks an archive as a node's. Unlike the name of a session, the mark is the same
+	// for every role and behind every pooler.
+	markNodeSQL = `select pg_advisory_xact_lock_shared('states'::regclass::int, 0)`
+
+	// foreignLockSQL tells whether a transaction without that mark holds one of the locks $1, or a row that a delete changes
+	// in the partitions $2. A locked row has the ID of the transaction in xmax. A delete drops only the oldest messages.
+	foreignLockSQL = `with locks as materialized (select * from pg_locks where granted)
+		select exists (select from locks l
+			where l.virtualtransaction not in (select virtualtransaction from locks
+					where locktype = 'advisory' and objsubid = 2 and classid = 'states'::regclass)
+				and (l.locktype = 'advisory' and l.objsubid = 1 and (l.classid::bigint << 32 | l.objid::bigint) = any ($1::bigint[])
+						and l.database = (select oid from pg_database where datname = current_database())
+					or l.locktype = 'transactionid' and l.transactionid in (
+						select r.locker from unnest($2::bigint[]) p(number)
+						cross join lateral (select xmax as locker, epoch from states where queue = p.number limit 1) s
+						cross join lateral (select s.locker
+							union all (select xmax from sweeps where queue = p.number limit 1)
+							union all (select xmax from messages where epoch = s.epoch order by id limit 1000)
+							union all (select xmax from deliveries where epoch = s.epoch order by id limit 1000)
+							union all (select xmax from groups where epoch = s.epoch and emptied is null limit 1000)) r)))`
 
 	// lockWaiters limits the connections on which transactions wait for stuck queues.
 	lockWaiters = 4
@@ -57,12 +67,24 @@ const (
 
 // waitForLocks adds the statements that lock queues to a round trip.
 func (t *transaction) waitForLocks(b *pgx.Batch, queues []store.Lock) {
+	t.markIfArchive(b, queues)
 	if t.options.Await != 0 {
 		b.Queue(lockQueueSQL, t.driver.lockKey(t.options.Await)).QueryRow(t.noteTimeout(t.options.Await))
 	}
 	numbers := numbersOf(queues)
 	timeout := strconv.FormatInt(t.options.LockWait.Milliseconds(), 10)
 	b.Queue(lockQueuesSQL, t.driver.lockKeys(numbers), timeout).QueryRow(t.noteTimeout(numbers...))
+}
+
+// markIfArchive adds [markNodeSQL] to a round trip that is about to lock queues, if one of them is an archive.
+func (t *transaction) markIfArchive(b *pgx.Batch, queues []store.Lock) {
+	isArchive := func(number rules.Number) bool {
+		e := t.driver.store.Registry().ByNumber(number)
+		return e != nil && e.IsArchive()
+	}
+	if isArchive(t.options.Await) || slices.ContainsFunc(queues, func(l store.Lock) bool { return isArchive(l.Number) }) {
+		b.Queue(markNodeSQL)
+	}
 }
 
 // noteTimeout returns the result callback for a statement that locks queues. If the statement times out,
@@ -131,7 +153,13 @@ func (t *transaction) lockedError() error {
 // IsLockedByAnotherProgram implements [store.Cluster].
 func (d *driver) IsLockedByAnotherProgram(ctx context.Context, partitions []rules.Number) (isLocked bool) {
 	err := d.withConn(ctx, func(ctx context.Context, c *conn) error {
-		return c.QueryRow(ctx, foreignLockSQL, d.lockKeys(partitions), d.identity.tables.schemaOID).Scan(&isLocked)
+		// A node's transaction that is ending can lose its mark just before its other locks, so the answer must repeat.
+		for range 2 {
+			if err := c.QueryRow(ctx, foreignLockSQL, d.lockKeys(partitions), partitions).Scan(&isLocked); err != nil || !isLocked {
+				return err
+			}
+		}
+		return nil
 	})
 	return err == nil && isLocked
 }

@@ -30,6 +30,8 @@ var allowedPlanProblems = map[string][]string{
 	// They read all active move tasks.
 	"heartbeatSQL": {"no start in active_moves_pkey"},
 	"nextTasksSQL": {"no start in active_moves_pkey", "sort"},
+	// It runs only after a timeout. The table sweeps has one row for each queue.
+	"foreignLockSQL": {"no start in sweeps_pkey", "filter on groups_pkey (emptied IS NULL)"},
 	// It stops at the first row, and skips only the few records that nodes create by themselves.
 	"importTargetSQL": {"no start", "filter on records_pkey (kind <>"},
 }

@@ -67,6 +67,11 @@ func TestPoolerReportsLoweredSynchronousCommit(t *testing.T) {
 	p.wantDurability(engine.Durability{Asynchronous: true, TurnedOff: true})
 }
 
+func TestPoolerKeepsNodesApartFromOtherPrograms(t *testing.T) {
+	t.Parallel()
+	wantForeignLocksFound(t, openManualNode(t, Options{URL: behindPooler(t, peerServer(t)), Schema: DefaultSchema, NoListen: true}))
+}
+
 func TestPoolerRandomized(t *testing.T) {
 	t.Parallel()
 	storetest.RunRandomized(t, harness(1, Options{URL: behindPooler(t, peerServer(t)), Schema: DefaultSchema}), 1)

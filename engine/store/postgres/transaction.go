@@ -77,6 +77,7 @@ func (t *transaction) Lock(queues []store.Lock) error {
 	switch {
 	case t.begun() || t.trusted != nil:
 		// A wait for a lock out of order could deadlock.
+		t.markIfArchive(t.batch(), queues)
 		for _, l := range queues {
 			t.batch().Queue(tryLockQueueSQL, t.driver.lockKey(l.Number)).QueryRow(t.require)
 		}
