@@ -10,6 +10,9 @@ import (
 	"queues/protocol/sqs"
 )
 
+// settingPrefix starts the key of each tag that is a setting.
+const settingPrefix = "queues:"
+
 // listQueueTags returns the tags of a queue. It omits a setting's tag unless the SQS API set it last, because tools such
 // as Terraform remove each tag that they see and do not declare.
 //
@@ -34,10 +37,16 @@ func isListed(q *engine.Queue, key string) bool {
 	return key != engine.TagArchive && key != engine.TagArchiveSize
 }
 
+// IsListedSetting reports whether a queue has the tag of a setting, and ListQueueTags shows it.
+func IsListedSetting(q *engine.Queue, key string) bool {
+	_, has := q.Tags[key]
+	return has && strings.HasPrefix(key, settingPrefix) && isListed(q, key)
+}
+
 // setListed records whether ListQueueTags shows the settings among the tags that are being set.
 func setListed(s *engine.Settings, tags map[string]string, listed bool) {
 	for key := range tags {
-		if !strings.HasPrefix(key, "queues:") {
+		if !strings.HasPrefix(key, settingPrefix) {
 			continue
 		}
 

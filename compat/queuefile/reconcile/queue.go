@@ -206,6 +206,7 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) (err error) {
 		diffs = slices.DeleteFunc(diffs, func(d Difference) bool { return d.Setting == keyRetention })
 		p.note(s.resource, `its stored settings are corrupt, so its retention is not set. "queues status" says how to repair it.`)
 	}
+	diffs = append(diffs, p.listedTags(s, have)...)
 	p.allowTopics(ctx, s)
 	s.setUpdate(diffs, attributes)
 	s.keepDeclared(have, want)
