@@ -157,6 +157,8 @@ type Access struct {
 	Quiet bool
 	// UnlessDenied allows the access unless a policy explicitly denies it. See [Grant.RejectIfDenied].
 	UnlessDenied bool
+	// IsSource says that the caller reads an archive, of which the queue is or was a source. It needs UnlessDenied.
+	IsSource bool
 }
 
 // Grant is permission to perform one action on one queue, as returned by [Engine.Open]. The queue

@@ -1,7 +1,8 @@
 package engine
 
 // An archive keeps the messages of a queue that is deleted or stops using it. So the archive remembers that queue, for
-// the sake of its gaps, its Deny statements and erasures.
+// the sake of its gaps, its Deny statements and erasures. A Deny protects the messages that were archived before its
+// queue or policy was removed, until they have gone or a queue of that name gets another policy.
 
 import (
 	"cmp"
@@ -10,6 +11,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -24,34 +26,42 @@ type FormerSource struct {
 	IsDeleted bool
 	// Gaps has the result of [QueueStats.GapsIn] at that time, with some gaps joined. It is never modified.
 	Gaps []Gap
-	// Policy and Tags are from the last queue that had the name. They decide whom a Deny stops while no queue has the
-	// name. Tags is never modified.
+	// Policy is the last policy of a queue with the name, and Tags are the queue's last tags. Tags is never modified.
 	Policy string
 	Tags   map[string]string
 }
 
-// mayBeIn reports whether an archive with these counts may still have messages of the queue.
-func (s *FormerSource) mayBeIn(archive Counts) bool {
-	const timeToLeave = time.Minute // Left is recorded before the change, and consumers keep deleting meanwhile
-	return !archive.Oldest.IsZero() && archive.Oldest.Before(s.Left.Add(timeToLeave))
+// heldMessages says how old an archive's messages may be.
+type heldMessages struct {
+	oldest time.Time
+	skew   Skew
 }
 
-// asQueue returns what an [Authorizer] needs to know about the queue.
-func (s *FormerSource) asQueue(space Namespace) *Queue {
-	return &Queue{
-		Name:     QueueName{Namespace: space, Name: s.Name},
-		Settings: Settings{Extra: map[string]string{ExtraPolicy: s.Policy}},
-		Tags:     s.Tags,
-	}
+func (e *Engine) heldBy(ctx context.Context, archive *Queue) (heldMessages, error) {
+	counts, err := e.store.Counts(ctx, archive.ID)
+	return heldMessages{oldest: counts.Oldest, skew: SkewOf(e.clock)}, err
+}
+
+// mayPredate reports whether a message may have been archived before an event.
+func (h heldMessages) mayPredate(event time.Time) bool {
+	const timeToLeave = time.Minute // an event is recorded before its change, and consumers keep deleting meanwhile
+
+	// After a correction of the clock, all earlier messages have the time of the correction.
+	return !h.oldest.IsZero() && h.oldest.Before(Latest(event, h.skew.RetainFrom()).Add(timeToLeave))
+}
+
+// sourceWith returns what an [Authorizer] needs to know about a source.
+func sourceWith(name QueueName, document string, tags map[string]string) *Queue {
+	return &Queue{Name: name, Settings: Settings{Extra: map[string]string{ExtraPolicy: document}}, Tags: tags}
 }
 
 // FormerSourcesAt returns the former sources of an archive whose messages have not all expired.
-func (q *Queue) FormerSourcesAt(now time.Time) []FormerSource {
-	return slices.DeleteFunc(slices.Clone(q.FormerSources), func(s FormerSource) bool { return q.hasOutlived(s, now) })
+func (q *Queue) FormerSourcesAt(now time.Time, skew Skew) []FormerSource {
+	return slices.DeleteFunc(slices.Clone(q.FormerSources), func(s FormerSource) bool { return q.hasOutlived(s, now, skew) })
 }
 
-func (q *Queue) hasOutlived(s FormerSource, now time.Time) bool {
-	return now.Sub(s.Left) > q.RetentionWith(s.Left)
+func (q *Queue) hasOutlived(s FormerSource, now time.Time, skew Skew) bool {
+	return now.Sub(Latest(s.Left, skew.RetainFrom())) > q.RetentionWith(s.Left)
 }
 
 // RemovedPolicy is a policy with a Deny that was removed from a queue. Terraform and CloudFormation remove a policy
@@ -71,31 +81,39 @@ func (q *Queue) noteRemovedPolicy(old *Queue, now time.Time) {
 	}
 }
 
-// keepAccessOf copies a queue's tags to the archive's former sources of that name, and also its policy, unless that was
-// removed over an hour ago.
-func (q *Queue) keepAccessOf(source *Queue, now time.Time) {
+// keepAccessOf updates the archive's former sources that have a queue's name. Another queue of that name can only replace
+// their policy, and not remove it.
+func (q *Queue) keepAccessOf(source *Queue, held heldMessages) {
 	document := source.Extra[ExtraPolicy]
-	if document == "" && now.Sub(source.RemovedPolicy.At) <= time.Hour {
+	if document == "" && held.mayPredate(source.RemovedPolicy.At) {
 		document = source.RemovedPolicy.Document
 	}
 
 	for i := range q.FormerSources {
-		if former := &q.FormerSources[i]; former.Name == source.Name.Name {
+		switch former := &q.FormerSources[i]; {
+		case former.ID == source.ID:
 			former.Policy = document
 			former.Tags = source.Tags
+		case former.Name == source.Name.Name:
+			former.Policy = cmp.Or(document, former.Policy)
 		}
 	}
 }
 
 // leaveArchive makes a queue a former source of its archive. It runs before the change, so that a crash cannot lose the
-// record. A broken archive prevents the change only if the server checks permissions, because a Deny would be lost.
+// record.
 func (e *Engine) leaveArchive(ctx context.Context, source *Queue, isDeleted bool) error {
-	err := e.addFormerSource(ctx, source, isDeleted)
+	return e.leaveError(source, source.ArchiveName(), e.addFormerSource(ctx, source, isDeleted))
+}
+
+// leaveError returns the result of a change whose record in an archive has returned err. A broken archive prevents the
+// change only if the server checks permissions, because a Deny would be lost.
+func (e *Engine) leaveError(source *Queue, archive QueueName, err error) error {
 	switch {
 	case err == nil || HasCode(err, QueueNotFound):
 		return nil
 	case e.HasAuthorizer():
-		return errCannotLeave(source, source.ArchiveName(), err)
+		return errCannotLeave(source, archive, err)
 	}
 
 	e.logUnrecordedLeave(err)
@@ -118,7 +136,7 @@ func (e *Engine) addFormerSource(ctx context.Context, source *Queue, isDeleted b
 		return err
 	}
 
-	held, err := e.store.Counts(ctx, archive.ID)
+	held, err := e.heldBy(ctx, archive)
 	if err != nil {
 		return err
 	}
@@ -135,11 +153,11 @@ func (e *Engine) addFormerSource(ctx context.Context, source *Queue, isDeleted b
 		Change: func(q *Queue) error {
 			// Messages can outlast their retention period, as when the clock is not trusted.
 			others := slices.DeleteFunc(q.FormerSources, func(s FormerSource) bool {
-				isGone := q.hasOutlived(s, now) && !s.mayBeIn(held)
+				isGone := q.hasOutlived(s, now, held.skew) && !held.mayPredate(s.Left)
 				return isGone || s.ID == source.ID
 			})
 			q.FormerSources = append(others, former)
-			q.keepAccessOf(source, now)
+			q.keepAccessOf(source, held)
 			return nil
 		},
 	})
@@ -171,9 +189,6 @@ func (e *Engine) leaveAllArchives(ctx context.Context, source *Queue) error {
 			return err
 		}
 	}
-	if !e.HasAuthorizer() {
-		return nil
-	}
 
 	archives, err := allQueues(func(after string) (ListQueuesResult, error) {
 		return e.store.ListQueues(ctx, ListQueuesParams{Namespace: source.Name.Namespace, OnlyArchives: true, After: after, Limit: queuePageSize})
@@ -188,18 +203,27 @@ func (e *Engine) leaveAllArchives(ctx context.Context, source *Queue) error {
 			continue
 		}
 
-		_, err := e.store.UpdateQueue(ctx, UpdateQueueParams{
-			Queue: archive.ID,
-			Change: func(q *Queue) error {
-				q.keepAccessOf(source, e.clock.Now())
-				return nil
-			},
-		})
-		if err != nil && !HasCode(err, QueueNotFound) {
-			return errCannotLeave(source, archive.Name, err)
+		if err := e.leaveError(source, archive.Name, e.updateFormerSource(ctx, source, archive)); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+func (e *Engine) updateFormerSource(ctx context.Context, source, archive *Queue) error {
+	held, err := e.heldBy(ctx, archive)
+	if err != nil {
+		return err
+	}
+
+	_, err = e.store.UpdateQueue(ctx, UpdateQueueParams{
+		Queue: archive.ID,
+		Change: func(q *Queue) error {
+			q.keepAccessOf(source, held)
+			return nil
+		},
+	})
+	return err
 }
 
 // sourceIndex has the names of the queues that name each archive of a namespace.
@@ -273,7 +297,7 @@ func (g Grant) ArchivedQueues(ctx context.Context) ([]*Queue, error) {
 	if err := g.requireAction(ActionListSources); err != nil {
 		return nil, err
 	}
-	return g.engine.sourcesOf(ctx, g.Name, g.FormerSourcesAt(g.engine.clock.Now()))
+	return g.engine.sourcesOf(ctx, g.Name, g.FormerSourcesAt(g.engine.clock.Now(), SkewOf(g.engine.clock)))
 }
 
 // rejectIfSourceDenies returns AccessDenied if a policy explicitly denies an access to an archive, a.Queue, for a current
@@ -296,40 +320,65 @@ func (e *Engine) rejectIfSourceDenies(ctx context.Context, a Access) error {
 		}
 	}
 
-	a.UnlessDenied = true
-	authorize := func(source *Queue) error {
-		a.Name, a.Queue = source.Name, source
-		return e.options.Authorizer.Authorize(ctx, a)
+	a.UnlessDenied, a.IsSource = true, true
+	readHeld := sync.OnceValues(func() (heldMessages, error) { return e.heldBy(ctx, archive) })
+	for _, p := range archive.protections(sources) {
+		a.Name, a.Queue = p.source.Name, p.source
+		denial := e.options.Authorizer.Authorize(ctx, a)
+		if denial == nil {
+			continue
+		}
+		if p.until.IsZero() {
+			return denial
+		}
+
+		held, err := readHeld()
+		if err != nil {
+			return err
+		}
+		if held.mayPredate(p.until) {
+			return denial
+		}
+	}
+	return nil
+}
+
+// protection is a source as it is or was. Its Deny statements protect the messages that were archived until some time,
+// which is zero for all messages.
+type protection struct {
+	source *Queue
+	until  time.Time
+}
+
+// protections returns all protections of an archive, given the result of [Engine.sourcesOf].
+func (q *Queue) protections(sources []*Queue) (all []protection) {
+	add := func(source *Queue, until time.Time) {
+		all = append(all, protection{source: source, until: until})
+		if removed := source.RemovedPolicy; removed.Document != "" {
+			all = append(all, protection{source: sourceWith(source.Name, removed.Document, source.Tags), until: Earliest(until, removed.At)})
+		}
 	}
 
 	existing := map[string]*Queue{}
 	for _, source := range sources {
 		existing[source.Name.Name] = source
-		if source.ArchiveName() != archive.Name {
-			continue
-		}
-		if err := authorize(source); err != nil {
-			return err
+		if source.ArchiveName() == q.Name {
+			add(source, time.Time{})
 		}
 	}
 
-	// The newest former source comes first, because its messages are the last to go.
-	for _, former := range slices.Backward(archive.FormerSources) {
-		denial := authorize(cmp.Or(existing[former.Name], former.asQueue(archive.Name.Namespace)))
-		if denial == nil {
-			continue
+	for _, former := range q.FormerSources {
+		document := former.Policy
+		if namesake := existing[former.Name]; namesake != nil {
+			add(namesake, former.Left)
+			if namesake.ID == former.ID {
+				continue
+			}
+			document = cmp.Or(namesake.Extra[ExtraPolicy], document)
 		}
-
-		held, err := e.store.Counts(ctx, archive.ID)
-		if err != nil {
-			return err
-		}
-		if former.mayBeIn(held) {
-			return denial
-		}
-		break
+		add(sourceWith(QueueName{Namespace: q.Name.Namespace, Name: former.Name}, document, former.Tags), former.Left)
 	}
-	return nil
+	return all
 }
 
 // WithArchives adds the current and former archives to queues of one namespace. It checks no permissions.
@@ -345,9 +394,9 @@ func (e *Engine) WithArchives(ctx context.Context, space Namespace, queues []*Qu
 		isNamed[q.ArchiveName()] = true
 	}
 
-	now := e.clock.Now()
+	now, skew := e.clock.Now(), SkewOf(e.clock)
 	wasUsed := func(q *Queue) bool {
-		return slices.ContainsFunc(q.FormerSourcesAt(now), func(s FormerSource) bool { return isGiven[s.Name] })
+		return slices.ContainsFunc(q.FormerSourcesAt(now, skew), func(s FormerSource) bool { return isGiven[s.Name] })
 	}
 	archives := slices.DeleteFunc(all, func(q *Queue) bool {
 		return isGiven[q.Name.Name] || !q.IsArchive() || !isNamed[q.Name] && !wasUsed(q)

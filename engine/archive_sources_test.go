@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -12,6 +13,8 @@ import (
 	"queues/engine/auth"
 	"queues/engine/auth/policy"
 	"queues/engine/enginetest"
+	"queues/engine/store/sqlite"
+	"queues/engine/store/sqlite/sqlitetest"
 )
 
 // protectedArchive has the archive kept, and a reader who may do everything except what a Deny forbids.
@@ -42,9 +45,16 @@ func (s *brokenUpdates) UpdateQueue(ctx context.Context, p engine.UpdateQueuePar
 // newProtectedArchive gives the reader a Deny of sqs:ReceiveMessage with these further elements.
 func newProtectedArchive(t *testing.T, readerDeny string) *protectedArchive {
 	t.Helper()
+	return openProtectedArchive(t, readerDeny, nil, nil)
+}
+
+// openProtectedArchive is like newProtectedArchive, with another clock and store.
+func openProtectedArchive(t *testing.T, readerDeny string, clock engine.Clock, open func(engine.Clock, *engine.Wakeups) engine.Store) *protectedArchive {
+	t.Helper()
 	a := &protectedArchive{t: t, broken: &brokenUpdates{}}
 	a.Node = enginetest.New(t, enginetest.Options{
-		Engine: engine.Options{Authorizer: auth.New(slog.New(slog.DiscardHandler))},
+		Engine: engine.Options{Clock: clock, Authorizer: auth.New(slog.New(slog.DiscardHandler))},
+		Open:   open,
 		Wrap: func(s engine.Store) engine.Store {
 			a.broken.Store = s
 			return a.broken
@@ -168,37 +178,136 @@ func TestPurgeOfArchiveEndsDenyOfDeletedSource(t *testing.T) {
 	a.wantDenied("after the purge", false)
 }
 
-func TestLastQueueWithSourcesNameDecidesItsDeny(t *testing.T) {
+func TestDenyOutlastsACorrectedClock(t *testing.T) {
+	t.Parallel()
+	dir := sqlitetest.Dir(t)
+	var elapsed atomic.Int64
+	start := func(wall time.Time) *protectedArchive {
+		clock := engine.NewSystemClockOf(func() (time.Time, time.Duration) {
+			passed := time.Duration(elapsed.Load())
+			return wall.Add(passed), passed
+		})
+		return openProtectedArchive(t, denyOfOtherQueue, clock, func(clock engine.Clock, wakeups *engine.Wakeups) engine.Store {
+			s, err := sqlite.Open(t.Context(), sqlite.Options{
+				Dir:         dir,
+				Clock:       clock,
+				Report:      wakeups.Report,
+				Log:         slog.New(slog.DiscardHandler),
+				Sync:        sqlite.Off,
+				ExpiryGrace: 10 * time.Minute,
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { s.Close() })
+			return s
+		})
+	}
+
+	right := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	a := start(right)
+	a.createSource("payments", denyReceive)
+	a.must(a.delete("payments"))
+	a.must(a.Store.Close())
+
+	a = start(right.AddDate(1, 0, 0))
+	a.create("other", "", nil)
+	a.must(a.Store.Close())
+
+	a = start(right)
+	a.wantDenied("after the correction", true)
+
+	elapsed.Add(int64(time.Hour))
+	a.createSource("orders", "")
+	a.must(a.delete("orders"))
+	a.wantDenied("after another source was deleted", true)
+
+	payments := a.create("payments", "", nil)
+	if all, err := a.Engine.WithArchives(t.Context(), payments.Name.Namespace, []*engine.Queue{payments}); len(all) != 2 {
+		t.Errorf("WithArchives(payments) = %d queues, %v; want the queue and its former archive", len(all), err)
+	}
+
+	elapsed.Add(int64(95*time.Hour + 30*time.Minute))
+	a.wantDenied("when only the message of orders is left", false)
+}
+
+func setPolicy(document string) func(*engine.Queue) {
+	return func(q *engine.Queue) { q.Extra = map[string]string{engine.ExtraPolicy: document} }
+}
+
+func TestOnlyAnotherPolicyLiftsDenyOfDeletedSource(t *testing.T) {
 	t.Parallel()
 	a := newProtectedArchive(t, denyOfOtherQueue)
 	a.createSource("payments", "")
 	a.must(a.update("payments", stopArchiving))
-	a.must(a.update("payments", func(q *engine.Queue) { q.Extra[engine.ExtraPolicy] = denyReceive }))
+	a.must(a.update("payments", setPolicy(denyReceive)))
 	a.must(a.delete("payments"))
 	a.wantDenied("after a former source has got a Deny and was deleted", true)
 
 	a.Clock.Advance(time.Hour)
 	a.create("payments", "", nil)
-	a.wantDenied("while a queue without a Deny has the name", false)
-
+	a.wantDenied("while a queue without a policy has the name", true)
 	a.must(a.delete("payments"))
-	a.wantDenied("after that queue was deleted", false)
+	a.wantDenied("after that queue was deleted", true)
+
+	a.Clock.Advance(time.Hour)
+	a.create("payments", strings.Replace(denyReceive, "Deny", "Allow", 1), nil)
+	a.wantDenied("while a queue with another policy has the name", false)
+	a.must(a.delete("payments"))
+	a.wantDenied("after the queue with another policy was deleted", false)
 }
 
-func TestDenyIsKeptIfPolicyIsRemovedJustBeforeItsQueue(t *testing.T) {
-	for pause, isKept := range map[time.Duration]bool{time.Minute: true, 2 * time.Hour: false} {
-		t.Run(pause.String(), func(t *testing.T) {
+func TestNewQueueKeepsDenyByTagOfDeletedSource(t *testing.T) {
+	t.Parallel()
+	a := newProtectedArchive(t, `"Resource":"*","Condition":{"StringEquals":{"aws:ResourceTag/class":"payments"}}`)
+	a.createSource("payments", "")
+	a.must(a.delete("payments"))
+
+	a.Clock.Advance(time.Hour)
+	a.create("payments", "", nil)
+	a.wantDenied("while a queue without tags has the name", true)
+	a.must(a.delete("payments"))
+	a.wantDenied("after that queue was deleted", true)
+}
+
+func TestRemovedPolicyProtectsTheMessagesArchivedBefore(t *testing.T) {
+	for name, isDeleted := range map[string]bool{"ExistingSource": false, "DeletedSource": true} {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			a := newProtectedArchive(t, denyOfOtherQueue)
 			a.createSource("payments", denyReceive)
-			a.must(a.update("payments", func(q *engine.Queue) { delete(q.Extra, engine.ExtraPolicy) }))
-			a.wantDenied("while the queue has no policy", false)
+			a.must(a.update("payments", setPolicy("")))
+			a.wantDenied("after the removal", true)
 
-			a.Clock.Advance(pause)
-			a.must(a.delete("payments"))
-			a.wantDenied("after the deletion", isKept)
+			a.Clock.Advance(95 * time.Hour)
+			a.createSource("orders", "")
+			if isDeleted {
+				a.must(a.delete("payments"))
+			}
+			a.wantDenied("shortly before the message expires", true)
+
+			a.Clock.Advance(2 * time.Hour)
+			if !isDeleted {
+				a.wantDenied("when only the message of orders is left", false)
+				a.must(a.delete("payments"))
+				a.wantDenied("after a later deletion", false)
+			}
 		})
 	}
+}
+
+func TestDenyIsRecordedByAServerWithoutKeys(t *testing.T) {
+	t.Parallel()
+	a := newProtectedArchive(t, denyOfOtherQueue)
+	a.createSource("payments", "")
+	a.must(a.update("payments", stopArchiving))
+	a.must(a.update("payments", setPolicy(denyReceive)))
+
+	withoutKeys := enginetest.New(t, enginetest.Options{Store: a.Store, Engine: engine.Options{Clock: a.Clock, Wakeups: a.Wakeups}})
+	g, err := withoutKeys.Engine.Open(t.Context(), theServer, engine.ActionDelete, a.name("payments"))
+	a.must(err)
+	a.must(g.Delete(t.Context()))
+	a.wantDenied("on a server with keys", true)
 }
 
 func TestManyFormerSourcesDoNotDisplaceADeny(t *testing.T) {

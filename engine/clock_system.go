@@ -72,6 +72,14 @@ func (c *SystemClock) JumpTo(at time.Time) {
 	c.measureAhead()
 }
 
+// Doubt raises [Skew].Doubted to at. A store calls it with the doubts from before a restart, so that the engine knows
+// from when the store counts ages.
+func (c *SystemClock) Doubt(at time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.skew.Doubted = Latest(c.skew.Doubted, at)
+}
+
 // step samples the source and returns the clock's time.
 func (c *SystemClock) step() time.Time {
 	now := c.source()

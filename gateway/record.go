@@ -2,9 +2,11 @@ package gateway
 
 import (
 	"cmp"
+	"errors"
 	"strings"
 
 	"queues/engine"
+	"queues/engine/auth"
 	"queues/gateway/requestlog"
 )
 
@@ -212,6 +214,9 @@ func (ex *Exchange) failure(action string) *requestlog.Failure {
 	result.Limit = engine.LimitOf(entry.Cause)
 	if result.Limit == 0 && result.Cause == engine.Overloaded {
 		result.Limit = engine.LimitMemory
+	}
+	if denied, ok := errors.AsType[*auth.DeniedError](entry.Cause); ok && denied.IsSource {
+		result.Advice = "A Deny on a current or former source of this archive stops the caller. The call's error names that queue."
 	}
 	if ex.rejection != nil {
 		result.Advice = advice[ex.rejection.Reason]

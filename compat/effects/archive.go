@@ -37,10 +37,12 @@ func SmallArchive(archive *engine.Queue) Effect {
 // CodeArchiveDrops is the code of the loss that a queue drops stored messages as an archive.
 const CodeArchiveDrops = "archive-drops"
 
-// archiveDrops returns a loss if a queue that becomes an archive, or a smaller one, would drop stored messages.
-func (s Scope) archiveDrops(was, is *engine.Queue) ([]Effect, error) {
-	mayDrop := !was.IsArchive() || is.ArchiveSize() < was.ArchiveSize()
-	if !is.IsArchive() || !mayDrop {
+// archiveLosses returns a loss if a queue that becomes an archive, or a smaller one, would drop stored messages, or if
+// the end of an archive would expose them.
+func (s Scope) archiveLosses(was, is *engine.Queue) ([]Effect, error) {
+	mayDrop := is.IsArchive() && (!was.IsArchive() || is.ArchiveSize() < was.ArchiveSize())
+	mayExpose := was.IsArchive() && !is.IsArchive() && s.Engine.HasAuthorizer()
+	if !mayDrop && !mayExpose {
 		return nil, nil
 	}
 
@@ -50,6 +52,8 @@ func (s Scope) archiveDrops(was, is *engine.Queue) ([]Effect, error) {
 	}
 
 	switch name := is.Name.Name; {
+	case mayExpose && stored.Messages() > 0:
+		return []Effect{Loss("archive-exposes", "%s holds messages. Once it is no archive, a Deny on the queues that they came from no longer protects them.", name)}, nil
 	case !was.IsArchive() && stored.Messages() > 0:
 		return []Effect{Loss(CodeArchiveDrops, "%s holds messages. As an archive it drops them when it fills up, and no notice warns that they wait or expire.", name)}, nil
 	case was.IsArchive() && stored.Bytes > is.ArchiveSize():

@@ -40,11 +40,11 @@ func (s Scope) Settings(was, is *engine.Queue) ([]Effect, error) {
 		return nil, err
 	}
 
-	drops, err := s.archiveDrops(was, is)
+	losses, err := s.archiveLosses(was, is)
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(retention, settingEffects(was, is), s.Archive(was, is), drops, attributeEffects(s.Engine, was, is)), nil
+	return slices.Concat(retention, settingEffects(was, is), s.Archive(was, is), losses, attributeEffects(s.Engine, was, is)), nil
 }
 
 // stats reads a queue's current statistics as the caller, and returns them with the grant.

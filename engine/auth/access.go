@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 
 	"queues/engine"
@@ -101,10 +102,16 @@ func (authz *Authorizer) Authorize(ctx context.Context, a engine.Access) error {
 
 	r := authz.request(&a, need)
 	if a.UnlessDenied {
-		if d, isDenied := policy.ExplicitDenial(&r); isDenied {
-			return deny(&r, d)
+		d, isDenied := policy.ExplicitDenial(&r)
+		if !isDenied {
+			return nil
 		}
-		return nil
+
+		err := deny(&r, d)
+		if denied, ok := errors.AsType[*DeniedError](err); ok && a.IsSource {
+			denied.blameSource(a.Name.Name)
+		}
+		return err
 	}
 
 	d := policy.Decide(&r)

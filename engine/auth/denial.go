@@ -22,16 +22,29 @@ type DeniedError struct {
 	Foreign bool
 	// IsTarget is true if the request names Resource as a dead-letter queue or a subscriber.
 	IsTarget bool
+	// IsSource is true if the request reads an archive, and Resource is or was one of its sources.
+	IsSource bool
 	// Statement is the Deny statement that applied, or nil for an implicit denial.
 	Statement *policy.Statement
 	// MissingKey is the condition key without which the queue's policy rejects a service, if there is one.
 	// It reveals that the queue exists.
 	MissingKey policy.MissingKey
-	// Advice names the unknown facts that cause the denial, and says how to state them. The caller may see it.
+	// Advice names the unknown facts or the source that cause the denial, and says what to do. The caller may see it.
 	// It is usually empty.
 	Advice string
 	// Hint describes a likely misconfiguration for the operator. It is usually empty.
 	Hint string
+}
+
+// blameSource explains that the denial is for the named source of an archive.
+func (d *DeniedError) blameSource(name string) {
+	advice := "The archive may hold messages of the queue " + name + ", which the caller may not read."
+	if d.Reason == policy.QueueDenies {
+		advice += " That Deny outlasts the queue and its policy. To lift it, give " + name + " another policy, and create the queue first if it was deleted."
+	}
+
+	d.IsSource = true
+	d.Advice = strings.TrimSpace(advice + " " + d.Advice)
 }
 
 // Error describes the denial for the operator.

@@ -31,10 +31,22 @@ func (v *View) linkArchives() {
 
 // archiveNotice returns the text of the queue's notice as an archive, or else about its archive, or "".
 func (q *Queue) archiveNotice() string {
+	if q.hasLostLastSource() {
+		return fmt.Sprintf(`The archive %s gets no more messages, because the last queue that used it was deleted. `+
+			`If another queue has replaced that queue, run "queues update QUEUE --archive %[1]s". Otherwise delete the archive when you no longer need its messages.`,
+			q.Queue.Name.Name)
+	}
 	if q.Queue.IsSmallArchive() {
 		return SmallArchiveText(q.Queue)
 	}
 	return q.archiveFault
+}
+
+// hasLostLastSource reports whether the queue is an archive whose last source was deleted, as by a rename in Terraform.
+// A source that has only left the archive was told to do so.
+func (q *Queue) hasLostLastSource() bool {
+	formers := q.Queue.FormerSources
+	return q.Queue.IsArchive() && len(q.ArchivedQueues) == 0 && len(formers) > 0 && formers[len(formers)-1].IsDeleted
 }
 
 // archiveFault returns the text of a queue's notice about an archive that cannot work, or "".
@@ -140,7 +152,7 @@ func (v *View) gapsBySource(archive *Queue) map[string][]engine.Gap {
 		gaps[name] = find(name).GapsIn(archive.Queue, v.Now)
 	}
 
-	for _, former := range archive.Queue.FormerSourcesAt(v.Now) {
+	for _, former := range archive.Queue.FormerSourcesAt(v.Now, v.Skew) {
 		namesake := find(former.Name)
 		isSource := namesake != nil && namesake.Queue.ArchiveName() == archive.Queue.Name
 		if isSource && namesake.Queue.ID == former.ID { // it has returned with its gaps

@@ -68,6 +68,9 @@ func newWriter(s *Store) (*writer, error) {
 	if err := w.startClock(); err != nil {
 		return nil, err
 	}
+	if clock, ok := s.options.Clock.(*engine.SystemClock); ok {
+		clock.Doubt(w.doubted.UTC())
+	}
 
 	w.openReserve()
 	return w, w.endUploads()

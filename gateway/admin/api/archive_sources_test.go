@@ -1,0 +1,53 @@
+package api_test
+
+import (
+	"testing"
+	"time"
+
+	"queues/engine"
+)
+
+func TestArchiveHasANoticeOnceItsLastSourceIsDeleted(t *testing.T) {
+	e := withArchive(t)
+	e.must(e.open("q", engine.ActionDelete).Delete(t.Context()))
+	e.advance(time.Hour)
+	e.create("q")
+	e.get("/api/queues/kept").wantFields("problems.*.code", "[misconfigured]").wantText("gets no more messages")
+
+	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":"kept"}}`).wantStatus(200)
+	e.get("/api/queues/kept").wantLacking("misconfigured")
+
+	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":null}}`).wantStatus(200)
+	e.get("/api/queues/kept").wantLacking("misconfigured")
+}
+
+// withProtectedArchive returns an environment with keys, in which the archive kept has one message of the queue q.
+func withProtectedArchive(t *testing.T) *env {
+	t.Helper()
+	e := setup{keys: true}.stored(t).start(t).asOperator()
+	e.do("POST", "/api/queues", `{"name":"q","tags":{"queues:archive":"kept"},"createArchive":true}`).wantStatus(201)
+	e.send("q", "secret")
+	e.deleteAll("q")
+	return e
+}
+
+func TestEndingAnArchiveThatProtectsMessagesIsALoss(t *testing.T) {
+	t.Parallel()
+	e := withProtectedArchive(t)
+
+	e.do("PATCH", "/api/queues/kept", `{"tags":{"queues:archive-size":null},"accept":["archived:q"]}`).
+		wantStatus(409).wantText("no longer protects", `"loss":true`)
+	e.do("PATCH", "/api/queues/kept", `{"tags":{"queues:archive-size":null},"accept":["archived:q","archive-exposes"]}`).wantStatus(200)
+}
+
+func TestDenialOfAnArchiveNamesItsSourceAndTheRemedy(t *testing.T) {
+	t.Parallel()
+	e := withProtectedArchive(t)
+	e.deny("/api/queues/q", "sqs:ReceiveMessage")
+	e.do("PATCH", "/api/queues/q", `{"attributes":{"Policy":""}}`).wantStatus(200)
+
+	e.do("GET", "/api/queues/kept/messages/1/body", nil).wantError(403, "access_denied").wantText("messages of the queue q", "give q another policy")
+
+	e.deny("/api/queues/q", "sqs:PurgeQueue")
+	e.get("/api/queues/kept/messages/1/body").wantText("secret")
+}
