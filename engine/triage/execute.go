@@ -138,6 +138,11 @@ func (s *Service) selectorFor(ctx context.Context, who engine.Principal, req Req
 	if err := st.edit.RejectIfDenied(ctx, who, req.counterpart()); err != nil {
 		return nil, err
 	}
+	if req.Kind != Delete {
+		if err := AuthorizeMoveOut(ctx, s.engine, who, st.edit.Queue); err != nil {
+			return nil, err
+		}
+	}
 
 	// A caller who chooses the target could pick their own queue and read the
 	// bodies there.
@@ -176,6 +181,17 @@ func (s *Service) selectorFor(ctx context.Context, who engine.Principal, req Req
 
 	st.targets[req.To] = to
 	return st, nil
+}
+
+// AuthorizeMoveOut returns AccessDenied if q is an archive that the principal is explicitly denied reading, by its own
+// policy or because of a source. The principal could read a moved message in its new queue. It needs no Allow.
+func AuthorizeMoveOut(ctx context.Context, e *engine.Engine, who engine.Principal, q *engine.Queue) error {
+	if !q.IsArchive() {
+		return nil
+	}
+
+	_, err := e.OpenWith(ctx, engine.Access{Who: who, Action: engine.ActionPeek, Name: q.Name, UnlessDenied: true})
+	return err
 }
 
 // previewSkew lets a dry run end at the current time of another node.

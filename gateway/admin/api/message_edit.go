@@ -5,6 +5,7 @@ import (
 
 	"queues/compat"
 	"queues/engine"
+	"queues/engine/triage"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
 )
@@ -18,6 +19,19 @@ func (r *request) openToEdit(counterpart engine.Action) (engine.Grant, error) {
 	}
 
 	if err := g.RejectIfDenied(r.ctx, r.who, counterpart); err != nil {
+		return engine.Grant{}, err
+	}
+	return g, nil
+}
+
+// openToMove is like [request.openToEdit], for an edit that moves a message to another queue.
+func (r *request) openToMove(counterpart engine.Action) (engine.Grant, error) {
+	g, err := r.openToEdit(counterpart)
+	if err != nil {
+		return engine.Grant{}, err
+	}
+
+	if err := triage.AuthorizeMoveOut(r.ctx, r.api.engine, r.who, g.Queue); err != nil {
 		return engine.Grant{}, err
 	}
 	return g, nil
@@ -100,7 +114,7 @@ func releaseMessage(r *request) (*action, error) {
 
 func deadLetterMessage(r *request) (*action, error) {
 	// This needs the permission to receive, because the caller may be able to read the dead-letter queue.
-	g, err := r.openToEdit(engine.ActionReceive)
+	g, err := r.openToMove(engine.ActionReceive)
 	if err != nil {
 		return nil, err
 	}

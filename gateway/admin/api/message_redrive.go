@@ -18,7 +18,7 @@ type editedMessage struct {
 }
 
 func redriveMessage(r *request) (*action, error) {
-	g, err := r.openToEdit(engine.ActionStartMove)
+	g, err := r.openToMove(engine.ActionStartMove)
 	if err != nil {
 		return nil, err
 	}
