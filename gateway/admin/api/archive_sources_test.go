@@ -21,6 +21,37 @@ func TestArchiveHasANoticeOnceItsLastSourceIsDeleted(t *testing.T) {
 	e.get("/api/queues/kept").wantLacking("misconfigured")
 }
 
+func TestSharedArchiveHasANoticeForADayAfterASourceIsDeleted(t *testing.T) {
+	e := withArchive(t)
+	e.do("POST", "/api/queues", `{"name":"other","tags":{"queues:archive":"kept"}}`).wantStatus(201)
+	e.must(e.open("q", engine.ActionDelete).Delete(t.Context()))
+	e.create("q")
+	e.advance(time.Hour)
+	e.get("/api/queues/kept").wantFields("problems.*.code", "[misconfigured]").wantText("was deleted")
+
+	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":"kept"}}`).wantStatus(200)
+	e.get("/api/queues/kept").wantLacking("misconfigured")
+
+	e.must(e.open("other", engine.ActionDelete).Delete(t.Context()))
+	e.advance(23 * time.Hour)
+	e.get("/api/queues/kept").wantText("misconfigured")
+	e.advance(time.Hour)
+	e.get("/api/queues/kept").wantLacking("misconfigured")
+}
+
+func TestArchivedMessagesOfAPatternLoadIntoTheirSourceUnlessErased(t *testing.T) {
+	t.Parallel()
+	e := withArchive(t)
+	e.send("kept", "without a source")
+	const load = "/api/load?queue=*&dryRun=true"
+
+	saved := e.get("/api/messages.jsonl?queues=*")
+	e.do("POST", load, saved.Body.String()).wantStatus(200).wantFields("queues.q", 30, "queues.kept", 1)
+
+	erased := e.get("/api/messages.jsonl?queues=*&archives=true")
+	e.do("POST", load, erased.Body.String()).wantStatus(200).wantFields("queues.q", nil, "queues.kept", 31)
+}
+
 // withProtectedArchive returns an environment with keys, in which the archive kept has one message of the queue q.
 func withProtectedArchive(t *testing.T) *env {
 	t.Helper()
@@ -50,4 +81,25 @@ func TestDenialOfAnArchiveNamesItsSourceAndTheRemedy(t *testing.T) {
 
 	e.deny("/api/queues/q", "sqs:PurgeQueue")
 	e.get("/api/queues/kept/messages/1/body").wantText("secret")
+}
+
+func TestLastingDenyKeepsMessagesInTheArchive(t *testing.T) {
+	t.Parallel()
+	e := withProtectedArchive(t)
+	e.deny("/api/queues/q", "sqs:ReceiveMessage")
+	e.do("PATCH", "/api/queues/q", `{"attributes":{"Policy":""}}`).wantStatus(200)
+	withoutPeek := e.as("sqs:*", "queue:Edit")
+
+	for _, user := range []*env{e, withoutPeek} {
+		for path, body := range map[string]string{
+			"redrive":                `{"sequences":["1"]}`,
+			"messages/1/redrive":     `{"message":{"body":"edited"}}`,
+			"messages/1/dead-letter": `{}`,
+		} {
+			user.do("POST", "/api/queues/kept/"+path, body).wantError(403, "access_denied").wantText("messages of the queue q")
+		}
+	}
+
+	e.deny("/api/queues/q", "sqs:PurgeQueue")
+	withoutPeek.do("POST", "/api/queues/kept/redrive", `{"sequences":["1"]}`).wantStatus(200).wantFields("count", 1)
 }

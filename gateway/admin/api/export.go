@@ -143,6 +143,8 @@ type export struct {
 	// namesQueues is true if each line names its queue, and queue is then the name of the current queue.
 	namesQueues bool
 	queue       string
+	// namesOnlySource is true if a message that has a source is saved without queue, so that it is loaded into its source.
+	namesOnlySource bool
 	// isAudited is true once the audit log has recorded that the export begins.
 	isAudited bool
 	// complete makes a message that cannot be read an error.
@@ -204,6 +206,8 @@ func (e *export) addCovered(r *request, q *engine.Queue) error {
 	}
 
 	e.queue = q.Name.Name
+	// The file of an erasure names the archive, because undoing an erasure must not replay messages.
+	e.namesOnlySource = g.IsArchive() && !r.flag("archives") && !r.wantsCSV()
 	return e.addQueue(r, g, until)
 }
 
@@ -282,6 +286,9 @@ func (e *export) addLine(m *engine.Peeked) {
 		DedupID:     m.Dedup,
 		Sender:      m.Sender,
 		TraceHeader: m.Trace,
+	}
+	if e.namesOnlySource && row.DeadLetterSourceName != "" {
+		row.Queue = ""
 	}
 	row.Start = ""
 	row.Content = contentOf(m)

@@ -148,7 +148,7 @@ type TailMessage struct {
 
 // ExportedMessage is a line of an export.
 type ExportedMessage struct {
-	// Queue is the name of the message's queue. It is set only in the export of a pattern.
+	// Queue is the name of the message's queue. It is set only in the export of a pattern, where an archived message may omit it.
 	Queue string `json:"queue,omitempty"`
 	Message
 	DedupID     string `json:"dedupId,omitempty"`
