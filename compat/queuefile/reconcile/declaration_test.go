@@ -30,9 +30,8 @@ func TestRevokingEndsTheAccessOfRemovedResources(t *testing.T) {
 		earlier string
 		owner   string
 	}{
-		"Alone":        {earlier: "queues: {}", owner: shopOwner},
-		"Shared":       {earlier: billingOwner + withoutAccess, owner: shopOwner},
-		"WithoutOwner": {earlier: "queues: {}"},
+		"Alone":  {earlier: "queues: {}", owner: shopOwner},
+		"Shared": {earlier: billingOwner + withoutAccess, owner: shopOwner},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -46,7 +45,7 @@ func TestRevokingEndsTheAccessOfRemovedResources(t *testing.T) {
 			}
 			s.wantAccess(allAccess...)
 
-			s.want(Request{Text: without, Revoke: true, DeleteMessages: c.owner == ""}, allEnded)
+			s.want(Request{Text: without, Revoke: true}, allEnded)
 			s.wantAccess()
 			s.wantKept(file(without), 0)
 		})
@@ -153,16 +152,47 @@ func TestFileThatGainsAnOwnerNeedsForceOnce(t *testing.T) {
 	})
 }
 
-func TestGainingAnOwnerDoesNotHideTheAccessOfRemovedResources(t *testing.T) {
+func TestAccessWithoutAnOwnerEndsOnlyOnResourcesThatTheFileDeclares(t *testing.T) {
 	t.Parallel()
-	const without = "queues: {c: }"
+	const unrelated = "queues: {c: }"
+	const advice = "declare them without that access"
 	s := newServerWithPush(t)
 	s.apply(withAccess)
-	s.want(revoking(shopOwner+without), "create c", `once without the "owner" line`)
 
-	s.wantKept(file(without), len(allAccess))
-	s.wantKept(pruning(shopOwner+without), len(allAccess))
-	s.want(revoking(shopOwner+without), allEnded)
+	s.want(file(unrelated), "create c", advice)
+	for _, owner := range []string{"", shopOwner} {
+		s.wantKept(file(owner+unrelated), 0)
+		s.want(revoking(owner+unrelated), "none", advice)
+	}
+	s.wantAccess(allAccess...)
+
+	s.want(revoking(shopOwner+withoutAccess), allEnded)
+}
+
+func TestReplacingStatementsWithoutAnOwnerNeedsForce(t *testing.T) {
+	t.Parallel()
+	const text = "topics: {t: }\nqueues: {a: {policy: {Statement: [%s]}}}"
+	s := newServerWithPush(t)
+	s.apply(fmt.Sprintf(text, partnerMayReceive))
+
+	s.want(file(fmt.Sprintf(text, anyoneMaySend)), "refused", "declared without an owner")
+	s.wantAccess("a: partner")
+
+	s.want(file(fmt.Sprintf(text, partnerMayReceive+", "+anyoneMaySend)), "update a Policy")
+}
+
+func TestWatchersWithDifferentOwnersLeaveEachOtherAlone(t *testing.T) {
+	t.Parallel()
+	forEachRemoval(t, func(s server, without string) {
+		s.watch(shopOwner + withAccess)
+		f := s.watch(billingOwner + withAccess)
+
+		f.save(billingOwner + without)
+		f.advance(settleTime)
+
+		s.must(f.watcher.Err())
+		s.wantAccess(allAccess...)
+	})
 }
 
 func TestPruningKeepsAQueueWithAccessOfAFileWithoutAnOwner(t *testing.T) {

@@ -168,22 +168,19 @@ func (p *planner) keepUnreadable(r record) {
 	}
 }
 
-// noteOutOfReach tells a caller who revokes about a record's access that counts as another file's, but may be meant.
+// noteOutOfReach tells the caller about a record's access that counts as another file's, but may be meant.
 func (p *planner) noteOutOfReach(r record) {
-	if !p.request.Revoke && !p.request.Prune {
-		return
-	}
-
+	revokes := p.request.Revoke || p.request.Prune
 	for _, d := range r.Access {
 		switch {
 		case p.answersFor(r, d.origin):
 			continue
-		case p.hasOwner(d.origin) && p.declaresResourceOf(r):
+		case revokes && p.hasOwner(d.origin) && p.declaresResourceOf(r):
 			p.noteOnce("The topic %s keeps the subscribers that this owner declared with the default account %s and region %s. "+
 				"To end them, apply the file with those defaults.", r.Queue.Name, d.Home.Account, d.Home.Region)
-		case p.hadNoOwner(d.origin) && d.Home == p.home:
-			p.noteOnce(`Queues or topics that the file lacks keep the access that %s gave. If that was this file, `+
-				`run %s once without the "owner" line.`, d.origin, revokeCommand(true))
+		case (revokes || p.unnamed) && p.hasNameOf(d.origin) && d.Home == p.home:
+			p.noteOnce("Queues or topics that the file lacks keep the access that %s gave. If that was this file, "+
+				"declare them without that access, and run %s.", d.origin, revokeCommand(true))
 		}
 	}
 }

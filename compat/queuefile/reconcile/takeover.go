@@ -50,7 +50,8 @@ func (p *planner) takeoverLoss(r *resource, d Difference) (_ effects.Effect, isT
 	}
 
 	movesConsumer := d.Setting == keySubscription && endpointIn(d.Server) != endpointIn(d.File)
+	endsAccess := movesConsumer || d.Setting == keyPolicy
 	isUnowned := slices.ContainsFunc(affected, func(a declaration) bool { return a.Unnamed })
-	loss := effects.Loss(code, `the file would replace a consumer that was declared without an owner, and so may be another file's. Give each file an "owner".`)
-	return loss, movesConsumer && isUnowned && !p.isWatcher()
+	loss := effects.Loss(code, `the file would replace a %s that was declared without an owner, and so may be another file's. Give each file an "owner".`, d.Setting)
+	return loss, endsAccess && isUnowned && !p.isWatcher()
 }
