@@ -34,8 +34,15 @@ func (m *Model) deadLetterExhausted(q, target *modelQueue, dead []*modelMessage,
 func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time.Time) engine.Report {
 	report := m.settleAndReport(target, now)
 	begin := target.turn(now)
+
+	// Groups that became available together have no order, so a store may have begun with any of them.
 	var open uint64
-	anyUnordered := slices.ContainsFunc(dead, func(msg *modelMessage) bool { return msg.isLate() || msg.batch != 0 })
+	isUnordered := slices.ContainsFunc(dead, func(msg *modelMessage) bool {
+		if q.Kind == engine.FIFO {
+			return msg.Group != dead[0].Group
+		}
+		return msg.isLate() || msg.batch != 0
+	})
 
 	for _, msg := range dead {
 		q.remove(msg)
@@ -62,9 +69,7 @@ func (m *Model) deadLetter(q, target *modelQueue, dead []*modelMessage, now time
 			target.keepsEarlier = target.keepsEarlier || target.isFromBeforeReduction(letter)
 		}
 
-		otherFIFOGroup := q.Kind == engine.FIFO && msg.Group != dead[0].Group
-		unorderedStandard := q.Kind == engine.Standard && anyUnordered
-		if otherFIFOGroup || unorderedStandard {
+		if isUnordered {
 			if open == 0 {
 				open = letter.sequence
 			}
