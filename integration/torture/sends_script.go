@@ -99,7 +99,9 @@ func postJSON(ctx context.Context, url string, in, out any) error {
 func (c *scriptClient) createQueues() {
 	withArchive := func(name string) map[string]string { return map[string]string{engine.TagArchive: name} }
 	asArchive := map[string]string{engine.TagArchiveSize: "16MiB"}
-	redrive := fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":1}`, wire.QueueARN(deadQueue))
+	redriveTo := func(name string) map[string]string {
+		return map[string]string{"RedrivePolicy": fmt.Sprintf(`{"deadLetterTargetArn":%q,"maxReceiveCount":1}`, wire.QueueARN(name))}
+	}
 
 	for _, in := range []wire.Args{
 		{"QueueName": workArchive, "tags": asArchive},
@@ -107,10 +109,10 @@ func (c *scriptClient) createQueues() {
 		{"QueueName": copyArchive, "tags": asArchive},
 		{"QueueName": copiedQueue, "tags": withArchive(copyArchive)},
 		{"QueueName": deadQueue},
-		{"QueueName": failingQueue, "Attributes": map[string]string{"RedrivePolicy": redrive}},
+		{"QueueName": failingQueue, "Attributes": redriveTo(deadQueue)},
 		{"QueueName": fifoQueue, "Attributes": map[string]string{"FifoQueue": "true"}},
-		{"QueueName": keptQueue},
 		{"QueueName": emptyQueue},
+		{"QueueName": keptQueue, "Attributes": redriveTo(emptyQueue)}, // only a dead-letter queue can be redriven
 	} {
 		c.call("CreateQueue", "", in)
 	}
@@ -221,7 +223,7 @@ func scriptSteps(restart func(stop func(*server) error) error) []scriptStep {
 		}),
 		afterDelete("a peek", func(c *scriptClient, _ string) { c.peek(workQueue) }),
 		afterDelete("a redrive that finds nothing", func(c *scriptClient, _ string) {
-			c.call("StartMessageMoveTask", "", wire.Args{"SourceArn": wire.QueueARN(deadQueue)})
+			c.call("StartMessageMoveTask", "", wire.Args{"SourceArn": wire.QueueARN(emptyQueue)})
 		}),
 		afterDelete("a backup", func(c *scriptClient, _ string) { c.post(admin.BackupPath, struct{}{}, nil) }),
 		afterDelete("a pause", func(c *scriptClient, _ string) {
