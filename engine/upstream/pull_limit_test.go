@@ -390,6 +390,30 @@ func TestSwitchIgnoresACountFromBeforeTheBacklog(t *testing.T) {
 	})
 }
 
+func TestFIFOQueueDoesNotPassThePullLimitOnACountFromBeforeTheSwitch(t *testing.T) {
+	inWorld(t, func(w *world) {
+		n := w.startWithPullLimit()
+		local, remote := n.pair("q.fifo", nil)
+		n.completeSwitch("q.fifo", upstream.Pull)
+
+		// Single messages start no extra polls, which could pass the limit too.
+		for i := 0; local.storedBytes() < pullLimit; i++ {
+			remote.send(numberedBodies(fmt.Sprint("a", i, "-"), 1, 1000))
+			time.Sleep(5 * time.Second)
+		}
+		time.Sleep(time.Minute) // for the open poll to end
+		before := local.storedBytes()
+		n.RefreshCounts(w.Context(), 0, func(engine.QueueID) bool { return true })
+		remote.send(numberedBodies("b", 300, 1000))
+		time.Sleep(time.Millisecond)
+
+		n.startSwitch("q.fifo", upstream.Local)
+		time.Sleep(time.Minute)
+
+		local.wantStoredBytesUnder(before)
+	})
+}
+
 func TestFIFOQueueThatHasPulledEverythingSwitchesAtThePullLimit(t *testing.T) {
 	for name, reachLimit := range map[string]func(*node){
 		"Backlog":     func(n *node) { n.reachPullLimit("large") },
