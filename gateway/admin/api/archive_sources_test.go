@@ -83,6 +83,33 @@ func TestLoadIntoAnArchiveDoesNotEndTheDenyOfARecreatedSource(t *testing.T) {
 	e.get("/api/queues/q/messages/1/body").wantText("secret")
 }
 
+func TestLoadIntoAnArchiveNeedsTheTagsThatItsSourceHad(t *testing.T) {
+	t.Parallel()
+	e := withProtectedArchive(t)
+	saved := e.get("/api/messages.jsonl?queues=*&archives=true").Body.String()
+
+	e.do("PATCH", "/api/queues/q", `{"tags":{"class":"secret"}}`).wantStatus(200)
+	e.must(e.open("q", engine.ActionDelete).Delete(t.Context()))
+	e.advance(2 * time.Minute)
+	e.do("POST", "/api/queues", `{"name":"q","tags":{"queues:archive":"kept"}}`).wantStatus(201)
+
+	e.do("POST", "/api/load?queue=*", saved).wantError(400, "invalid_file").wantText("would not protect")
+
+	e.do("PATCH", "/api/queues/q", `{"tags":{"class":"secret"}}`).wantStatus(200)
+	e.do("POST", "/api/load?queue=*", saved).wantStatus(200).wantFields("queues.kept", 1)
+}
+
+func TestArchiveRefusesTheFileOfAnOrdinaryQueue(t *testing.T) {
+	t.Parallel()
+	e := withArchive(t)
+	e.send("q", "waiting")
+	saved := e.get("/api/queues/q/messages.jsonl").Body.String()
+
+	e.do("POST", "/api/load?queue=kept", saved).wantError(400, "invalid_file").wantText("could push older messages out")
+
+	e.do("POST", "/api/load?queue=kept", e.get("/api/queues/kept/messages.jsonl").Body.String()).wantStatus(200).wantFields("queues.kept", 30)
+}
+
 func TestArchivedMessagesOfAPatternLoadIntoTheirSourceUnlessErased(t *testing.T) {
 	t.Parallel()
 	e := withArchive(t)

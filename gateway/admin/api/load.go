@@ -234,7 +234,7 @@ func (l *load) enqueue(m *saved.Message) (err error) {
 	}
 
 	var source *engine.QueueName
-	if l.grant.IsArchive() && compat.IsQueueName(m.Source) {
+	if l.grant.IsArchive() {
 		if source, err = l.archivedFrom(m); err != nil {
 			return err
 		}
@@ -265,8 +265,16 @@ func (l *load) enqueue(m *saved.Message) (err error) {
 }
 
 // archivedFrom returns the source of a message that returns to an archive. The caller must be allowed to send to that
-// source, because a replay will.
+// source, because a replay will. A message without a source must name the archive.
 func (l *load) archivedFrom(m *saved.Message) (*engine.QueueName, error) {
+	switch hasSource := compat.IsQueueName(m.Source); {
+	case !hasSource && m.Queue == l.grant.Name.Name:
+		return nil, nil
+	case !hasSource:
+		return nil, invalidFile("The message names no source queue, and could push older messages out of the archive %s. "+
+			"Load the file into another queue.", l.grant.Name.Name)
+	}
+
 	name := l.r.named(m.Source)
 	source, err := l.r.api.engine.Open(l.r.ctx, l.r.who, engine.ActionSend, name)
 	if unlessQueueDeleted(err) != nil {
@@ -276,7 +284,8 @@ func (l *load) archivedFrom(m *saved.Message) (*engine.QueueName, error) {
 	isProtected := err == nil && l.grant.ProtectsNewMessagesOf(source.Queue)
 	if !isProtected && l.r.api.engine.HasAuthorizer() {
 		return nil, invalidFile(`The queue %s has left the archive %s, or has lost its policy or tags, so its earlier Deny would not protect `+
-			`the message. Give that queue its archive, policy and tags again. To load the message anyway, remove its field "deadLetterSourceName".`,
+			`the message. Give that queue its archive, policy and tags again. `+
+			`To load the message anyway, replace its field "deadLetterSourceName" with "queue":%[2]q.`,
 			m.Source, l.grant.Name.Name)
 	}
 	return &name, nil
