@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// declaration says that one file declares one piece of access: an Allow statement, a consumer's endpoint or a
+// declaration says that one file declares one piece of access: a policy's statement, a consumer's endpoint or a
 // subscriber.
 type declaration struct {
-	// Key is one of [grantKeys], or keySubscriber.
+	// Key is one of [grantKeys], keyDeny or keySubscriber.
 	Key string `json:"key"`
 	// Piece is a result of [piecesOf].
 	Piece string `json:"piece,omitempty"`
@@ -49,6 +49,18 @@ func (r record) inEffect(key, value string) access {
 	return r.Access.of(key, piecesOf(r.Queue, key, value)...)
 }
 
+// endedBy returns the declarations that a setting has on the server, and would lack with the file's value.
+func (r record) endedBy(d Difference) access {
+	ended := func(key string) access {
+		stay := piecesOf(r.Queue, key, d.File)
+		return r.Access.of(key, slices.DeleteFunc(piecesOf(r.Queue, key, d.Server), func(piece string) bool { return slices.Contains(stay, piece) })...)
+	}
+	if d.Setting == keyPolicy {
+		return slices.Concat(ended(keyPolicy), ended(keyDeny))
+	}
+	return ended(d.Setting)
+}
+
 // declareAccess plans the declarations of the access that the file gives with a setting. They replace the file's
 // earlier declarations of that setting, and leave those of other files.
 func (p *planner) declareAccess(r *resource, key, value string) {
@@ -71,12 +83,17 @@ func (p *planner) declareAccess(r *resource, key, value string) {
 }
 
 // pinConsumer narrows other files' declarations that cover every query to the consumer that the server has, before this
-// file changes it. Otherwise they would keep this file's endpoint from ending.
+// file changes it, or withdraws them if that consumer has gone. Otherwise they would keep this file's endpoint from ending.
 func (p *planner) pinConsumer(r *resource, current string) {
 	piece := consumerPiece(r.name, current)
-	for _, d := range p.records[r.id].inEffect(keySubscription, current) {
-		if d.Piece != piece && !d.Unknown && !p.hasOwner(d.origin) && !p.adopts(d.origin) {
-			r.withdraws = append(r.withdraws, d)
+	for _, d := range p.records[r.id].Access {
+		coversEveryQuery := d.Key == keySubscription && !d.Unknown && !strings.Contains(d.Piece, "/")
+		if !coversEveryQuery || p.hasOwner(d.origin) || p.adopts(d.origin) {
+			continue
+		}
+
+		r.withdraws = append(r.withdraws, d)
+		if d.covers(piece) {
 			d.Piece = piece
 			r.declares = append(r.declares, d)
 		}
@@ -93,15 +110,15 @@ func (p *planner) declarationOf(r *resource, key, piece string, stored access) d
 
 	// A command leaves what a server has read, and adding a queue must not need a permission for all other resources.
 	wasRead := stored[i].Watched && !d.Watched
-	if wasRead || r.isContested || !r.mayConfigure() {
+	if wasRead || len(r.contested) > 0 || !r.mayConfigure() {
 		return stored[i]
 	}
 	return d
 }
 
-// otherDeclarer returns a file other than this file that declares access which a setting's value gives.
+// otherDeclarer returns a file other than this file that declares a part of a setting's value.
 func (p *planner) otherDeclarer(r *resource, key, value string) (_ origin, ok bool) {
-	for _, d := range p.records[r.id].inEffect(key, value) {
+	for _, d := range p.records[r.id].endedBy(Difference{Setting: key, Server: value}) {
 		if !p.hasOwner(d.origin) && !p.adopts(d.origin) {
 			return d.origin, true
 		}

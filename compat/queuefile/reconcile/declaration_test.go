@@ -360,10 +360,14 @@ func (s server) downgradeToFormat4() {
 		for _, d := range declarations.Decode(r).Access {
 			if d.Key == keySubscriber {
 				fields["watched"] = d.Watched
-			} else {
+			} else if d.Key != keyDeny {
 				d.Piece, _, _ = strings.Cut(d.Piece, "/")
 				grants[d.Key] = map[string]any{"owner": d.Owner, "file": d.File, "contents": "0123", "watched": d.Watched, "digests": []string{d.Piece}}
 			}
+		}
+
+		if grant, hasPolicy := grants[keyPolicy].(map[string]any); hasPolicy {
+			grant["policy"] = declarations.Decode(r).LastPolicy.Digest
 		}
 
 		delete(fields, "access")

@@ -21,6 +21,10 @@ var grantKeys = []string{keyPolicy, keySubscription}
 // keySubscriber is the key of a subscriber's declarations.
 const keySubscriber = "subscriber"
 
+// keyDeny is the key of the declarations of a policy's Deny statements. They keep other files from removing those
+// statements, and end nothing.
+const keyDeny = "Deny"
+
 // lastPolicy identifies the whole policy that a file has applied last.
 type lastPolicy struct {
 	Owner  string `json:"owner"`
@@ -28,16 +32,17 @@ type lastPolicy struct {
 }
 
 // piecesOf identifies the access that a setting gives, whose value has the form of [settings]: it returns the digest of
-// each Allow statement, or of a push subscription's endpoint. A subscriber is a single piece without a digest.
+// each Allow statement, or of a push subscription's endpoint. A subscriber is a single piece without a digest. The value
+// of keyDeny is the policy, and its pieces are the Deny statements.
 func piecesOf(of engine.QueueName, key, value string) (pieces []string) {
 	switch {
 	case key == keySubscriber:
 		return []string{""}
 	case key == keySubscription && value != "":
 		return []string{consumerPiece(of, value)}
-	case key == keyPolicy:
+	case key == keyPolicy || key == keyDeny:
 		for _, statement := range statementsOf(value) {
-			if isAllow(statement) {
+			if isAllow(statement) == (key == keyPolicy) {
 				pieces = append(pieces, digest(of, statement))
 			}
 		}
@@ -101,11 +106,7 @@ func splitConsumer(value string) (redacted, endpointDigest string) {
 // slash, which ignores the query.
 func consumerPiece(of engine.QueueName, value string) string {
 	redacted, endpointDigest := splitConsumer(value)
-	piece := digest(of, endpointIn(redacted))
-	if endpointDigest != "" {
-		piece += "/" + digest(of, endpointDigest)
-	}
-	return piece
+	return digest(of, endpointIn(redacted)) + "/" + digest(of, endpointDigest)
 }
 
 // endpointIn returns the URL in the first line of a [consumerSetting].

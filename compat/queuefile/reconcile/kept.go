@@ -51,10 +51,20 @@ func phraseOf(key string) string {
 	return key
 }
 
-// hasRemoved reports whether the file answers for a declaration of a setting that it lacks.
-func (p *planner) hasRemoved(r *resource, key string) bool {
+// removedAccess returns the declarations that the file answers for, of a setting that it lacks or cannot write.
+func (p *planner) removedAccess(r *resource, key string) access {
 	record := p.records[r.id]
-	return slices.ContainsFunc(record.Access, func(d declaration) bool { return d.Key == key && p.answersFor(record, d.origin) })
+	answered := record.Access.where(func(d declaration) bool { return d.Key == key && p.answersFor(record, d.origin) })
+	if value := r.contestedValue(key); value != "" {
+		return answered.without(record.inEffect(key, value))
+	}
+	return answered
+}
+
+// hasRemoved reports whether a setting has access that the file has removed, and that no new value replaces.
+func (p *planner) hasRemoved(r *resource, key string, isDeclared bool) bool {
+	isReplaced := isDeclared && r.contestedValue(key) == ""
+	return !isReplaced && len(p.removedAccess(r, key)) > 0
 }
 
 // revoke decides about the access of a setting that the file lacks, and returns the pieces that may end. value is the
@@ -62,7 +72,7 @@ func (p *planner) hasRemoved(r *resource, key string) bool {
 // Any other piece ends with the caller's consent, or is reported as kept.
 func (p *planner) revoke(r *resource, key, value string) (ending []string) {
 	record := p.records[r.id]
-	removed := record.Access.where(func(d declaration) bool { return d.Key == key && p.answersFor(record, d.origin) })
+	removed := p.removedAccess(r, key)
 	if gone := removed.without(record.inEffect(key, value)); len(gone) > 0 && r.mayConfigure() {
 		p.withdraw(r, gone)
 	}
@@ -92,7 +102,11 @@ func (p *planner) leaveToOthers(r *resource, key string, removed, others access)
 		}
 		p.noteOnce("%s: the file no longer declares %s. It is still declared by %s.", r.label(), phraseOf(key), strings.Join(owners, ", "))
 	}
+	p.disown(r, key, removed)
+}
 
+// disown withdraws those of the removed declarations that are this file's, and changes no access.
+func (p *planner) disown(r *resource, key string, removed access) {
 	withdrawn := removed.where(func(d declaration) bool {
 		return !d.Unknown && (p.isCertainlyOwn(d.origin) || p.request.revokesUnowned())
 	})

@@ -201,6 +201,9 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) (err error) {
 	if _, ownsConsumer := owned[keySubscription]; !ownsConsumer {
 		s.setsSubscription = false
 	}
+	if s.contestedValue(keyPolicy) != "" {
+		keepEntry(s.after.Extra, s.before.Extra, engine.ExtraPolicy)
+	}
 	diffs = p.withoutManualChanges(s.resource, diffs, owned)
 	if s.before.Damage != engine.NoDamage {
 		// Setting the retention would accept the other settings unchecked, and a refusal would keep the server from starting.

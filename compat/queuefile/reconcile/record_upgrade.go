@@ -3,6 +3,7 @@ package reconcile
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 )
 
 // olderRecord has the fields in which the records of formats 3 and 4 differ from a [record].
@@ -45,6 +46,7 @@ func (r *record) upgrade(old olderRecord) {
 		g.Home = r.Home
 		g.Unnamed = g.Owner == g.File || (r.Unnamed && g.Owner == r.Owner)
 		for _, piece := range g.Digests {
+			piece, _, _ = strings.Cut(piece, "/") // neither format knew a consumer's query
 			r.Access = append(r.Access, declaration{Key: key, Piece: piece, origin: g.origin})
 		}
 		if g.Unknown {
@@ -52,6 +54,9 @@ func (r *record) upgrade(old olderRecord) {
 		}
 		if g.Policy != "" {
 			r.LastPolicy = lastPolicy{Owner: g.Owner, Digest: g.Policy}
+			for _, piece := range piecesOf(r.Queue, keyDeny, r.Settings[keyPolicy]) {
+				r.Access = append(r.Access, declaration{Key: keyDeny, Piece: piece, origin: g.origin})
+			}
 		}
 	}
 }

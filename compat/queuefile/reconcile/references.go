@@ -122,8 +122,7 @@ func subscriberReferences(subscriber resourceKey, topicPhrase, endpoint string, 
 func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 	prunesQueue := slices.ContainsFunc(p.pruned, func(d *droppedResource) bool { return d.kind == ofQueue })
 	changesPolicy := slices.ContainsFunc(slices.Concat(p.steps, p.leftQueues), func(s *queueStep) bool {
-		isRemoved := s.Policy == nil && p.hasRemoved(s.resource, keyPolicy)
-		return isRemoved || s.replacesPolicy()
+		return p.hasRemoved(s.resource, keyPolicy, s.Policy != nil) || s.replacesPolicy()
 	})
 	if !prunesQueue && !changesPolicy {
 		return nil

@@ -78,8 +78,8 @@ type resource struct {
 	withdraws access
 	// heldBack has the settings that are not written, because the change would lose messages or is contested.
 	heldBack []string
-	// isContested is true if a [Watcher] leaves a setting as another file has declared it.
-	isContested bool
+	// contested has the differences that a [Watcher] leaves, because another file has declared the server's value.
+	contested []Difference
 }
 
 // label names the resource in notes and errors. They are logged, so it omits the path of a URL.

@@ -7,7 +7,8 @@ import (
 )
 
 // guardTakeovers states a loss for each difference that would end or change access of another file, and returns the
-// differences to resolve. A [Watcher] has nobody to ask, so it leaves such a setting alone and deletes it from declared.
+// differences to resolve. A [Watcher] has nobody to ask, so it deletes such a setting from declared, and
+// only ends what the file has removed from it.
 func (p *planner) guardTakeovers(r *resource, diffs []Difference, current, declared settings) []Difference {
 	if p.request.manualChanges == revertAll {
 		return diffs
@@ -33,9 +34,22 @@ func (p *planner) guardTakeovers(r *resource, diffs []Difference, current, decla
 		if r.kind == ofSubscriber { // its record would otherwise say that the setting was removed
 			r.heldBack = append(r.heldBack, d.Setting)
 		}
-		r.isContested = true
+		r.contested = append(r.contested, d)
 		return true
 	})
+}
+
+// contestedValue returns the file's value of a setting that [planner.guardTakeovers] has left alone, or "".
+func (r *resource) contestedValue(key string) string {
+	if key == keyDeny {
+		key = keyPolicy
+	}
+	for _, d := range r.contested {
+		if d.Setting == key {
+			return d.File
+		}
+	}
+	return ""
 }
 
 // takeoverLoss reports whether resolving a difference may end or change access that another file declares, and describes that.
@@ -47,9 +61,7 @@ func (p *planner) takeoverLoss(r *resource, d Difference) (_ effects.Effect, isT
 	case r.kind == ofSubscriber:
 		affected = record.Access
 	case d.Setting == keyPolicy:
-		stay := piecesOf(r.name, keyPolicy, d.File)
-		ended := slices.DeleteFunc(piecesOf(r.name, keyPolicy, d.Server), func(piece string) bool { return slices.Contains(stay, piece) })
-		affected = record.Access.of(keyPolicy, ended...)
+		affected = record.endedBy(d)
 	}
 
 	code := "takeover:" + d.Setting

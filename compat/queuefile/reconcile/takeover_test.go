@@ -167,6 +167,28 @@ func TestRevokingEndsAConsumerThatReplacedAnotherQuery(t *testing.T) {
 	})
 }
 
+func TestRevokingEndsAConsumerThatAddedAQueryToAnotherOwnersURL(t *testing.T) {
+	inEachFormat(t, shopOwner+strings.Replace(consumerOf("shop"), "?team=shop", "", 1), func(s server) {
+		s.wantKept(Request{Text: billingOwner + consumerOf("billing"), DeleteMessages: true}, 0)
+
+		s.want(revoking(billingOwner+withoutConsumer), "update a consumer")
+		s.wantAccess()
+	})
+}
+
+func TestRevokingEndsAConsumerThatFollowedADeletedConsumer(t *testing.T) {
+	inEachFormat(t, shopOwner+consumerOf("shop"), func(s server) {
+		deletion, err := s.Subscriptions.PlanDelete(t.Context(), s.caller.Who, queueA)
+		s.must(err)
+		_, err = deletion.Apply(t.Context())
+		s.must(err)
+		s.apply(billingOwner + consumerOf("billing"))
+
+		s.want(revoking(billingOwner+withoutConsumer), "update a consumer")
+		s.wantAccess()
+	})
+}
+
 func TestConsumerWithAQueryStaysUntilItsLastOwnerRevokes(t *testing.T) {
 	inEachFormat(t, shopOwner+consumerOf("both"), func(s server) {
 		s.apply(billingOwner + consumerOf("both"))

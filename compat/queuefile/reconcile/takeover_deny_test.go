@@ -1,0 +1,110 @@
+package reconcile
+
+import (
+	"strings"
+	"testing"
+)
+
+// withGuards gives the queue a and the topic t an Allow and a Deny statement, and withPartner only the Allow statement.
+var (
+	withPartner = "queues: {a: {policy: {Statement: [" + partnerMayReceive + "]}}}\ntopics: {t: {policy: {Statement: [" + partnerMayJoin + "]}}}"
+	withGuards  = strings.NewReplacer(
+		partnerMayReceive, partnerMayReceive+", "+nobodyMayPurge,
+		partnerMayJoin, partnerMayJoin+", "+strings.Replace(nobodyMayPurge, "sqs:PurgeQueue", "sns:DeleteTopic", 1),
+	).Replace(withPartner)
+
+	guardedAccess = []string{"a: partner", "a: guard", "t: partner", "t: guard"}
+)
+
+const withoutPolicies = "queues: {a: }\ntopics: {t: }"
+
+func TestRemovingAnotherOwnersDenyNeedsForce(t *testing.T) {
+	inEachFormat(t, shopOwner+withGuards, func(s server) {
+		s.want(file(billingOwner+withPartner), "refused", "a: the file would replace the Policy that the owner shop", "t: the file would replace")
+		s.wantAccess(guardedAccess...)
+
+		s.wantKept(Request{Text: billingOwner + withPartner, DeleteMessages: true}, 0)
+		s.wantAccess("a: partner", "t: partner")
+	})
+}
+
+func TestOwnerRemovesItsOwnDeny(t *testing.T) {
+	inEachFormat(t, shopOwner+withGuards, func(s server) {
+		s.want(file(shopOwner+withPartner), "update a Policy, update topic t Policy")
+	})
+}
+
+func TestWatcherKeepsAnotherOwnersDeny(t *testing.T) {
+	t.Parallel()
+	s := newServerWithPush(t)
+	s.apply(shopOwner + withGuards)
+	f := s.watch(billingOwner + withoutPolicies)
+
+	f.text = billingOwner + withPartner
+	f.wantRefusal("that the owner shop declared")
+
+	s.wantAccess(guardedAccess...)
+}
+
+func TestDenyIsPrunedOnlyByItsLastOwner(t *testing.T) {
+	t.Parallel()
+	s := newServerWithPush(t)
+	onlyGuard := "queues: {a: {policy: {Statement: [" + nobodyMayPurge + "]}}}\ntopics: {t: }"
+	s.apply(shopOwner + onlyGuard)
+	s.apply(billingOwner + onlyGuard)
+
+	s.wantKept(Request{Text: billingOwner + withoutPolicies, Prune: true}, 0)
+	s.wantAccess("a: guard")
+
+	s.apply(shopOwner + onlyGuard)
+	s.wantKept(Request{Text: shopOwner + withoutPolicies, Prune: true}, 0)
+	s.wantAccess()
+}
+
+func TestDenyThatNoFileDeclaresCanBeReplaced(t *testing.T) {
+	t.Parallel()
+	s := newServerWithPush(t)
+	s.apply(shopOwner + withGuards)
+	s.wantKept(revoking(shopOwner+withoutPolicies), 0)
+	s.wantAccess("a: guard", "t: guard")
+
+	s.want(file(billingOwner+withPartner), "update a Policy, update topic t Policy")
+}
+
+func TestWatcherEndsItsOwnStatementOfAContestedPolicy(t *testing.T) {
+	t.Parallel()
+	s := newServerWithPush(t)
+	onlyGuards := strings.NewReplacer(partnerMayReceive+", ", "", partnerMayJoin+", ", "").Replace(withGuards)
+	s.apply(billingOwner + onlyGuards)
+	f := s.watch(shopOwner + withGuards)
+	s.wantAccess(guardedAccess...)
+
+	f.text = shopOwner + strings.ReplaceAll(withPartner, "partner", "other")
+	f.wantRefusal("that the owner billing declared")
+
+	s.wantAccess("a: guard", "t: guard")
+}
+
+func TestOwnersThatBothChangeASharedSettingDoNotBlockEachOther(t *testing.T) {
+	t.Parallel()
+	for name, texts := range map[string]struct{ before, after string }{
+		"Allow":    {before: withPartner, after: strings.ReplaceAll(withPartner, "partner", "other")},
+		"Deny":     {before: withGuards, after: withPartner},
+		"Consumer": {before: consumerOf("old"), after: consumerOf("new")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newServerWithPush(t)
+			f := s.watch(shopOwner + texts.before)
+			s.apply(billingOwner + texts.before)
+
+			f.text = shopOwner + texts.after
+			f.wantRefusal("that the owner billing declared")
+			s.previewing().want(file(billingOwner+texts.before), "none")
+
+			s.wantKept(file(billingOwner+texts.after), 0)
+			f.advance(settleTime)
+			s.previewing().want(file(shopOwner+texts.after), "none")
+		})
+	}
+}
