@@ -223,6 +223,9 @@ func noticeOfSubscription(s *topic.SubscriptionStatus) *diagnose.Notice {
 	}
 
 	n.Consumer = s.Endpoint
+	if s.Protocol.IsHTTP() { // the endpoint has only the host
+		n.Consumer += " (subscription " + s.ID + ")"
+	}
 	if !strings.Contains(n.Text, strings.TrimPrefix(s.Subscriber(), "the ")) {
 		n.Text += " The subscriber is " + s.Subscriber() + "."
 	}

@@ -91,6 +91,21 @@ func TestFailingCallsRevealNothingThatPermissionsHide(t *testing.T) {
 	}
 }
 
+func TestTeamSeesOnlyTheFailingCallsToItsOwnMissingTopics(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, nil)
+	s.repeat(func() {
+		for _, name := range []string{"jobs-missing", "other-missing"} {
+			s.signed("APP", s.secret, "", "Action=Publish&Message=x&TopicArn=arn:aws:sns:us-east-1:000000000000:"+name)
+		}
+	})
+
+	team := s.consoleOf(strings.TrimSpace(s.command("key create team --token --role admin --queue jobs* --topic jobs*")))
+	if got := s.failingCalls(team); len(got) != 1 || !strings.Contains(fmt.Sprint(got), "jobs-missing") {
+		t.Errorf("the team sees %+v, want only the call to jobs-missing", got)
+	}
+}
+
 func TestShowListsOnlyTheFailingCallsOfItsQueue(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, nil)

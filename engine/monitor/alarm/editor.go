@@ -61,7 +61,7 @@ func (e Editor) authorizeName(ctx context.Context, noun string, name Name, isOpe
 }
 
 // AuthorizeRule returns AccessDenied unless the caller may give a rule to an alarm, which need not exist. To change the
-// rule, the caller must also be allowed the old rule, because the edit can send its causes to a channel.
+// rule, the caller must also be allowed what the old rule watches, because the edit can send its causes to a channel.
 func (e Editor) AuthorizeRule(ctx context.Context, a Alarm, rule Rule) error {
 	if err := e.AuthorizeAlarm(ctx, a); err != nil {
 		return err
@@ -70,36 +70,40 @@ func (e Editor) AuthorizeRule(ctx context.Context, a Alarm, rule Rule) error {
 		return nil
 	}
 
-	if err := e.authorizeUse(ctx, a.Name, rule); err != nil || !a.Exists() {
+	if err := e.authorizeWatch(ctx, a.Name, rule); err != nil {
+		return err
+	}
+	if err := e.authorizeNotify(ctx, a.Name, rule); err != nil || !a.Exists() {
 		return err
 	}
 
-	err := e.authorizeUse(ctx, a.Name, a.Rule)
+	err := e.authorizeWatch(ctx, a.Name, a.Rule)
 	if engine.HasCode(err, engine.AccessDenied) {
-		return denied("the alarm %s now watches or notifies something that you may not use. Delete it, and create it again", a.Name.Name)
+		return denied("the alarm %s now watches something that you may not use. Delete it, and create it again", a.Name.Name)
 	}
 	return err
 }
 
-// authorizeUse returns AccessDenied unless a team may use the queues, topics and channels that a rule names.
-func (e Editor) authorizeUse(ctx context.Context, name Name, rule Rule) error {
+// authorizeWatch returns AccessDenied unless a team may watch the queues and topics that a rule names.
+func (e Editor) authorizeWatch(ctx context.Context, name Name, rule Rule) error {
 	if rule.coversServer() {
 		return denied("the alarm %s has no queues, so it watches the whole server and needs the operator role. Give it the pattern of your queues", name.Name)
 	}
 	if err := e.authorizePattern(ctx, name, rule); err != nil {
 		return err
 	}
-	if err := e.authorizeMatches(ctx, name, rule); err != nil {
-		return err
-	}
+	return e.authorizeMatches(ctx, name, rule)
+}
 
+// authorizeNotify returns AccessDenied unless a team may use the channels that a rule names.
+func (e Editor) authorizeNotify(ctx context.Context, name Name, rule Rule) error {
 	for _, channel := range rule.Notify {
 		c, err := e.service.Channel(ctx, name.sibling(channel))
 		if err != nil {
 			return err
 		}
-		if err := e.AuthorizeChannel(ctx, c); err != nil {
-			return err
+		if e.AuthorizeChannel(ctx, c) != nil {
+			return denied("the alarm %s may notify only your own channels, so remove %.64q from it", name.Name, channel)
 		}
 		if err := e.AuthorizeTopic(ctx, c.Name, c.Topic); err != nil {
 			return err

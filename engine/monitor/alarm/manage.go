@@ -43,8 +43,9 @@ func (e Editor) Put(ctx context.Context, name Name, rule Rule, owner Owner) (Ala
 }
 
 // Edit creates an alarm or replaces its rule with the result of change. That function gets the stored alarm, and
-// is called again after a concurrent write. Edit keeps the alarm's state and silence, so causes that are still firing
-// are not notified again. A zero owner keeps the stored owner. It returns the errors of [Editor.CheckRule].
+// is called again after a concurrent write. Edit keeps the alarm's state, so causes that are still firing are not
+// notified again. A silence ends if the alarm watches other queues or topics. A zero owner keeps the stored owner. Edit
+// returns the errors of [Editor.CheckRule].
 func (e Editor) Edit(ctx context.Context, name Name, owner Owner, change func(Alarm) (Rule, error)) (Alarm, error) {
 	now := e.service.engine.Clock().Now()
 	return e.service.editAlarm(ctx, name, func(a Alarm) (*Alarm, error) {
@@ -59,18 +60,17 @@ func (e Editor) Edit(ctx context.Context, name Name, owner Owner, change func(Al
 		if !a.Exists() {
 			a.ID = newID()
 		}
+		// Whoever set the silence may have no right to mute other queues or topics.
+		if a.Rule.Queues != rule.Queues || len(a.Rule.watchedKinds()) < len(rule.watchedKinds()) {
+			a.Silence = nil
+		}
 		if !a.Rule.Equal(rule) {
 			a.Log = a.logBefore(rule)
 			a.Rule = rule
 			a.Modified = now
 		}
 		a.Since = cmp.Or(a.Since, now)
-
-		isTeams := e.leavesToTeam(a.Team, owner)
-		if a.Team && !isTeams {
-			a.Silence = nil // a team must not mute the alarm that an operator has taken over
-		}
-		a.Team = isTeams
+		a.Team = e.leavesToTeam(a.Team, owner)
 		a.Owner = cmp.Or(owner, a.Owner)
 		return &a, nil
 	})

@@ -49,8 +49,11 @@ func (v *callerView) seesCall(c *diagnose.FailingCall) bool {
 	}
 
 	if c.IsTopic {
-		t := v.view.FindTopic(topic.Name(c.Resource))
-		return t != nil && v.authorizeListTopics(c.Resource.Namespace) == nil && v.seesTopic(t.Topic)
+		t := &topic.Topic{Name: topic.Name(c.Resource)}
+		if found := v.view.FindTopic(t.Name); found != nil {
+			t = found.Topic
+		}
+		return v.authorizeListTopics(c.Resource.Namespace) == nil && v.seesTopic(t)
 	}
 
 	q := &engine.Queue{Name: c.Resource}

@@ -295,6 +295,48 @@ func TestOperatorEditsAndNamesWhatATeamOwns(t *testing.T) {
 	s.pay.do("DELETE", "/api/channels/pay-late", nil).wantError(400, "invalid_request").wantText("An alarm of an operator")
 }
 
+func TestTeamRemovesAnOperatorsChannelFromItsAlarm(t *testing.T) {
+	t.Parallel()
+	s := newSharedServer(t)
+	s.pay.addAlarm("pay-late", "pay*")
+	s.operator.do("PUT", "/api/channels/ops", secretWebhook).wantStatus(200)
+	s.operator.do("PATCH", "/api/alarms/pay-late", `{"notify":["pay-late","ops"]}`).wantStatus(200)
+
+	s.pay.do("PATCH", "/api/alarms/pay-late", `{"forSeconds":60}`).wantError(403, accessDenied).wantText("only your own channels")
+
+	s.pay.do("PATCH", "/api/alarms/pay-late", `{"notify":["pay-late"]}`).wantStatus(200).wantFields("notify", "[pay-late]")
+}
+
+func TestSilenceEndsWhenItsAlarmWatchesSomethingElse(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		rule        alarm.Rule
+		wantSilence bool
+	}{
+		"OtherThreshold": {rule: alarm.Rule{Queues: "pay*", Metric: alarm.Visible, Above: new(int64(5))}, wantSilence: true},
+		"WiderPattern":   {rule: backlogOf("*")},
+		"AlsoTopics":     {rule: alarm.Rule{Queues: "pay*", Notices: "all"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSharedServer(t)
+			s.operator.addAlarm("ops", "pay*")
+			ops := alarm.Name(s.open("pay-jobs", engine.ActionInspect).Name)
+			ops.Name = "ops"
+			_, err := s.alarms.Silence(t.Context(), ops, "pay", time.Hour)
+			s.must(err)
+
+			tc.rule.Notify = []string{"ops"}
+			edited, err := s.alarms.As(engine.Principal{}, true).Put(t.Context(), ops, tc.rule, alarm.Owner{})
+			s.must(err)
+
+			if got := edited.Silence != nil; got != tc.wantSilence {
+				t.Errorf("the alarm is silenced: %t, want %t", got, tc.wantSilence)
+			}
+		})
+	}
+}
+
 func TestOperatorsFileTakesOverANameThatATeamUsedFirst(t *testing.T) {
 	t.Parallel()
 	s := newSharedServer(t)
