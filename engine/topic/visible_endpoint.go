@@ -42,6 +42,11 @@ func (s *Service) manages(ctx context.Context, who engine.Principal, sub *Subscr
 	if isOwner && s.May(ctx, withEndpoint(who, sub.Protocol, endpoint), engine.ActionSubscribe, t) {
 		return true
 	}
+	return s.MayConfigure(ctx, who, t, sub)
+}
+
+// MayConfigure reports whether a principal may change a subscription of the topic.
+func (s *Service) MayConfigure(ctx context.Context, who engine.Principal, t *Topic, sub *Subscription) bool {
 	return s.engine.Authorize(ctx, engine.Access{
 		Who:    who,
 		Action: engine.ActionConfigureSubscription,

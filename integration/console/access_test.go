@@ -55,7 +55,7 @@ func TestReadOnly(t *testing.T) {
 	look := func(body string, values bool) {
 		for path, text := range map[string]string{"/": "jobs", "/topology": "jobs-dlq", "/q/jobs": body, "/q/jobs-dlq": "Received .*" + body, message: body + ".*Timeline"} {
 			p.visit(path)
-			p.see("Read-only", text)
+			p.see("Limited access", text)
 			if _, err := p.findElement("button", changes); !errors.Is(err, errAbsent) {
 				t.Errorf("%s: looking for a button that makes a change returned %v, want errAbsent", path, err)
 			}
@@ -69,7 +69,7 @@ func TestReadOnly(t *testing.T) {
 	}
 
 	look("top-secret", true)
-	p.click("button", "Read-only")
+	p.click("button", "Limited access")
 	p.audit()
 	p.signIn(tokens[0])
 	look("bytes.*card", false)
@@ -77,7 +77,7 @@ func TestReadOnly(t *testing.T) {
 	p.see("You need the queue:Peek permission to view values")
 	p.audit()
 
-	p.click("button", "Read-only")
+	p.click("button", "Limited access")
 	p.signIn(tokens[1])
 	p.has("button", changes)
 	p.click("button", "Delete")

@@ -334,6 +334,54 @@ func TestChangeWithinADialogKeepsTheInput(t *testing.T) {
 		p.hasValue("textbox", "Message body", "typed")
 	})
 
+	for name, isLoad := range map[string]bool{"File": false, "FileToLoad": true} {
+		tab.run(name, func(_ *testing.T, p *page) {
+			p.visit("/q/jobs?send=jobs")
+			p.fill("textbox", "Message body", "typed")
+			if isLoad {
+				p.click("button", "Load saved messages")
+			}
+			p.chooseFile("saved.txt", "saved")
+			p.answer("Keep editing")
+			if isLoad {
+				p.click("button", "Type a message")
+			}
+			p.hasValue("textbox", "Message body", "typed")
+
+			p.chooseFile("saved.txt", "saved")
+			p.answer("Discard")
+			p.see("saved.txt")
+		})
+	}
+
+	tab.run("InnerMessage", func(_ *testing.T, p *page) {
+		p.visit("/t/orders")
+		p.click("button", "Publish message")
+		p.fill("textbox", "Subject.*", "mine")
+		p.fill("textbox", "Message body", `{"Type":"Notification","MessageId":"1","TopicArn":"arn:aws:sns:us-east-1:000000000000:orders","Message":"inner"}`)
+		p.click("button", "Use the inner message")
+		p.answer("Keep editing")
+		p.hasValue("textbox", "Subject.*", "mine")
+
+		p.click("button", "Use the inner message")
+		p.answer("Discard")
+		p.hasValue("textbox", "Message body", "inner")
+	})
+
+	tab.run("DeletedSelection", func(t *testing.T, p *page) {
+		s.forTest(t).deadLetter("sorted", `{"n":1}`, `{"n":2}`)
+		p.visit("/q/sorted-dlq?where=n%3D1")
+		p.fill("textbox", "New value", "9")
+		p.click("button", "Delete")
+		p.click("checkbox", "Download the messages first")
+		p.fill("textbox", ".*to confirm.*", "sorted-dlq")
+		p.click("button", "Delete 1")
+		p.see("Deleted 1 message")
+
+		p.click("checkbox", "Select all 1")
+		p.hasValue("textbox", "New value", "9")
+	})
+
 	tab.run("TypingDuringASlowSend", func(_ *testing.T, p *page) {
 		p.visit("/q/jobs?send=jobs")
 		p.fill("textbox", "Message body", "first")

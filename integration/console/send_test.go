@@ -57,6 +57,7 @@ func TestSendWithoutAResponseMayHaveHappened(t *testing.T) {
 	p.see("the action may have happened")
 
 	p.chooseFile("cat.png", "\x89PNG")
+	p.answer("Discard")
 	p.see("SQS clients receive a pointer")
 	p.click("button", "Send")
 	p.see("the send may have happened")

@@ -148,10 +148,33 @@ func cutAtColon(text string, s syntax) (before, after string, found bool) {
 	return text, "", false
 }
 
+// asName writes a pattern's wildcards as ordinary characters, which gives a text that the pattern matches.
+var asName = strings.NewReplacer(anyText, "*", anyOne, "?")
+
+// ExampleNames returns a name that matches each resource in the Allow statements of the request's identity policies,
+// for the request's service. A name may contain * and ?. Only [Decide] can say what is allowed for it.
+func ExampleNames(r *Request) (names []string) {
+	for _, p := range r.Identity {
+		for i := range p.statements {
+			s := &p.statements[i]
+			if s.Deny || s.exceptResources {
+				continue
+			}
+
+			r.comparedBytes = 0
+			for _, resource := range s.resources {
+				if text, ok := resource.name.expand(r); ok && resource.services.has(r.Resource.Service) {
+					names = append(names, asName.Replace(text))
+				}
+			}
+		}
+	}
+	return names
+}
+
 // AllowsOutside returns the account and region of the first resource in an Allow statement that is outside
 // the given account and region, as a phrase. It returns "" if there is none.
 func (p *Policy) AllowsOutside(account, region string) string {
-	readable := strings.NewReplacer(anyText, "*", anyOne, "?").Replace
 	for i := range p.statements {
 		s := &p.statements[i]
 		if s.Deny || s.exceptResources {
@@ -159,7 +182,7 @@ func (p *Policy) AllowsOutside(account, region string) string {
 		}
 		for _, resource := range s.resources {
 			if !match(resource.account.text, account) || !match(resource.region.text, region) {
-				return readable("account " + resource.account.text + ", region " + resource.region.text)
+				return asName.Replace("account " + resource.account.text + ", region " + resource.region.text)
 			}
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"queues/engine"
 	"queues/engine/monitor"
 	"queues/engine/monitor/alarm"
 	"queues/gateway/admin/apitypes"
@@ -114,9 +113,8 @@ func listAlarms(r *request) (any, error) {
 		return nil, err
 	}
 
-	list := apitypes.AlarmList{Alarms: []apitypes.Alarm{}, Channels: []apitypes.Channel{}, Can: r.permissions()}
-	mayConfigure := func(q *monitor.Queue) bool { return r.may(q.Queue, engine.ActionConfigure) }
-	list.CanCreate = r.operator || list.Can.Configure || slices.ContainsFunc(s.queues(), mayConfigure)
+	list := apitypes.AlarmList{Alarms: []apitypes.Alarm{}, Channels: []apitypes.Channel{}, Can: r.pagePermissions()}
+	list.CanCreate = r.operator || list.Can.Configure
 	list.Incidents = truncateList(s.recentIncidents(alarm.IncidentsOf(alarms)))
 	for _, one := range alarms {
 		if s.rules.SeesAlarm(one) {

@@ -8,6 +8,8 @@ import (
 	"queues/compat"
 	"queues/engine"
 	"queues/engine/auth"
+	"queues/engine/auth/policy"
+	"queues/engine/monitor"
 	"queues/gateway"
 	"queues/gateway/admin/apitypes"
 	"queues/gateway/internal/jsonapi"
@@ -127,13 +129,36 @@ func (r *request) may(q *engine.Queue, actions ...engine.Action) bool {
 	return !slices.ContainsFunc(actions, func(a engine.Action) bool { return !r.api.engine.May(r.ctx, r.who, a, q) })
 }
 
-// permissions returns the operations that the caller may perform on at least one of the queues. Without arguments,
-// it checks the queue name "*".
-func (r *request) permissions(queues ...*engine.Queue) apitypes.Permissions {
-	if len(queues) == 0 {
-		queues = []*engine.Queue{{Name: r.named("*")}}
+// exampleNames returns names that stand for all queues or topics on which the caller's own policies allow something,
+// including those that do not exist yet. They decide only what a page offers.
+func (r *request) exampleNames(service policy.ServiceID) []string {
+	names := []string{"*"} // for the root user, NotResource and a server without keys
+	if id, ok := r.who.Identity.(*auth.Identity); ok {
+		names = append(names, policy.ExampleNames(&policy.Request{
+			Principal: id.Who,
+			Identity:  id.Policies,
+			Resource:  policy.Resource{Service: service, Region: r.space.Region, Account: r.space.Account},
+			Values:    r.who.Request,
+		})...)
 	}
+	return names
+}
 
+// pagePermissions returns the operations that the caller may perform on at least one queue: a queue that the caller's
+// policies name, or one of the listed queues, whose tags and policies can allow more.
+func (r *request) pagePermissions(listed ...*monitor.Queue) apitypes.Permissions {
+	var queues []*engine.Queue
+	for _, name := range r.exampleNames(policy.SQS) {
+		queues = append(queues, &engine.Queue{Name: r.named(name)})
+	}
+	for _, q := range listed {
+		queues = append(queues, q.Queue)
+	}
+	return r.permissions(queues...)
+}
+
+// permissions returns the operations that the caller may perform on at least one of the queues.
+func (r *request) permissions(queues ...*engine.Queue) apitypes.Permissions {
 	var missing []string
 	may := func(action engine.Action, permission string) bool {
 		ok := slices.ContainsFunc(queues, func(q *engine.Queue) bool { return r.api.engine.May(r.ctx, r.who, action, q) })

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"queues/compat/effects"
-	"queues/engine"
 	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
 	"queues/gateway/admin/apitypes"
@@ -50,16 +49,6 @@ func truncateList[T any](all []T) []T { return all[:min(len(all), maxNestedItems
 // sources returns the names of the queues that use q as their dead-letter queue and that the caller may see.
 func (v *callerView) sources(q *monitor.Queue) []string {
 	return truncateList(v.rules.SeenAmong(q.Sources))
-}
-
-// pagePermissions returns the operations that the caller may perform on the queue name "*" or on at least one queue
-// in page.
-func (v *callerView) pagePermissions(page []*monitor.Queue) apitypes.Permissions {
-	queues := []*engine.Queue{{Name: v.named("*")}}
-	for _, q := range page {
-		queues = append(queues, q.Queue)
-	}
-	return v.permissions(queues...)
 }
 
 // problemsOf returns all problems of a queue, most severe first.

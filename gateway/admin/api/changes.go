@@ -28,7 +28,7 @@ type page func(*callerView, *renderedPage)
 // render builds the data for a page, including the summary that all pages share, and computes its
 // revision.
 func (v *callerView) render(p page) *renderedPage {
-	c := &renderedPage{Changes: apitypes.Changes{Summary: v.summary(), ServerNotice: v.serverNotice(), Can: v.permissions()}}
+	c := &renderedPage{Changes: apitypes.Changes{Summary: v.summary(), ServerNotice: v.serverNotice(), Can: v.pagePermissions()}}
 	p(v, c)
 
 	for i := range c.Queues {

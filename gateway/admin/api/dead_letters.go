@@ -65,7 +65,7 @@ func deadLettersPage(r *request) (page, error) {
 		list.Total = p.total
 		list.Hidden = len(hidden)
 		list.Next = next
-		list.Can = s.pagePermissions(queues)
+		list.Can = s.pagePermissions(queues...)
 		c.DeadLetters = list
 		c.Can = list.Can
 	}, nil

@@ -135,7 +135,7 @@ func queuesPage(r *request) (page, error) {
 		c.FailingCalls = s.failingCallsWhere(func(*diagnose.FailingCall) bool { return true })
 		c.TopicNotices = s.topicNotices()
 		c.Incidents = s.longestIncidents()
-		c.Can = s.pagePermissions(queues)
+		c.Can = s.pagePermissions(queues...)
 
 		c.Names = make([]string, len(queues))
 		c.Queues = make([]apitypes.Queue, len(queues))

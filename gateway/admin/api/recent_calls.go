@@ -34,7 +34,7 @@ func listCalls(r *request) (any, error) {
 		latest = recent[0].Rev
 	}
 
-	list := apitypes.CallList{Calls: []apitypes.Call{}, Next: fmt.Sprintf("%d-%d", latest, now.UnixMilli()), Can: r.permissions()}
+	list := apitypes.CallList{Calls: []apitypes.Call{}, Next: fmt.Sprintf("%d-%d", latest, now.UnixMilli()), Can: r.pagePermissions()}
 	summarizeCalls(&list, r.api.options.Calls, now)
 	list.SinceStart = !r.api.options.Calls.Covers(time.Minute)
 

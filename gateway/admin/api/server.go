@@ -24,7 +24,7 @@ func getServer(r *request) (any, error) {
 		Account:      r.space.Account,
 		Namespaces:   s.namespaces(),
 		Keys:         r.api.engine.HasAuthorizer(),
-		Can:          r.permissions(),
+		Can:          r.pagePermissions(),
 		ServerNotice: s.serverNotice(),
 		OtherNodes:   r.otherNodes(),
 		TestBench:    r.api.options.HasBench,

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"queues/compat/effects"
+	"queues/engine"
+	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
 	"queues/engine/triage"
 	"queues/gateway/admin/apitypes"
@@ -73,13 +75,24 @@ func listTasks(r *request) (any, error) {
 		return nil, err
 	}
 
-	list := apitypes.TaskList{Tasks: []apitypes.Task{}, Can: r.permissions()}
+	list := apitypes.TaskList{Tasks: []apitypes.Task{}}
 	for i := range tasks {
 		if name.Name == "" || effects.TaskUses(&tasks[i], name, q) {
-			list.Tasks = append(list.Tasks, r.api.taskOf(&tasks[i]))
+			task := r.api.taskOf(&tasks[i])
+			task.CanStop = r.mayStop(&tasks[i], v.All.Find(tasks[i].Queue))
+			list.Tasks = append(list.Tasks, task)
 		}
 	}
 	return list, nil
+}
+
+// mayStop reports whether a task is running and the caller may cancel it. The source is nil if it was deleted.
+func (r *request) mayStop(t *triage.Task, source *monitor.Queue) bool {
+	action := engine.ActionEdit
+	if t.Kind == triage.Move {
+		action = engine.ActionCancelMove
+	}
+	return t.State == triage.Running && source != nil && r.may(source.Queue, action)
 }
 
 func getTask(r *request) (any, error) {

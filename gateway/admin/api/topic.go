@@ -78,6 +78,7 @@ func (v *callerView) topicDetail(t *monitor.Topic) *apitypes.TopicDetail {
 			Counts:         apitypes.CopyCounts(sub.Counts),
 			Waiting:        sub.Waiting,
 			DeliveryPolicy: sub.Attributes[topic.DeliveryPolicy],
+			CanEdit:        v.api.options.Topics.MayConfigure(v.ctx, v.who, t.Topic, sub.Subscription),
 		}
 		if one.HasFilter {
 			one.Filter = sub.Attributes[topic.FilterPolicy]

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"queues/engine"
+	"queues/engine/auth/policy"
 	"queues/engine/monitor"
 	"queues/engine/monitor/diagnose"
 	"queues/engine/topic"
@@ -84,7 +85,10 @@ func topicsPage(r *request) (page, error) {
 
 		topics, next := p.page()
 		list := &apitypes.TopicList{Topics: []apitypes.Topic{}, Total: p.total, Next: next}
-		shown := []*topic.Topic{{Name: topic.Name(s.named("*"))}}
+		var shown []*topic.Topic
+		for _, name := range s.exampleNames(policy.SNS) {
+			shown = append(shown, &topic.Topic{Name: topic.Name(s.named(name))})
+		}
 		for _, t := range topics {
 			list.Topics = append(list.Topics, s.topicRow(t))
 			shown = append(shown, t.Topic)

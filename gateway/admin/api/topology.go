@@ -71,7 +71,7 @@ func topologyPage(r *request) (page, error) {
 		w.SinceStart = !s.api.options.Calls.Covers(time.Hour)
 		w.Total = p.total
 		w.Next = next
-		w.Can = s.pagePermissions(queues)
+		w.Can = s.pagePermissions(queues...)
 		c.Topology = w
 		c.Can = w.Can
 	}, nil

@@ -62,6 +62,8 @@ type TopicSubscription struct {
 	Waiting     int64  `json:"waiting"`
 	LastError   string `json:"lastError,omitempty"`
 	LastErrorAt Time   `json:"lastErrorAt,omitzero"`
+	// CanEdit is true if the caller may change the subscription's settings.
+	CanEdit bool `json:"canEdit"`
 }
 
 // CopyCounts counts a subscription's deliveries by outcome, on this node since it started.

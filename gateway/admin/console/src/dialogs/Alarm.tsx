@@ -141,7 +141,7 @@ function AlarmForm({ queue, metric, alarm, list }: Props & { list: Schema['Alarm
       title={titleOf(alarm)}
       class="slim"
       button={alarm ? `Update ${name}` : 'Create alarm'}
-      action={request}
+      action={(can.operate || !!queues) && request}
       labels={{ ...LABELS, for: periodLabel(rule), forSeconds: periodLabel(rule) }}
       merge={merge}
       done={saved}
@@ -156,6 +156,7 @@ function AlarmForm({ queue, metric, alarm, list }: Props & { list: Schema['Alarm
       <ConditionFields rule={rule} setThreshold={setThreshold} setPeriod={setPeriod} />
       <Field label="Queue name (* is a wildcard)">
         <Input
+          required={!can.operate}
           placeholder={can.operate ? everything : 'Your queues, such as billing*'}
           value={queues}
           set={queues => set({ queues })}

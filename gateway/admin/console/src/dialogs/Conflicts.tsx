@@ -10,6 +10,7 @@ function describe(name: string, value: unknown, labels: Labels): string {
   if (typeof value === 'boolean') return value ? 'on' : 'off'
   if (typeof value === 'number' && name.endsWith('Seconds')) return formatDuration(value)
   if (typeof value === 'number' && name.endsWith('Bytes')) return formatExactSize(value)
+  if (name === 'metric' || name === 'filterScope') return labelOf(String(value), labels)!
   if (typeof value === 'string') return value.startsWith('{') ? indentJSON(value) : value
   if (Array.isArray(value)) return value.join(', ') || 'none'
   if (typeof value !== 'object') return String(value)

@@ -6,7 +6,7 @@ import { Outcomes, summarizeOutcomes } from '../pages/topics/Outcomes'
 import type { Topic } from '../pages/topics/parts'
 import { Checkbox, Field, Input, TextArea, DEBOUNCE_MS } from '../parts/controls'
 import { ErrorMessage } from '../parts/states'
-import { useField } from '../state/unsaved'
+import { ask, useField } from '../state/unsaved'
 import { ActionDialog } from './ActionDialog'
 import { AddAttribute, AttributeFields } from './AttributeFields'
 import { MESSAGE_LABELS, randomID } from './sending'
@@ -37,6 +37,11 @@ export function Publish({ topic: { name: topic, type, contentBasedDedup }, previ
     { delay: DEBOUNCE_MS },
   )
   const inner = dryRun.phase === 'done' ? dryRun.data?.inner : undefined
+  function unwrap(inner: Schema['TopicMessage']) {
+    const go = () => edit({ ...editableOf(inner), subject: inner.subject })
+    if (draft.subject || attributes.length) ask(go)
+    else go()
+  }
   async function publish() {
     const message = requestOf({ ...draft, dedupId: fifo ? draft.dedupId || generated : undefined })
     const result = await api('post', '/api/topics/{topic}/messages', { topic, body: message }).catch(
@@ -64,11 +69,7 @@ export function Publish({ topic: { name: topic, type, contentBasedDedup }, previ
       {inner && (
         <p class="note">
           This is an SNS envelope. Filter policies apply to the message inside it.{' '}
-          <button
-            type="button"
-            class="link"
-            onClick={() => edit({ ...editableOf(inner), subject: inner.subject })}
-          >
+          <button type="button" class="link" onClick={() => unwrap(inner)}>
             Use the inner message
           </button>
         </p>

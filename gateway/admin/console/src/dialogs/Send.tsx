@@ -13,6 +13,7 @@ import { FileButton } from '../parts/FileButton'
 import { isFifo, QueuePicker } from '../parts/QueuePicker'
 import { Loading } from '../parts/states'
 import { ask, useField } from '../state/unsaved'
+import { isSame } from '../text/changes'
 import { sendCommand } from '../text/command'
 import { formatDuration } from '../text/duration'
 import { formatInteger } from '../text/format'
@@ -89,9 +90,19 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
     if (draft.body === shown) go()
     else ask(go)
   }
-  function choose(file: File) {
-    setFile(file)
-    setIsLoad(!createsQueue && /\.(jsonl|ndjson)$/i.test(file.name))
+  // A file replaces the body and its copies. Loading its messages replaces the other fields too.
+  function choose(file: File, loads = !createsQueue && /\.(jsonl|ndjson)$/i.test(file.name)) {
+    const initial = props.draft ?? EMPTY
+    const kept = loads ? initial : { ...draft, body: initial.body }
+    function go() {
+      setDraft(kept)
+      setCopies('1')
+      if (loads) setDelay(undefined)
+      setFile(file)
+      setIsLoad(loads)
+    }
+    if (isSame(draft, kept) && copies === '1' && !(loads && delay !== undefined)) go()
+    else ask(go)
   }
   async function deliver(signal: AbortSignal) {
     if (createsQueue && created !== to) {
@@ -177,7 +188,7 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
             !replaces && <FileButton text="Choose a file" set={choose} />
           )}
           {!replaces && !createsQueue && !props.draft && (
-            <button type="button" class="link" onClick={() => setIsLoad(true)}>
+            <button type="button" class="link" onClick={() => (file ? choose(file, true) : setIsLoad(true))}>
               Load saved messages
             </button>
           )}
@@ -257,7 +268,7 @@ export function Send({ replaces, payload, createsQueue, ...props }: Props) {
         to={to}
         setTo={setTo}
         file={file}
-        setFile={setFile}
+        setFile={file => choose(file, true)}
         back={() => setIsLoad(false)}
       />
     </>

@@ -116,12 +116,10 @@ function SignInDialog({ hint }: { hint?: string }) {
 /** Tells a user with limited permissions how to get more, because the console hides forbidden actions. */
 function LimitedAccess() {
   const can = useStore(status)?.can
-  if (!can) return null
-  const changes = [can.edit, can.send, can.create, can.configure, can.pause, can.purge, can.delete]
-  if (can.bodies && changes.every(Boolean)) return null
+  if (!can?.hint) return null
   return (
     <button class="plain soft not-phone" onClick={() => dialog.set(<SignInDialog hint={can.hint} />)}>
-      {changes.some(Boolean) ? 'Limited access' : 'Read-only'}
+      Limited access
     </button>
   )
 }

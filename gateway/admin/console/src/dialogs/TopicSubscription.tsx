@@ -13,7 +13,10 @@ import { useEdit } from './useEdit'
 const KINDS = { queue: 'Queue', arn: 'Queue ARN', url: 'URL', function: 'Function' }
 type Kind = keyof typeof KINDS
 
+const SCOPES = { MessageAttributes: 'Message attributes', MessageBody: 'Message body' }
+
 const LABELS = {
+  ...SCOPES,
   raw: 'Raw message delivery',
   filter: 'Filter policy',
   filterScope: 'Filter policy scope',
@@ -127,10 +130,7 @@ export function TopicSubscriptionDialog({
         <Field label="Filter policy scope" hint="FilterPolicyScope">
           <Select
             value={form.filterScope}
-            options={[
-              ['MessageAttributes', 'Message attributes'],
-              ['MessageBody', 'Message body'],
-            ]}
+            options={Object.entries(SCOPES) as [keyof typeof SCOPES, string][]}
             set={filterScope => edit({ filterScope })}
           />
         </Field>

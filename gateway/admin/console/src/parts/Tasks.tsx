@@ -46,7 +46,6 @@ export function Tasks({ queue, version }: { queue?: string; version: unknown }) 
         <TaskLine
           key={task.id}
           task={task}
-          mayStop={data!.can.edit}
           dismiss={() => hiddenTasks.set([...dismissed, task.id].slice(-MAX_HIDDEN).join(' '))}
         />
       ))}
@@ -57,7 +56,7 @@ export function Tasks({ queue, version }: { queue?: string; version: unknown }) 
 export const stoppedText = ({ moved, source }: Task) =>
   `Stopped after ${pluralize(moved, 'message')}. The rest remain in ${source}.`
 
-function TaskLine({ task, mayStop, dismiss }: { task: Task; mayStop: boolean; dismiss(): void }) {
+function TaskLine({ task, dismiss }: { task: Task; dismiss(): void }) {
   const { run, error } = useAction()
   const running = isRunning(task)
   const cancel = action('post', '/api/tasks/{task}/cancel', { task: task.id, resourceId: task.id })
@@ -89,7 +88,7 @@ function TaskLine({ task, mayStop, dismiss }: { task: Task; mayStop: boolean; di
           </span>
         )}
         {task.leftOut?.map(({ count, text }) => `${formatInteger(count)} skipped: ${text}. `)}
-        {(mayStop || !running) && (
+        {(task.canStop || !running) && (
           <button key={running} class="link" onClick={running ? stop : dismiss}>
             {running ? 'Stop' : 'Hide'}
           </button>

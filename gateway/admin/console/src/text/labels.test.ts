@@ -16,6 +16,9 @@ test('a text names the fields of the form', () => {
     'delaySeconds must be from 0 to 900.': '“Delivery delay” must be from 0\u00a0s to 15\u00a0min.',
     'BatchSize must be from 1 to 100.': '“Batch size” must be from 1 to 100.',
     'For must be at most 1 hour for a sum.': '“Period” must be at most 1 hour for a sum.',
+    'Invalid value in the field for: expected an integer.': 'Invalid value in “Period”: expected an integer.',
+    'Invalid parameter: Attributes Reason: BatchSize.': 'Invalid parameter: “Batch size”.',
+    'It requires an above threshold of at most 14 days.': 'It requires a threshold of at most 14 days.',
     'The tag queues:max-delay is too long.': '“Extended maximum delay” is too long.',
     'Give one with --upstream-region (in a file, as "region").': 'Give one with “Region”.',
   }

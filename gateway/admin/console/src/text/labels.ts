@@ -11,7 +11,7 @@ const TOKEN = /"[^"]*"|[\w:.-]*\w/g
 const UNMISTAKABLE = /^--|[a-z][A-Z]|:/
 /** An ordinary word, such as "for", is a field's name only at the start of a statement about that field. */
 const BEFORE_STATEMENT = /(^|[.:] |[Tt]he field )$/
-const STATEMENT = /^ (must|needs|has|can|cannot|was|is)\b/
+const STATEMENT = /^( (must|needs|has|can|cannot|was|is)|: expected)\b/
 
 /** Replaces the names of fields in a text from the server with their labels. */
 export function withLabels(text: string, labels: Labels = {}) {
@@ -19,7 +19,8 @@ export function withLabels(text: string, labels: Labels = {}) {
     Object.entries(labels).find(([key]) => key.toLowerCase() === name.toLowerCase())
 
   return text
-    .replace(/ \(in a file, [^)]*\)/g, '')
+    .replace(/ \(in a file, [^)]*\)| Attributes Reason:/g, '')
+    .replace('an above threshold', 'a threshold')
     .replace(/(\w+Seconds) must be from (\d+) to (\d+)/g, (all, name, min, max) =>
       labelOf(name) ? `${name} must be from ${formatPeriod(+min)} to ${formatPeriod(+max)}` : all,
     )

@@ -37,6 +37,7 @@ export function FirstRun({ server }: { server: Schema['Server'] }) {
       <p class="soft above-2">
         Point any AWS SDK at this server, using {server.keys ? 'one of your access keys' : 'any credentials'}.
         Your queues will appear on this page.
+        {!can.operate && ' Replace jobs with a queue name that your key may use.'}
       </p>
       {elsewhere.slice(0, SHOWN).map(({ region, account, queues }) => (
         <p class="note above-2">
@@ -61,7 +62,11 @@ export function FirstRun({ server }: { server: Schema['Server'] }) {
           {can.send && (
             <button
               data-key="s"
-              onClick={() => dialog.set(<Send createsQueue to="jobs" draft={{ body: 'resize image 17' }} />)}
+              onClick={() =>
+                dialog.set(
+                  <Send createsQueue to={can.operate ? 'jobs' : ''} draft={{ body: 'resize image 17' }} />,
+                )
+              }
             >
               Send message
             </button>

@@ -72,6 +72,7 @@ function Row({ topic: shown, subscription }: { topic: Topic; subscription: Subsc
   const { name: topic, resourceId, can } = shown
   const { id, protocol, notice, counts } = subscription
   const ownsConfiguration = useOwnsConfiguration()
+  const canEdit = ownsConfiguration && subscription.canEdit
   const isURL = protocol.startsWith('http')
   const label = isURL ? subscription.endpoint : subscriberLabel(subscription)
   const link = subscriberHref(subscription)
@@ -79,7 +80,7 @@ function Row({ topic: shown, subscription }: { topic: Topic; subscription: Subsc
   const dismiss = () => run(() => dismissNotice(topic, resourceId, id))
   // A button replaces the command that the notice advises.
   const [problem = '', command] = notice?.text.split(' To allow it, run "queues topic subscribe ') ?? []
-  const mayAllow = !!command && ownsConfiguration && can.subscribe
+  const mayAllow = !!command && canEdit
 
   return (
     <tbody>
@@ -113,7 +114,7 @@ function Row({ topic: shown, subscription }: { topic: Topic; subscription: Subsc
         <td colSpan={6}>
           <div class="notice">
             <Settings subscription={subscription} />
-            {ownsConfiguration && can.subscribe && (
+            {canEdit && (
               <button
                 class="link soft"
                 aria-label={`Edit the subscription of ${label}`}

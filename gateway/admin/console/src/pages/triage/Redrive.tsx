@@ -106,11 +106,15 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
   const trialRun = useDryRun(queue, isFifo(name) && n > 0 ? { ...request, first: true } : undefined)
   const noTrial = !trial.isOpen && !wasDeleted && trialRun.error
 
+  // A deletion does not use the form's input, so only a redrive clears it.
+  function deselect() {
+    trial.forget()
+    onDone()
+  }
   function finish() {
     setForm()
     setInput('tried', undefined)
-    trial.forget()
-    onDone()
+    deselect()
   }
 
   // Only messages that the dry run saw are affected. Later arrivals stay.
@@ -217,7 +221,7 @@ export function Redrive({ queue, chosen, sample, onCount, onDone }: Props) {
         )}
         <button
           class="destroy push"
-          onClick={() => dialog.set(<DeleteSelected queue={queue} chosen={chosen} onDone={finish} />)}
+          onClick={() => dialog.set(<DeleteSelected queue={queue} chosen={chosen} onDone={deselect} />)}
         >
           Delete
         </button>
