@@ -77,6 +77,11 @@ func (p *planner) revoke(r *resource, key, value string) (ending []string) {
 		p.withdraw(r, gone)
 	}
 
+	// A statement that cannot be written may be the new version of a removed statement.
+	awaitsWrite := key == keyPolicy && slices.ContainsFunc(piecesOf(r.name, key, r.contestedValue(key)), func(piece string) bool {
+		return !slices.Contains(piecesOf(r.name, key, value), piece)
+	})
+
 	for _, piece := range piecesOf(r.name, key, value) {
 		if len(removed.of(key, piece)) == 0 {
 			continue
@@ -86,7 +91,7 @@ func (p *planner) revoke(r *resource, key, value string) (ending []string) {
 		others := all.where(func(d declaration) bool { return !p.mayBeOwn(d.origin) || p.isOfOtherRun(record, d.origin) })
 		if len(others) > 0 {
 			p.leaveToOthers(r, key, removed.of(key, piece), others)
-		} else if p.mayEnd(r, key, all) {
+		} else if !awaitsWrite && p.mayEnd(r, key, all) {
 			ending = append(ending, piece)
 		}
 	}

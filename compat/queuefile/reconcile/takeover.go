@@ -7,8 +7,8 @@ import (
 )
 
 // guardTakeovers states a loss for each difference that would end or change access of another file, and returns the
-// differences to resolve. A [Watcher] has nobody to ask, so it deletes such a setting from declared, and
-// only ends what the file has removed from it.
+// differences to resolve. A [Watcher] has nobody to ask, so it deletes such a setting from declared and does
+// not write it. The file's declarations still follow the file.
 func (p *planner) guardTakeovers(r *resource, diffs []Difference, current, declared settings) []Difference {
 	if p.request.manualChanges == revertAll {
 		return diffs
@@ -35,8 +35,23 @@ func (p *planner) guardTakeovers(r *resource, diffs []Difference, current, decla
 			r.heldBack = append(r.heldBack, d.Setting)
 		}
 		r.contested = append(r.contested, d)
+		p.declareContested(r, d.Setting)
+		if d.Setting == keyPolicy {
+			p.declareContested(r, keyDeny)
+		}
 		return true
 	})
+}
+
+// declareContested adds the declarations of a setting that is not written, so that no other file ends what this file
+// declares too. [planner.revoke] withdraws the others.
+func (p *planner) declareContested(r *resource, key string) {
+	stored := p.records[r.id].Access.where(func(d declaration) bool { return d.Key == key })
+	for _, piece := range piecesOf(r.name, key, r.contestedValue(key)) {
+		if d := p.declarationOf(r, key, piece, stored); !slices.Contains(stored, d) {
+			r.declares = append(r.declares, d)
+		}
+	}
 }
 
 // contestedValue returns the file's value of a setting that [planner.guardTakeovers] has left alone, or "".

@@ -5,13 +5,15 @@ import (
 	"testing"
 )
 
-// withGuards gives the queue a and the topic t an Allow and a Deny statement, and withPartner only the Allow statement.
+// withGuards gives the queue a and the topic t an Allow and a Deny statement, withPartner only the Allow statement, and
+// onlyGuards only the Deny statement.
 var (
 	withPartner = "queues: {a: {policy: {Statement: [" + partnerMayReceive + "]}}}\ntopics: {t: {policy: {Statement: [" + partnerMayJoin + "]}}}"
 	withGuards  = strings.NewReplacer(
 		partnerMayReceive, partnerMayReceive+", "+nobodyMayPurge,
 		partnerMayJoin, partnerMayJoin+", "+strings.Replace(nobodyMayPurge, "sqs:PurgeQueue", "sns:DeleteTopic", 1),
 	).Replace(withPartner)
+	onlyGuards = strings.NewReplacer(partnerMayReceive+", ", "", partnerMayJoin+", ", "").Replace(withGuards)
 
 	guardedAccess = []string{"a: partner", "a: guard", "t: partner", "t: guard"}
 )
@@ -49,14 +51,13 @@ func TestWatcherKeepsAnotherOwnersDeny(t *testing.T) {
 func TestDenyIsPrunedOnlyByItsLastOwner(t *testing.T) {
 	t.Parallel()
 	s := newServerWithPush(t)
-	onlyGuard := "queues: {a: {policy: {Statement: [" + nobodyMayPurge + "]}}}\ntopics: {t: }"
-	s.apply(shopOwner + onlyGuard)
-	s.apply(billingOwner + onlyGuard)
+	s.apply(shopOwner + onlyGuards)
+	s.apply(billingOwner + onlyGuards)
 
 	s.wantKept(Request{Text: billingOwner + withoutPolicies, Prune: true}, 0)
-	s.wantAccess("a: guard")
+	s.wantAccess("a: guard", "t: guard")
 
-	s.apply(shopOwner + onlyGuard)
+	s.apply(shopOwner + onlyGuards)
 	s.wantKept(Request{Text: shopOwner + withoutPolicies, Prune: true}, 0)
 	s.wantAccess()
 }
@@ -71,18 +72,41 @@ func TestDenyThatNoFileDeclaresCanBeReplaced(t *testing.T) {
 	s.want(file(billingOwner+withPartner), "update a Policy, update topic t Policy")
 }
 
-func TestWatcherEndsItsOwnStatementOfAContestedPolicy(t *testing.T) {
+func TestWatcherEndsARemovedStatementOfAContestedPolicyButKeepsAnEditedStatement(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		text string
+		want []string
+	}{
+		"Removed": {text: strings.ReplaceAll(onlyGuards, "guard", "own"), want: []string{"a: guard", "t: guard"}},
+		"Edited":  {text: strings.ReplaceAll(withPartner, "partner", "other"), want: guardedAccess},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newServerWithPush(t)
+			s.apply(billingOwner + onlyGuards)
+			f := s.watch(shopOwner + withGuards)
+
+			f.text = shopOwner + tc.text
+			f.wantRefusal("that the owner billing declared")
+
+			s.wantAccess(tc.want...)
+		})
+	}
+}
+
+func TestContestedPolicyStillDeclaresItsStatements(t *testing.T) {
 	t.Parallel()
 	s := newServerWithPush(t)
-	onlyGuards := strings.NewReplacer(partnerMayReceive+", ", "", partnerMayJoin+", ", "").Replace(withGuards)
-	s.apply(billingOwner + onlyGuards)
-	f := s.watch(shopOwner + withGuards)
-	s.wantAccess(guardedAccess...)
+	f := s.watch(shopOwner + withoutPolicies)
+	s.apply(billingOwner + withGuards)
 
-	f.text = shopOwner + strings.ReplaceAll(withPartner, "partner", "other")
+	f.text = shopOwner + onlyGuards
 	f.wantRefusal("that the owner billing declared")
 
-	s.wantAccess("a: guard", "t: guard")
+	s.want(file(billingOwner+withPartner), "refused", "a: the file would replace the Policy that the owner shop", "t: the file would replace")
+	s.wantKept(file(billingOwner+onlyGuards), 0)
+	f.advance(settleTime)
 }
 
 func TestOwnersThatBothChangeASharedSettingDoNotBlockEachOther(t *testing.T) {

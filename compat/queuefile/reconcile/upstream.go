@@ -59,7 +59,7 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 	want = jsonOf(declared.Address)
 	if have == nil && p.records[s.id].Settings[keyUpstream] != want {
 		// Other failures are accepted, because a server must start with its file while AWS is down.
-		remote, err := p.describeUpstream(ctx, declared.Address)
+		remote, err := p.Upstreams.DescribeAddress(ctx, p.caller.Who, declared.Address)
 		if errors.Is(err, upstream.ErrMissing) {
 			p.reject(s.resource, "its upstream does not exist, or the server's AWS credentials cannot see it: check the URL and the profile")
 		}
@@ -96,17 +96,6 @@ func (p *planner) planUpstream(ctx context.Context, s *queueStep, have *upstream
 		p.note(s.resource, "%s", upstream.PolicyWarning)
 	}
 	return want, p.rejectIfInvalid(s.resource, p.Upstreams.CheckAddress(s.Name, declared.Address))
-}
-
-// describeUpstream reads a new upstream. After one timeout it reads no more, because other applies wait for this plan.
-func (p *planner) describeUpstream(ctx context.Context, address upstream.Address) (*upstream.Description, error) {
-	if p.hasUpstreamTimedOut {
-		return nil, context.DeadlineExceeded
-	}
-
-	remote, err := p.Upstreams.DescribeAddress(ctx, p.caller.Who, address)
-	p.hasUpstreamTimedOut = errors.Is(err, context.DeadlineExceeded)
-	return remote, err
 }
 
 // planUpstreamSettings chooses the settings that a queue takes from a new upstream. remote is nil if that cannot be read.

@@ -1,9 +1,7 @@
 package reconcile
 
 import (
-	"context"
 	"fmt"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,25 +34,6 @@ func startedInOutage(t *testing.T, attributes string) (server, *upstreamtest.Ser
 	}
 	s.want(file(attributes), "create a")
 	return s, aws, file
-}
-
-func TestPlanReadsNoMoreUpstreamsAfterATimeout(t *testing.T) {
-	s, aws := withUpstreams(t)
-	first := aws.Create("a", func(*engine.Settings) {})
-	second := aws.Create("b", func(*engine.Settings) {})
-	var reads atomic.Int32
-	aws.SetHook(func(upstream.Action, bool) error {
-		reads.Add(1)
-		return context.DeadlineExceeded
-	})
-
-	s.previewing().want(file(fmt.Sprintf("queues: {a: {upstream: {url: %q}}}", first.URL)), "create a", "has not been read yet")
-	readsOfOne := reads.Swap(0)
-	s.previewing().want(file(fmt.Sprintf("queues: {a: {upstream: {url: %q}}, b: {upstream: {url: %q}}}", first.URL, second.URL)), "create a, create b")
-
-	if got := reads.Load(); got != readsOfOne {
-		t.Errorf("the plan of two upstreams made %d calls, want %d as for one upstream", got, readsOfOne)
-	}
 }
 
 // wantAttributesOfA checks attributes of the queue "a", given as names and values.
