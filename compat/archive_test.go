@@ -99,13 +99,14 @@ func TestSizeTagNeitherDropsNorExposesStoredMessages(t *testing.T) {
 	e.wantError(sqs.TagQueue, shrink, "InvalidParameterValue",
 		`The archive archive holds more than 1MiB, so its oldest messages would be dropped at once. `+
 			`Keep the tag queues:archive-size at 2MiB, or run "queues update archive --tag queues:archive-size=1MiB --force".`)
-	e.wantError(sqs.UntagQueue, untag, "InvalidParameterValue",
-		`The archive archive holds messages. Once it is no archive, a Deny on the queues that they came from no longer protects them. `+
-			`Keep the tag queues:archive-size at 2MiB, or run "queues update archive --untag queues:archive-size --force".`)
 
 	e.run(sqs.PurgeQueue, &sqs.PurgeQueueInput{QueueURL: archive})
 	e.run(sqs.TagQueue, shrink)
-	e.run(sqs.UntagQueue, untag)
+
+	// A message can reach an empty archive at any moment.
+	e.wantError(sqs.UntagQueue, untag, "InvalidParameterValue",
+		`Once archive is no archive, a Deny on the queues that its messages came from no longer protects them. `+
+			`Keep the tag queues:archive-size at 1MiB, or run "queues update archive --untag queues:archive-size --force".`)
 }
 
 func TestArchiveTagsThatCannotWorkAreRejected(t *testing.T) {

@@ -99,9 +99,13 @@ func (g Grant) CheckArchiveChange(ctx context.Context, before, after *Queue) err
 // ArchiveLoss returns a sentence that says how changing an existing queue's [TagArchiveSize] would drop or expose its
 // stored messages, or "". It checks no permissions.
 func (e *Engine) ArchiveLoss(ctx context.Context, before, after *Queue) (string, error) {
+	// An empty archive is no exception, because a delete can commit before the change does.
+	if before.IsArchive() && !after.IsArchive() && e.HasAuthorizer() {
+		return fmt.Sprintf("Once %s is no archive, a Deny on the queues that its messages came from no longer protects them.", before.Name.Name), nil
+	}
+
 	mayDrop := after.IsArchive() && (!before.IsArchive() || after.ArchiveSize() < before.ArchiveSize())
-	mayExpose := before.IsArchive() && !after.IsArchive() && e.HasAuthorizer()
-	if !mayDrop && !mayExpose {
+	if !mayDrop {
 		return "", nil
 	}
 
@@ -113,8 +117,6 @@ func (e *Engine) ArchiveLoss(ctx context.Context, before, after *Queue) (string,
 	switch stored, name := &stats.Queues[0], before.Name.Name; {
 	case stored.Messages() == 0:
 		return "", nil
-	case mayExpose:
-		return fmt.Sprintf("The archive %s holds messages. Once it is no archive, a Deny on the queues that they came from no longer protects them.", name), nil
 	case !before.IsArchive():
 		return fmt.Sprintf("The queue %s holds messages, which an archive would drop when it fills up.", name), nil
 	case stored.Bytes > after.ArchiveSize():

@@ -9,7 +9,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -394,17 +393,6 @@ func (q *Queue) protections(sources []*Queue) (all []protection) {
 		add(sourceWith(QueueName{Namespace: q.Name.Namespace, Name: former.Name}, document, former.Tags), former.Left)
 	}
 	return all
-}
-
-// ProtectsNewMessagesOf reports whether a source's message that arrives in the archive now is protected like the source's
-// earlier messages. It is not if the source has left the archive, or has lost a policy or tags that still protect those.
-func (q *Queue) ProtectsNewMessagesOf(source *Queue) bool {
-	hasEnded := func(p protection) bool {
-		document := p.source.Extra[ExtraPolicy]
-		lostDeny := strings.Contains(document, "Deny") && document != source.Extra[ExtraPolicy]
-		return p.source.Name == source.Name && (lostDeny || !maps.Equal(p.source.Tags, source.Tags))
-	}
-	return source.ArchiveName() == q.Name && !slices.ContainsFunc(q.protections([]*Queue{source}), hasEnded)
 }
 
 // WithArchives adds the current and former archives to queues of one namespace. It checks no permissions.

@@ -152,7 +152,7 @@ func newBusyNode(t *testing.T) *busyNode {
 	n.create("dead")
 	n.create("other")
 	n.create("former", archiveOfSize("1MiB"))
-	n.create("archive", archiveOfSize("1MiB"))
+	n.create("archive", archiveOfSize("2MiB"))
 	n.create("q", redriveTo("dead", 5), withTag(engine.TagArchive, "former"))
 	n.check(n.update("q", withTag(engine.TagArchive, "archive")))
 	n.send("q", "a", "b")
@@ -187,7 +187,7 @@ var operations = map[string]func(*busyNode) error{
 	"CreateArchive":     creating("new", archiveOfSize("1MiB")),
 	"SetRedrive":        updating("other", redriveTo("dead", 1)),
 	"BecomeArchive":     updating("other", archiveOfSize("1MiB")),
-	"EndArchive":        updating("archive", archiveOfSize("")),
+	"ShrinkArchive":     updating("archive", archiveOfSize("1MiB")),
 	"ReadArchive":       on("former", engine.ActionPeek, func(*busyNode, engine.Grant) error { return nil }),
 	"ArchivedQueues":    on("former", engine.ActionListSources, func(n *busyNode, g engine.Grant) error { return errorOf(g.ArchivedQueues(n.ctx)) }),
 	"DeleteUnused":      on("other", engine.ActionDelete, func(n *busyNode, g engine.Grant) error { return errorOf(g.DeleteUnused(n.ctx)) }),
@@ -198,6 +198,9 @@ var operations = map[string]func(*busyNode) error{
 	"Stats":             on("q", engine.ActionInspect, func(n *busyNode, g engine.Grant) error { return errorOf(g.Stats(n.ctx)) }),
 	"TotalCounts":       on("q", engine.ActionInspect, func(n *busyNode, g engine.Grant) error { return errorOf(g.TotalCounts(n.ctx)) }),
 	"Release":           on("q", engine.ActionReceive, func(n *busyNode, g engine.Grant) error { return g.Release(n.ctx, n.received) }),
+	"EndArchive": on("archive", engine.ActionTag, func(n *busyNode, g engine.Grant) error {
+		return n.updateBy(g.ArchivingStored(), archiveOfSize(""))
+	}),
 	"Send": on("q", engine.ActionSend, func(n *busyNode, g engine.Grant) error {
 		return errorOf(g.Send(n.ctx, messagesFor("q", "c")))
 	}),

@@ -45,7 +45,7 @@ func TestArchiveSizeThatDropsOrExposesMessagesIsALoss(t *testing.T) {
 	f.create("plain")
 	f.create("kept", archiveSize("4MiB"))
 	wantEffects(t, f.edit("plain", archiveSize("1MiB")), "archive-size")
-	wantEffects(t, f.edit("kept", archiveSize("")), "")
+	wantEffects(t, f.edit("kept", archiveSize("")), "archive-exposes!!")
 
 	f.send("plain", "m")
 	large := strings.Repeat("x", 400<<10)
@@ -69,7 +69,7 @@ func TestEndOfAnArchiveNamesItsVisibleQueues(t *testing.T) {
 	f.create("secret", archivedIn("kept"))
 	f.hide("secret")
 
-	wantEffects(t, f.edit("kept", archiveSize("")), "archived:orders!")
+	wantEffects(t, f.edit("kept", archiveSize("")), "archive-exposes!! archived:orders!")
 	wantEffects(t, f.edit("kept"), "")
 
 	f.create("plain")

@@ -169,3 +169,18 @@ func TestReplayOverAStorageLimitNeedsAConfirmation(t *testing.T) {
 	p.click("button", "Redrive")
 	p.see("Redrove 1 message to jobs")
 }
+
+func TestLoadIntoAnArchiveNeedsAConfirmation(t *testing.T) {
+	s := start(t, t.TempDir())
+	s.admin("POST", "/queues", `{"name":"jobs","tags":{"queues:archive":"kept"},"createArchive":true}`, new(any))
+	p := open(t, s.console, "/q/jobs?send=jobs")
+	p.chooseFile("erased.jsonl", `{"queue":"kept","deadLetterSourceName":"jobs","body":"erased"}`+"\n")
+	p.click("checkbox", "Return each message.*")
+
+	p.click("button", "Load")
+	p.see("Nothing was sent. Line 1: The queue kept is an archive")
+
+	p.click("checkbox", "Load messages into an archive")
+	p.click("button", "Load")
+	s.awaitCount("kept", 1)
+}

@@ -35,6 +35,7 @@ type sendCommand struct {
 	From      *string           `placeholder:"FILE" help:"Send the messages in a file written by --save, \"queues receive\", an export, \"aws sqs receive-message\" or Lambda. Use - for standard input."`
 	Skip      uint              `placeholder:"N" help:"With --from, leave out the first N messages, to continue after a failure."`
 	Merge     bool              `help:"With --from, send all messages to this queue, even if the file names other queues."`
+	Force     bool              `help:"With --from, also load messages into an archive."`
 	Lines     bool              `xor:"dedup,binary" help:"Send each non-empty line of standard input as a separate message."`
 	Binary    bool              `xor:"binary" help:"Allow a body that is not UTF-8 text. Bodies over 1 MiB can always be binary."`
 	Attribute map[string]string `short:"a" aliases:"attr" mapsep:"none" placeholder:"NAME=VALUE" help:"Message attribute of type String. Can be repeated."`
@@ -77,8 +78,8 @@ func (c *sendCommand) AfterApply() error {
 	switch {
 	case c.From != nil && describesMessage:
 		return errors.New("--from reads complete messages, so it cannot be combined with a body, --lines, --binary, --attribute, --delay or --dedup")
-	case c.From == nil && (c.Skip > 0 || c.Merge || c.Name == apitypes.OwnQueues):
-		return errors.New("--skip, --merge and the queue '*' require --from")
+	case c.From == nil && (c.Skip > 0 || c.Merge || c.Force || c.Name == apitypes.OwnQueues):
+		return errors.New("--skip, --merge, --force and the queue '*' require --from")
 	case c.Name != apitypes.OwnQueues && strings.Contains(c.Name, "*"):
 		return errors.New("send accepts no pattern except '*', which returns each message of --from to the queue that the file names")
 	}

@@ -124,6 +124,9 @@ func (p *loadPass) query() url.Values {
 		"skip":      {strconv.Itoa(p.next() - p.doneBefore)},
 		"firstLine": {strconv.Itoa(p.firstLine)},
 	}
+	if p.command.Force {
+		query.Set("force", "true")
+	}
 	if p.dryRun {
 		query.Set("dryRun", "true")
 	}
@@ -204,6 +207,8 @@ func withFlagAdvice(err error) error {
 	switch {
 	case ok && e.Code == "other_queue":
 		return errorOfLines(e.Text, "pass '*' in place of the queue's name to return each message, or --merge to send them all to this queue")
+	case ok && e.Code == "into_archive":
+		return errorOfLines(e.Text, "to accept that, add --force")
 	case ok && e.Code == "missing_group_id":
 		return errorOfLines(e.Text, "pass --group to give such messages a group")
 	}

@@ -53,68 +53,33 @@ func TestMessageThatIsLoadedIntoAnArchiveKeepsItsSource(t *testing.T) {
 	e := withProtectedArchive(t)
 	saved := e.get("/api/messages.jsonl?queues=*&archives=true").Body.String()
 
-	e.as("sqs:SendMessage@kept").do("POST", "/api/load?queue=*", saved).wantError(403, "access_denied")
-	e.do("POST", "/api/load?queue=*", saved).wantStatus(200).wantFields("queues.kept", 1)
+	e.as("sqs:SendMessage@kept").do("POST", "/api/load?queue=*&force=true", saved).wantError(403, "access_denied")
+	e.do("POST", "/api/load?queue=*&force=true", saved).wantStatus(200).wantFields("queues.kept", 1)
 
 	e.do("POST", "/api/queues/kept/redrive", `{"sequences":["2"]}`).wantStatus(200).wantFields("count", 1)
 	e.get("/api/queues/q/messages/2/body").wantText("secret")
-
-	e.do("PATCH", "/api/queues/q", `{"tags":{"queues:archive":null}}`).wantStatus(200)
-	e.do("POST", "/api/load?queue=*", saved).wantError(400, "invalid_file").wantText("would not protect")
 }
 
-func TestLoadIntoAnArchiveDoesNotEndTheDenyOfARecreatedSource(t *testing.T) {
-	t.Parallel()
-	e := withProtectedArchive(t)
-	saved := e.get("/api/messages.jsonl?queues=*&archives=true").Body.String()
-
-	e.deny("/api/queues/q", "sqs:PurgeQueue")
-	e.must(e.open("q", engine.ActionDelete).Delete(t.Context()))
-	e.advance(2 * time.Minute)
-	e.do("POST", "/api/queues", `{"name":"q","tags":{"queues:archive":"kept"}}`).wantStatus(201)
-
-	e.do("POST", "/api/load?queue=*", saved).wantError(400, "invalid_file").wantText("would not protect")
-
-	// Follow the error's advice.
-	e.deny("/api/queues/q", "sqs:PurgeQueue")
-	e.do("POST", "/api/load?queue=*", saved).wantStatus(200).wantFields("queues.kept", 1)
-
-	e.do("POST", "/api/queues/kept/redrive", `{"sequences":["2"]}`).wantStatus(200).wantFields("count", 1)
-	e.get("/api/queues/q/messages/1/body").wantText("secret")
-}
-
-func TestLoadIntoAnArchiveNeedsTheTagsThatItsSourceHad(t *testing.T) {
-	t.Parallel()
-	e := withProtectedArchive(t)
-	saved := e.get("/api/messages.jsonl?queues=*&archives=true").Body.String()
-
-	e.do("PATCH", "/api/queues/q", `{"tags":{"class":"secret"}}`).wantStatus(200)
-	e.must(e.open("q", engine.ActionDelete).Delete(t.Context()))
-	e.advance(2 * time.Minute)
-	e.do("POST", "/api/queues", `{"name":"q","tags":{"queues:archive":"kept"}}`).wantStatus(201)
-
-	e.do("POST", "/api/load?queue=*", saved).wantError(400, "invalid_file").wantText("would not protect")
-
-	e.do("PATCH", "/api/queues/q", `{"tags":{"class":"secret"}}`).wantStatus(200)
-	e.do("POST", "/api/load?queue=*", saved).wantStatus(200).wantFields("queues.kept", 1)
-}
-
-func TestArchiveRefusesTheFileOfAnOrdinaryQueue(t *testing.T) {
+func TestEveryLoadIntoAnArchiveNeedsForce(t *testing.T) {
 	t.Parallel()
 	e := withArchive(t)
 	e.send("q", "waiting")
-	saved := e.get("/api/queues/q/messages.jsonl").Body.String()
+	ofQueue := e.get("/api/queues/q/messages.jsonl").Body.String()
+	ofArchive := e.get("/api/queues/kept/messages.jsonl").Body.String()
+	ofErasure := e.get("/api/messages.jsonl?queues=kept*&archives=true").Body.String()
 
-	e.do("POST", "/api/load?queue=kept", saved).wantError(400, "invalid_file").wantText("could push older messages out")
+	e.do("POST", "/api/load?queue=kept", ofQueue).wantError(400, "into_archive")
+	e.do("POST", "/api/load?queue=kept", ofArchive).wantError(400, "into_archive")
+	e.do("POST", "/api/load?queue=*&dryRun=true", ofErasure).wantError(400, "into_archive")
 
-	e.do("POST", "/api/load?queue=kept", e.get("/api/queues/kept/messages.jsonl").Body.String()).wantStatus(200).wantFields("queues.kept", 30)
+	e.do("POST", "/api/load?queue=kept&force=true", ofQueue).wantStatus(200).wantFields("queues.kept", 1)
 }
 
 func TestArchivedMessagesOfAPatternLoadIntoTheirSourceUnlessErased(t *testing.T) {
 	t.Parallel()
 	e := withArchive(t)
 	e.send("kept", "without a source")
-	const load = "/api/load?queue=*&dryRun=true"
+	const load = "/api/load?queue=*&dryRun=true&force=true"
 
 	saved := e.get("/api/messages.jsonl?queues=*")
 	e.do("POST", load, saved.Body.String()).wantStatus(200).wantFields("queues.q", 30, "queues.kept", 1)

@@ -264,29 +264,21 @@ func (l *load) enqueue(m *saved.Message) (err error) {
 	return nil
 }
 
-// archivedFrom returns the source of a message that returns to an archive. The caller must be allowed to send to that
-// source, because a replay will. A message without a source must name the archive.
+// archivedFrom checks that the caller wants to load a message into an archive, and returns the message's source, if any.
+// The caller must be allowed to send to that source, because a replay will.
 func (l *load) archivedFrom(m *saved.Message) (*engine.QueueName, error) {
-	switch hasSource := compat.IsQueueName(m.Source); {
-	case !hasSource && m.Queue == l.grant.Name.Name:
+	if !l.r.flag("force") {
+		const text = "The queue %s is an archive. Loaded messages can push its oldest messages out, " +
+			"and a Deny that their source queues no longer have does not protect them."
+		return nil, jsonapi.Errorf(http.StatusBadRequest, "into_archive", text, l.grant.Name.Name)
+	}
+	if !compat.IsQueueName(m.Source) {
 		return nil, nil
-	case !hasSource:
-		return nil, invalidFile("The message names no source queue, and could push older messages out of the archive %s. "+
-			"Load the file into another queue.", l.grant.Name.Name)
 	}
 
 	name := l.r.named(m.Source)
-	source, err := l.r.api.engine.Open(l.r.ctx, l.r.who, engine.ActionSend, name)
-	if unlessQueueDeleted(err) != nil {
+	if _, err := l.r.api.engine.Open(l.r.ctx, l.r.who, engine.ActionSend, name); unlessQueueDeleted(err) != nil {
 		return nil, err
-	}
-
-	isProtected := err == nil && l.grant.ProtectsNewMessagesOf(source.Queue)
-	if !isProtected && l.r.api.engine.HasAuthorizer() {
-		return nil, invalidFile(`The queue %s has left the archive %s, or has lost its policy or tags, so its earlier Deny would not protect `+
-			`the message. Give that queue its archive, policy and tags again. `+
-			`To load the message anyway, replace its field "deadLetterSourceName" with "queue":%[2]q.`,
-			m.Source, l.grant.Name.Name)
 	}
 	return &name, nil
 }

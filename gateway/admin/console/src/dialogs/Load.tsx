@@ -27,6 +27,8 @@ export function Load({ isOpen, to, setTo, file, setFile, back }: Props) {
   const [toOwnQueues, setToOwnQueues] = useField(false)
   // It is undefined until the server has found a line of another queue.
   const [merge, setMerge] = useState<boolean>()
+  // It is undefined until the server has found a line for an archive.
+  const [force, setForce] = useState<boolean>()
   const [groupId, setGroupId] = useField('')
   // The count belongs to one file, and the Send dialog can choose another.
   const [skipped, setSkipped] = useField<{ file?: File; count: string }>({ count: '0' })
@@ -38,6 +40,7 @@ export function Load({ isOpen, to, setTo, file, setFile, back }: Props) {
   const options = {
     queue: toOwnQueues ? '*' : to,
     merge: !toOwnQueues && !!merge,
+    force,
     groupId: offersGroup ? groupId : undefined,
     skip: Number(skip),
   }
@@ -46,6 +49,7 @@ export function Load({ isOpen, to, setTo, file, setFile, back }: Props) {
   function choose(file: File) {
     setFile(file)
     setMerge(undefined)
+    setForce(undefined)
   }
   async function check(file: File, signal: AbortSignal) {
     const pass = new Pass(options, true)
@@ -55,6 +59,7 @@ export function Load({ isOpen, to, setTo, file, setFile, back }: Props) {
       if (signal.aborted) return pass
       const code = error instanceof ApiError && error.code
       if (code === 'other_queue') setMerge(false)
+      if (code === 'into_archive') setForce(false)
       const reason = code === 'outcome_unknown' ? 'The server did not respond.' : (error as Error).message
       throw new Error(`Nothing was sent. ${reason}`)
     }
@@ -122,6 +127,11 @@ export function Load({ isOpen, to, setTo, file, setFile, back }: Props) {
       {!toOwnQueues && merge !== undefined && (
         <Checkbox checked={merge} set={setMerge}>
           Merge the messages of other queues into this queue
+        </Checkbox>
+      )}
+      {force !== undefined && (
+        <Checkbox checked={force} set={setForce}>
+          Load messages into an archive
         </Checkbox>
       )}
       <div class="columns">

@@ -12,6 +12,7 @@ const WHOLE_OBJECTS = /^[^]*\}[ \t\r]*\n(?=\s*\{)/
 export interface LoadOptions {
   queue: string
   merge: boolean
+  force?: boolean
   groupId?: string
   skip: number
 }
