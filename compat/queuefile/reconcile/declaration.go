@@ -110,7 +110,8 @@ func (p *planner) declarationOf(r *resource, key, piece string, stored access) d
 
 	// A command leaves what a server has read, and adding a queue must not need a permission for all other resources.
 	wasRead := stored[i].Watched && !d.Watched
-	if wasRead || len(r.contested) > 0 || !r.mayConfigure() {
+	isInDispute := stored[i].Unnamed && len(r.contested) > 0
+	if wasRead || isInDispute || !r.mayConfigure() {
 		return stored[i]
 	}
 	return d

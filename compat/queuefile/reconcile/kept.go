@@ -18,7 +18,7 @@ type Kept struct {
 	ID string `json:"id,omitempty"`
 	// Unowned is true if a file without an owner declared it, so that it may belong to any file.
 	Unowned bool `json:"unowned,omitempty"`
-	// Waiting is true if an apply ends it once the topic's declared subscribers have confirmed.
+	// Waiting is true if an apply ends it once the topic's declared subscribers can get messages.
 	Waiting bool `json:"waiting,omitempty"`
 }
 

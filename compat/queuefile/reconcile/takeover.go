@@ -50,6 +50,7 @@ func (p *planner) declareContested(r *resource, key string) {
 	for _, piece := range piecesOf(r.name, key, r.contestedValue(key)) {
 		if d := p.declarationOf(r, key, piece, stored); !slices.Contains(stored, d) {
 			r.declares = append(r.declares, d)
+			r.withdraws = append(r.withdraws, stored.where(func(last declaration) bool { return last.Owner == d.Owner && last.covers(piece) })...)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package reconcile
 import (
 	"strings"
 	"testing"
+
+	"queues/engine"
 )
 
 // withGuards gives the queue a and the topic t an Allow and a Deny statement, withPartner only the Allow statement, and
@@ -130,5 +132,44 @@ func TestOwnersThatBothChangeASharedSettingDoNotBlockEachOther(t *testing.T) {
 			f.advance(settleTime)
 			s.previewing().want(file(shopOwner+texts.after), "none")
 		})
+	}
+}
+
+func TestWatcherWithAContestedPolicyEndsWhatACommandDeclaredFirst(t *testing.T) {
+	t.Parallel()
+	s := newServerWithPush(t)
+	withConsumer := strings.Replace(withPartner, "queues: {a: {", `queues: {a: {consumer: {url: "https://example.com/PATH"}, `, 1)
+	s.apply(shopOwner + withConsumer)
+	s.apply(billingOwner + withGuards)
+	f := s.watch(shopOwner + withoutPolicies)
+	f.text = shopOwner + withConsumer
+	f.wantRefusal("that the owner billing declared")
+
+	f.save(shopOwner + withoutPolicies)
+	f.advance(settleTime)
+	s.wantAccess(guardedAccess...)
+
+	s.wantKept(revoking(billingOwner+withoutPolicies), 0)
+	s.wantAccess("a: guard", "t: guard")
+}
+
+func TestRemovedSubscriberStaysWhileItsReplacementRejectsTheTopic(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	s.apply(billingOwner + onlyGuards)
+	f := s.watch(shopOwner + "queues: {old: }\ntopics: {u: {subscriptions: [{queue: old}]}}")
+	const allowsTopics = `{Effect: Allow, Principal: {Service: sns.amazonaws.com}, Action: "sqs:SendMessage", Resource: "*"}`
+
+	f.text = shopOwner + "queues: {old: , a: {policy: {Statement: [" + allowsTopics + "]}}}\ntopics: {u: {subscriptions: [{queue: a}]}}"
+	f.wantRefusal("their queues accept its messages")
+	if got := s.open(engine.ActionInspect, "u").Subscriptions(); len(got) != 2 {
+		t.Errorf("the topic has %d subscribers, want the old and the new queue", len(got))
+	}
+
+	s.wantKept(revoking(billingOwner+withoutPolicies), 0)
+	f.advance(settleTime)
+	s.wantAllowed("u", true)
+	if got := s.open(engine.ActionInspect, "u").Subscriptions(); len(got) != 1 || got[0].Queue != queueA {
+		t.Errorf("the topic has the subscribers %+v, want only the new queue", got)
 	}
 }
