@@ -269,7 +269,7 @@ func (l *load) enqueue(m *saved.Message) (err error) {
 func (l *load) archivedFrom(m *saved.Message) (*engine.QueueName, error) {
 	if !l.r.flag("force") {
 		const text = "The queue %s is an archive. Loaded messages can push its oldest messages out, " +
-			"and a Deny that their source queues no longer have does not protect them."
+			"and a Deny protects them only if their source queue still has it and still uses this archive."
 		return nil, jsonapi.Errorf(http.StatusBadRequest, "into_archive", text, l.grant.Name.Name)
 	}
 	if !compat.IsQueueName(m.Source) {
