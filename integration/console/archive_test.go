@@ -180,7 +180,11 @@ func TestLoadIntoAnArchiveNeedsAConfirmation(t *testing.T) {
 	p.click("button", "Load")
 	p.see("Nothing was sent. Line 1: The queue kept is an archive")
 
+	// The confirmation does not carry over to another file.
+	p.click("checkbox", "Load messages into an archive")
+	p.chooseFile("other.jsonl", `{"queue":"kept","body":"first"}`+"\n"+`{"queue":"kept","body":"second"}`+"\n")
+	p.click("button", "Load")
 	p.click("checkbox", "Load messages into an archive")
 	p.click("button", "Load")
-	s.awaitCount("kept", 1)
+	s.awaitCount("kept", 2)
 }

@@ -22,13 +22,22 @@ interface Props {
   back(): void
 }
 
+interface Boxes {
+  file?: File
+  queue?: string
+  merge?: boolean
+  force?: boolean
+}
+
 /** Sends the messages of a saved file. It checks the whole file first, so that a bad file changes nothing. */
 export function Load({ isOpen, to, setTo, file, setFile, back }: Props) {
   const [toOwnQueues, setToOwnQueues] = useField(false)
-  // It is undefined until the server has found a line of another queue.
-  const [merge, setMerge] = useState<boolean>()
-  // It is undefined until the server has found a line for an archive.
-  const [force, setForce] = useState<boolean>()
+  const queue = toOwnQueues ? '*' : to
+  // A box appears once the server has refused a line, and holds only for that file and queue.
+  const [boxes, setBoxes] = useState<Boxes>({})
+  const { merge, force } = boxes.file === file && boxes.queue === queue ? boxes : ({} as Boxes)
+  const setMerge = (merge: boolean) => setBoxes({ file, queue, merge, force })
+  const setForce = (force: boolean) => setBoxes({ file, queue, merge, force })
   const [groupId, setGroupId] = useField('')
   // The count belongs to one file, and the Send dialog can choose another.
   const [skipped, setSkipped] = useField<{ file?: File; count: string }>({ count: '0' })
@@ -38,19 +47,14 @@ export function Load({ isOpen, to, setTo, file, setFile, back }: Props) {
 
   const offersGroup = toOwnQueues || isFifo(to)
   const options = {
-    queue: toOwnQueues ? '*' : to,
-    merge: !toOwnQueues && !!merge,
+    queue,
+    merge: !!merge,
     force,
     groupId: offersGroup ? groupId : undefined,
     skip: Number(skip),
   }
   const show = (verb: string) => (fraction: number) => setStatus(`${verb}… ${Math.floor(fraction * 100)}%`)
 
-  function choose(file: File) {
-    setFile(file)
-    setMerge(undefined)
-    setForce(undefined)
-  }
   async function check(file: File, signal: AbortSignal) {
     const pass = new Pass(options, true)
     try {
@@ -109,7 +113,7 @@ export function Load({ isOpen, to, setTo, file, setFile, back }: Props) {
       </p>
       <div class="bar loose">
         <p class="grow">{file ? `${file.name}, ${pluralize(file.size, 'byte')}` : 'No file is chosen.'}</p>
-        <FileButton text="Choose a file" set={choose} />
+        <FileButton text="Choose a file" set={setFile} />
         {!status && (
           <button type="button" class="link" onClick={back}>
             {file ? 'Send it as one message' : 'Type a message'}
@@ -124,7 +128,7 @@ export function Load({ isOpen, to, setTo, file, setFile, back }: Props) {
           <QueuePicker empty="Choose a queue" value={to} set={setTo} />
         </Field>
       )}
-      {!toOwnQueues && merge !== undefined && (
+      {merge !== undefined && (
         <Checkbox checked={merge} set={setMerge}>
           Merge the messages of other queues into this queue
         </Checkbox>
