@@ -64,6 +64,12 @@ func (p *planner) putGrants(ctx context.Context, s *queueStep) error {
 	return nil
 }
 
+// leavesPolicy reports whether the file has another policy that is not among the differences to write. The rest of the plan
+// must then judge the stored policy.
+func leavesPolicy(diffs []Difference, have, want settings) bool {
+	return have[keyPolicy] != want[keyPolicy] && !slices.ContainsFunc(diffs, func(d Difference) bool { return d.Setting == keyPolicy })
+}
+
 // replacesPolicy reports whether the step overwrites the whole policy of an existing queue.
 func (s *queueStep) replacesPolicy() bool {
 	_, writesPolicy := s.update.Attributes[keyPolicy]

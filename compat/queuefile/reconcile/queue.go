@@ -201,10 +201,10 @@ func (p *planner) compareQueue(ctx context.Context, s *queueStep) (err error) {
 	if _, ownsConsumer := owned[keySubscription]; !ownsConsumer {
 		s.setsSubscription = false
 	}
-	if s.contestedValue(keyPolicy) != "" {
+	diffs = p.withoutManualChanges(s.resource, diffs, owned)
+	if s.exists && leavesPolicy(diffs, have, want) {
 		keepEntry(s.after.Extra, s.before.Extra, engine.ExtraPolicy)
 	}
-	diffs = p.withoutManualChanges(s.resource, diffs, owned)
 	if s.before.Damage != engine.NoDamage {
 		// Setting the retention would accept the other settings unchecked, and a refusal would keep the server from starting.
 		diffs = slices.DeleteFunc(diffs, func(d Difference) bool { return d.Setting == keyRetention })

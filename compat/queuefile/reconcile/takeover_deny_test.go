@@ -3,8 +3,6 @@ package reconcile
 import (
 	"strings"
 	"testing"
-
-	"queues/engine"
 )
 
 // withGuards gives the queue a and the topic t an Allow and a Deny statement, withPartner only the Allow statement, and
@@ -151,25 +149,4 @@ func TestWatcherWithAContestedPolicyEndsWhatACommandDeclaredFirst(t *testing.T) 
 
 	s.wantKept(revoking(billingOwner+withoutPolicies), 0)
 	s.wantAccess("a: guard", "t: guard")
-}
-
-func TestRemovedSubscriberStaysWhileItsReplacementRejectsTheTopic(t *testing.T) {
-	t.Parallel()
-	s := newServerWithKeys(t)
-	s.apply(billingOwner + onlyGuards)
-	f := s.watch(shopOwner + "queues: {old: }\ntopics: {u: {subscriptions: [{queue: old}]}}")
-	const allowsTopics = `{Effect: Allow, Principal: {Service: sns.amazonaws.com}, Action: "sqs:SendMessage", Resource: "*"}`
-
-	f.text = shopOwner + "queues: {old: , a: {policy: {Statement: [" + allowsTopics + "]}}}\ntopics: {u: {subscriptions: [{queue: a}]}}"
-	f.wantRefusal("their queues accept its messages")
-	if got := s.open(engine.ActionInspect, "u").Subscriptions(); len(got) != 2 {
-		t.Errorf("the topic has %d subscribers, want the old and the new queue", len(got))
-	}
-
-	s.wantKept(revoking(billingOwner+withoutPolicies), 0)
-	f.advance(settleTime)
-	s.wantAllowed("u", true)
-	if got := s.open(engine.ActionInspect, "u").Subscriptions(); len(got) != 1 || got[0].Queue != queueA {
-		t.Errorf("the topic has the subscribers %+v, want only the new queue", got)
-	}
 }

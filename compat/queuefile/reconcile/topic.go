@@ -123,10 +123,10 @@ func (p *planner) compareTopic(s *topicStep) {
 	want := topicSettings(s.after.Attributes, s.after.Tags)
 	owned := want.only(keys)
 	diffs := p.guardTakeovers(s.resource, differences(slices.Concat(keys, pruned), have, want), have, owned)
-	if s.contestedValue(keyPolicy) != "" {
+	diffs = p.withoutManualChanges(s.resource, diffs, want)
+	if s.exists && leavesPolicy(diffs, have, want) {
 		keepEntry(s.after.Attributes, s.before.Attributes, topic.Policy)
 	}
-	diffs = p.withoutManualChanges(s.resource, diffs, want)
 	s.update = updateFor(diffs, s.after.Attributes, s.after.Tags)
 
 	p.addChange(s.resource, diffs)
