@@ -69,3 +69,53 @@ func TestRemovedSubscriberEndsOnceAManualPolicyAllowsItsReplacement(t *testing.T
 
 	s.wantSubscribedToU("a")
 }
+
+func TestQueueAllowsItsTopicAtEveryStepUntilItIsUnsubscribed(t *testing.T) {
+	t.Parallel()
+	const deniesTopics = `{Effect: Deny, Principal: {Service: sns.amazonaws.com}, Action: "sqs:SendMessage", Resource: "*"}`
+	for name, moved := range map[string]Request{
+		"OtherStatement": revoking(subscribing("old", partnerMayReceive)),
+		"Deny":           revoking(subscribing("old", deniesTopics)),
+		"PrunedPolicy":   pruning(shopOwner + "queues: {old: , a: }\ntopics: {u: {subscriptions: [{queue: old}]}}"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newServerWithKeys(t)
+			s.apply(subscribing("a", topicsMaySend))
+
+			prepared, err := s.Prepare(t.Context(), s.caller, moved)
+			s.must(err)
+			prepared.planner.addDeletions()
+			for _, stage := range prepared.planner.stages {
+				s.must(stage.run(t.Context()))
+				if slices.ContainsFunc(s.open(engine.ActionInspect, "u").Subscriptions(), func(sub *topic.Subscription) bool { return sub.Queue == queueA }) {
+					s.wantAllowed("u", true)
+				}
+			}
+
+			s.wantSubscribedToU("old")
+			s.wantAllowed("u", false)
+			s.want(moved, "none")
+		})
+	}
+}
+
+func TestWatcherFinishesThePolicyOfAnInterruptedMove(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	f := s.watch(subscribing("a", topicsMaySend+", "+nobodyMayPurge))
+	f.text = subscribing("old", nobodyMayPurge)
+
+	// The apply stops before its deletions.
+	prepared, err := s.Prepare(t.Context(), s.caller, revoking(f.text))
+	s.must(err)
+	for _, stage := range prepared.planner.stages {
+		s.must(stage.run(t.Context()))
+	}
+	s.wantAllowed("u", true)
+
+	f.save(f.text)
+	f.advance(settleTime)
+	s.wantSubscribedToU("old")
+	s.wantAllowed("u", false)
+}

@@ -143,6 +143,45 @@ func (p *planner) checkPolicies(ctx context.Context) error {
 			lockedOut = append(lockedOut, from)
 		}
 		p.holdBackLockOut(ctx, s, lockedOut, isPruned)
+		p.allowUntilUnsubscribed(ctx, s, isPruned)
 	}
 	return nil
+}
+
+// allowUntilUnsubscribed writes a new policy in two steps if it shuts out a topic whose subscriber this apply ends. Until
+// then the policy also allows that topic, or stays as it is if it cannot. Otherwise the topic would drop messages.
+func (p *planner) allowUntilUnsubscribed(ctx context.Context, s *queueStep, isPruned map[resourceKey]bool) {
+	interim := s.after
+	for _, ref := range p.references[s.resourceKey] {
+		from := topic.Name(ref.from.name)
+		isLeaving := ref.from.subscriptionID != "" && isPruned[ref.from]
+		if !isLeaving || !p.Topics.QueueAllows(ctx, from, s.before) || p.Topics.QueueAllows(ctx, from, interim) {
+			continue
+		}
+
+		extended, ok := topics.WithPermission(ctx, p.Topics, from, interim)
+		if !ok {
+			interim = s.before
+			break
+		}
+		interim = extended
+	}
+	if interim == s.after {
+		return
+	}
+
+	final := compat.Update{
+		Attributes: map[string]string{keyPolicy: s.update.Attributes[keyPolicy]},
+		Precondition: func(stored *engine.Queue) error {
+			return requirePolicy(compat.PolicyOf(stored), compat.PolicyOf(interim))
+		},
+	}
+	s.update.Attributes[keyPolicy] = compat.PolicyOf(interim)
+	s.endsLast = true
+	p.endings = append(p.endings, writeOf(s.resource, func(ctx context.Context) error {
+		if err := p.updateQueue(ctx, s, final); err != nil {
+			return err
+		}
+		return p.saveClaim(ctx, s.resource)
+	}))
 }
