@@ -160,8 +160,5 @@ func (p *planner) putSubscription(ctx context.Context, s *queueStep) error {
 }
 
 func (p *planner) putRecord(ctx context.Context, s *queueStep) error {
-	if s.endsLast { // a record of the unwritten policy would make the stored policy look like a manual change
-		return nil
-	}
 	return p.saveClaim(ctx, s.resource)
 }

@@ -38,14 +38,20 @@ func (p *planner) commitEdits(ctx context.Context, b subscriberEdits) error {
 
 // putSubscribers creates or updates subscribers of one topic, and stores their ownership records.
 func (p *planner) putSubscribers(ctx context.Context, steps []*subscriberStep) error {
-	// Updates come first, because removing a filter can make room for a new subscriber's filter.
-	kept := map[*subscriberStep]*topic.Subscription{}
+	// Removing a filter can make room for a new subscriber's filter, so it comes first. Other filters change last,
+	// because a new subscriber may take over a part of their messages.
+	unfiltered := map[*subscriberStep]*topic.Subscription{}
+	filtered := map[*subscriberStep]*topic.Subscription{}
 	for _, s := range steps {
-		if !s.subscribes {
-			kept[s] = s.existing
+		switch {
+		case s.subscribes:
+		case s.wanted.Attributes[topic.FilterPolicy] == "":
+			unfiltered[s] = s.existing
+		default:
+			filtered[s] = s.existing
 		}
 	}
-	if err := p.configureSubscribers(ctx, steps, kept); err != nil {
+	if err := p.configureSubscribers(ctx, steps, unfiltered); err != nil {
 		return err
 	}
 
@@ -56,13 +62,14 @@ func (p *planner) putSubscribers(ctx context.Context, steps []*subscriberStep) e
 	if err != nil {
 		return err
 	}
+	maps.Copy(added, filtered)
 	if err := p.configureSubscribers(ctx, steps, added); err != nil {
 		return err
 	}
 
 	var claims []write
 	for _, s := range steps {
-		s.id = cmp.Or(added[s], kept[s]).ID
+		s.id = cmp.Or(added[s], unfiltered[s]).ID
 		claims = append(claims, writeOf(s.resource, func(ctx context.Context) error { return p.saveClaim(ctx, s.resource) }))
 	}
 	return concurrently(claims).run(ctx)

@@ -1,7 +1,9 @@
 package reconcile
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"queues/compat"
@@ -72,10 +74,8 @@ func TestRemovedSubscriberEndsOnceAManualPolicyAllowsItsReplacement(t *testing.T
 
 func TestQueueAllowsItsTopicAtEveryStepUntilItIsUnsubscribed(t *testing.T) {
 	t.Parallel()
-	const deniesTopics = `{Effect: Deny, Principal: {Service: sns.amazonaws.com}, Action: "sqs:SendMessage", Resource: "*"}`
 	for name, moved := range map[string]Request{
-		"OtherStatement": revoking(subscribing("old", partnerMayReceive)),
-		"Deny":           revoking(subscribing("old", deniesTopics)),
+		"OtherStatement": {Text: subscribing("old", partnerMayReceive), Revoke: true},
 		"PrunedPolicy":   pruning(shopOwner + "queues: {old: , a: }\ntopics: {u: {subscriptions: [{queue: old}]}}"),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -100,22 +100,72 @@ func TestQueueAllowsItsTopicAtEveryStepUntilItIsUnsubscribed(t *testing.T) {
 	}
 }
 
-func TestWatcherFinishesThePolicyOfAnInterruptedMove(t *testing.T) {
+func TestMoveThatDeniesTheTopicOnTheOldQueueNeedsForce(t *testing.T) {
 	t.Parallel()
 	s := newServerWithKeys(t)
-	f := s.watch(subscribing("a", topicsMaySend+", "+nobodyMayPurge))
-	f.text = subscribing("old", nobodyMayPurge)
+	s.apply(subscribing("a", topicsMaySend))
+	deniesTopics := strings.Replace(topicsMaySend, "Allow", "Deny", 1)
 
-	// The apply stops before its deletions.
-	prepared, err := s.Prepare(t.Context(), s.caller, revoking(f.text))
-	s.must(err)
-	for _, stage := range prepared.planner.stages {
-		s.must(stage.run(t.Context()))
+	s.want(Request{Text: subscribing("old", deniesTopics), Revoke: true}, "refused", "would reject every message")
+}
+
+func TestWatcherFinishesOrUndoesAnInterruptedMove(t *testing.T) {
+	t.Parallel()
+	before := subscribing("a", topicsMaySend+", "+nobodyMayPurge)
+	moved := subscribing("old", strings.Replace(nobodyMayPurge, "guard", "other", 1))
+	for name, text := range map[string]string{"Finish": moved, "Undo": before} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newServerWithKeys(t)
+			f := s.watch(before)
+
+			// The apply stops before its deletions.
+			prepared, err := s.Prepare(t.Context(), s.caller, revoking(moved))
+			s.must(err)
+			for _, stage := range prepared.planner.stages {
+				s.must(stage.run(t.Context()))
+			}
+			s.wantAllowed("u", true)
+
+			f.save(text)
+			f.advance(settleTime)
+			s.previewing().want(file(text), "none")
+		})
 	}
-	s.wantAllowed("u", true)
+}
 
-	f.save(f.text)
-	f.advance(settleTime)
-	s.wantSubscribedToU("old")
-	s.wantAllowed("u", false)
+func TestPolicyThatRejectsTheDeadLettersOfARemovedSubscriberNeedsForce(t *testing.T) {
+	t.Parallel()
+	s := newServerWithPush(t)
+	declaring := func(statement, subscriber string) string {
+		return shopOwner + "queues: {a: {policy: {Statement: [" + statement + "]}}}\ntopics: {t: {subscriptions: [" + subscriber + "]}}"
+	}
+	s.apply(declaring(topicsMaySend, "{function: f, deadLetterQueue: a}"))
+	_, err := s.open(engine.ActionSend, "t").Publish(t.Context(), []topic.Message{{Body: "m"}}, nil)
+	s.must(err)
+	tidied := Request{Text: declaring(nobodyMayPurge, ""), Revoke: true}
+
+	s.want(tidied, "refused", "dead letters of its subscription will be dropped")
+
+	s.wantKept(Request{Text: declaring(topicsMaySend, ""), Revoke: true}, 0)
+	s.want(tidied, "refused", "dead letters of its subscription will be dropped")
+}
+
+func TestFilterIsNarrowedOnlyAfterANewSubscriberExists(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	const queues = shopOwner + "queues: {a: , b: }\n"
+	s.apply(queues + "topics: {u: {subscriptions: [{queue: a, filter: {k: [x, z]}}]}}")
+	prepared := s.prepare(queues + "topics: {u: {subscriptions: [{queue: a, filter: {k: [x]}}, {queue: b, filter: {k: [z]}}]}}")
+
+	// The new subscriber cannot be created, because the caller loses the permission after the plan.
+	prepared.planner.permissionChecks = nil
+	prepared.planner.caller = s.as("sqs:*", "sns:Get*", "sns:List*", "sns:SetSubscriptionAttributes").caller
+	if err := prepared.Apply(t.Context()); !strings.Contains(fmt.Sprint(err), "subscriber queue b") {
+		t.Fatalf("Apply() = %v, want an error about the new subscriber", err)
+	}
+
+	if got := s.open(engine.ActionInspect, "u").Subscriptions()[0].Attributes[topic.FilterPolicy]; !strings.Contains(got, `"z"`) {
+		t.Errorf("the filter of a is %s, want it to accept z until b does", got)
+	}
 }

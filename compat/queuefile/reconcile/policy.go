@@ -3,6 +3,7 @@ package reconcile
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"queues/compat"
@@ -95,93 +96,106 @@ func requirePolicy(stored string, planned ...string) error {
 // checkPolicies states a loss if a new policy shuts out a topic that delivers to the queue. It needs the references of
 // all subscriptions.
 func (p *planner) checkPolicies(ctx context.Context) error {
-	isPruned := p.prunedKeys()
 	for _, s := range p.steps {
 		if !s.replacesPolicy() {
 			continue
 		}
 
-		var lockedOut []topic.Name
-		checked := map[topic.Name]bool{}
+		// The new policy confirms that a missing subscriber was removed on purpose.
 		for _, ref := range p.references[s.resourceKey] {
-			from := topic.Name(ref.from.name)
-			if ref.from.subscriptionID == "" || isPruned[ref.from] || checked[from] {
-				continue
-			}
-
-			sender := effects.Sender{Topic: from, SendsDeadLetters: ref.sendsDeadLetters}
-			sender.IsVisible = p.checkTopicAccess(ctx, p.accessTo(from), engine.ActionInspect, engine.ActionListSubscriptions) == nil
-			lockOut := p.rules.LockOut(sender, s.before, s.after)
-			if lockOut == nil {
-				checked[from] = true
-				continue
-			}
-
-			// The new policy confirms that a missing subscriber was removed on purpose.
-			if d := p.postponed[ref.from]; d != nil {
+			if d := p.postponed[ref.from]; d != nil && p.rules.LockOut(effects.Sender{Topic: topic.Name(ref.from.name)}, s.before, s.after) != nil {
 				delete(p.postponed, ref.from)
-				isPruned[ref.from] = true
 				if err := p.planUnsubscribe(ctx, d); err != nil {
 					return err
 				}
-				continue
 			}
-
-			checked[from] = true
-			source := "that topic"
-			if sender.IsVisible {
-				lockOut[0].Code = "policy:" + p.rules.TopicLabel(from)
-				source = from.ARN()
-			}
-			loss := effects.About(s.label(), lockOut...)[0]
-			loss.Text += " To keep its messages, allow sqs:SendMessage to the service sns.amazonaws.com for " + source + "."
-			if k, ok := p.lacksConsent(ref.from.subscriptionID); ok {
-				loss.Text += " To end the removed subscriber instead, run " + revokeCommand(k.Unowned) + "."
-			}
-			p.list(loss)
-			p.noteLoss(loss)
-			lockedOut = append(lockedOut, from)
 		}
-		p.holdBackLockOut(ctx, s, lockedOut, isPruned)
-		p.allowUntilUnsubscribed(ctx, s, isPruned)
+	}
+
+	isPruned := p.prunedKeys()
+	for _, s := range p.steps {
+		if s.replacesPolicy() {
+			p.checkPolicy(ctx, s, isPruned)
+		}
 	}
 	return nil
 }
 
-// allowUntilUnsubscribed writes a new policy in two steps if it shuts out a topic whose subscriber this apply ends. Until
-// then the policy also allows that topic, or stays as it is if it cannot. Otherwise the topic would drop messages.
-func (p *planner) allowUntilUnsubscribed(ctx context.Context, s *queueStep, isPruned map[resourceKey]bool) {
+// checkPolicy is [planner.checkPolicies] for one queue. A topic whose subscriber this apply ends stays allowed until then,
+// if the new policy can take a statement for it.
+func (p *planner) checkPolicy(ctx context.Context, s *queueStep, isPruned map[resourceKey]bool) {
 	interim := s.after
+	var lockedOut []topic.Name
 	for _, ref := range p.references[s.resourceKey] {
 		from := topic.Name(ref.from.name)
-		isLeaving := ref.from.subscriptionID != "" && isPruned[ref.from]
-		if !isLeaving || !p.Topics.QueueAllows(ctx, from, s.before) || p.Topics.QueueAllows(ctx, from, interim) {
+		delivers := ref.from.subscriptionID != "" || ref.sendsDeadLetters
+		if !delivers || slices.Contains(lockedOut, from) {
 			continue
 		}
 
-		extended, ok := topics.WithPermission(ctx, p.Topics, from, interim)
-		if !ok {
-			interim = s.before
-			break
+		sender := effects.Sender{Topic: from, SendsDeadLetters: ref.sendsDeadLetters}
+		isLeaving := isPruned[ref.from]
+		if p.rules.LockOut(sender, s.before, s.after) == nil || (isLeaving && p.Topics.QueueAllows(ctx, from, interim)) {
+			continue
 		}
-		interim = extended
-	}
-	if interim == s.after {
-		return
+		if isLeaving {
+			if extended, ok := topics.WithPermission(ctx, p.Topics, from, interim); ok {
+				interim = extended
+				continue
+			}
+		}
+
+		p.stateLockOut(ctx, s, ref, sender)
+		lockedOut = append(lockedOut, from)
 	}
 
-	final := compat.Update{
-		Attributes: map[string]string{keyPolicy: s.update.Attributes[keyPolicy]},
-		Precondition: func(stored *engine.Queue) error {
-			return requirePolicy(compat.PolicyOf(stored), compat.PolicyOf(interim))
-		},
+	p.holdBackLockOut(ctx, s, lockedOut, isPruned)
+	if interim != s.after {
+		p.writePolicyLast(s, compat.PolicyOf(interim))
 	}
-	s.update.Attributes[keyPolicy] = compat.PolicyOf(interim)
-	s.endsLast = true
+}
+
+func (p *planner) stateLockOut(ctx context.Context, s *queueStep, ref reference, sender effects.Sender) {
+	sender.IsVisible = p.checkTopicAccess(ctx, p.accessTo(sender.Topic), engine.ActionInspect, engine.ActionListSubscriptions) == nil
+	lockOut := p.rules.LockOut(sender, s.before, s.after)
+	source := "that topic"
+	if sender.IsVisible {
+		lockOut[0].Code = "policy:" + p.rules.TopicLabel(sender.Topic)
+		source = sender.Topic.ARN()
+	}
+
+	loss := effects.About(s.label(), lockOut...)[0]
+	loss.Text += " To keep its messages, allow sqs:SendMessage to the service sns.amazonaws.com for " + source + "."
+	if k, ok := p.lacksConsent(ref.from.subscriptionID); ok {
+		loss.Text += " To end the removed subscriber instead, run " + revokeCommand(k.Unowned) + "."
+	}
+	p.list(loss)
+	p.noteLoss(loss)
+}
+
+// writePolicyLast gives a queue the policy interim until the removed subscribers have ended, and then the file's policy.
+func (p *planner) writePolicyLast(s *queueStep, interim string) {
+	final := compat.Update{
+		Attributes:   map[string]string{keyPolicy: s.update.Attributes[keyPolicy]},
+		Precondition: func(stored *engine.Queue) error { return requirePolicy(compat.PolicyOf(stored), interim) },
+	}
+	s.update.Attributes[keyPolicy] = interim
+
+	// If the apply stops in between, the interim policy must not pass for a manual change.
+	finished := s.newRecord
+	if finished != nil {
+		s.newRecord = new(*finished)
+		s.newRecord.Settings = maps.Collect(maps.All(finished.Settings))
+		s.newRecord.Settings[keyPolicy] = ""
+		s.newRecord.LastPolicy = lastPolicy{}
+	}
+
 	p.endings = append(p.endings, writeOf(s.resource, func(ctx context.Context) error {
 		if err := p.updateQueue(ctx, s, final); err != nil {
 			return err
 		}
+
+		s.newRecord = finished
 		return p.saveClaim(ctx, s.resource)
 	}))
 }

@@ -36,8 +36,6 @@ type queueStep struct {
 	skipsUpstream bool
 	// takes names the settings that the queue takes from a new upstream.
 	takes []string
-	// endsLast is true if the final policy and the record are written after the removed subscribers have ended.
-	endsLast bool
 	// seeds is true if the file's messages are to be sent.
 	seeds bool
 	// isSmallArchive is true if the queue is a new archive that gets a small size for lack of disk space.

@@ -174,9 +174,10 @@ func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 // removedSubscriberReference says that the waiting messages of a removed subscriber need its dead-letter queue.
 func removedSubscriberReference(of topic.Name, topicPhrase string, deadLetterQueue engine.QueueName) reference {
 	return reference{
-		from:   subscriberKey(of, ""),
-		to:     queueKey(deadLetterQueue),
-		reason: "a removed subscriber of " + topicPhrase + " may still send dead letters to it: wait for its deliveries, or add --force",
+		from:             subscriberKey(of, ""),
+		to:               queueKey(deadLetterQueue),
+		reason:           "a removed subscriber of " + topicPhrase + " may still send dead letters to it: wait for its deliveries, or add --force",
+		sendsDeadLetters: true,
 	}
 }
 
