@@ -190,7 +190,10 @@ func (s Scope) TopicsSendingTo(name engine.QueueName) (effects []Effect, _ error
 	if err != nil {
 		return nil, err
 	}
-	if from, ok := removedFrom[name]; ok && s.SeesTopic(&topic.Topic{Name: from}) {
+	for _, from := range removedFrom[name] {
+		if !s.SeesTopic(&topic.Topic{Name: from}) {
+			continue
+		}
 		effects = append(effects, Warning("topic-dead-letters:"+s.TopicLabel(from),
 			"A removed subscription of the topic %s still has messages to deliver. Those that fail will be dropped instead of going to %s.",
 			s.TopicLabel(from), name.Name))

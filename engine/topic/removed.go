@@ -250,14 +250,14 @@ func (s *Service) openRemoved(ctx context.Context, who engine.Principal, topic N
 }
 
 // DeadLetterQueuesOfRemoved returns the dead-letter queues of the removed subscriptions that still have a
-// backlog, each with the name of one such topic. It checks no permissions.
-func (s *Service) DeadLetterQueuesOfRemoved(ctx context.Context) (map[engine.QueueName]Name, error) {
+// backlog, each with the topics of those subscriptions. It checks no permissions.
+func (s *Service) DeadLetterQueuesOfRemoved(ctx context.Context) (map[engine.QueueName][]Name, error) {
 	stored, err := endpoints.List(ctx, s.engine)
 	if err != nil {
 		return nil, err
 	}
 
-	queues := map[engine.QueueName]Name{}
+	queues := map[engine.QueueName][]Name{}
 	for _, e := range stored {
 		if e.Removal == nil {
 			continue
@@ -265,8 +265,8 @@ func (s *Service) DeadLetterQueuesOfRemoved(ctx context.Context) (map[engine.Que
 		// The subscription still exists if its removal failed. Any error of the lookup counts as removed.
 		_, _, findErr := s.findSubscription(ctx, e.Topic, e.id)
 		queue, _ := deadLetterQueueOf(e.Removal.Attributes[RedrivePolicy]) // an invalid policy is never stored
-		if findErr != nil && queue != (engine.QueueName{}) {
-			queues[queue] = e.Topic
+		if findErr != nil && queue != (engine.QueueName{}) && !slices.Contains(queues[queue], e.Topic) {
+			queues[queue] = append(queues[queue], e.Topic)
 		}
 	}
 	return queues, nil

@@ -36,18 +36,35 @@ func (p *planner) commitEdits(ctx context.Context, b subscriberEdits) error {
 	return nil
 }
 
+// The phases in which subscribers are written. Removing a filter can make room for a new subscriber's filter, so it comes
+// first. Other filters change last, because a new subscriber may take over a part of their messages.
+const (
+	phaseUnfiltered = iota
+	phaseNew
+	phaseFiltered
+)
+
+func (s *subscriberStep) phase() int {
+	switch {
+	case s.subscribes:
+		return phaseNew
+	case s.wanted.Attributes[topic.FilterPolicy] == "":
+		return phaseUnfiltered
+	}
+	return phaseFiltered
+}
+
+func byWriteOrder(a, b *subscriberStep) int { return cmp.Compare(a.phase(), b.phase()) }
+
 // putSubscribers creates or updates subscribers of one topic, and stores their ownership records.
 func (p *planner) putSubscribers(ctx context.Context, steps []*subscriberStep) error {
-	// Removing a filter can make room for a new subscriber's filter, so it comes first. Other filters change last,
-	// because a new subscriber may take over a part of their messages.
 	unfiltered := map[*subscriberStep]*topic.Subscription{}
 	filtered := map[*subscriberStep]*topic.Subscription{}
 	for _, s := range steps {
-		switch {
-		case s.subscribes:
-		case s.wanted.Attributes[topic.FilterPolicy] == "":
+		switch s.phase() {
+		case phaseUnfiltered:
 			unfiltered[s] = s.existing
-		default:
+		case phaseFiltered:
 			filtered[s] = s.existing
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // holds are the parts of a file that a [Watcher] does not apply, because messages would be lost. A first plan collects
-// them, and a second plan applies the rest.
+// them, and a later plan applies the rest.
 type holds struct {
 	// resources has the labels of the resources whose settings stay as they are.
 	resources []string
@@ -30,7 +30,7 @@ func (h holds) includes(r *resource, setting string) bool {
 
 func (p *planner) holdBack(r *resource) { p.holds.resources = append(p.holds.resources, r.label()) }
 
-// substitute returns the copy of a queue's declaration that the second plan uses.
+// substitute returns the copy of a queue's declaration that the later plans use.
 func (p *planner) substitute(s *queueStep) *queuefile.Queue {
 	if p.holds.substitutes[s.Name] == nil {
 		q := new(*s.Queue)

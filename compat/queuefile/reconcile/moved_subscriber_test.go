@@ -169,3 +169,76 @@ func TestFilterIsNarrowedOnlyAfterANewSubscriberExists(t *testing.T) {
 		t.Errorf("the filter of a is %s, want it to accept z until b does", got)
 	}
 }
+
+func TestFormerDeadLetterQueueAllowsItsTopicUntilItIsReplaced(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	declaring := func(deadLetterQueue, statement string) string {
+		return strings.Replace(subscribing("old, deadLetterQueue: "+deadLetterQueue, statement), "old: ,", "old: , b: ,", 1)
+	}
+	s.apply(declaring("a", topicsMaySend))
+
+	prepared := s.prepare(declaring("b", nobodyMayPurge))
+	prepared.planner.addDeletions()
+	for _, stage := range prepared.planner.stages {
+		s.must(stage.run(t.Context()))
+		if s.open(engine.ActionInspect, "u").Subscriptions()[0].DeadLetterQueue == queueA {
+			s.wantAllowed("u", true)
+		}
+	}
+
+	s.wantAllowed("u", false)
+}
+
+func TestSharedDeadLetterQueueKeepsAllowingEachTopicWithARemovedSubscriber(t *testing.T) {
+	t.Parallel()
+	s := newServerWithPush(t)
+	declaring := func(subscriber string, allowed ...string) Request {
+		var statements []string
+		for _, name := range allowed {
+			statements = append(statements, onlyFrom(name, "Allow", "ArnEquals"))
+		}
+		const text = "queues: {a: {policy: {Statement: [%s]}}}\ntopics: {t: {subscriptions: [%s]}, u: {subscriptions: [%[2]s]}}"
+		return Request{Text: shopOwner + fmt.Sprintf(text, strings.Join(statements, ", "), subscriber), Revoke: true}
+	}
+	s.wantKept(declaring("{function: f, deadLetterQueue: a}", "t", "u"), 0)
+	for _, name := range []string{"t", "u"} {
+		_, err := s.open(engine.ActionSend, name).Publish(t.Context(), []topic.Message{{Body: "m"}}, nil)
+		s.must(err)
+	}
+	s.wantKept(declaring("", "t", "u"), 0)
+
+	s.want(declaring("", "t"), "refused", "no longer allows the topic u")
+	s.want(declaring("", "u"), "refused", "no longer allows the topic t")
+}
+
+// onlyFrom returns a statement about the sends of topics whose ARN compares in some way with the named topic's.
+func onlyFrom(name, effect, comparison string) string {
+	const text = `{Effect: %s, Principal: {Service: sns.amazonaws.com}, Action: "sqs:SendMessage", Resource: "*", Condition: {%s: {"aws:SourceArn": %q}}}`
+	return fmt.Sprintf(text, effect, comparison, topic.Name{Namespace: home, Name: name}.ARN())
+}
+
+func TestHeldBackSwapOfTopicsDoesNotKeepUnrelatedAccess(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	declaring := func(ofA, ofB, grant string) string {
+		only := func(name string) string {
+			return onlyFrom(name, "Allow", "ArnEquals") + ", " + onlyFrom(name, "Deny", "ArnNotEquals")
+		}
+		const text = "queues: {a: {policy: {Statement: [%s]}}, b: {policy: {Statement: [%s]}}, c: {%s}}\n" +
+			"topics: {%s: {subscriptions: [{queue: a}]}, %s: {subscriptions: [{queue: b}]}}"
+		return shopOwner + fmt.Sprintf(text, only(ofA), only(ofB), grant, ofA, ofB)
+	}
+	f := s.watch(declaring("u", "t", "policy: {Statement: ["+partnerMayReceive+"]}"))
+
+	f.text = declaring("t", "u", "")
+	f.wantRefusal("are held back")
+
+	s.wantAllowed("u", true)
+	s.wantSubscribedToU("a", "b")
+	c, err := s.Engine.LookupName(t.Context(), engine.QueueName{Namespace: home, Name: "c"})
+	s.must(err)
+	if got := compat.PolicyOf(c); got != "" {
+		t.Errorf("the policy of c is %s, want none", got)
+	}
+}

@@ -126,7 +126,7 @@ func (p *planner) checkPolicies(ctx context.Context) error {
 func (p *planner) checkPolicy(ctx context.Context, s *queueStep, isPruned map[resourceKey]bool) {
 	interim := s.after
 	var lockedOut []topic.Name
-	for _, ref := range p.references[s.resourceKey] {
+	for _, ref := range slices.Concat(p.references[s.resourceKey], s.formerUses) {
 		from := topic.Name(ref.from.name)
 		delivers := ref.from.subscriptionID != "" || ref.sendsDeadLetters
 		if !delivers || slices.Contains(lockedOut, from) {
@@ -134,7 +134,7 @@ func (p *planner) checkPolicy(ctx context.Context, s *queueStep, isPruned map[re
 		}
 
 		sender := effects.Sender{Topic: from, SendsDeadLetters: ref.sendsDeadLetters}
-		isLeaving := isPruned[ref.from]
+		isLeaving := isPruned[ref.from] || slices.Contains(s.formerUses, ref)
 		if p.rules.LockOut(sender, s.before, s.after) == nil || (isLeaving && p.Topics.QueueAllows(ctx, from, interim)) {
 			continue
 		}
@@ -152,6 +152,16 @@ func (p *planner) checkPolicy(ctx context.Context, s *queueStep, isPruned map[re
 	p.holdBackLockOut(ctx, s, lockedOut, isPruned)
 	if interim != s.after {
 		p.writePolicyLast(s, compat.PolicyOf(interim))
+	}
+}
+
+// noteFormerDeadLetterQueue tells the queue that a subscriber stops using that it gets dead letters until that change.
+func (p *planner) noteFormerDeadLetterQueue(s *subscriberStep) {
+	if s.existing == nil || slices.Contains(s.declared.Queues(s.wanted.Topic), s.existing.DeadLetterQueue) {
+		return
+	}
+	if former := p.named[s.existing.DeadLetterQueue]; former != nil {
+		former.formerUses = append(former.formerUses, reference{from: s.resourceKey, to: former.resourceKey, sendsDeadLetters: true})
 	}
 }
 

@@ -36,6 +36,8 @@ type queueStep struct {
 	skipsUpstream bool
 	// takes names the settings that the queue takes from a new upstream.
 	takes []string
+	// formerUses are the references of the subscribers that the apply gives another dead-letter queue.
+	formerUses []reference
 	// seeds is true if the file's messages are to be sent.
 	seeds bool
 	// isSmallArchive is true if the queue is a new archive that gets a small size for lack of disk space.

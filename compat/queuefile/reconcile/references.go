@@ -156,16 +156,18 @@ func (p *planner) addSubscriptionReferences(ctx context.Context) error {
 	}
 
 	if !p.request.Prune || !p.request.DeleteMessages {
-		for queue, name := range queues {
-			p.addReferences(removedSubscriberReference(name, p.topicPhrase(ctx, &topic.Topic{Name: name}), queue))
+		for queue, names := range queues {
+			for _, name := range names {
+				p.addReferences(removedSubscriberReference(name, p.topicPhrase(ctx, &topic.Topic{Name: name}), queue))
+			}
 		}
 		return nil
 	}
 
 	for _, d := range p.pruned {
-		if name, isUsed := queues[d.name]; isUsed && d.kind == ofQueue {
+		if names := queues[d.name]; len(names) > 0 && d.kind == ofQueue {
 			p.warn(d.resource, effects.Warning("topic-dead-letters", "a removed subscriber of %s still has messages to deliver. Those that fail will be dropped.",
-				p.topicPhrase(ctx, &topic.Topic{Name: name})))
+				p.topicPhrase(ctx, &topic.Topic{Name: names[0]})))
 		}
 	}
 	return nil
