@@ -48,10 +48,11 @@ func (p *planner) queuePolicyEnding(ctx context.Context, s *queueStep, isPruned 
 	return e
 }
 
-// narrowPolicy returns a queue whose policy lacks the statements, but still allows the topics that deliver to the queue.
-// It keeps a statement if the statements that would replace it do not fit.
-func (p *planner) narrowPolicy(ctx context.Context, q *engine.Queue, statements []string, isPruned map[resourceKey]bool) (_ *engine.Queue, isComplete bool) {
-	var senders []topic.Name
+// narrowPolicy returns a queue whose policy lacks the statements, but still allows the topics that deliver to the queue,
+// and any further senders. It keeps a statement if the statements that would replace it do not fit.
+func (p *planner) narrowPolicy(
+	ctx context.Context, q *engine.Queue, statements []string, isPruned map[resourceKey]bool, senders ...topic.Name,
+) (_ *engine.Queue, isComplete bool) {
 	for _, ref := range p.references[queueKey(q.Name)] {
 		from := topic.Name(ref.from.name)
 		isSender := ref.from.kind == ofSubscriber && !isPruned[ref.from]

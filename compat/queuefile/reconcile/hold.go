@@ -53,7 +53,7 @@ func (p *planner) holdBackLockOut(ctx context.Context, s *queueStep, lockedOut [
 		extended, ok := topics.WithPermission(ctx, p.Topics, from, q)
 		if !ok {
 			stays := func(statement string) bool { return !isAllow(statement) || hasStatement(s.after, statement) }
-			q, _ = p.narrowPolicy(ctx, s.before, slices.DeleteFunc(statementsOf(compat.PolicyOf(s.before)), stays), isPruned)
+			q, _ = p.narrowPolicy(ctx, s.before, slices.DeleteFunc(statementsOf(compat.PolicyOf(s.before)), stays), isPruned, lockedOut...)
 			break
 		}
 		q = extended

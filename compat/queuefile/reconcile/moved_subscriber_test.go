@@ -222,12 +222,9 @@ func TestHeldBackSwapOfTopicsDoesNotKeepUnrelatedAccess(t *testing.T) {
 	t.Parallel()
 	s := newServerWithKeys(t)
 	declaring := func(ofA, ofB, grant string) string {
-		only := func(name string) string {
-			return onlyFrom(name, "Allow", "ArnEquals") + ", " + onlyFrom(name, "Deny", "ArnNotEquals")
-		}
 		const text = "queues: {a: {policy: {Statement: [%s]}}, b: {policy: {Statement: [%s]}}, c: {%s}}\n" +
 			"topics: {%s: {subscriptions: [{queue: a}]}, %s: {subscriptions: [{queue: b}]}}"
-		return shopOwner + fmt.Sprintf(text, only(ofA), only(ofB), grant, ofA, ofB)
+		return shopOwner + fmt.Sprintf(text, exclusiveTo(ofA), exclusiveTo(ofB), grant, ofA, ofB)
 	}
 	f := s.watch(declaring("u", "t", "policy: {Statement: ["+partnerMayReceive+"]}"))
 
@@ -241,4 +238,40 @@ func TestHeldBackSwapOfTopicsDoesNotKeepUnrelatedAccess(t *testing.T) {
 	if got := compat.PolicyOf(c); got != "" {
 		t.Errorf("the policy of c is %s, want none", got)
 	}
+}
+
+func TestWatcherKeepsAContestedDeadLetterQueueOpen(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	f := s.watch(subscribing("old", topicsMaySend))
+	s.wantKept(forcing(billingOwner+"topics: {u: {subscriptions: [{queue: old, deadLetterQueue: a}]}}\nqueues: {old: , a: }"), 0)
+
+	f.text = subscribing("old", nobodyMayPurge)
+	f.wantRefusal("dead letters of its subscription will be dropped")
+
+	s.wantAllowed("u", true)
+}
+
+func TestHeldBackSwapOfDeadLetterQueuesKeepsBothOpen(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	declaring := func(ofA, ofB string) string {
+		const text = "queues: {a: {policy: {Statement: [%s]}}, b: {policy: {Statement: [%s]}}, old: }\n" +
+			"topics: {%s: {subscriptions: [{queue: old, deadLetterQueue: a}]}, %s: {subscriptions: [{queue: old, deadLetterQueue: b}]}}"
+		return shopOwner + fmt.Sprintf(text, exclusiveTo(ofA), exclusiveTo(ofB), ofA, ofB)
+	}
+	f := s.watch(declaring("u", "t"))
+
+	f.text = declaring("t", "u")
+	f.wantRefusal("are held back")
+
+	s.wantAllowed("u", true)
+	if got := s.open(engine.ActionInspect, "u").Subscriptions()[0].DeadLetterQueue; got != queueA {
+		t.Errorf("the dead-letter queue of u is %v, want it unchanged", got)
+	}
+}
+
+// exclusiveTo returns statements that allow one topic, and deny all others.
+func exclusiveTo(name string) string {
+	return onlyFrom(name, "Allow", "ArnEquals") + ", " + onlyFrom(name, "Deny", "ArnNotEquals")
 }

@@ -157,7 +157,7 @@ func (p *planner) checkPolicy(ctx context.Context, s *queueStep, isPruned map[re
 
 // noteFormerDeadLetterQueue tells the queue that a subscriber stops using that it gets dead letters until that change.
 func (p *planner) noteFormerDeadLetterQueue(s *subscriberStep) {
-	if s.existing == nil || slices.Contains(s.declared.Queues(s.wanted.Topic), s.existing.DeadLetterQueue) {
+	if s.existing == nil || slices.Contains(s.queuesAfter(), s.existing.DeadLetterQueue) {
 		return
 	}
 	if former := p.named[s.existing.DeadLetterQueue]; former != nil {
