@@ -23,9 +23,13 @@ type holds struct {
 }
 
 // includes reports whether a setting of a resource is held back. The policies are not, because they may end a grant,
-// or allow a new source queue.
+// or allow a new source queue. Neither is a filter, because it may take over another subscriber's messages.
 func (h holds) includes(r *resource, setting string) bool {
-	return setting != keyPolicy && setting != keyRedriveAllow && slices.Contains(h.resources, r.label())
+	return setting != keyPolicy && setting != keyRedriveAllow && !isFilter(setting) && slices.Contains(h.resources, r.label())
+}
+
+func isFilter(setting string) bool {
+	return setting == topic.FilterPolicy || setting == topic.FilterPolicyScope
 }
 
 func (p *planner) holdBack(r *resource) { p.holds.resources = append(p.holds.resources, r.label()) }

@@ -80,7 +80,7 @@ func subscriberRecord(protocol topic.Protocol, attributes settings) settings {
 	recorded := settings{keyProtocol: string(protocol)}
 	for _, name := range queuefile.SubscriberAttributes() {
 		value := attributes[name]
-		if name == topic.FilterPolicy || name == topic.FilterPolicyScope { // they only work as a pair
+		if isFilter(name) { // they only work as a pair
 			value = attributes[topic.FilterPolicyScope] + attributes[topic.FilterPolicy]
 		}
 		if value != "" {

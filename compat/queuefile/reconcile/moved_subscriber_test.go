@@ -275,3 +275,34 @@ func TestHeldBackSwapOfDeadLetterQueuesKeepsBothOpen(t *testing.T) {
 func exclusiveTo(name string) string {
 	return onlyFrom(name, "Allow", "ArnEquals") + ", " + onlyFrom(name, "Deny", "ArnNotEquals")
 }
+
+// filtering returns a file in which the topic u has the given subscribers, and the queue c rejects every topic.
+func filtering(subscribers string) string {
+	return "queues: {a: , b: , c: {policy: {Statement: [" + nobodyMayPurge + "]}}}\ntopics: {u: {subscriptions: [" + subscribers + "]}}"
+}
+
+func TestRemovedSubscriberStaysWhileTheFilterThatReplacesItIsContested(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	f := s.watch(shopOwner + filtering("{queue: a, filter: {k: [x]}}, {queue: b, filter: {k: [z]}}"))
+	s.apply(billingOwner + filtering("{queue: a, filter: {k: [x]}}"))
+
+	f.text = shopOwner + filtering("{queue: a, filter: {k: [x, z]}}")
+	f.wantRefusal("have their filters")
+
+	s.wantSubscribedToU("a", "b")
+}
+
+func TestFilterIsNotHeldBackWithItsSubscribersDeadLetterQueue(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	f := s.watch(shopOwner + filtering("{queue: a, filter: {k: [x]}}, {queue: b, filter: {k: [z]}}"))
+
+	f.text = shopOwner + filtering("{queue: a, filter: {k: [x, z]}, deadLetterQueue: c}")
+	f.wantRefusal("are held back")
+
+	s.wantSubscribedToU("a")
+	if got := s.open(engine.ActionInspect, "u").Subscriptions()[0].Attributes[topic.FilterPolicy]; !strings.Contains(got, `"z"`) {
+		t.Errorf("the filter of a is %s, want it to accept z", got)
+	}
+}
