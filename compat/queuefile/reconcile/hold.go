@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"queues/compat"
+	"queues/compat/effects"
 	"queues/compat/queuefile"
 	"queues/compat/topics"
 	"queues/engine"
@@ -18,14 +19,19 @@ import (
 type holds struct {
 	// resources has the labels of the resources whose settings stay as they are.
 	resources []string
+	// filters has the IDs of the subscriptions whose filters stay as they are.
+	filters []string
 	// substitutes replace the declarations of queues.
 	substitutes map[engine.QueueName]*queuefile.Queue
 }
 
 // includes reports whether a setting of a resource is held back. The policies are not, because they may end a grant,
-// or allow a new source queue. Neither is a filter, because it may take over another subscriber's messages.
+// or allow a new source queue. A filter follows the other filters of its topic, and not its subscriber.
 func (h holds) includes(r *resource, setting string) bool {
-	return setting != keyPolicy && setting != keyRedriveAllow && !isFilter(setting) && slices.Contains(h.resources, r.label())
+	if isFilter(setting) {
+		return slices.Contains(h.filters, r.id)
+	}
+	return setting != keyPolicy && setting != keyRedriveAllow && slices.Contains(h.resources, r.label())
 }
 
 func isFilter(setting string) bool {
@@ -33,6 +39,21 @@ func isFilter(setting string) bool {
 }
 
 func (p *planner) holdBack(r *resource) { p.holds.resources = append(p.holds.resources, r.label()) }
+
+// holdBackFilters makes the filters of a topic change together or not at all, because an edit may move messages from one
+// subscriber to another.
+func (p *planner) holdBackFilters(t *topicStep) {
+	if !slices.ContainsFunc(t.subscribers, (*subscriberStep).lacksFilter) {
+		return
+	}
+
+	for _, s := range t.subscribers {
+		if s.changesFilter {
+			p.holds.filters = append(p.holds.filters, s.id)
+			p.noteLoss(effects.Loss("filter", "%s: its filter stays as it is, because another filter of the topic cannot be changed.", s.label()))
+		}
+	}
+}
 
 // substitute returns the copy of a queue's declaration that the later plans use.
 func (p *planner) substitute(s *queueStep) *queuefile.Queue {

@@ -293,6 +293,33 @@ func TestRemovedSubscriberStaysWhileTheFilterThatReplacesItIsContested(t *testin
 	s.wantSubscribedToU("a", "b")
 }
 
+func TestFiltersOfATopicChangeTogetherOnceNoneIsContested(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	f := s.watch(shopOwner + filtering("{queue: a, filter: {k: [x]}}, {queue: b, filter: {k: [y1, z]}}"))
+	s.apply(billingOwner + filtering("{queue: a, filter: {k: [x]}}"))
+	acceptingZ := func() (queues []string) {
+		for _, sub := range s.open(engine.ActionInspect, "u").Subscriptions() {
+			if strings.Contains(sub.Attributes[topic.FilterPolicy], `"z"`) {
+				queues = append(queues, sub.Queue.Name)
+			}
+		}
+		return queues
+	}
+
+	f.text = shopOwner + filtering("{queue: a, filter: {k: [x, z]}}, {queue: b, filter: {k: [y1]}}")
+	f.wantRefusal("another filter of the topic cannot be changed")
+	if got := acceptingZ(); !slices.Equal(got, []string{"b"}) {
+		t.Errorf("while the filter of a is contested, %v accept z, want only b", got)
+	}
+
+	s.wantKept(revoking(billingOwner+filtering("")), 0)
+	f.advance(settleTime)
+	if got := acceptingZ(); !slices.Equal(got, []string{"a"}) {
+		t.Errorf("after the other file has let go, %v accept z, want only a", got)
+	}
+}
+
 func TestFilterIsNotHeldBackWithItsSubscribersDeadLetterQueue(t *testing.T) {
 	t.Parallel()
 	s := newServerWithKeys(t)
