@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"slices"
 
 	"queues/compat/queuefile"
 	"queues/engine"
@@ -36,39 +37,38 @@ func (p *planner) commitEdits(ctx context.Context, b subscriberEdits) error {
 	return nil
 }
 
-// The phases in which subscribers are written. Removing a filter can make room for a new subscriber's filter, so it comes
-// first. Other filters change last, because a new subscriber may take over a part of their messages.
-const (
-	phaseUnfiltered = iota
-	phaseNew
-	phaseFiltered
-)
-
-func (s *subscriberStep) phase() int {
-	switch {
-	case s.subscribes:
-		return phaseNew
-	case s.wanted.Attributes[topic.FilterPolicy] == "":
-		return phaseUnfiltered
+// writeBatches orders the subscribers of a topic so that no publish misses them during the apply. Removing a filter can
+// make room for a new subscriber's filter, so it comes first. The other filters change last and in one commit, because
+// they may move messages to a new subscriber or to each other.
+func writeBatches(steps []*subscriberStep) [][]*subscriberStep {
+	var existing, added, filtered []*subscriberStep
+	for _, s := range steps {
+		switch {
+		case s.subscribes:
+			added = append(added, s)
+		case s.changesFilter && s.wanted.Attributes[topic.FilterPolicy] != "":
+			filtered = append(filtered, s)
+		default:
+			existing = append(existing, s)
+		}
 	}
-	return phaseFiltered
-}
 
-func byWriteOrder(a, b *subscriberStep) int { return cmp.Compare(a.phase(), b.phase()) }
+	batches := slices.Collect(slices.Chunk(slices.Concat(existing, added), subscribersPerCommit))
+	if filtered != nil {
+		batches = append(batches, filtered)
+	}
+	return batches
+}
 
 // putSubscribers creates or updates subscribers of one topic, and stores their ownership records.
 func (p *planner) putSubscribers(ctx context.Context, steps []*subscriberStep) error {
-	unfiltered := map[*subscriberStep]*topic.Subscription{}
-	filtered := map[*subscriberStep]*topic.Subscription{}
+	existing := map[*subscriberStep]*topic.Subscription{}
 	for _, s := range steps {
-		switch s.phase() {
-		case phaseUnfiltered:
-			unfiltered[s] = s.existing
-		case phaseFiltered:
-			filtered[s] = s.existing
+		if !s.subscribes {
+			existing[s] = s.existing
 		}
 	}
-	if err := p.configureSubscribers(ctx, steps, unfiltered); err != nil {
+	if err := p.configureSubscribers(ctx, steps, existing); err != nil {
 		return err
 	}
 
@@ -79,14 +79,13 @@ func (p *planner) putSubscribers(ctx context.Context, steps []*subscriberStep) e
 	if err != nil {
 		return err
 	}
-	maps.Copy(added, filtered)
 	if err := p.configureSubscribers(ctx, steps, added); err != nil {
 		return err
 	}
 
 	var claims []write
 	for _, s := range steps {
-		s.id = cmp.Or(added[s], unfiltered[s]).ID
+		s.id = cmp.Or(added[s], existing[s]).ID
 		claims = append(claims, writeOf(s.resource, func(ctx context.Context) error { return p.saveClaim(ctx, s.resource) }))
 	}
 	return concurrently(claims).run(ctx)

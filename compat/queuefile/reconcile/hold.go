@@ -40,17 +40,13 @@ func isFilter(setting string) bool {
 
 func (p *planner) holdBack(r *resource) { p.holds.resources = append(p.holds.resources, r.label()) }
 
-// holdBackFilters makes the filters of a topic change together or not at all, because an edit may move messages from one
-// subscriber to another.
+// holdBackFilters keeps the filters of a topic until all its declared subscribers can receive, because an edit may move
+// messages from one subscriber to another. A removed subscriber waits for the same reason.
 func (p *planner) holdBackFilters(t *topicStep) {
-	if !slices.ContainsFunc(t.subscribers, (*subscriberStep).lacksFilter) {
-		return
-	}
-
 	for _, s := range t.subscribers {
-		if s.changesFilter {
+		if s.changesFilter && p.notReceiving[t.name] {
 			p.holds.filters = append(p.holds.filters, s.id)
-			p.noteLoss(effects.Loss("filter", "%s: its filter stays as it is, because another filter of the topic cannot be changed.", s.label()))
+			p.noteLoss(effects.Loss("filter", "%s: its filter stays as it is until the topic's subscribers in the file %s.", s.label(), canReceive))
 		}
 	}
 }

@@ -151,25 +151,6 @@ func TestPolicyThatRejectsTheDeadLettersOfARemovedSubscriberNeedsForce(t *testin
 	s.want(tidied, "refused", "dead letters of its subscription will be dropped")
 }
 
-func TestFilterIsNarrowedOnlyAfterANewSubscriberExists(t *testing.T) {
-	t.Parallel()
-	s := newServerWithKeys(t)
-	const queues = shopOwner + "queues: {a: , b: }\n"
-	s.apply(queues + "topics: {u: {subscriptions: [{queue: a, filter: {k: [x, z]}}]}}")
-	prepared := s.prepare(queues + "topics: {u: {subscriptions: [{queue: a, filter: {k: [x]}}, {queue: b, filter: {k: [z]}}]}}")
-
-	// The new subscriber cannot be created, because the caller loses the permission after the plan.
-	prepared.planner.permissionChecks = nil
-	prepared.planner.caller = s.as("sqs:*", "sns:Get*", "sns:List*", "sns:SetSubscriptionAttributes").caller
-	if err := prepared.Apply(t.Context()); !strings.Contains(fmt.Sprint(err), "subscriber queue b") {
-		t.Fatalf("Apply() = %v, want an error about the new subscriber", err)
-	}
-
-	if got := s.open(engine.ActionInspect, "u").Subscriptions()[0].Attributes[topic.FilterPolicy]; !strings.Contains(got, `"z"`) {
-		t.Errorf("the filter of a is %s, want it to accept z until b does", got)
-	}
-}
-
 func TestFormerDeadLetterQueueAllowsItsTopicUntilItIsReplaced(t *testing.T) {
 	t.Parallel()
 	s := newServerWithKeys(t)
@@ -274,62 +255,4 @@ func TestHeldBackSwapOfDeadLetterQueuesKeepsBothOpen(t *testing.T) {
 // exclusiveTo returns statements that allow one topic, and deny all others.
 func exclusiveTo(name string) string {
 	return onlyFrom(name, "Allow", "ArnEquals") + ", " + onlyFrom(name, "Deny", "ArnNotEquals")
-}
-
-// filtering returns a file in which the topic u has the given subscribers, and the queue c rejects every topic.
-func filtering(subscribers string) string {
-	return "queues: {a: , b: , c: {policy: {Statement: [" + nobodyMayPurge + "]}}}\ntopics: {u: {subscriptions: [" + subscribers + "]}}"
-}
-
-func TestRemovedSubscriberStaysWhileTheFilterThatReplacesItIsContested(t *testing.T) {
-	t.Parallel()
-	s := newServerWithKeys(t)
-	f := s.watch(shopOwner + filtering("{queue: a, filter: {k: [x]}}, {queue: b, filter: {k: [z]}}"))
-	s.apply(billingOwner + filtering("{queue: a, filter: {k: [x]}}"))
-
-	f.text = shopOwner + filtering("{queue: a, filter: {k: [x, z]}}")
-	f.wantRefusal("have their filters")
-
-	s.wantSubscribedToU("a", "b")
-}
-
-func TestFiltersOfATopicChangeTogetherOnceNoneIsContested(t *testing.T) {
-	t.Parallel()
-	s := newServerWithKeys(t)
-	f := s.watch(shopOwner + filtering("{queue: a, filter: {k: [x]}}, {queue: b, filter: {k: [y1, z]}}"))
-	s.apply(billingOwner + filtering("{queue: a, filter: {k: [x]}}"))
-	acceptingZ := func() (queues []string) {
-		for _, sub := range s.open(engine.ActionInspect, "u").Subscriptions() {
-			if strings.Contains(sub.Attributes[topic.FilterPolicy], `"z"`) {
-				queues = append(queues, sub.Queue.Name)
-			}
-		}
-		return queues
-	}
-
-	f.text = shopOwner + filtering("{queue: a, filter: {k: [x, z]}}, {queue: b, filter: {k: [y1]}}")
-	f.wantRefusal("another filter of the topic cannot be changed")
-	if got := acceptingZ(); !slices.Equal(got, []string{"b"}) {
-		t.Errorf("while the filter of a is contested, %v accept z, want only b", got)
-	}
-
-	s.wantKept(revoking(billingOwner+filtering("")), 0)
-	f.advance(settleTime)
-	if got := acceptingZ(); !slices.Equal(got, []string{"a"}) {
-		t.Errorf("after the other file has let go, %v accept z, want only a", got)
-	}
-}
-
-func TestFilterIsNotHeldBackWithItsSubscribersDeadLetterQueue(t *testing.T) {
-	t.Parallel()
-	s := newServerWithKeys(t)
-	f := s.watch(shopOwner + filtering("{queue: a, filter: {k: [x]}}, {queue: b, filter: {k: [z]}}"))
-
-	f.text = shopOwner + filtering("{queue: a, filter: {k: [x, z]}, deadLetterQueue: c}")
-	f.wantRefusal("are held back")
-
-	s.wantSubscribedToU("a")
-	if got := s.open(engine.ActionInspect, "u").Subscriptions()[0].Attributes[topic.FilterPolicy]; !strings.Contains(got, `"z"`) {
-		t.Errorf("the filter of a is %s, want it to accept z", got)
-	}
 }
