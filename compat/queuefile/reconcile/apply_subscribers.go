@@ -46,7 +46,7 @@ func writeBatches(steps []*subscriberStep) [][]*subscriberStep {
 		switch {
 		case s.subscribes:
 			added = append(added, s)
-		case s.changesFilter && s.wanted.Attributes[topic.FilterPolicy] != "":
+		case s.setsFilter:
 			filtered = append(filtered, s)
 		default:
 			existing = append(existing, s)

@@ -44,9 +44,9 @@ func (p *planner) holdBack(r *resource) { p.holds.resources = append(p.holds.res
 // messages from one subscriber to another. A removed subscriber waits for the same reason.
 func (p *planner) holdBackFilters(t *topicStep) {
 	for _, s := range t.subscribers {
-		if s.changesFilter && p.notReceiving[t.name] {
+		if s.setsFilter && p.notReceiving[t.name] != "" {
 			p.holds.filters = append(p.holds.filters, s.id)
-			p.noteLoss(effects.Loss("filter", "%s: its filter stays as it is until the topic's subscribers in the file %s.", s.label(), canReceive))
+			p.noteLoss(effects.Loss("filter", "%s: its filter stays as it is until the topic's subscribers in the file %s.", s.label(), p.awaited(t.name)))
 		}
 	}
 }

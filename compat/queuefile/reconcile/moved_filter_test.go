@@ -97,7 +97,7 @@ func TestFilterStaysWhileTheQueueThatTakesOverRejectsTheTopic(t *testing.T) {
 
 	f.text = shopOwner + filtering("{queue: b, filter: {k: [x]}}, {queue: c, filter: {k: [z]}}")
 	f.wantRefusal("its filter stays as it is")
-	f.wantRefusal("its filter stays as it is") // the retry finds c subscribed
+	f.wantRefusal("waiting for queue c") // the retry finds c subscribed
 	if got := s.acceptingZ(); !slices.Equal(got, []string{"b", "c"}) {
 		t.Errorf("while c rejects the topic, %v accept z, want b and c", got)
 	}
@@ -132,4 +132,36 @@ func TestFiltersOfDistantSubscribersChangeInOneStep(t *testing.T) {
 	if got := s.acceptingZ(); !slices.Equal(got, []string{"b"}) {
 		t.Errorf("after the apply, %v accept z, want only b", got)
 	}
+}
+
+func (s server) wantNoFilter(queue string) {
+	s.t.Helper()
+	for _, sub := range s.open(engine.ActionInspect, "u").Subscriptions() {
+		if got := sub.Attributes[topic.FilterPolicy]; sub.Queue.Name == queue && got != "" {
+			s.t.Errorf("the filter of %s is %s, want none", queue, got)
+		}
+	}
+}
+
+func TestRemovalOfAFilterIsNotHeldBack(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	f := s.watch(shopOwner + filtering("{queue: a, filter: {k: [x, z]}}, {queue: b, filter: {k: [w]}}"))
+
+	f.text = shopOwner + filtering("{queue: a, filter: {k: [x]}}, {queue: b}, {queue: c}")
+	f.wantRefusal("its filter stays as it is")
+
+	s.wantNoFilter("b")
+}
+
+func TestWatcherRemovesTheFilterOfASubscriberThatAnotherFileHasLeft(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	f := s.watch(shopOwner + filtering("{queue: b, filter: {k: [z]}}"))
+	s.apply(billingOwner + filtering("{queue: b, filter: {k: [z]}}"))
+	s.wantKept(revoking(billingOwner+filtering("")), 0)
+
+	f.save(shopOwner + filtering("{queue: b}"))
+
+	s.wantNoFilter("b")
 }
