@@ -7,9 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/alecthomas/kong"
 )
+
+// parserOfAllCommands is slow to build. Its model is only read.
+var parserOfAllCommands = sync.OnceValues(func() (*kong.Kong, error) { return newParser(&commands{}) })
 
 // explainMistake turns the parser's error for an unknown or missing command, flag or argument into
 // a message with a suggestion. It returns other errors, such as an invalid value, unchanged.
@@ -20,7 +24,7 @@ func explainMistake(err error, args []string) error {
 	}
 
 	// The parser that failed may know only one command.
-	all, buildErr := newParser(&commands{})
+	all, buildErr := parserOfAllCommands()
 	if buildErr != nil {
 		return buildErr
 	}

@@ -77,9 +77,12 @@ func (q *modelQueue) messagesByGroup(now time.Time) [][]*modelMessage {
 // reorderGroups rebuilds q.groups from the messages. place returns the range of positions for a newly available
 // group, given its previous state, which may be nil.
 func (q *modelQueue) reorderGroups(now time.Time, place func(was *modelGroup, head *modelMessage) (earliest, latest modelTurn)) {
-	groups := make(map[string]*modelGroup)
-	for _, run := range q.messagesByGroup(now) {
-		head := run[0]
+	groups := make(map[string]*modelGroup, len(q.groups))
+	for _, head := range q.messages {
+		if groups[head.Group] != nil || q.expired(head, now) {
+			continue
+		}
+
 		was := q.groups[head.Group]
 		g := &modelGroup{name: head.Group, head: head, open: head.place == visible}
 		groups[g.name] = g
