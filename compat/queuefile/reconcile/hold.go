@@ -19,34 +19,28 @@ import (
 type holds struct {
 	// resources has the labels of the resources whose settings stay as they are.
 	resources []string
-	// filters has the IDs of the subscriptions whose filters stay as they are.
-	filters []string
 	// substitutes replace the declarations of queues.
 	substitutes map[engine.QueueName]*queuefile.Queue
 }
 
 // includes reports whether a setting of a resource is held back. The policies are not, because they may end a grant,
-// or allow a new source queue. A filter follows the other filters of its topic, and not its subscriber.
+// or allow a new source queue.
 func (h holds) includes(r *resource, setting string) bool {
-	if isFilter(setting) {
-		return slices.Contains(h.filters, r.id)
-	}
 	return setting != keyPolicy && setting != keyRedriveAllow && slices.Contains(h.resources, r.label())
-}
-
-func isFilter(setting string) bool {
-	return setting == topic.FilterPolicy || setting == topic.FilterPolicyScope
 }
 
 func (p *planner) holdBack(r *resource) { p.holds.resources = append(p.holds.resources, r.label()) }
 
-// holdBackFilters keeps the filters of a topic until all its declared subscribers can receive, because an edit may move
-// messages from one subscriber to another. A removed subscriber waits for the same reason.
+// holdBackFilters makes a [Watcher] set no filter of a topic until all its declared subscribers can receive, because an edit
+// may move messages from one subscriber to another. A removed subscriber waits for the same reason.
 func (p *planner) holdBackFilters(t *topicStep) {
+	if !p.isWatcher() || p.notReceiving[t.name] == "" {
+		return
+	}
+
 	for _, s := range t.subscribers {
-		if s.setsFilter && p.notReceiving[t.name] != "" {
-			p.holds.filters = append(p.holds.filters, s.id)
-			p.noteLoss(effects.Loss("filter", "%s: its filter stays as it is until the topic's subscribers in the file %s.", s.label(), p.awaited(t.name)))
+		if s.setsFilter {
+			p.warn(s.resource, effects.Loss("filter", "its filter stays as it is until the topic's subscribers in the file %s.", p.awaited(t.name)))
 		}
 	}
 }

@@ -32,8 +32,9 @@ func (p *planner) changedByHand(r *resource, key string, declared settings) bool
 		return true
 	}
 
+	// A file owns a subscriber as a whole, so the result of [subscriberRecord] covers the attributes that it lacks too.
 	applied, wasDeclared := last.Settings[key]
-	wasDeclared = wasDeclared || r.kind == ofSubscriber // a file owns a subscriber as a whole
+	wasDeclared = wasDeclared || last.Settings[keyProtocol] != ""
 	return last.Owner == p.owner && !last.Dropped && wasDeclared && applied == declared[key]
 }
 
@@ -73,6 +74,13 @@ func (p *planner) withoutManualChanges(r *resource, diffs []Difference, declared
 func (p *planner) noteManualChange(r *resource, setting string) {
 	p.note(r, `%s was changed by hand, and is kept. Update the file, or run "queues config apply" to revert the change.`, setting)
 }
+
+func isFilter(setting string) bool {
+	return setting == topic.FilterPolicy || setting == topic.FilterPolicyScope
+}
+
+// unwritten is the recorded value of a subscriber's setting that is held back. It equals no declared value.
+const unwritten = "unwritten"
 
 // subscriberRecord returns the settings to record for a subscriber with the given attributes. They are
 // hashed, because a filter policy can be as large as a whole record.

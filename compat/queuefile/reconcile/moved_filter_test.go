@@ -33,7 +33,7 @@ func TestRemovedSubscriberStaysWhileTheFilterThatReplacesItIsContested(t *testin
 	s.apply(billingOwner + filtering("{queue: a, filter: {k: [x]}}"))
 
 	f.text = shopOwner + filtering("{queue: a, filter: {k: [x, z]}}")
-	f.wantRefusal("have their filters")
+	f.wantRefusal("have their settings")
 
 	s.wantSubscribedToU("a", "b")
 }
@@ -57,17 +57,24 @@ func TestFiltersOfATopicChangeTogetherOnceNoneIsContested(t *testing.T) {
 	}
 }
 
-func TestFilterIsNotHeldBackWithItsSubscribersDeadLetterQueue(t *testing.T) {
+func TestSubscribersKeepTheirMessagesWhileAnotherIsHeldBack(t *testing.T) {
 	t.Parallel()
-	s := newServerWithKeys(t)
-	f := s.watch(shopOwner + filtering("{queue: a, filter: {k: [x]}}, {queue: b, filter: {k: [z]}}"))
+	for name, edited := range map[string]string{
+		"Removed":  "{queue: a, filter: {k: [x, z]}, deadLetterQueue: c}",
+		"Narrowed": "{queue: a, deadLetterQueue: c}, {queue: b, filter: {k: [w]}}",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newServerWithKeys(t)
+			f := s.watch(shopOwner + filtering("{queue: a, filter: {k: [x]}}, {queue: b, filter: {k: [w, z]}}"))
 
-	f.text = shopOwner + filtering("{queue: a, filter: {k: [x, z]}, deadLetterQueue: c}")
-	f.wantRefusal("are held back")
+			f.text = shopOwner + filtering(edited)
+			f.wantRefusal("waiting for queue a")
 
-	s.wantSubscribedToU("a")
-	if got := s.open(engine.ActionInspect, "u").Subscriptions()[0].Attributes[topic.FilterPolicy]; !strings.Contains(got, `"z"`) {
-		t.Errorf("the filter of a is %s, want it to accept z", got)
+			if got := s.acceptingZ(); !slices.Equal(got, []string{"b"}) {
+				t.Errorf("%v accept z, want only b", got)
+			}
+		})
 	}
 }
 
@@ -164,4 +171,34 @@ func TestWatcherRemovesTheFilterOfASubscriberThatAnotherFileHasLeft(t *testing.T
 	f.save(shopOwner + filtering("{queue: b}"))
 
 	s.wantNoFilter("b")
+}
+
+func TestHeldBackFilterDoesNotPassForAManualChange(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	f := s.watch(shopOwner + filtering("{queue: b}"))
+	s.must(s.setFilter("b", `{"k":["z"]}`))
+	f.text = shopOwner + filtering("{queue: b, filter: {k: [x, z]}}, {queue: c}")
+	f.wantRefusal("its filter stays as it is")
+
+	f.save(shopOwner + filtering("{queue: b}"))
+	f.advance(settleTime)
+
+	s.wantNoFilter("b")
+}
+
+// setFilter changes the filter of a subscriber of the topic u by hand.
+func (s server) setFilter(queue, filter string) error {
+	subscriptions := s.open(engine.ActionInspect, "u").Subscriptions()
+	sub := subscriptions[slices.IndexFunc(subscriptions, func(sub *topic.Subscription) bool { return sub.Queue.Name == queue })]
+	g, err := s.Topics.OpenSubscription(s.t.Context(), s.caller.Who, engine.ActionConfigureSubscription, sub.Topic, sub.ID)
+	if err != nil {
+		return err
+	}
+
+	_, err = s.Topics.Commit(s.t.Context(), g.ConfigureEdit(s.t.Context(), func(sub *topic.Subscription) error {
+		sub.Attributes[topic.FilterPolicy] = filter
+		return nil
+	}))
+	return err
 }
