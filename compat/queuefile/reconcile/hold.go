@@ -17,8 +17,8 @@ import (
 // holds are the parts of a file that a [Watcher] does not apply, because messages would be lost. A first plan collects
 // them, and a later plan applies the rest.
 type holds struct {
-	// resources has the labels of the resources whose settings stay as they are.
-	resources []string
+	// resources keep their settings.
+	resources []resourceKey
 	// substitutes replace the declarations of queues.
 	substitutes map[engine.QueueName]*queuefile.Queue
 }
@@ -26,10 +26,10 @@ type holds struct {
 // includes reports whether a setting of a resource is held back. The policies are not, because they may end a grant,
 // or allow a new source queue.
 func (h holds) includes(r *resource, setting string) bool {
-	return setting != keyPolicy && setting != keyRedriveAllow && slices.Contains(h.resources, r.label())
+	return setting != keyPolicy && setting != keyRedriveAllow && slices.Contains(h.resources, r.resourceKey)
 }
 
-func (p *planner) holdBack(r *resource) { p.holds.resources = append(p.holds.resources, r.label()) }
+func (p *planner) holdBack(r *resource) { p.holds.resources = append(p.holds.resources, r.resourceKey) }
 
 // holdBackFilters makes a [Watcher] set no filter of a topic until all its declared subscribers can receive, because an edit
 // may move messages from one subscriber to another. A removed subscriber waits for the same reason.

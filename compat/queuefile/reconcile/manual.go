@@ -32,9 +32,8 @@ func (p *planner) changedByHand(r *resource, key string, declared settings) bool
 		return true
 	}
 
-	// A file owns a subscriber as a whole, so the result of [subscriberRecord] covers the attributes that it lacks too.
 	applied, wasDeclared := last.Settings[key]
-	wasDeclared = wasDeclared || last.Settings[keyProtocol] != ""
+	wasDeclared = wasDeclared || last.coversSubscriber()
 	return last.Owner == p.owner && !last.Dropped && wasDeclared && applied == declared[key]
 }
 
@@ -79,7 +78,12 @@ func isFilter(setting string) bool {
 	return setting == topic.FilterPolicy || setting == topic.FilterPolicyScope
 }
 
-// unwritten is the recorded value of a subscriber's setting that is held back. It equals no declared value.
+// coversSubscriber reports whether the record has the result of [subscriberRecord]. A file owns a subscriber as a whole, so
+// the record then also covers the attributes that it lacks.
+func (r record) coversSubscriber() bool { return r.Settings[keyProtocol] != "" }
+
+// unwritten is recorded for a subscriber's setting that is held back, and that no file has applied yet. It equals no
+// declared value.
 const unwritten = "unwritten"
 
 // subscriberRecord returns the settings to record for a subscriber with the given attributes. They are

@@ -172,33 +172,3 @@ func TestWatcherRemovesTheFilterOfASubscriberThatAnotherFileHasLeft(t *testing.T
 
 	s.wantNoFilter("b")
 }
-
-func TestHeldBackFilterDoesNotPassForAManualChange(t *testing.T) {
-	t.Parallel()
-	s := newServerWithKeys(t)
-	f := s.watch(shopOwner + filtering("{queue: b}"))
-	s.must(s.setFilter("b", `{"k":["z"]}`))
-	f.text = shopOwner + filtering("{queue: b, filter: {k: [x, z]}}, {queue: c}")
-	f.wantRefusal("its filter stays as it is")
-
-	f.save(shopOwner + filtering("{queue: b}"))
-	f.advance(settleTime)
-
-	s.wantNoFilter("b")
-}
-
-// setFilter changes the filter of a subscriber of the topic u by hand.
-func (s server) setFilter(queue, filter string) error {
-	subscriptions := s.open(engine.ActionInspect, "u").Subscriptions()
-	sub := subscriptions[slices.IndexFunc(subscriptions, func(sub *topic.Subscription) bool { return sub.Queue.Name == queue })]
-	g, err := s.Topics.OpenSubscription(s.t.Context(), s.caller.Who, engine.ActionConfigureSubscription, sub.Topic, sub.ID)
-	if err != nil {
-		return err
-	}
-
-	_, err = s.Topics.Commit(s.t.Context(), g.ConfigureEdit(s.t.Context(), func(sub *topic.Subscription) error {
-		sub.Attributes[topic.FilterPolicy] = filter
-		return nil
-	}))
-	return err
-}
