@@ -65,11 +65,14 @@ func TestForeignSchemaIsRejectedAndLeftUnchanged(t *testing.T) {
 	pgtest.Exec(t, o.URL, fmt.Sprintf("drop table %s.migrations; drop schema %[1]s restrict", o.Schema)) // fails if anything was added
 }
 
+// addMigrationSQL imitates a newer release. Updating a row instead would look like a loaded dump.
+const addMigrationSQL = "insert into %s.migrations (number) values (100)"
+
 func TestOpenNodeStopsWhenTheSchemaIsNoLongerItsOwn(t *testing.T) {
 	t.Parallel()
 	for sql, code := range map[string]engine.Code{
-		"update %s.migrations set number = number + 100": engine.DataNewer,
-		"update %s.meta set secret = sha256('')":         engine.DataUnusable,
+		addMigrationSQL:                          engine.DataNewer,
+		"update %s.meta set secret = sha256('')": engine.DataUnusable,
 	} {
 		o := peerOptions(t)
 		fatal := make(chan error, 1)
@@ -94,7 +97,7 @@ func TestNodeThatWasFrozenDuringAMigrationDoesNotWrite(t *testing.T) {
 
 	// The node freezes while one of its connections is in use.
 	p.wantOK(p.driver.withConn(t.Context(), func(context.Context, *conn) error {
-		pgtest.Exec(t, o.URL, fmt.Sprintf("update %s.migrations set number = number + 100", o.Schema))
+		pgtest.Exec(t, o.URL, fmt.Sprintf(addMigrationSQL, o.Schema))
 		pool.change(func() {
 			for c := range pool.all {
 				c.used = c.used.Add(-nodeTTL)
