@@ -93,3 +93,19 @@ func TestOnlyADeadLetterQueueThatAFileAppliedIsRemovedWithoutForce(t *testing.T)
 
 	s.wantManualDeadLetterQueue()
 }
+
+func TestManualFilterSurvivesWhenAnotherFileLeavesTheSubscriber(t *testing.T) {
+	t.Parallel()
+	s := newServerWithKeys(t)
+	shared := filtering("{queue: b, filter: {k: [x]}}")
+	f := s.watch(shopOwner + shared)
+	s.apply(billingOwner + shared)
+	s.wantKept(revoking(billingOwner+filtering("")), 0)
+	s.setByHand(topic.FilterPolicy, `{"k":["x","z"]}`)
+
+	f.save(shopOwner + shared)
+
+	if got := s.acceptingZ(); len(got) != 1 {
+		t.Errorf("%v accept z, want b, whose filter was widened by hand", got)
+	}
+}
